@@ -61,6 +61,7 @@ test.each([
   ['roles/chrony/index.ts', 'lib/kubernetes/paths.ts'],
   ['lib/kubernetes/paths.ts', 'lib/sh.ts'],
   ['playbooks/site.ts', 'lib/play/play.ts'],
+  ['playbooks/status.ts', 'zod'],
   ['hosts.ts', 'playbooks/site.ts'],
 ])('%s must not import %s', (file, target) => {
   expect(offence(file, target)).toBeTypeOf('string');

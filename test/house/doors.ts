@@ -67,6 +67,8 @@ export function offence(file: string, target: string): string | undefined {
 function packageOffence(from: string, target: string): string | undefined {
   const owner = owners[target];
   if (owner !== undefined && owner !== from) return `only ${owner} imports ${target}`;
+  const isRead = from === 'playbooks' || from === 'hosts.ts';
+  if (isRead && target === 'zod') return 'konverge has its z, and has loaded it';
   if (pure.includes(from) && worldly.test(target) && !harmless.test(target)) return `${from} is pure`;
   return undefined;
 }

@@ -18,7 +18,10 @@ function traces(name: HostName, via: HostName): readonly string[] {
   const found = hostNames
     .filter((other) => other !== name)
     .map((other) =>
-      on(other, `grep -Fw ${address} /etc/haproxy/haproxy.cfg /etc/keepalived/keepalived.conf 2>/dev/null || :`),
+      on(
+        other,
+        `grep -Fw ${address} /etc/hosts /etc/haproxy/haproxy.cfg /etc/keepalived/keepalived.conf 2>/dev/null || :`,
+      ),
     );
   const info = kubectl('-n kube-public get configmap cluster-info -o yaml', via);
   return [...found, info.includes(address) ? info : ''].filter((trace) => trace !== '');

@@ -1,31 +1,30 @@
 import { expect, it } from 'vitest';
 import { at, hostNames, kubernetes } from '../layout.ts';
 import { allAt, versions } from '../ring/bystanders.ts';
-import { killBetweenRenames, undone } from '../ring/cut-off.ts';
 import { killedAtEachStep } from '../ring/killed.ts';
-import { changed, lab, on, playbook, site } from '../ring/site.ts';
+import { changed, lab, playbook, site } from '../ring/site.ts';
+import { deathsOfKubeadm, killKubeadm } from './killed-kubeadm.ts';
 
 /** An upgrade to the next minor version that is killed at every step there is. */
 
 const toNext = at(kubernetes.next);
-const upgrade = () => playbook('playbooks/upgrade.ts', ...toNext);
+const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const atRandom = (): readonly number[] => Array.from({ length: 8 }, () => (5 + Math.round(Math.random() * 75)) / 10);
 
-it('kubeadm is killed when a manifest is away and the next one is not yet there, and the next run goes on', () => {
-  for (const pod of ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']) {
-    killBetweenRenames('mn01', pod);
-    const run = upgrade();
-    undone('mn01');
-    expect(run.failures.map(({ host }) => host)).toContain('mn01');
-    expect(on('mn01', 'ls /etc/kubernetes/manifests').split('\n')).not.toContain(`${pod}.yaml`);
-  }
-});
-
-it('konverge is killed after each change it makes, until there is none left', async () => {
-  const steps = await killedAtEachStep({}, 'playbooks/upgrade.ts', ...toNext);
-  process.stdout.write(`killed ${steps.length} times:\n${steps.join('\n')}\n`);
-  expect(steps.length).toBeGreaterThan(hostNames.length);
+it('konverge is killed after each change, and kubeadm between its renames and at random: fifty times and more', {
+  timeout: 60 * 60_000,
+}, async () => {
+  killKubeadm('mn01', pods);
+  killKubeadm('mn02', atRandom());
+  killKubeadm('mn03', atRandom());
+  const caused = /kubeadm upgrade \w+ failed \(exit 137/;
+  const steps = await killedAtEachStep({ caused }, 'playbooks/upgrade.ts', ...toNext);
+  const seconds = [...deathsOfKubeadm('mn02'), ...deathsOfKubeadm('mn03')];
+  process.stdout.write(`konverge was killed ${steps.length} times, kubeadm after ${seconds.join(', ')} s\n`);
+  expect(deathsOfKubeadm('mn01')).toEqual(pods);
   expect(versions()).toEqual(allAt(kubernetes.next));
-  expect(changed(upgrade())).toEqual([]);
+  expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
+  expect(steps.length + pods.length + seconds.length).toBeGreaterThanOrEqual(50);
 });
 
 it('the lab is as it was', () => {

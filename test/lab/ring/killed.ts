@@ -57,29 +57,33 @@ export function killedAfter(seconds: number, file: string, ...args: readonly str
 /**
  * Runs a playbook again and again, killed each time as soon as it has made a change that no run before it had made, until one
  * ends by itself. The changes at which it was killed, in order. `anyHost`: one that another host had is none that is new.
- * @throws when a host fails
+ * `caused`: a failure that the drill brings about; such a run is repeated. @throws when a host fails otherwise
  */
 export async function killedAtEachStep(
-  { anyHost = false },
+  { anyHost = false, caused }: { readonly anyHost?: boolean; readonly caused?: RegExp },
   file: string,
   ...args: readonly string[]
 ): Promise<readonly string[]> {
   const stepOf = anyHost ? ({ role, kind, id }: ResourceEvent) => `${role} ${kind} ${id}` : nameOf;
   const steps: string[] = [];
   for (;;) {
-    const step = await killedAtNewStep(steps, stepOf, file, args);
-    if (step === undefined) return steps;
-    steps.push(step);
+    const { step, failures } = await killedAtNewStep(steps, stepOf, file, args);
+    process.stdout.write(`${step === undefined ? `ended ${failures.join('; ')}` : `killed after ${step}`}\n`);
+    if (step !== undefined) steps.push(step);
+    else if (failures.length === 0) return steps;
+    else if (!failures.every((each) => caused?.test(each) === true)) {
+      throw new Error(`after ${steps.length} kills:\n${failures.join('\n')}`);
+    }
   }
 }
 
-/** The change at which it was killed; undefined = it made none but those that are known, and has ended. */
+/** `step`: the change at which it was killed; undefined = it made none but those that are known, and has ended. */
 function killedAtNewStep(
   known: readonly string[],
   stepOf: (event: ResourceEvent) => string,
   file: string,
   args: readonly string[],
-): Promise<string | undefined> {
+): Promise<{ readonly step: string | undefined; readonly failures: readonly string[] }> {
   const child = spawn(process.execPath, wordsOf(file, args), { env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
   let found: string | undefined;
   const failures: string[] = [];
@@ -95,11 +99,5 @@ function killedAtNewStep(
     found = step;
     child.kill('SIGKILL');
   });
-  return new Promise((resolve, reject) =>
-    child.on('close', () => {
-      if (found === undefined && failures.length > 0)
-        reject(new Error(`after ${known.length} kills:\n${failures.join('\n')}`));
-      else resolve(found);
-    }),
-  );
+  return new Promise((resolve) => child.on('close', () => resolve({ step: found, failures })));
 }

@@ -16,15 +16,17 @@ const codes = new RegExp(
 // Control characters (UAX #44, category Cc) but tab and newline, and those that turn the writing direction (UAX #9).
 const unprintable = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu;
 const unseen = /(?![\t\n])[\p{Cc}\p{Cf}]/u;
+// Nearly all text is plain ASCII, and that is told much sooner.
+const hasUnseen = (text: string): boolean => /[^\t\n -~]/.test(text) && unseen.test(text);
 
 /** The text without anything that moves the cursor, colours, hides, rings or turns the writing direction. */
 export function withoutCodes(text: string): string {
-  return unseen.test(text) ? text.replaceAll(codes, '').replaceAll(unprintable, '') : text;
+  return hasUnseen(text) ? text.replaceAll(codes, '').replaceAll(unprintable, '') : text;
 }
 
 /** The letters alone that a reader sees, without joiners and other signs of no width either; undefined when it is the same. */
 export function seenText(text: string): string | undefined {
-  return unseen.test(text) ? withoutCodes(text).replaceAll(/\p{Cf}/gu, '') : undefined;
+  return hasUnseen(text) ? withoutCodes(text).replaceAll(/\p{Cf}/gu, '') : undefined;
 }
 
 /** JSON that shows nothing but what it says: signs that JSON allows as they are, and terminals act upon, as `\uXXXX`. */

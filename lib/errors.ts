@@ -104,3 +104,7 @@ const noWayIn: ReadonlySet<string> = new Set(['Unreachable', 'ConnectionLost', '
  */
 export const isUnreachable = ({ code, details }: KonvergeError, host: string): boolean =>
   noWayIn.has(code) && (details.place?.host ?? host) === host;
+
+/** The error tells of a host (it is away, lets nobody in, is locked), and not of a mistake here or of an interrupted run. */
+export const isOfTheHost = (error: unknown): boolean =>
+  error instanceof KonvergeError && !['Interrupted', 'BadInput', 'Unexpected'].includes(error.code);

@@ -34,6 +34,7 @@ export {
   badInput,
   type Details,
   type Fault,
+  isOfTheHost,
   KonvergeError,
   type Place,
   refused,
@@ -58,6 +59,7 @@ export type {
   SshSettings,
   VarsSource,
 } from './inventory/types.ts';
+export { lately } from './lately.ts';
 export { patiently } from './patience.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export { defineRole } from './play/define-role.ts';
@@ -71,7 +73,7 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
-export type { Context, Reach, Role, RoleDefinition, Step } from './play/role.ts';
+export type { Context, HostFacts, Reach, Role, RoleDefinition, Step } from './play/role.ts';
 export { type Paint, painter } from './report/index.ts';
 export { table } from './report/table.ts';
 export type {
@@ -127,4 +129,5 @@ export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { isSecret, redact, reveal, type Secret, secret } from './secret.ts';
 export { readSealed, writeSealed } from './secrets/index.ts';
 export { lines, quote, type Script, type ShellValue, sh } from './sh.ts';
+export { sideBySide } from './side-by-side.ts';
 export { closest, didYouMean } from './suggest.ts';

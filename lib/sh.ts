@@ -11,8 +11,8 @@ export interface Script {
 /** Several questions as one script, which starts each program once for all of them. */
 export interface Joint {
   readonly script: Script;
-  /** What each of them alone would have printed, in their order; undefined = that cannot be told: they are asked one by one. */
-  readonly answers: (out: Buffer) => readonly Buffer[] | undefined;
+  /** What each of them alone would have printed, in their order; undefined = that cannot be told, of all or of one: it is asked alone. */
+  readonly answers: (out: Buffer) => readonly (Buffer | undefined)[] | undefined;
 }
 
 /** A secret is deliberately absent: secrets travel on stdin (see `Writer.run`), never in the text of a command. */

@@ -19,7 +19,8 @@ export async function askJointly(questions: readonly Script[], ask: Ask): Promis
     if (group === undefined) tell(others[i - groups.length], result);
     else if (result.code === 0) {
       const answers = group.answers(result.stdout) ?? [];
-      for (const [k, stdout] of answers.entries()) tell(group.members[k], { ...result, stdout });
+      for (const [k, stdout] of answers.entries())
+        if (stdout !== undefined) tell(group.members[k], { ...result, stdout });
     }
   }
   const left = questions.filter((each) => !told.has(each));

@@ -1,5 +1,6 @@
-import { ChildProcess } from 'node:child_process';
+import { ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
+import type { Readable, Writable } from 'node:stream';
 import { quote } from '../sh.ts';
 import type { Dial, Pipe, PipeEnd } from './link.ts';
 import { writerTo } from './shell/pipe-writer.ts';
@@ -34,7 +35,7 @@ export interface LocalPipe extends Pipe {
 const cwd = process.cwd();
 
 export async function startLocally(command: string): Promise<LocalPipe> {
-  // What runs nothing, as --list-tasks, does not load it.
+  // Only a run with a local host loads it.
   const { $ } = await import('zx/core');
   const program = $({
     shell: '/bin/sh',
@@ -47,6 +48,29 @@ export async function startLocally(command: string): Promise<LocalPipe> {
     detached: true,
     store: { stdout: forgetful, stderr: forgetful, stdall: forgetful },
   })`sh -c ${command}`;
+  return pipeTo(program, () => void program.kill('SIGKILL').catch(() => undefined));
+}
+
+/**
+ * A bare `sh` for our own errands. Not by zx: with its first program it has Node follow every promise of the process
+ * (AsyncLocalStorage), and a run of many hosts has millions.
+ */
+export function startShell(): LocalPipe {
+  const child = spawn('/bin/sh', { cwd, detached: true });
+  // One that cannot be started closes, too.
+  child.on('error', () => undefined);
+  const { stdin, stdout, stderr } = child;
+  return pipeTo({ child, stdin, stdout, stderr }, () => void child.kill('SIGKILL'));
+}
+
+interface Program {
+  readonly child: ChildProcess | undefined;
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+}
+
+function pipeTo(program: Program, kill: () => void): LocalPipe {
   let stdout: (chunk: Buffer) => void = () => undefined;
   let stderr: (chunk: Buffer) => void = () => undefined;
   program.stdout.on('data', (chunk: Buffer) => stdout(chunk));
@@ -67,7 +91,7 @@ export async function startLocally(command: string): Promise<LocalPipe> {
     end: () => program.stdin.end(),
     destroy() {
       program.stdin.end();
-      void program.kill('SIGKILL').catch(() => undefined);
+      kill();
     },
     listen(onStdout, onStderr) {
       stdout = onStdout;

@@ -2,7 +2,7 @@ import pLimit from 'p-limit';
 import type { CommandResult } from '../resources/contract.ts';
 import { sh } from '../sh.ts';
 import { ownTurn } from '../turns.ts';
-import { type LocalPipe, startLocally } from './local-link.ts';
+import { type LocalPipe, startShell } from './local-link.ts';
 import { type Shell, shellOn } from './shell/shell.ts';
 
 export interface ProgramResult {
@@ -34,7 +34,7 @@ const idle: Starter[] = [];
 export function runProgram(words: readonly string[]): Promise<ProgramResult> {
   return few(async () => {
     await ownTurn();
-    const starter = idle.pop() ?? (await newStarter());
+    const starter = idle.pop() ?? newStarter();
     starter.pipe.awaited(true);
     try {
       const [result] = await starter.shell.run({ scripts: [sh`LC_ALL=C; export LC_ALL; exec ${words}`.text] });
@@ -48,8 +48,8 @@ export function runProgram(words: readonly string[]): Promise<ProgramResult> {
   });
 }
 
-async function newStarter(): Promise<Starter> {
-  const pipe = await startLocally('exec sh');
+function newStarter(): Starter {
+  const pipe = startShell();
   return { pipe, shell: shellOn(pipe, { id: 'this machine', uid: process.getuid?.() ?? 0, maxOutput }) };
 }
 

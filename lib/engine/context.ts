@@ -3,6 +3,7 @@ import type { HostView } from '../inventory/types.ts';
 import type { Context, Reach } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Change, Outcome, Outcomes } from '../resources/contract.ts';
+import { factsOfAll } from './all-facts.ts';
 import { parse } from './answers.ts';
 import type { Bench } from './bench.ts';
 import { type Caller, callerOf } from './caller.ts';
@@ -68,6 +69,8 @@ export function contextFor(
     inventory: run.inventory,
     lost: run.lost,
     on: (name) => underWay.track({ kind: 'on', host: name }, async () => reach(await run.fleet.open(name))),
+    factsOfAll: () =>
+      underWay.track({ kind: 'factsOfAll', host: opened.host.name }, () => factsOfAll(run.fleet, run.inventory)),
     ...templatesOf(dir),
     note: (text) => run.say({ type: 'note', host: opened.host.name, role, text }),
   };

@@ -6,6 +6,7 @@ import { asKonvergeError, type KonvergeError, refused } from '../errors.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
+import { ownTurn } from '../turns.ts';
 import { takeLock } from './take-lock.ts';
 
 /** A host that we are connected to, with its lock held (unless `--check`) and its facts read. */
@@ -69,7 +70,7 @@ export function fleetOf(hosts: readonly Host[], options: FleetOptions): Fleet {
     opened: () => sessions,
     close: async () => {
       await Promise.allSettled(pending.values());
-      await Promise.allSettled(sessions.map((session) => session.close()));
+      await Promise.allSettled(sessions.map((session) => ownTurn().then(() => session.close())));
     },
   };
 }

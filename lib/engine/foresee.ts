@@ -4,6 +4,7 @@ import { templatesOf } from '../play/template.ts';
 import type { AnyResource, CommandResult, Outcome, Outcomes } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
 import { ownTurn } from '../turns.ts';
+import { factsOfAll } from './all-facts.ts';
 import { parse } from './answers.ts';
 import type { RunState } from './context.ts';
 import { isAsked } from './ensure.ts';
@@ -107,6 +108,8 @@ function walking(run: RunState, opened: Opened, dir: string | undefined, wants: 
       wants.opening.add(opening);
       return reach(await opening);
     },
+    // Not among what a round waits for: a host that does not answer holds up no question to another one.
+    factsOfAll: () => factsOfAll(run.fleet, run.inventory),
     ...templatesOf(dir),
     note: () => undefined,
   };

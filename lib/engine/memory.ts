@@ -33,7 +33,14 @@ interface Answer {
 export function memoryOf(): Memory {
   let writes = 0;
   const written = new Set<string>();
-  const hosts = new Map<string, Map<string, Answer>>();
+  const hosts = new Map<string, Map<Script, Answer>>();
+  // Most questions are the same on all hosts: each is kept once.
+  const known = new Map<string, Script>();
+  const kept = (script: Script): Script => {
+    const first = known.get(script.text) ?? script;
+    known.set(first.text, first);
+    return first;
+  };
   const now = (): number => writes;
   return {
     now,
@@ -48,26 +55,24 @@ export function memoryOf(): Memory {
     foreseen: new Map(),
     ask(to, scripts, since) {
       const { name } = to.host;
-      const answers = hosts.get(name) ?? new Map<string, Answer>();
+      const answers = hosts.get(name) ?? new Map<Script, Answer>();
       hosts.set(name, answers);
-      const isOld = ({ text }: Script): boolean => (answers.get(text)?.at ?? -1) < since;
-      askFor(to, scripts.filter(isOld), answers, writes);
-      return Promise.all(
-        scripts.map(({ text }) => answers.get(text)?.result ?? Promise.reject(new Error('not asked'))),
-      );
+      const questions = scripts.map(kept);
+      const isOld = (question: Script): boolean => (answers.get(question)?.at ?? -1) < since;
+      askFor(to, [...new Set(questions.filter(isOld))], answers, writes);
+      return Promise.all(questions.map((each) => answers.get(each)?.result ?? Promise.reject(new Error('not asked'))));
     },
   };
 }
 
 /** Asks all of them in one trip, and notes who answers before any has. */
-function askFor(to: Opened, scripts: readonly Script[], answers: Map<string, Answer>, at: number): void {
-  const questions = [...new Map(scripts.map((script) => [script.text, script])).values()];
+function askFor(to: Opened, questions: readonly Script[], answers: Map<Script, Answer>, at: number): void {
   if (questions.length === 0) return;
   const results = to.session.run(questions, { repeatable: true });
-  for (const [i, { text }] of questions.entries()) {
+  for (const [i, question] of questions.entries()) {
     const result = results.then((all) => all[i] ?? Promise.reject(new Error('the session answered nothing')));
     // Who asked hears of it; who comes later asks again.
-    result.catch(() => answers.delete(text));
-    answers.set(text, { at, result });
+    result.catch(() => answers.delete(question));
+    answers.set(question, { at, result });
   }
 }

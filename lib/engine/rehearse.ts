@@ -65,6 +65,7 @@ export async function rehearseOn(
     inventory,
     lost: new Set(),
     on: () => Promise.reject(over),
+    factsOfAll: () => Promise.reject(over),
     ...templatesOf(dir),
     note: (text) => notes.push(text),
   };

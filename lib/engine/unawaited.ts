@@ -10,7 +10,7 @@ export interface UnderWay {
 }
 
 export interface What {
-  readonly kind: 'ensure' | 'read' | 'on';
+  readonly kind: 'ensure' | 'read' | 'on' | 'factsOfAll';
   readonly host: string;
   readonly by?: Caller;
 }
@@ -21,13 +21,13 @@ export interface What {
  */
 export function underWayIn(): UnderWay {
   const going = new Map<Promise<unknown>, What>();
+  const ensureOn = (name: string): What | undefined =>
+    [...going.values()].find(({ kind, host }) => kind === 'ensure' && host === name);
   return {
     track<T>(what: What, work: () => Promise<T>): Promise<T> {
       // A read may be a part of the ensure: an apply that asks for what it needs, as for a signature.
-      const earlier = [...going.values()].find(({ kind, host }) => kind === 'ensure' && host === what.host);
-      if (earlier !== undefined && what.kind === 'ensure') {
-        return Promise.reject(unawaited(earlier, 'ensure was called'));
-      }
+      const earlier = what.kind === 'ensure' ? ensureOn(what.host) : undefined;
+      if (earlier !== undefined) return Promise.reject(unawaited(earlier, 'ensure was called'));
       const promise = work().finally(() => going.delete(promise));
       going.set(promise, what);
       return promise;

@@ -13,11 +13,12 @@ export interface Places {
 export function placesIn(file: string, display: (path: string) => string): Places {
   const shown = display(file);
   const lines = textOf(file).split('\n');
+  const keys = lines.map(keyOf);
   return {
     file: { file: shown },
     of: (name) => {
       // A TypeScript file is not parsed for this: the first line on which the name is a key is right nearly always.
-      const index = lines.findIndex((line) => keyOf(line) === name);
+      const index = keys.indexOf(name);
       return index < 0 ? { file: shown } : { file: shown, line: index + 1, column: columnOf(lines[index] ?? '') };
     },
   };

@@ -1,4 +1,4 @@
-import { type Context, type HostView, KonvergeError, type Reach } from '../index.ts';
+import { type Context, type HostView, isOfTheHost, type Reach } from '../index.ts';
 
 /** What one of several hosts said. */
 export interface Answer<T> {
@@ -34,15 +34,18 @@ export function reachOf(context: Context, name: string): Promise<Reach | undefin
   return name === context.host.name ? Promise.resolve(context) : ifReachable(() => context.on(name));
 }
 
-/** What says nothing of the host that was asked. */
-const loud = new Set(['Interrupted', 'BadInput', 'Unexpected']);
-
 /** The answer of another host, or undefined when it cannot be had: unreachable, no login, locked by another run. */
 export async function ifReachable<T>(ask: () => Promise<T>): Promise<T | undefined> {
   try {
     return await ask();
   } catch (error) {
-    if (error instanceof KonvergeError && !loud.has(error.code)) return undefined;
+    if (isOfTheHost(error)) return undefined;
     throw error;
   }
+}
+
+/** Questions that do not wait for each other are foreseen in one trip. Neither is under way afterwards, also when one fails. */
+export async function both<A, B>(a: Promise<A>, b: Promise<B>): Promise<readonly [A, B]> {
+  await Promise.allSettled([a, b]);
+  return [await a, await b];
 }

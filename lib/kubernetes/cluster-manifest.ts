@@ -12,6 +12,7 @@ import {
   refused,
   sh,
 } from '../index.ts';
+import { both } from './ask-hosts.ts';
 import { apiOf, healthyControlPlane, initCandidate, type Whereabouts } from './control-planes.ts';
 import { adminConf } from './paths.ts';
 import { definitionsServed } from './rollout.ts';
@@ -41,7 +42,14 @@ export interface ClusterManifest {
  */
 export async function applyFromOne(context: Context, vars: Whereabouts, wish: ClusterManifest): Promise<boolean> {
   await context.ensure(withImages(wish));
-  const healthy = (await healthyControlPlane(context, vars))?.host.name;
+  // The first control plane is nearly always the one. It asks at once, so that the text is parsed while other answers are on their way.
+  const isFirst = initCandidate(context, vars) === context.host.name;
+  const text = (): Promise<Buffer> => context.read(contentOf(wish.path));
+  const [early, speaker] = await both(
+    isFirst ? text() : Promise.resolve(undefined),
+    healthyControlPlane(context, vars),
+  );
+  const healthy = speaker?.host.name;
   const actor = healthy ?? (context.check ? initCandidate(context, vars) : undefined);
   if (actor === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
@@ -49,7 +57,7 @@ export async function applyFromOne(context: Context, vars: Whereabouts, wish: Cl
     });
   }
   if (actor !== context.host.name) return false;
-  const kept = await context.read(contentOf(wish.path));
+  const kept = early ?? (await text());
   const isThere = createHash('sha256').update(kept).digest('hex') === wish.sha256;
   if (healthy === undefined || !isThere) {
     await plan(context, wish.name, healthy === undefined ? {} : { dependsOn: `${wish.kept.kind} ${wish.kept.id}` });

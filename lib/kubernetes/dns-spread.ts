@@ -1,4 +1,4 @@
-import { type Change, planned, type Resource, sh } from '../index.ts';
+import { type Change, planned, type Resource, sh, sideBySide } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** Where the cluster's DNS runs, and where it could. */
@@ -34,10 +34,10 @@ export function dnsSpread(api: ApiServer): Resource<DnsPlaces> {
     kind,
     id,
     probe: {
-      script: sh`${defineKubectl(api)}
+      script: sideBySide(sh`${defineKubectl(api)}
 nodes=$(k -n kube-system get nodes,deployments -o ${nodesAndTried}) || exit 1
 pods=$(k -n kube-system get pods -l k8s-app=kube-dns -o ${podsTemplate}) || exit 1
-printf '%s\n' "$nodes" @@ "$pods"`,
+printf '%s\n' "$nodes" @@ "$pods"`),
       parse: (out) => placesIn(out.toString('utf8')),
     },
     diff: (places) => (isTogether(places) && places.tried !== namesOf(places) ? changes : []),

@@ -1,5 +1,5 @@
 /** What kubeadm-init, kubeadm-join and the roles after them share. No role of its own. */
-export { type Answer, askHosts, ifReachable, othersOf, reachOf } from './ask-hosts.ts';
+export { type Answer, askHosts, both, ifReachable, othersOf, reachOf } from './ask-hosts.ts';
 export { caCertHash } from './ca-hash.ts';
 export { applyFromOne, type ClusterManifest, documentsOf } from './cluster-manifest.ts';
 export { type ClusterWitness, clusterWitness } from './cluster-witness.ts';

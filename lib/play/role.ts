@@ -15,6 +15,12 @@ export interface Reach {
   readonly read: <State>(probe: Probe<State>) => Promise<State>;
 }
 
+/** What is known of one host of the inventory. */
+export interface HostFacts extends Pick<HostView, 'name' | 'address'> {
+  /** undefined = it is away, lets nobody in, or is locked by another run */
+  readonly facts: Facts | undefined;
+}
+
 /** What a role is given. */
 export interface Context extends Reach {
   /** true under `--check`: `ensure` changes nothing, values made on a host are undefined */
@@ -25,6 +31,8 @@ export interface Context extends Reach {
   readonly lost: ReadonlySet<string>;
   /** another host of the inventory; connects when needed. @throws Unreachable */
   readonly on: (host: string) => Promise<Reach>;
+  /** of every host of `inventory`, this one too; connects to all of them */
+  readonly factsOfAll: () => Promise<readonly HostFacts[]>;
   /** Renders `templates/NAME` of the role. @throws on undefined, null, objects, and on a Secret (use secretTemplate) */
   readonly template: (name: string, data: object) => string;
   /** The same where secrets may occur; the text is a secret itself. */

@@ -2,6 +2,7 @@ import { timedOut } from '../errors.ts';
 import { patiently } from '../patience.ts';
 import { redact } from '../secret.ts';
 import { type Script, sh } from '../sh.ts';
+import { sideBySide } from '../side-by-side.ts';
 import type { Resource } from './contract.ts';
 import { type Answer, question } from './question.ts';
 
@@ -10,7 +11,7 @@ export interface GateOptions {
   readonly until: Script;
   /** how long to wait at most */
   readonly seconds: number;
-  /** pause between two questions, seconds; default 2 */
+  /** pause between two questions, seconds; default 1 */
   readonly every?: number;
   /** what the operator can do when it does not come true */
   readonly mend: string;
@@ -19,7 +20,7 @@ export interface GateOptions {
 const gaveUp = 64;
 
 /** `until` exits 0: waits for it, changes nothing. @throws TimedOut with what `until` said last */
-export function gate(id: string, { until, seconds, every = 2, mend }: GateOptions): Resource<Answer> {
+export function gate(id: string, { until, seconds, every = 1, mend }: GateOptions): Resource<Answer> {
   // /proc/uptime, not the date: a gate may wait for the very clock to be set.
   const script = sh`
 up() { read -r now _ </proc/uptime; now=\${now%%.*}; }
@@ -30,11 +31,12 @@ until said=$( ( ${until}
   if [ "$now" -ge "$end" ]; then echo "$limit"; printf '%s\n' "$said" | tail -n 20 >&2; exit ${gaveUp}; fi
   sleep ${every}
 done`;
+  const probe = question(until);
   return {
     kind: 'gate',
     id,
     gate: true,
-    probe: question(until),
+    probe: { ...probe, script: sideBySide(probe.script) },
     diff: (state) => (state.yes ? [] : [{ path: 'wait', to: id }]),
     async apply(host) {
       // The host gives up by itself; the margin is for one last `until` that takes its time.

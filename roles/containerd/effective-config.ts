@@ -1,5 +1,7 @@
-import { type AnyResource, precondition, type Resource, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, lately, precondition, type Resource, refused, sh } from '../../lib/index.ts';
 import { parseDump, type Setting } from './config.ts';
+
+const settingsIn = lately(parseDump);
 
 /** What containerd would run with, all imported files and defaults included; undefined = our own file is still to be written. */
 type Effective = ReadonlyMap<string, string> | undefined;
@@ -21,7 +23,7 @@ have=$(sha256sum 2>/dev/null <${config.id})
 echo '# of our own file'
 ${program} config dump 2>/dev/null
 exit 0`,
-      parse: (out) => (out.length === 0 ? undefined : parseDump(out.toString('utf8'))),
+      parse: (out) => (out.length === 0 ? undefined : settingsIn(out.toString('utf8'))),
     },
     refuse(state) {
       const wrong = state === undefined ? [] : differences(state, wished);

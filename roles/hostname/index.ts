@@ -9,11 +9,8 @@ export const hostname = defineRole({
   name: 'hostname',
   dir: import.meta.dirname,
   vars: hostnameVars,
-  async run({ host, inventory, ensure, template }, { endpoint }) {
-    const entries = [
-      ...inventory.map(({ name, address }) => ({ name, address })),
-      ...(endpoint === undefined ? [] : [{ name: endpoint.name, address: endpoint.vip }]),
-    ];
+  async run({ host, inventory, ensure }, { endpoint }) {
+    const entries = [...inventory, ...(endpoint === undefined ? [] : [{ name: endpoint.name, address: endpoint.vip }])];
     const odd = entries.find(({ name }) => isLoopbackName(name));
     if (odd !== undefined) {
       throw badInput(`${odd.name} is every machine's name for itself, and cannot be that of ${odd.address}`, {
@@ -26,7 +23,7 @@ export const hostname = defineRole({
       nowhereOnLoopback(host.name),
       block('/etc/hosts', {
         name: 'cluster',
-        content: template('hosts.ejs', { entries }),
+        content: entries.map(({ address, name }) => `${address} ${name}`).join('\n'),
         create: true,
         // hosts(5) is read from the top.
         above: contradicting(entries, host.name),

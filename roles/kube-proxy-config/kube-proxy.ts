@@ -1,4 +1,4 @@
-import { type Probe, type Resource, sh } from '../../lib/index.ts';
+import { type Probe, type Resource, sh, sideBySide } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl, withFields } from '../../lib/kubernetes/index.ts';
 
 /** On the ConfigMap once we have changed it, and on the pods that were started since. */
@@ -12,8 +12,8 @@ export type KubeProxy =
 const template = `jsonpath={range .items[*]}{"@@"}{.metadata.annotations.${note}}{"\\n"}{.spec.template.metadata.annotations.${note}}{"\\n"}{.data.config\\.conf}{end}`;
 
 export const lookAtKubeProxy = (api: ApiServer): Probe<KubeProxy> => ({
-  script: sh`${defineKubectl(api)}
-k -n kube-system get --ignore-not-found configmap/kube-proxy daemonset/kube-proxy -o ${template}`,
+  script: sideBySide(sh`${defineKubectl(api)}
+k -n kube-system get --ignore-not-found configmap/kube-proxy daemonset/kube-proxy -o ${template}`),
   parse(out) {
     const [, configMap, daemonSet] = out.toString('utf8').split('@@');
     if (configMap === undefined || daemonSet === undefined) return undefined;

@@ -1,5 +1,4 @@
 import { defineRole } from '../../lib/index.ts';
-import { askHosts, othersOf } from '../../lib/kubernetes/index.ts';
 import { refuse } from './complaint.ts';
 import { identityComplaints, namesakes, type Other } from './identity.ts';
 import { machineComplaints } from './machine.ts';
@@ -19,11 +18,9 @@ export const preflight = defineRole({
     const { host, facts, note } = context;
     const asked = vars.controlPlane ? vars.vip : undefined;
     const seen = await context.read(witness(asked, vars.node ? 'node' : 'etcd'));
-    const answers = await askHosts(context, othersOf(context), (reach) => reach.facts);
-    const others = answers.flatMap(({ host: { name, address }, answer }): readonly Other[] =>
-      answer === undefined ? [] : [{ name, address, facts: answer }],
-    );
-    const unasked = answers.filter(({ answer }) => answer === undefined).map((each) => each.host.name);
+    const all = (await context.factsOfAll()).filter(({ name }) => name !== host.name);
+    const others = all.filter((each): each is Other => each.facts !== undefined);
+    const unasked = all.filter((each) => each.facts === undefined).map(({ name }) => name);
     const everybody = unasked.length === 0;
     const hosts = [facts, ...others.map((each) => each.facts)];
 

@@ -1,4 +1,4 @@
-import { type Probe, sh } from '../../lib/index.ts';
+import { type Probe, sh, sideBySide } from '../../lib/index.ts';
 import {
   type ApiServer,
   defineKubectl,
@@ -44,10 +44,10 @@ const template = `jsonpath=${nodeRows}{"@@\\n"}{range .items[?(@.kind=="Pod")]}$
 
 export function clusterState(api: ApiServer): Probe<ClusterState> {
   return {
-    script: sh`${defineKubectl(api)}
+    script: sideBySide(sh`${defineKubectl(api)}
 state=$(k -n kube-system get nodes,pods -o ${template}) || exit 1
 printf '%s\n' "$state" @@
-date -u +%FT%TZ`,
+date -u +%FT%TZ`),
     parse(out) {
       const [nodes = '', pods = '', now = ''] = out.toString('utf8').split(/^@@\n/m);
       return {

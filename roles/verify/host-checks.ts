@@ -1,4 +1,4 @@
-import { type Probe, patiently, sh } from '../../lib/index.ts';
+import { type Probe, patiently, sh, sideBySide } from '../../lib/index.ts';
 import {
   type ApiServer,
   adminConf,
@@ -28,7 +28,7 @@ const servesAlone = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID 
 export function hostState({ endpoint, endpointPort }: VerifyVars, own: ApiServer): Probe<HostState> {
   const server = `https://${endpointOf({ endpoint, endpointPort })}`;
   return {
-    script: sh`${definePeek}
+    script: sideBySide(sh`${definePeek}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
 peek ${server}/readyz >/dev/null && said= || said=$(timeout ${patiently(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${patiently(10)}s get --raw /readyz 2>&1 </dev/null) && said=
@@ -40,7 +40,7 @@ fi
 [ -f ${adminConf} ] || exit 0
 ${defineKubectl(own)}
 k get --raw /version 2>/dev/null | grep gitVersion
-exit 0`,
+exit 0`),
     parse(out) {
       const said = out.toString('utf8').split('\n');
       const of = (word: string): string =>

@@ -3,6 +3,7 @@ import { asKonvergeError, type Context, type HostView, type Reach, refused, type
 import {
   apiOf,
   askHosts,
+  both,
   clientEtcdctl,
   controlPlanesOf,
   type EtcdView,
@@ -30,7 +31,7 @@ import {
 import { holds, hostFindings, hostState, vipFindings } from './host-checks.ts';
 import type { VerifyVars } from './vars.ts';
 
-const pause = 5;
+const pause = 2;
 
 /**
  * Looks until nothing is wrong, or the time is over. Each host answers for itself; the first healthy control plane for
@@ -68,11 +69,13 @@ async function look(context: Context, vars: VerifyVars): Promise<Seen> {
   const speaker = await healthyControlPlane(context, vars);
   // Under --check there may be no cluster yet, and then nothing to say of any host.
   if (speaker === undefined && context.check) return only(isFirst(context, vars) ? [noApi] : []);
-  const own = hostFindings(context.host.name, await context.read(hostState(vars, apiOf(context.host, vars))), vars);
-  if (speaker === undefined) return only(isFirst(context, vars) ? [...own, noApi] : own);
-  if (speaker.host.name !== context.host.name) return only(own);
-  const cluster = await lookAtCluster(context, vars).catch(asFinding);
-  return { findings: [...own, ...cluster.findings, ...(await lookForVip(context, vars))], notes: cluster.notes };
+  const own = context
+    .read(hostState(vars, apiOf(context.host, vars)))
+    .then((state) => hostFindings(context.host.name, state, vars));
+  if (speaker === undefined) return only([...(await own), ...(isFirst(context, vars) ? [noApi] : [])]);
+  if (speaker.host.name !== context.host.name) return only(await own);
+  const [host, cluster] = await both(own, lookAtCluster(context, vars).catch(asFinding));
+  return { findings: [...host, ...cluster.findings, ...(await lookForVip(context, vars))], notes: cluster.notes };
 }
 
 const only = (findings: readonly string[]): Seen => ({ findings, notes: [] });
@@ -94,8 +97,7 @@ async function lookAtCluster(context: Context, vars: VerifyVars): Promise<Seen> 
     const seen = onHosts(all, context.inventory);
     return { all, seen: vars.network ? seen : beforeNetwork(seen) };
   };
-  const { all, seen: before } = await state();
-  const etcd = await context.read(etcdView(etcdctlOn(context, vars)));
+  const [{ all, seen: before }, etcd] = await both(state(), context.read(etcdView(etcdctlOn(context, vars))));
   const findings = [
     ...nodeFindings(before.nodes, nodesOf(context.inventory, vars), vars.version),
     ...podFindings(before.pods),

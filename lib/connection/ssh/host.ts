@@ -35,7 +35,7 @@ export interface SshHost {
 }
 
 const ownConfig = fileURLToPath(new URL('ssh_config', import.meta.url));
-const answers = new Map<string, Promise<ReadonlyMap<string, readonly string[]>>>();
+const answers = new Map<string, Promise<string>>();
 
 /**
  * Asks OpenSSH itself (`ssh -G`), so that `~/.ssh/config` means here what it means to ssh; explicit settings win.
@@ -47,7 +47,7 @@ export async function resolveSshHost(name: string, settings: SshSettings, sshCon
   const asked = answers.get(key) ?? askSsh(words);
   answers.set(key, asked);
   asked.catch(() => answers.delete(key));
-  const answer = await asked;
+  const answer = parseSettings(await asked);
   // Without our own file the default user cannot be told from a configured one: ssh prints the local user.
   const user = one(answer, 'user') ?? 'root';
   const isDefault = sshConfig !== undefined && settings.user === undefined && user === userInfo().username;
@@ -72,9 +72,9 @@ function queryOf(name: string, settings: SshSettings, sshConfig: string | undefi
   ];
 }
 
-async function askSsh(words: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
+async function askSsh(words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await runProgram(words);
-  if (code === 0) return parseSettings(stdout);
+  if (code === 0) return stdout;
   const missing = code === 127;
   throw badInput(missing ? 'there is no ssh on this machine' : `ssh does not accept the settings of ${words.at(-1)}`, {
     ran: words.join(' '),

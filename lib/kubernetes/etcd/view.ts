@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Probe, type Script, sh } from '../../index.ts';
+import { type Probe, type Script, sh, sideBySide } from '../../index.ts';
 import type { Machine } from '../kubeadm/config-input.ts';
 import { type EtcdMember, nameOf, parseBigJson, parseMembers, peerUrlOf } from './members.ts';
 import { hex, type MemberStatus, parseStatuses } from './status.ts';
@@ -21,12 +21,12 @@ const alarmList = z.object({
 /** Read-only; fails (ProbeFailed) when etcd does not list its members. `etcdctl` defines the shell function `e`. */
 export function etcdView(etcdctl: Script): Probe<EtcdView> {
   return {
-    script: sh`${etcdctl}
+    script: sideBySide(sh`${etcdctl}
 members=$(e member list -w json) || exit 1
 alarms=$(e alarm list -w json) || exit 1
 health=$(e endpoint health --cluster -w json 2>/dev/null)
 status=$(e endpoint status --cluster -w json 2>/dev/null)
-printf '%s\n' "$members" @@ "$alarms" @@ "$health" @@ "$status"`,
+printf '%s\n' "$members" @@ "$alarms" @@ "$health" @@ "$status"`),
     parse(out) {
       const [members = '', alarms = '', health = '', status = ''] = out.toString('utf8').split('\n@@\n');
       return {

@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { lately } from '../../index.ts';
 import { atLeast } from '../version.ts';
 import type { ConfigApi, InitInput, JoinInput, KubeadmDocument } from './config-input.ts';
 import { v1beta3 } from './config-v1beta3.ts';
@@ -20,6 +21,9 @@ export function joinConfig(input: JoinInput): string {
 }
 
 // Go's YAML readers follow 1.1, where `no`, `on` and 0644 are not strings unless quoted.
-function yamlText(documents: readonly KubeadmDocument[]): string {
-  return documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
-}
+const documentText = lately(
+  (document: KubeadmDocument) => stringify(document, { version: '1.1', lineWidth: 0 }),
+  JSON.stringify,
+);
+
+const yamlText = (documents: readonly KubeadmDocument[]): string => documents.map(documentText).join('---\n');

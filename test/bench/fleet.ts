@@ -1,12 +1,14 @@
-// What a run costs that finds nothing to do. The lab must be up and converged. See CONTRIBUTING.md.
+// What a run costs that finds nothing to do. The lab must be up and converged; with --bare its hosts are wiped before each run.
+// See CONTRIBUTING.md.
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hosts as machines } from '../lab/layout.ts';
+import { lab } from '../lab/ring/site.ts';
 import { delayed, silent } from './fleet/delay.ts';
-import { type Figures, measure, silentPort } from './fleet/measure.ts';
+import { type Figures, measure, silentPort, type Way } from './fleet/measure.ts';
 import { nowhere } from './fleet/nowhere.ts';
 
 const shift = 10_000;
@@ -18,6 +20,7 @@ const { values, positionals } = parseArgs({
     delay: { type: 'string', default: '0,50,150' },
     dead: { type: 'string', default: '0' },
     times: { type: 'string', default: '5' },
+    bare: { type: 'boolean', default: false },
     against: { type: 'string' },
   },
 });
@@ -39,7 +42,9 @@ function cloneOf(commit: string): { readonly folder: string; readonly remove: ()
   const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: root, stdio: 'ignore' });
   git('worktree', 'add', '--force', '--detach', folder, commit);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  cpSync(join(root, 'test/bench'), join(folder, 'test/bench'), { recursive: true });
+  // The same measure, and the versions that today's lab has.
+  for (const ours of ['test/bench', 'test/lab/group_vars'])
+    cpSync(join(root, ours), join(folder, ours), { recursive: true });
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' });
   return { folder, remove: () => git('worktree', 'remove', '--force', folder) };
 }
@@ -59,6 +64,11 @@ function fence(): () => void {
   return () => route('del');
 }
 
+function once(folder: string, way: Way): Promise<Figures> {
+  if (values.bare) lab('reset', ...Object.keys(machines));
+  return measure(folder, way);
+}
+
 const unfence = fence();
 const hanging = await silent(silentPort);
 const other = values.against === undefined ? undefined : cloneOf(values.against);
@@ -70,8 +80,9 @@ try {
       const way = { hosts, dead: Number(values.dead), shift: delay === 0 ? 0 : shift, flags };
       const [ours, theirs]: [Figures[], Figures[]] = [[], []];
       for (let i = 0; i < Number(values.times); i++) {
-        ours.push(await measure(root, way));
-        if (other !== undefined) theirs.push(await measure(other.folder, way));
+        // Ours last, so that the hosts are left as this commit wishes them.
+        if (other !== undefined) theirs.push(await once(other.folder, way));
+        ours.push(await once(root, way));
       }
       process.stdout.write(`${hosts} hosts, ${delay} ms a round trip\n${line('this', ours)}`);
       if (other !== undefined) process.stdout.write(line(values.against ?? '', theirs));

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { openSync, readSync } from 'node:fs';
 
 /** What held the event loop up. */
 export interface LoopWatch {
@@ -15,6 +15,9 @@ export interface LoopWatch {
 
 const everyMs = 5;
 const longMs = 50;
+// It stays open: what the watch costs counts as the program's.
+const schedstat = openSync('/proc/self/schedstat', 'r');
+const line = Buffer.alloc(64);
 
 /** Begins to watch; the answer ends it. */
 export function watchLoop(): () => LoopWatch {
@@ -38,5 +41,6 @@ export function watchLoop(): () => LoopWatch {
 
 /** proc(5), schedstat: nanoseconds that this thread, the one that runs JavaScript, has had a processor. */
 function threadMs(): number {
-  return Number(readFileSync('/proc/self/schedstat', 'latin1').split(' ', 1)[0]) / 1e6;
+  const length = readSync(schedstat, line, 0, line.length, 0);
+  return Number.parseInt(line.toString('latin1', 0, length), 10) / 1e6;
 }

@@ -89,13 +89,12 @@ export const site = playbook<typeof inventory, 'etcd'>(
       }),
       // It starts on each host that joins.
       play('It gets its network', group('controlPlane'), [kubeProxyConfig.for(to.kubeProxyConfig), ...networkSteps]),
-      play('Every control plane is in it', group('controlPlane'), [kubeadmJoin.for(to.kubeadmJoin)], { serial: 1 }),
+      play('Every host is in it', nodes, [kubeadmJoin.for(to.kubeadmJoin)], { oneByOne: group('controlPlane') }),
       // Whose new flags do not work gets the old ones back, and nobody else gets them.
       play('Control planes are set as today', group('controlPlane'), [controlPlaneConfig.for(to.controlPlaneConfig)], {
         serial: 1,
         anyErrorsFatal: true,
       }),
-      play('Every worker is in it', group('workers'), [kubeadmJoin.for(to.kubeadmJoin)]),
 
       play('Kubelets show who they are', group('controlPlane'), [
         kubeletServing.for(to.kubeletServing).when(certifiesKubelets),

@@ -11,7 +11,9 @@ export function listing<V>(what: 'tasks' | 'hosts' | 'tags', playbook: string, p
 }
 
 function playLines<V>(play: Play<V>, index: number): readonly string[] {
-  const { serial } = play.options;
+  const { serial, oneByOne } = play.options;
+  const single = play.hosts.filter((host) => oneByOne?.hosts.some(({ name }) => name === host.name));
+  const turns = single.length < 2 ? '' : `; one by one: ${hostsText(single)}`;
   const how = serial === undefined ? '' : `, serial ${[serial].flat().join(', ')}`;
   const own = play.options.tags ?? [];
   const width = Math.max(...play.steps.map((step) => step.role.length));
@@ -20,7 +22,7 @@ function playLines<V>(play: Play<V>, index: number): readonly string[] {
     const only = on.length < play.hosts.length ? `  only ${hostsText(on)}` : '';
     return `    ${step.role.padEnd(width)}  [${unique([...own, ...step.tags]).join(', ')}]${only}`;
   });
-  return ['', `  ${index + 1}. ${play.title}${how}`, `     ${hostsText(play.hosts)}`, ...steps];
+  return ['', `  ${index + 1}. ${play.title}${how}`, `     ${hostsText(play.hosts)}${turns}`, ...steps];
 }
 
 function hostsText(hosts: readonly HostView[]): string {

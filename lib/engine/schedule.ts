@@ -1,4 +1,4 @@
-import pLimit from 'p-limit';
+import pLimit, { type LimitFunction } from 'p-limit';
 import { asKonvergeError, type KonvergeError } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import { batches, tooManyFailed } from '../select/batches.ts';
@@ -34,26 +34,43 @@ export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promis
     const hosts = play.hosts.filter((host) => !run.lost.has(host.name));
     if (hosts.every((host) => play.stepsOn(host).length === 0)) continue;
     run.say({ type: 'play-start', play: play.title, hosts: hosts.map((host) => host.name) });
-    const goOn = await runBatches(run, { play, later: plays.slice(i + 1) }, hosts);
+    const goOn = await runPlay(run, { play, later: plays.slice(i + 1) }, hosts);
     run.say({ type: 'play-end', play: play.title, ms: performance.now() - began });
     if (!goOn) return skipRest(run, plays.slice(i + 1));
   }
 }
 
-async function runBatches(run: Run, now: Now, hosts: readonly HostView[]): Promise<boolean> {
+/** false = the run stops here */
+async function runPlay(run: Run, now: Now, hosts: readonly HostView[]): Promise<boolean> {
+  const { serial, throttle, oneByOne } = now.play.options;
+  const names = new Set(oneByOne?.hosts.map(({ name }) => name));
+  const single = hosts.filter(({ name }) => names.has(name));
+  const others = hosts.filter(({ name }) => !names.has(name));
+  const pace = { limit: pLimit(Math.min(run.forks, throttle ?? run.forks)), isFatal: false };
+  const lanes = [batches(single, 1), batches(others, serial)];
+  return (await Promise.all(lanes.map((lane) => runBatches(run, now, lane, pace)))).every(Boolean);
+}
+
+/** What the batches of a play share. */
+interface Pace {
+  readonly limit: LimitFunction;
+  /** no batch begins any more */
+  isFatal: boolean;
+}
+
+async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[])[], pace: Pace): Promise<boolean> {
   const { play } = now;
-  const { serial, throttle, maxFailPercent = 100, anyErrorsFatal = false } = play.options;
-  const limit = pLimit(Math.min(run.forks, throttle ?? run.forks));
-  for (const batch of batches(hosts, serial)) {
+  const { maxFailPercent = 100, anyErrorsFatal = false } = play.options;
+  for (const batch of lane) {
     await Promise.all(
       batch.map(async (host) => {
         if (run.consent === undefined && play.stepsOn(host).length > 0) await call(run, host);
-        await limit(() => runHost(run, now, host));
+        await pace.limit(() => runHost(run, now, host));
       }),
     );
     const failed = batch.filter((host) => run.lost.has(host.name)).length;
-    if (tooManyFailed(failed, batch.length, maxFailPercent)) return false;
-    if (failed > 0 && anyErrorsFatal) return false;
+    pace.isFatal ||= failed > 0 && anyErrorsFatal;
+    if (pace.isFatal || tooManyFailed(failed, batch.length, maxFailPercent)) return false;
   }
   return true;
 }

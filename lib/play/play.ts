@@ -8,6 +8,8 @@ export interface PlayOptions {
   readonly tags?: readonly string[];
   /** hosts at a time, batch after batch; the last entry of a list repeats. Default: all at once, within `--forks`. */
   readonly serial?: BatchSize | readonly BatchSize[];
+  /** these hosts go as with `serial: 1`, while the other hosts of the play work beside them */
+  readonly oneByOne?: Pick<HostSet<unknown>, 'hosts'>;
   /** hosts that run at once at most, without batches */
   readonly throttle?: number;
   /** the play stops when more than this share of a batch has failed or is unreachable. Default 100. */

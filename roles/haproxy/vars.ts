@@ -11,7 +11,11 @@ export const haproxySettings = z.strictObject({
   idleTimeout: seconds.default(10_800).describe('seconds: kubectl exec, logs and watches are quiet for long'),
   interval: seconds.default(5).describe('seconds between two checks of /readyz on a control plane'),
   fall: z.int().min(1).default(2),
-  rise: z.int().min(1).default(2),
+  rise: z
+    .int()
+    .min(1)
+    .default(1)
+    .describe('good checks until an API server gets clients; one that is down is asked every second'),
 });
 
 export const haproxyVars = haproxySettings.extend({

@@ -4,7 +4,7 @@ import { kubeadmJoinVars } from './vars.ts';
 
 /**
  * Afterwards the host is a member of the cluster that the inventory’s control planes run: a control plane when it is in
- * their group, else a worker. Control planes one at a time (`serial: 1`), workers in parallel.
+ * their group, else a worker. Control planes one at a time (`oneByOne`), workers beside them.
  */
 export const kubeadmJoin = defineRole({
   name: 'kubeadm-join',

@@ -219,6 +219,9 @@ describe('listings', () => {
     expect(listing('tasks', 'site', plays)).toBe(
       'playbook site\n\n  1. First, serial 1, 50%\n     a bb ccc\n    greet  [base, greet]',
     );
+    expect(
+      listing('tasks', 'site', [play('Turns', all, [greet({ to: 'x' })], { oneByOne: { hosts: hosts.slice(1) } })]),
+    ).toContain('\n     a bb ccc; one by one: bb ccc\n');
     const many = Array.from({ length: 12 }, (_, i) => host(`w${String(i + 1).padStart(3, '0')}`));
     const fleet = { ...all, hosts: [host('mn1'), host('mn2'), ...many, host('x')] };
     expect(listing('tasks', 'site', [play('Many', fleet, [greet({ to: 'x' })])])).toContain(

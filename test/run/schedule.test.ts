@@ -1,0 +1,93 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { memoryOf } from '../../lib/engine/memory.ts';
+import { preparePlays } from '../../lib/engine/prepare.ts';
+import { runPlays } from '../../lib/engine/schedule.ts';
+import { refused } from '../../lib/errors.ts';
+import { hostSet } from '../../lib/inventory/cluster.ts';
+import { defineRole } from '../../lib/play/define-role.ts';
+import { type PlayOptions, play } from '../../lib/play/play.ts';
+import { hostNamed } from '../../lib/testing/hosts.ts';
+import { openTold } from '../../lib/testing/told-hosts.ts';
+
+const hosts = ['m1', 'm2', 'm3', 'w1', 'w2'].map((name, i) => ({
+  name,
+  address: `192.0.2.${i + 1}`,
+  groups: [],
+  vars: {},
+}));
+
+/** What happens, in order, when m1 to m3 go one by one: `+m1` begins, `-m1` ends, `!w1` fails. m1 does not end before the workers have begun. */
+async function played(failing: readonly string[], options: PlayOptions = {}): Promise<string> {
+  const log: string[] = [];
+  const role = defineRole({
+    name: 'turn',
+    vars: z.object({}),
+    async run({ host: { name }, check }) {
+      if (check) return;
+      log.push(`+${name}`);
+      if (name === 'm1') while (!(log.includes('+w1') && log.includes('+w2'))) await sleep(5);
+      if (failing.includes(name)) throw refused('no');
+      await sleep(20);
+      log.push(`-${name}`);
+    },
+  })({});
+  const plays = [
+    play('turns', hostSet(hosts), [role], { ...options, oneByOne: hostSet(hosts.slice(0, 3)) }),
+    play('next', hostSet(hosts), [defineRole({ name: 'next', vars: z.object({}), run: async () => {} })({})]),
+  ];
+  await run(await preparePlays(plays, hosts), log);
+  return log.join(' ');
+}
+
+function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void> {
+  const lost = new Set<string>();
+  return runPlays(
+    {
+      check: false,
+      forks: 5,
+      inventory: hosts,
+      lost,
+      // Each role runs once.
+      memory: { ...memoryOf(), isWritten: () => true },
+      changed: new Set(),
+      abandoned: new Promise(() => undefined),
+      pause: () => undefined,
+      skip: () => undefined,
+      say: (event) => event.type === 'play-start' && log.push(event.play),
+      fail(host) {
+        lost.add(host);
+        log.push(`!${host}`);
+      },
+      fleet: {
+        open: async (name) => openTold(hostNamed(hosts, name), { answer: () => '' }),
+        opened: () => [],
+        close: async () => {},
+      },
+    },
+    plays,
+  );
+}
+
+const turns = (log: string): string => log.replaceAll(/ .w\d/g, '');
+
+describe('hosts that go one by one', () => {
+  it('take turns, while the others work beside them', async () => {
+    const log = await played([]);
+    expect(turns(log)).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
+    expect(log).toMatch(/\+w2 .*-m1/);
+  });
+
+  it('have no turn after one that has failed; the others end their work, and the run ends', async () => {
+    const log = await played(['m1']);
+    expect(turns(log)).toBe('turns +m1 !m1');
+    expect(log.match(/-w\d/g)).toHaveLength(2);
+  });
+
+  it('go on when others fail, unless any error is fatal', async () => {
+    expect(turns(await played(['w1']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
+    expect(turns(await played(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3');
+    expect(turns(await played(['w1', 'w2'], { anyErrorsFatal: true }))).toBe('turns +m1 -m1');
+  });
+});

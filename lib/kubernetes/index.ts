@@ -73,6 +73,7 @@ export {
   kubeletConf,
   kubeletConfig,
   ownFolder,
+  upgradeMark,
 } from './paths.ts';
 export { type Duties, isPort, type Port, port, portSchema, portsOf } from './ports.ts';
 export { kubeletReports } from './reports.ts';

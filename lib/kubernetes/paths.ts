@@ -29,3 +29,5 @@ export const etcdData = '/var/lib/etcd';
 
 /** where containerd listens, as the CRI writes it */
 export const criSocket = 'unix:///run/containerd/containerd.sock';
+/** Holds a version from the first `kubeadm upgrade` to it on this control plane, until one has come to its end. */
+export const upgradeMark = `${ownFolder}/upgrade.unfinished`;

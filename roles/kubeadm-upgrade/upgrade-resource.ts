@@ -9,8 +9,10 @@ import {
   recordedVersion,
   runningCluster,
   type UpgradeStep,
+  upgradeMark,
   upgradeStep,
 } from '../../lib/kubernetes/index.ts';
+import { attemptBegins } from './attempt.ts';
 
 /** kubeadm’s own waits for etcd and four pods add up to twenty minutes; to end it earlier would cut a way back in half. */
 const longest = 1800;
@@ -47,7 +49,7 @@ export function addonsUpgraded(name: string, settings: ClusterSettings, api: Api
     diff: (running) =>
       addonsLag(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
     async apply(host) {
-      await host.run(upgradeScript('apply', name, settings, api), { what: 'kubeadm upgrade apply', timeout: longest });
+      await host.run(upgradeScript('addons', name, settings, api), { what: 'kubeadm upgrade apply', timeout: longest });
     },
   };
 }
@@ -55,6 +57,7 @@ export function addonsUpgraded(name: string, settings: ClusterSettings, api: Api
 function ranHere(name: string, running: RunningCluster): string {
   const own = running.components.filter((component) => component.host === name).map((component) => component.version);
   const versions = [...new Set([running.api, ...own])];
+  if (versions.every((each) => each === running.unfinished)) return `${running.api}, broken off`;
   const recorded = recordedVersion(running);
   return versions.length === 1 && versions[0] !== recorded && recorded !== undefined
     ? `${versions[0]}, noted as ${recorded}`
@@ -65,12 +68,13 @@ function ranHere(name: string, running: RunningCluster): string {
  * What kubeadm prints goes to a file: if the connection dies, it must not be killed by a closed pipe. Before it begins it runs a
  * Job and gives it 15 s; where images or the network are slow that is too short, and says nothing of the cluster.
  */
-function upgradeScript(step: UpgradeStep, name: string, settings: ClusterSettings, api: ApiServer): Script {
+function upgradeScript(step: UpgradeStep | 'addons', name: string, settings: ClusterSettings, api: ApiServer): Script {
   const { version, ignorePreflightErrors } = settings;
-  const words = step === 'apply' ? ['apply', `v${version}`, '--yes'] : ['node'];
+  const words = step === 'node' ? ['node'] : ['apply', `v${version}`, '--yes'];
   return sh`${oldCopiesRemoved}
+${step === 'addons' ? sh`with_etcd=false` : attemptBegins(version)}
 log=/run/konverge-upgrade.log
-upgrade() { kubeadm upgrade ${words} --ignore-preflight-errors "$1" >"$log" 2>&1 </dev/null; }
+upgrade() { kubeadm upgrade ${words} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" >"$log" 2>&1 </dev/null; }
 ignored=${ignorePreflightErrors.join(',')}
 n=0
 until upgrade "$ignored"; do
@@ -80,6 +84,7 @@ until upgrade "$ignored"; do
   [ $n -lt 3 ] || ignored=\${ignored:+$ignored,}CreateJob
   sleep 5
 done
+rm -f ${upgradeMark}
 tail -n 5 "$log"
 ${defineKubectl(api)}
 pods() { k -n kube-system get pods -l tier=control-plane --field-selector spec.nodeName=${name} -o ${imagesTemplate} 2>/dev/null; }

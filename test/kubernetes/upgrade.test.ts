@@ -56,6 +56,12 @@ describe('what kubeadm is to do on mn01', () => {
     expect(upgradeStep('mn01', next, running(runs))).toBe(step);
   });
 
+  test('one whose pods are new is not done while kubeadm has not come to its end there', () => {
+    const done = running({ recorded: next, planes: [next, next, next] });
+    expect(upgradeStep('mn01', next, { ...done, unfinished: next })).toBe('apply');
+    expect(upgradeStep('mn01', next, { ...done, unfinished: old })).toBeUndefined();
+  });
+
   test('a control plane without its pods follows', () => {
     expect(upgradeStep('mn04', next, running({ recorded: next, planes: [next, next, next] }))).toBe('node');
   });

@@ -9,6 +9,7 @@ import {
   kubeletConf,
   ownFolder,
   resetMark,
+  upgradeMark,
 } from '../paths.ts';
 import { type ClusterSettings, memberDataOf } from './settings.ts';
 import { foreignMounts, unmounted, wouldBeDeleted } from './unmounted.ts';
@@ -123,7 +124,7 @@ rm -f /etc/cni/net.d/10-calico.conflist /etc/cni/net.d/calico-kubeconfig
 ${dataDir === undefined ? sh`` : sh`remove_tree ${dataDir}/member`}
 mkdir -p ${manifests}
 find ${aside} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
-rm -f ${initMark} ${resetMark}
+rm -f ${initMark} ${upgradeMark} ${resetMark}
 remove_tree ${keptPki}
 rmdir ${aside} && rmdir ${ownFolder} 2>/dev/null || :`;
 }

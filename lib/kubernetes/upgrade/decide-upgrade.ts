@@ -14,7 +14,9 @@ export function upgradeStep(host: string, version: string, running: RunningClust
   if (recordedVersion(running) !== version) return 'apply';
   const own = running.components.filter((component) => component.host === host);
   const isThere = running.api === version && own.length >= 3 && own.every((component) => component.version === version);
-  return isThere ? undefined : 'node';
+  if (!isThere) return 'node';
+  // After the last pod kubeadm renews admin.conf and sets the kubelet. `apply` does what either of the two has left undone.
+  return running.unfinished === version ? 'apply' : undefined;
 }
 
 /**

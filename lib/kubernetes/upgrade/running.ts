@@ -1,6 +1,7 @@
 import { type Probe, sh } from '../../index.ts';
 import { type ApiServer, defineKubectl } from '../kubectl.ts';
 import { type NodeView, nodesTemplate, parseNode } from '../node-view.ts';
+import { upgradeMark } from '../paths.ts';
 import { controlPlaneParts } from '../static-pod.ts';
 
 /** A part of a control plane that a static pod runs. */
@@ -24,6 +25,8 @@ export interface RunningCluster {
   /** of the image of kube-proxy’s DaemonSet; '' = there is none */
   readonly kubeProxy: string;
   readonly nodes: readonly NodeView[];
+  /** the version to which kubeadm began to upgrade the host that was asked, and did not come to its end */
+  readonly unfinished?: string;
 }
 
 const names: readonly string[] = controlPlaneParts;
@@ -47,19 +50,21 @@ configuration=$(k -n kube-system get configmap kubeadm-config --ignore-not-found
 pods=$(k -n kube-system get pods -l tier=control-plane -o ${podsTemplate}) || exit 1
 proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate}) || exit 1
 nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
-printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"`,
+printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"
+[ ! -f ${upgradeMark} ] || cat ${upgradeMark}`,
     parse: (out) => parseRunning(out.toString('utf8')),
   };
 }
 
 function parseRunning(text: string): RunningCluster {
-  const [version = '', configuration = '', pods = '', proxy = '', nodes = ''] = text.split(/\n@@\n/);
+  const [version = '', configuration = '', pods = '', proxy = '', nodes = '', mark = ''] = text.split(/\n@@\n/);
   return {
     api: /"gitVersion": *"v([^"]+)"/.exec(version)?.[1] ?? '',
     configuration,
     components: pods.split('\n').flatMap(parseComponent),
     kubeProxy: imageVersion(proxy),
     nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
+    ...(mark !== '' && { unfinished: mark.trim() }),
   };
 }
 

@@ -11,6 +11,12 @@ const killer = `#!/bin/sh
 [ "$1" = upgrade ] && read -r when <${ahead} || exec /usr/bin/kubeadm "$@"
 case $when in
   [0-9]*) timeout --foreground -s KILL "$when" /usr/bin/kubeadm "$@"; code=$? ;;
+  late)
+    : >/run/begun
+    /usr/bin/kubeadm "$@" &
+    while [ ! /etc/kubernetes/manifests/kube-scheduler.yaml -nt /run/begun ] && kill -0 $!; do sleep 0.1; done
+    kill -9 $!
+    wait $!; code=$? ;;
   *)
     manifest=/etc/kubernetes/manifests/$when.yaml
     strace -f --seccomp-bpf -qq -o /dev/null -P "$manifest" -e trace=${renames} -e inject=${renames}:delay_exit=2000000 /usr/bin/kubeadm "$@" &
@@ -25,7 +31,7 @@ exit $code
 
 /**
  * The next upgrades of this host by kubeadm are killed (SIGKILL), one at each of these moments. A number: after so many seconds. The name
- * of a static pod: between the two renames by which its new manifest takes the place of the old one.
+ * of a static pod: between the two renames by which its new manifest takes the place of the old one. `late`: when the last one has.
  */
 export function killKubeadm(host: HostName, moments: readonly (string | number)[]): void {
   on(host, 'command -v strace || { apt-get update && apt-get install -y strace; }');

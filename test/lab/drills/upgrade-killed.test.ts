@@ -1,30 +1,34 @@
 import { expect, it } from 'vitest';
-import { at, hostNames, kubernetes } from '../layout.ts';
+import { at, groups, hostNames, kubernetes } from '../layout.ts';
 import { allAt, versions } from '../ring/bystanders.ts';
 import { killedAtEachStep } from '../ring/killed.ts';
-import { changed, lab, playbook, site } from '../ring/site.ts';
+import { changed, lab, on, playbook, site } from '../ring/site.ts';
 import { deathsOfKubeadm, killKubeadm } from './killed-kubeadm.ts';
 
 /** An upgrade to the next minor version that is killed at every step there is. */
 
 const toNext = at(kubernetes.next);
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+/** What kubeadm writes after the last manifest. */
+const leftOld =
+  'find /etc/kubernetes/admin.conf /var/lib/kubelet/config.yaml ! -newer /etc/kubernetes/manifests/kube-scheduler.yaml';
 const atRandom = (): readonly number[] => Array.from({ length: 8 }, () => (5 + Math.round(Math.random() * 75)) / 10);
 
 it('konverge is killed after each change, and kubeadm between its renames and at random: fifty times and more', {
   timeout: 60 * 60_000,
 }, async () => {
   killKubeadm('mn01', pods);
-  killKubeadm('mn02', atRandom());
+  killKubeadm('mn02', ['late', ...atRandom()]);
   killKubeadm('mn03', atRandom());
   const caused = /kubeadm upgrade \w+ failed \(exit 137/;
   const steps = await killedAtEachStep({ caused }, 'playbooks/upgrade.ts', ...toNext);
-  const seconds = [...deathsOfKubeadm('mn02'), ...deathsOfKubeadm('mn03')];
-  process.stdout.write(`konverge was killed ${steps.length} times, kubeadm after ${seconds.join(', ')} s\n`);
+  const moments = [...deathsOfKubeadm('mn02'), ...deathsOfKubeadm('mn03')];
+  process.stdout.write(`konverge was killed ${steps.length} times, kubeadm at ${moments.join(', ')}\n`);
   expect(deathsOfKubeadm('mn01')).toEqual(pods);
   expect(versions()).toEqual(allAt(kubernetes.next));
+  expect(groups.controlPlane.map((name) => on(name, leftOld))).toEqual(['', '', '']);
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
-  expect(steps.length + pods.length + seconds.length).toBeGreaterThanOrEqual(50);
+  expect(steps.length + pods.length + moments.length).toBeGreaterThanOrEqual(50);
 });
 
 it('the lab is as it was', () => {

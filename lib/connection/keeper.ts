@@ -67,7 +67,8 @@ export class Keeper {
     this.#closing.abort();
     const { shell, link } = this.#current;
     shell.end();
-    await within(shell.closed, 1000);
+    // A round trip, so that the next run finds the lock free.
+    if (this.#holder !== undefined) await within(shell.closed, 1000);
     await link.close();
   }
 

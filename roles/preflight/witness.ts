@@ -48,6 +48,13 @@ export function witness(vip: string | undefined, kind: keyof typeof folders = 'n
   return { script: script(vip, folders[kind]), parse: (out) => parseWitness(out.toString()) };
 }
 
+/** To start a kubelet takes longer than all the rest. Of one that a package has brought dpkg knows the version too. */
+const kubeletVersion = sh`package=$(dpkg-query -W -f '\${db:Status-Status} \${source:Upstream-Version}' kubelet 2>/dev/null)
+case $(command -v kubelet):$package in
+  '/usr/bin/kubelet:installed '*) echo "kubelet \${package#* }" ;;
+  *) kubelet --version 2>/dev/null | sed 's/^Kubernetes v/kubelet /' ;;
+esac`;
+
 const script = (vip: string | undefined, paths: readonly string[]): Script => sh`
 for tool in ip ss; do command -v "$tool" >/dev/null || printf 'missing %s\n' "$tool"; done
 ss -Hltnup 2>/dev/null | sed 's/^/listen /'
@@ -68,7 +75,7 @@ df -Pk "$@" | {
 if [ "\${HTTPS_PROXY-}\${https_proxy-}" ]; then printf 'proxy %s\n' "\${NO_PROXY:-\${no_proxy-}}"; fi
 if [ -e /etc/kubernetes/kubelet.conf ]; then
   echo 'joined yes'
-  kubelet --version 2>/dev/null | sed 's/^Kubernetes v/kubelet /'
+  ${kubeletVersion}
   sed -n '/^-----BEGIN CERT/,/^-----END CERT/s/^/cert /p' ${kubeletClientFile} 2>/dev/null
 fi
 ${vip === undefined ? sh`` : ping(vip)}

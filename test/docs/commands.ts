@@ -5,6 +5,7 @@ import { commandsIn, pages, textOf } from './markdown.ts';
 export const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npm ci && npm (run demo|test)$/, 'the demo; .ci/run'],
   [/^npm run demo$/, 'the demo'],
+  [/^npm run bench -- /, 'whoever measures: it needs a machine with nothing else to do'],
   [/^npm run lab -- (up|down|status|shell|reset|stop|start|snapshot|prune|vm)\b/, 'ring e and the drills'],
   [/^npm (init|install) /, 'test/docs/writing.test.ts installs the package its own way'],
   [/^npx tsx --test .*roles\/journald\//, 'test/docs/writing.test.ts, where that role is'],

@@ -32,9 +32,10 @@ export async function checkSignature(
   { path, signature, signedBy }: { readonly path: string; readonly signature: string; readonly signedBy: string },
 ): Promise<void> {
   const home = scratch(store, 'gpg');
+  // Public keys need no agent, and one that gpg starts and cannot reach would pass for a bad signature.
   const { code, stderr } = await shell(sh`
-gpg --batch --quiet --homedir ${home} --import ${signedBy} &&
-gpg --batch --quiet --homedir ${home} --verify ${join(store.folder, signature)} ${join(store.folder, path)}`);
+gpg --batch --quiet --no-autostart --homedir ${home} --import ${signedBy} &&
+gpg --batch --quiet --no-autostart --homedir ${home} --verify ${join(store.folder, signature)} ${join(store.folder, path)}`);
   if (code === 0) return;
   throw commandFailed(`${path}: its signature is not good`, {
     said: stderr,

@@ -103,6 +103,18 @@ describe('logging in', () => {
     });
   });
 
+  it('an encrypted key is opened once for all hosts, and by its own passphrase alone', async () => {
+    const keyBy = async (word: string): Promise<unknown> => {
+      const settings = { identity: join(folder, 'locked'), passphrase: secret(word) };
+      const { usable } = await credentialsOf(sshHostFrom(parseSettings('hostname h'), settings, 'me'), {});
+      return usable.map(({ method }) => method.type === 'publickey' && method.key)[0];
+    };
+    const key = await keyBy('open-sesame');
+    expect(key).toMatchObject({ type: 'ssh-ed25519' });
+    expect(await keyBy('open-sesame')).toBe(key);
+    await expect(keyBy('another-word')).rejects.toThrow('does not open the key file');
+  });
+
   it('fails with all that was tried and what was left out', async () => {
     const ssh = { identity: join(folder, 'stranger'), password: secret('wrong-password') };
     const sshConfig = config(`IdentityFile ${join(folder, 'locked')}`);

@@ -1,11 +1,11 @@
-import { readFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod } from 'ssh2';
+import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod, ParsedKey } from 'ssh2';
 import { unreachable } from '../../errors.ts';
 import { reveal, type Secret } from '../../secret.ts';
 import type { ConnectOptions } from '../target.ts';
 import type { SshHost } from './host.ts';
-import { isEncrypted, opensWith } from './key-file.ts';
+import { isEncrypted, openedKey } from './key-file.ts';
 
 /** One way to log in, and how it is called in a message. */
 export interface Credential {
@@ -47,12 +47,11 @@ export async function credentialsOf(host: SshHost, options: ConnectOptions): Pro
 }
 
 type Key =
-  | { readonly kind: 'usable'; readonly file: string; readonly text: Buffer; readonly passphrase?: Secret<string> }
+  | { readonly kind: 'usable'; readonly file: string; readonly key: ParsedKey | Buffer }
   | { readonly kind: 'absent' | 'locked'; readonly file: string; readonly why: string };
 
-function keyCredential(key: Key & { kind: 'usable' }, username: string): Credential {
-  const passphrase = key.passphrase === undefined ? {} : { passphrase: reveal(key.passphrase) };
-  return { label: `key ${key.file}`, method: { type: 'publickey', username, key: key.text, ...passphrase } };
+function keyCredential({ file, key }: Key & { kind: 'usable' }, username: string): Credential {
+  return { label: `key ${file}`, method: { type: 'publickey', username, key } };
 }
 
 function unusableKey(key: Key & { kind: 'absent' | 'locked' }): Error {
@@ -66,15 +65,27 @@ function unusableKey(key: Key & { kind: 'absent' | 'locked' }): Error {
 }
 
 async function readKey(file: string, options: ConnectOptions, known?: Secret<string>): Promise<Key> {
-  const text = await readFile(file).catch(() => undefined);
+  const text = contentOf(file);
   if (text === undefined) return { kind: 'absent', file, why: `the key file ${file} cannot be read` };
-  if (!isEncrypted(text.toString('latin1'))) return { kind: 'usable', file, text };
-  const passphrase = known ?? (await options.askPassphrase?.(file));
-  if (passphrase !== undefined) {
-    if (await opensWith(text, passphrase)) return { kind: 'usable', file, text, passphrase };
-    return { kind: 'locked', file, why: `the passphrase that was given does not open the key file ${file}` };
+  const isLocked = isEncrypted(text.toString('latin1'));
+  const passphrase = isLocked ? (known ?? (await options.askPassphrase?.(file))) : undefined;
+  if (isLocked && passphrase === undefined) {
+    return { kind: 'locked', file, why: `the key file ${file} is encrypted and no passphrase was given` };
   }
-  return { kind: 'locked', file, why: `the key file ${file} is encrypted and no passphrase was given` };
+  const key = await openedKey({ text, passphrase });
+  if (!(key instanceof Error)) return { kind: 'usable', file, key };
+  // What is no key that ssh2 knows, it passes over by itself.
+  if (!isLocked) return { kind: 'usable', file, key: text };
+  return { kind: 'locked', file, why: `the passphrase that was given does not open the key file ${file}` };
+}
+
+/** Of ssh's default keys most are not there, for each of hundreds of hosts: that is told sooner than a promise is made. */
+function contentOf(file: string): Buffer | undefined {
+  try {
+    return existsSync(file) ? readFileSync(file) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 // ssh2 takes a dead agent for the end of the whole login; so it is asked first.

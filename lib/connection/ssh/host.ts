@@ -177,6 +177,7 @@ function agentOf(setting: string | undefined, expand: (path: string) => string):
 
 /** The tokens of ssh_config(5) that make sense in a file's name, or in that of a bastion (`%r@gate`). */
 function withTokens(text: string, { host, port, user }: Pick<SshHost, 'host' | 'port' | 'user'>): string {
+  if (!text.includes('%')) return text;
   const tokens: Readonly<Record<string, string>> = {
     '%d': homedir(),
     '%h': host,

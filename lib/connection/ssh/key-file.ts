@@ -1,4 +1,7 @@
+import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import type { ParsedKey } from 'ssh2';
+import { lately } from '../../lately.ts';
 import { reveal, type Secret } from '../../secret.ts';
 
 /** PEM says it in words; the OpenSSH format (PROTOCOL.key) names its cipher after the magic: `none` or another. */
@@ -8,11 +11,29 @@ export function isEncrypted(text: string): boolean {
   return cipher !== undefined && cipher.toString('latin1') !== 'none';
 }
 
-/** Whether the private key can be read with this passphrase. */
-export async function opensWith(key: Buffer, passphrase: Secret<string>): Promise<boolean> {
-  const { default: ssh2 } = await import('ssh2');
-  return !(ssh2.utils.parseKey(key, reveal(passphrase)) instanceof Error);
+interface KeyText {
+  readonly text: Buffer;
+  readonly passphrase: Secret<string> | undefined;
 }
+
+/**
+ * The private key, ready to sign with; an Error = it is none, or the passphrase does not open it. Once for all hosts: to open a key is
+ * made to take long (bcrypt_pbkdf), and the event loop stands still meanwhile.
+ */
+export const openedKey: (key: KeyText) => Promise<ParsedKey | Error> = lately(
+  async ({ text, passphrase }) => {
+    const { default: ssh2 } = await import('ssh2');
+    return ssh2.utils.parseKey(text, passphrase && reveal(passphrase));
+  },
+  ({ text, passphrase }) =>
+    createHmac('sha256', text)
+      .update(passphrase === undefined ? '' : reveal(passphrase))
+      .digest('hex'),
+);
+
+/** Whether the private key can be read with this passphrase. */
+export const opensWith = async (text: Buffer, passphrase: Secret<string>): Promise<boolean> =>
+  !((await openedKey({ text, passphrase })) instanceof Error);
 
 /**
  * The public half of a private key as the agent lists it (base64), without the passphrase: OpenSSH's own format has it in

@@ -16,6 +16,8 @@ const defaultTimeoutMs = 300_000;
 const slowestUpload = 50;
 /** A lost connection is made anew this often within one call: a script that kills its shell must not go on for ever. */
 const mostAttempts = 5;
+/** Characters: so little prints too seldom to be worth two more programs that gather it. */
+const shortQuestions = 1000;
 
 interface Task {
   readonly controller: AbortController;
@@ -48,8 +50,7 @@ export class HostSession implements Session {
   }
 
   run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly CommandResult[]> {
-    const isQuestion = options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
-    return isQuestion ? askJointly(scripts, (some) => this.#run(some, options)) : this.#run(scripts, options);
+    return isQuestion(options) ? askJointly(scripts, (some) => this.#run(some, options)) : this.#run(scripts, options);
   }
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
@@ -58,6 +59,7 @@ export class HostSession implements Session {
     const job = (): Promise<Job> =>
       Promise.resolve({
         scripts: scripts.map(({ text }) => text),
+        gathered: isQuestion(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > shortQuestions,
         stdin: stdin !== undefined && stdin.length > inlineLimit ? sourceOf(stdin) : stdin,
         onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
       });
@@ -152,6 +154,9 @@ export class HostSession implements Session {
     }
   }
 }
+
+const isQuestion = (options: RunOptions): boolean =>
+  options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
 
 function isLost(thrown: unknown): boolean {
   return thrown instanceof KonvergeError && thrown.code === 'ConnectionLost';

@@ -24,7 +24,8 @@ export interface Change {
 export interface Probe<State> {
   /**
    * Runs in a subshell of a POSIX sh, stdin empty, cwd `/`, `LC_ALL=C`, PATH with the sbin folders, no `set -e`.
-   * It must exit 0 for every state it can describe, "absent" included; any other exit is a ProbeFailed.
+   * It must exit 0 for every state it can describe, "absent" included; any other exit is a ProbeFailed. It leaves nothing
+   * running that has its output open: the answer would wait for that.
    */
   readonly script: Script;
   parse(out: Buffer): State;

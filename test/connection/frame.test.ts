@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { collect } from '../../lib/connection/shell/collector.ts';
-import { frameText } from '../../lib/connection/shell/frame.ts';
+import { frameText, inPackets } from '../../lib/connection/shell/frame.ts';
 import { splitAtMarks, splitLines } from '../../lib/connection/shell/splitter.ts';
 import type { CommandResult } from '../../lib/resources/contract.ts';
 import { prepareMachine } from './sshd.ts';
@@ -39,7 +40,29 @@ function through(shell: readonly string[], scripts: readonly string[], stdin?: B
   });
 }
 
+/** stdout and stderr, as they came. */
+async function chunksOf([command = 'sh', ...words]: readonly string[], text: string): Promise<readonly string[][]> {
+  const child = spawn(command, words);
+  const heard = [child.stdout, child.stderr].map((stream) => {
+    const chunks: string[] = [];
+    stream.on('data', (chunk) => chunks.push(String(chunk)));
+    return chunks;
+  });
+  child.stdin.end(text);
+  await once(child, 'close');
+  return heard;
+}
+
 describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
+  it('in packets prints the same bytes on both streams, all at once', async () => {
+    const frame = frameText(marker, ["printf 'a\\0'; echo e >&2; sleep 0.2", 'if then', 'echo b; sleep 0.2; exit 7'], {
+      kind: 'none',
+    });
+    const [plain, gathered] = await Promise.all([chunksOf(shell, frame), chunksOf(shell, inPackets(frame))]);
+    expect(plain[0]?.length).toBeGreaterThan(1);
+    expect(gathered).toEqual(plain.map((chunks) => [chunks.join('')]));
+  });
+
   it('isolates scripts, reads stdin, survives syntax errors', async () => {
     const scripts = ["cat; echo 'e' >&2", 'if then', 'exit 7', "printf '%s' \"it's\""];
     const results = await through(shell, scripts, Buffer.from('in'));

@@ -25,6 +25,18 @@ export function frameText(marker: string, scripts: readonly string[], input: Fra
   return `{\n${parts.join('\n')}\n}\n`;
 }
 
+/** What one packet of SSH carries at most: RFC 4253 §6.1. */
+const packet = 32 * 1024;
+
+/**
+ * The same frame, but what it prints leaves in full packets, and the rest at its end. Else each `echo` is a packet: hundreds a host, each
+ * of which wakes sshd and us. It ends when nothing that it has started has its output open any more.
+ */
+export function inPackets(frame: string): string {
+  const gather = `dd ibs=${packet} obs=${packet}`;
+  return `{ { ${frame.trimEnd()} 2>&1 >&3 3>&- | ${gather} >&2 2>/dev/null; } 3>&1 9>&- | ${gather} 2>/dev/null 9>&-; }\n`;
+}
+
 /** Runs `text` in the shell itself: for what has to outlive the call, as an open file descriptor. */
 export function bareFrameText(marker: string, text: string): string {
   return `{\n${text}\n${endMark(marker)}\n}\n`;

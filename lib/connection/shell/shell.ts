@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { commandFailed, connectionLost, type KonvergeError } from '../../errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Pipe, PipeEnd } from '../link.ts';
-import { collect, type OnLine } from './collector.ts';
-import { bareFrameText, type FrameInput, frameText, streamTrailer } from './frame.ts';
+import { type CollectorOptions, collect, type OnLine } from './collector.ts';
+import { bareFrameText, type FrameInput, frameText, inPackets, streamTrailer } from './frame.ts';
 
 /** Bytes that are fed to a command while it runs. `size` is a promise to the host and must be kept exactly. */
 export interface Source {
@@ -16,6 +16,8 @@ export interface Job {
   readonly stdin?: Buffer | Source | undefined;
   /** true = one script, run in the shell itself */
   readonly bare?: boolean;
+  /** true = nobody listens before its end, nor asks how long each script took */
+  readonly gathered?: boolean;
   readonly onLine?: OnLine | undefined;
 }
 
@@ -38,9 +40,11 @@ export interface ShellFacts {
   readonly maxOutput: number;
 }
 
+const ignore = (): void => undefined;
+
 export function shellOn(pipe: Pipe, facts: ShellFacts): Shell {
   let alive = true;
-  let abort: (error: KonvergeError) => void = () => undefined;
+  let abort: (error: KonvergeError) => void = ignore;
   void pipe.closed.then((end) => {
     alive = false;
     abort(shellEnded(end));
@@ -49,22 +53,13 @@ export function shellOn(pipe: Pipe, facts: ShellFacts): Shell {
     new Promise((resolve, reject) => {
       if (!alive) return reject(connectionLost('the shell on the host has ended'));
       abort = reject;
-      const marker = randomBytes(16).toString('hex');
-      const { stdin } = job;
-      const onGo = (): void => {
-        if (stdin !== undefined && !Buffer.isBuffer(stdin)) void pour(pipe, stdin, marker, reject);
+      const onDone = (results: readonly CommandResult[]): void => {
+        // Else the job and all its answers stay in memory until the next one.
+        pipe.listen(ignore, ignore);
+        abort = ignore;
+        resolve(results);
       };
-      const collector = collect({
-        marker,
-        count: job.scripts.length,
-        maxOutput: facts.maxOutput,
-        onLine: job.onLine,
-        onGo,
-        onDone: resolve,
-        onError: reject,
-      });
-      pipe.listen(collector.stdout, collector.stderr);
-      void pipe.write(Buffer.from(textOf(job, marker)));
+      send(pipe, job, { maxOutput: facts.maxOutput, onDone }, reject);
     });
   return {
     id: facts.id,
@@ -79,9 +74,26 @@ export function shellOn(pipe: Pipe, facts: ShellFacts): Shell {
   };
 }
 
+function send(
+  pipe: Pipe,
+  job: Job,
+  options: Pick<CollectorOptions, 'maxOutput' | 'onDone'>,
+  onError: (error: unknown) => void,
+): void {
+  const marker = randomBytes(16).toString('hex');
+  const { stdin, scripts, onLine } = job;
+  const onGo = (): void => {
+    if (stdin !== undefined && !Buffer.isBuffer(stdin)) void pour(pipe, stdin, marker, onError);
+  };
+  const collector = collect({ ...options, marker, count: scripts.length, onLine, onGo, onError });
+  pipe.listen(collector.stdout, collector.stderr);
+  void pipe.write(Buffer.from(textOf(job, marker)));
+}
+
 function textOf(job: Job, marker: string): string {
   if (job.bare === true) return bareFrameText(marker, job.scripts.join('\n'));
-  return frameText(marker, job.scripts, inputOf(job.stdin));
+  const frame = frameText(marker, job.scripts, inputOf(job.stdin));
+  return job.gathered === true ? inPackets(frame) : frame;
 }
 
 function inputOf(stdin: Job['stdin']): FrameInput {

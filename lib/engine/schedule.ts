@@ -42,25 +42,30 @@ export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promis
 
 /** false = the run stops here */
 async function runPlay(run: Run, now: Now, hosts: readonly HostView[]): Promise<boolean> {
-  const { serial, throttle, oneByOne } = now.play.options;
+  const { serial, throttle, oneByOne, anyErrorsFatal = false } = now.play.options;
   const names = new Set(oneByOne?.hosts.map(({ name }) => name));
   const single = hosts.filter(({ name }) => names.has(name));
   const others = hosts.filter(({ name }) => !names.has(name));
-  const pace = { limit: pLimit(Math.min(run.forks, throttle ?? run.forks)), isFatal: false };
-  const lanes = [batches(single, 1), batches(others, serial)];
-  return (await Promise.all(lanes.map((lane) => runBatches(run, now, lane, pace)))).every(Boolean);
+  const limit = pLimit(Math.min(run.forks, throttle ?? run.forks));
+  const isFatal = (): boolean => anyErrorsFatal && hosts.some(({ name }) => run.lost.has(name));
+  const lanes = await Promise.all([
+    // They keep one slot among them: else each would wait behind all the others.
+    limit(() => runBatches(run, now, batches(single, 1), { limit: pLimit(1), isFatal })),
+    runBatches(run, now, batches(others, serial), { limit, isFatal }),
+  ]);
+  return lanes.every(Boolean);
 }
 
-/** What the batches of a play share. */
+/** How the batches of a play go. */
 interface Pace {
   readonly limit: LimitFunction;
   /** no batch begins any more */
-  isFatal: boolean;
+  readonly isFatal: () => boolean;
 }
 
 async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[])[], pace: Pace): Promise<boolean> {
   const { play } = now;
-  const { maxFailPercent = 100, anyErrorsFatal = false } = play.options;
+  const { maxFailPercent = 100 } = play.options;
   for (const batch of lane) {
     await Promise.all(
       batch.map(async (host) => {
@@ -69,8 +74,7 @@ async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[
       }),
     );
     const failed = batch.filter((host) => run.lost.has(host.name)).length;
-    pace.isFatal ||= failed > 0 && anyErrorsFatal;
-    if (pace.isFatal || tooManyFailed(failed, batch.length, maxFailPercent)) return false;
+    if (pace.isFatal() || tooManyFailed(failed, batch.length, maxFailPercent)) return false;
   }
   return true;
 }

@@ -18,8 +18,11 @@ const hosts = ['m1', 'm2', 'm3', 'w1', 'w2'].map((name, i) => ({
   vars: {},
 }));
 
-/** What happens, in order, when m1 to m3 go one by one: `+m1` begins, `-m1` ends, `!w1` fails. m1 does not end before the workers have begun. */
-async function played(failing: readonly string[], options: PlayOptions = {}): Promise<string> {
+/**
+ * What happens, in order, when m1 to m3 go one by one: `+m1` begins, `-m1` ends, `!w1` fails. m1 does not end before the workers have begun;
+ * the `slow` one takes longer than all three.
+ */
+async function played(failing: readonly string[], options: PlayOptions = {}, slow?: string): Promise<string> {
   const log: string[] = [];
   const role = defineRole({
     name: 'turn',
@@ -27,9 +30,9 @@ async function played(failing: readonly string[], options: PlayOptions = {}): Pr
     async run({ host: { name }, check }) {
       if (check) return;
       log.push(`+${name}`);
-      if (name === 'm1') while (!(log.includes('+w1') && log.includes('+w2'))) await sleep(5);
+      if (name === 'm1') while (!log.includes('+w1')) await sleep(5);
       if (failing.includes(name)) throw refused('no');
-      await sleep(20);
+      await sleep(name === slow ? 1000 : 20);
       log.push(`-${name}`);
     },
   })({});
@@ -83,6 +86,14 @@ describe('hosts that go one by one', () => {
     const log = await played(['m1']);
     expect(turns(log)).toBe('turns +m1 !m1');
     expect(log.match(/-w\d/g)).toHaveLength(2);
+  });
+
+  it('do not wait behind the others when there are fewer slots than hosts, and take no more', async () => {
+    expect(await played([], { throttle: 2 }, 'w1')).toMatch(/-m1 \+m2 -m2 \+m3 -m3 \+w2 -w2 -w1 next$/);
+  });
+
+  it('have no turn after a fatal error of another host, though others of its batch still work', async () => {
+    expect(turns(await played(['w1'], { anyErrorsFatal: true }, 'w2'))).toBe('turns +m1 -m1');
   });
 
   it('go on when others fail, unless any error is fatal', async () => {

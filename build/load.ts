@@ -16,12 +16,16 @@ const sources = ['lib', 'releases', 'cluster', 'roles', 'build'];
 export function isUpToDate(): boolean {
   if (root.includes('/node_modules/')) return true;
   const built = statSync(path.join(root, 'dist/built.cjs'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  return sources.every((folder) => {
-    if (!existsSync(path.join(root, folder))) return true;
-    const entries = readdirSync(path.join(root, folder), { recursive: true, withFileTypes: true });
-    const compiled = entries.filter((entry) => entry.isDirectory() || entry.name.endsWith('.ts'));
-    return compiled.every((entry) => statSync(path.join(entry.parentPath, entry.name)).mtimeMs < built);
-  });
+  const isOlder = (folder: string): boolean =>
+    readdirSync(folder, { withFileTypes: true }).every((entry) => {
+      const file = `${folder}/${entry.name}`;
+      if (entry.isDirectory()) return statSync(file).mtimeMs < built && isOlder(file);
+      return !file.endsWith('.ts') || statSync(file).mtimeMs < built;
+    });
+  return sources
+    .map((folder) => root + folder)
+    .filter(existsSync)
+    .every(isOlder);
 }
 
 const useBuilt = isUpToDate();
@@ -36,9 +40,12 @@ export async function load(folder: string): Promise<object> {
   return built[folder] ?? {};
 }
 
+/** Who contacts no host needs half of the code: what he has compiled is too little for a run, and that of a run a burden to him. */
+const purpose = process.argv.some((word) => /^--(list-|help|validate|show-vars)/.test(word)) ? 'read' : 'run';
+
 /** To compile it takes half of a start. What V8 made of it is kept for the next one, for each version of Node. */
 function loadBuilt(file: string): Folders {
-  const kept = `${file}.${cachedDataVersionTag()}`;
+  const kept = `${file}.${purpose}.${cachedDataVersionTag()}`;
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new vm.Script(readFileSync(file, 'latin1'), { filename: file, ...(cachedData && { cachedData }) });
   if (script.cachedDataRejected !== false) process.once('exit', () => keep(kept, script));

@@ -3,6 +3,7 @@ import { dirname, parse, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError } from '../errors.ts';
 import { failureText, painter, printable } from '../report/index.ts';
+import { withPatientOptimizer } from './optimizer.ts';
 
 /** What a program does with its arguments, `file` being its own path. What it returns is the exit code. */
 export type Command = (args: readonly string[], file: string) => Promise<number>;
@@ -16,7 +17,9 @@ export async function runAsProgram(meta: ImportMeta, command: Command): Promise<
   if (program === undefined || realpathSync(program) !== realpathSync(fileURLToPath(meta.url))) return;
   // A reader that has gone (`2>&1 | head`), a terminal that was closed: no reason to end in the middle of a change.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  process.exitCode = await exitCodeOf(command, process.argv.slice(2), fileURLToPath(meta.url));
+  process.exitCode = await withPatientOptimizer(() =>
+    exitCodeOf(command, process.argv.slice(2), fileURLToPath(meta.url)),
+  );
   // A role that was given up may have left a timer, or a connection of its own, that would keep the process alive.
   if (process.exitCode === 130) setTimeout(() => process.exit(), 2000).unref();
 }

@@ -1,4 +1,4 @@
-import { isIP } from 'node:net';
+import { isIPv4, isIPv6 } from 'node:net';
 import type { Fault } from '../errors.ts';
 import { port } from '../fields.ts';
 import { didYouMean } from '../suggest.ts';
@@ -22,11 +22,11 @@ export function definitionProblems(
   };
   const names = Object.keys(hosts);
   if (names.length === 0) tell(file, 'there are no hosts', 'name one at least, with its address');
-  const [addressed, ...more] = names.filter((name) => isIP(name) !== 0);
+  const [addressed, ...more] = names.filter(isAddress);
   if (addressed !== undefined) tell(of(addressed), ...noName(addressed, more.length));
   const owners = new Map<string, string>();
   for (const [name, { address, ssh, state, patience = 1 }] of Object.entries(hosts)) {
-    if (!hostName.test(name) && isIP(name) === 0)
+    if (!hostName.test(name) && !isAddress(name))
       tell(of(name), `'${name}' is no host name`, 'use lower case letters, digits and -');
     const owner = owners.get(address);
     if (owner !== undefined)
@@ -76,3 +76,6 @@ function groupProblems(group: string, members: readonly string[], hosts: readonl
 const isState = (state: string | undefined): boolean => state === undefined || state === 'leaving';
 
 const isPort = (given: number | undefined): boolean => given === undefined || port.safeParse(given).success;
+
+// Node takes milliseconds to compile its pattern for IPv6.
+const isAddress = (name: string): boolean => (name.includes(':') ? isIPv6(name) : isIPv4(name));

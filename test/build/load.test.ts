@@ -90,7 +90,7 @@ it('keeps what was compiled for the next start, and makes it anew where it is of
         encoding: 'utf8',
       },
     );
-  const kept = (): readonly string[] => readdirSync(at('dist')).filter((name) => /^built\.cjs\.\d+$/.test(name));
+  const kept = (): readonly string[] => readdirSync(at('dist')).filter((name) => /^built\.cjs\.run\.\d+$/.test(name));
   expect(start()).toBe("{ from: 'dist' }\n");
   const [file = ''] = kept();
   const compiled = readFileSync(at(`dist/${file}`));

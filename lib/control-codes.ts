@@ -31,6 +31,7 @@ export function seenText(text: string): string | undefined {
 
 /** JSON that shows nothing but what it says: signs that JSON allows as they are, and terminals act upon, as `\uXXXX`. */
 export function printableJson(json: string): string {
+  if (Buffer.byteLength(json) === json.length && !json.includes('\u007f')) return json;
   return json.replaceAll(/[\u007f-\u009f\u2028\u2029]|\p{Bidi_Control}/gu, (sign) => {
     return `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });

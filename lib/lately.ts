@@ -1,4 +1,4 @@
-const kept = 16;
+const kept = 64;
 
 /**
  * The same pure function, but what it has lately made of an input is not made again: hundreds of hosts mostly have the same.

@@ -34,7 +34,9 @@ export function quote(word: string): string {
  */
 export function sh(parts: TemplateStringsArray, ...values: readonly ShellValue[]): Script {
   const literals = literalsOf(parts);
-  return script(literals.map((literal, i) => literal + (i < values.length ? render(values[i], literal) : '')).join(''));
+  return script(
+    literals.reduce((text, literal, i) => text + literal + (i < values.length ? render(values[i], literal) : ''), ''),
+  );
 }
 
 const known = new WeakMap<TemplateStringsArray, readonly string[]>();

@@ -162,7 +162,7 @@ function newRun({ flags, fleet, inventory, say, stop, counts, keeper }: Parts): 
     lost,
     say,
     memory: memoryOf(),
-    changed: new Set(),
+    changed: new WeakSet(),
     pause: () => {
       if (stop.requested()) throw stoppedOnRequest(flags);
     },

@@ -13,7 +13,7 @@ export interface Bench {
   beforeApply(): Promise<void>;
   afterApply(): void;
   /** resources of this run that were changed, or would be */
-  readonly changed: Set<AnyResource>;
+  readonly changed: WeakSet<AnyResource>;
   /** throws when the run has been interrupted: between two resources, never within one */
   pause(): void;
   /** throws when this run may not change the resource: it is not in the plan */

@@ -34,7 +34,7 @@ export interface RunState {
   readonly say: Say;
   readonly memory: Memory;
   /** resources changed so far, or that would be */
-  readonly changed: Set<AnyResource>;
+  readonly changed: WeakSet<AnyResource>;
   /** with `--plan`: @throws Refused for a change that is not in it */
   readonly allow?: (change: ResourceChange) => void;
   /** @throws Interrupted once the operator has asked to stop */

@@ -70,9 +70,23 @@ function askFor(to: Opened, questions: readonly Script[], answers: Map<Script, A
   if (questions.length === 0) return;
   const results = to.session.run(questions, { repeatable: true });
   for (const [i, question] of questions.entries()) {
-    const result = results.then((all) => all[i] ?? Promise.reject(new Error('the session answered nothing')));
+    const result = results.then((all) => toKeep(question, all[i]));
     // Who asked hears of it; who comes later asks again.
     result.catch(() => answers.delete(question));
     answers.set(question, { at, result });
   }
+}
+
+const lastTo = new WeakMap<Script, CommandResult>();
+
+/** Most answers too are the same on all hosts, and are kept once. */
+function toKeep(question: Script, result: CommandResult | undefined): CommandResult {
+  if (result === undefined) throw new Error('the session answered nothing');
+  const { code, stdout, stderr } = result;
+  const last = lastTo.get(question);
+  if (last?.code === code && last.stdout.equals(stdout) && last.stderr.equals(stderr)) return last;
+  // A small Buffer is a part of a pool, and would keep all of it.
+  const kept = { ...result, stdout: stdout.length === 0 ? stdout : Buffer.alloc(stdout.length, stdout) };
+  lastTo.set(question, kept);
+  return kept;
 }

@@ -3,11 +3,12 @@ import { blamedVar } from '../inventory/blamed-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
-import type { PreparedStep } from '../play/role.ts';
+import type { PreparedStep, Step } from '../play/role.ts';
 import { count } from '../report/duration.ts';
 import { failureText } from '../report/failure.ts';
 import { withOrigin } from './caller.ts';
 import { rehearse } from './rehearse.ts';
+import { isSameData } from './same-data.ts';
 import { stepsFor } from './select-plays.ts';
 
 export interface PreparedStepOn {
@@ -41,6 +42,14 @@ interface Preparation {
   readonly varsOf: VarsOf;
   readonly rehearsed: boolean;
   readonly problems: Problems;
+  /** each step as it was prepared for the host before */
+  readonly last: Map<Step, Prepared>;
+}
+
+interface Prepared {
+  readonly ready: PreparedStepOn;
+  /** its rehearsal holds for every host with these vars */
+  readonly isForAll: boolean;
 }
 
 /**
@@ -55,11 +64,12 @@ export async function preparePlays(
   { rehearsed }: Pick<Preparation, 'rehearsed'> = { rehearsed: true },
 ): Promise<readonly PreparedPlay[]> {
   const problems: Problems = new Map();
+  const preparation: Preparation = { inventory, varsOf, rehearsed, problems, last: new Map() };
   const prepared: PreparedPlay[] = [];
   for (const play of plays) {
     const steps = new Map<string, readonly PreparedStepOn[]>();
     for (const host of play.hosts) {
-      steps.set(host.name, await prepareHost(play, host, { inventory, varsOf, rehearsed, problems }));
+      steps.set(host.name, await prepareHost(play, host, preparation));
     }
     const { title, hosts, options } = play;
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
@@ -68,23 +78,33 @@ export async function preparePlays(
   return prepared;
 }
 
-async function prepareHost(
-  play: Play,
-  host: HostView,
-  { inventory, varsOf, rehearsed, problems }: Preparation,
-): Promise<readonly PreparedStepOn[]> {
+async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly PreparedStepOn[]> {
+  const { varsOf, problems } = preparation;
   const ready: PreparedStepOn[] = [];
   for (const step of stepsFor(play, host)) {
     try {
-      const prepared = step.prepare(host, inventory);
-      ready.push({ role: step.role, dir: step.dir, tags: step.tags, prepared });
-      if (rehearsed) await rehearse(prepared, step, host, inventory);
+      ready.push(await prepareStep(step, host, preparation));
     } catch (error) {
       const known = located(asKonvergeError(error).at({ host: host.name, role: step.role }), varsOf(host.name));
       const same = problems.get(known.message);
       problems.set(known.message, { error: same?.error ?? known, hosts: [...(same?.hosts ?? []), host.name] });
     }
   }
+  return ready;
+}
+
+/** Hundreds of hosts mostly have the same vars: these are kept once, and what cannot turn out otherwise is rehearsed once. */
+async function prepareStep(
+  step: Step,
+  host: HostView,
+  { inventory, rehearsed, last }: Preparation,
+): Promise<PreparedStepOn> {
+  const prepared = step.prepare(host, inventory);
+  const before = last.get(step);
+  const same = isSameData(before?.ready.prepared.vars, prepared.vars) ? before : undefined;
+  const ready = same?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
+  const isForAll = same?.isForAll === true || (rehearsed && (await rehearse(prepared, step, host, inventory)));
+  last.set(step, { ready, isForAll });
   return ready;
 }
 

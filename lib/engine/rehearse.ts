@@ -13,29 +13,36 @@ import { underWayIn } from './unawaited.ts';
 export interface Rehearsal {
   readonly resources: readonly AnyResource[];
   readonly notes: readonly string[];
-  /** false = the role never looked at the facts: it does the same on every host */
+  /** false = the role never looked at the facts: it does the same on every system */
   readonly byFacts: boolean;
+  /** false = it never looked at which host it is on */
+  readonly byHost: boolean;
 }
 
 /**
  * Runs the role with nothing behind `ensure`, once for each OS family that makes a difference to it, up to the first thing that only a real host can
  * answer. Finds templates that do not render and resources that cannot be made. @throws BadInput, or what the role threw
+ * @returns whether that holds for every host with the same vars
  */
 export async function rehearse(
   prepared: PreparedStep,
   step: Pick<Step, 'dir'>,
   host: HostView,
   inventory: readonly HostView[],
-): Promise<void> {
+): Promise<boolean> {
+  let isForAll = true;
   for (const facts of [assumedFacts('debian', host), assumedFacts('rhel', host)]) {
     try {
-      const { byFacts } = await rehearseOn(facts, prepared, step.dir, host, inventory);
-      if (!byFacts) return;
+      const { byFacts, byHost } = await rehearseOn(facts, prepared, step.dir, host, inventory);
+      isForAll &&= !byHost;
+      if (!byFacts) break;
     } catch (error) {
       // A refusal depends on the facts, and these are only assumed.
       if (asKonvergeError(error).code !== 'Refused') throw error;
+      isForAll = false;
     }
   }
+  return isForAll;
 }
 
 // One for all: V8 takes longer to note where an error was made than a small role takes to run.
@@ -52,13 +59,10 @@ export async function rehearseOn(
   const resources: AnyResource[] = [];
   const notes: string[] = [];
   const { ensure, ended } = ensureInto(resources, host);
-  let byFacts = false;
+  const looked = new Set<PropertyKey>();
   const context: Context = {
     host,
-    get facts() {
-      byFacts = true;
-      return facts;
-    },
+    facts: watched(facts, looked),
     ensure,
     read: () => Promise.reject(over),
     check: true,
@@ -70,13 +74,24 @@ export async function rehearseOn(
     note: (text) => notes.push(text),
   };
   try {
-    await inTime(prepared.run(context));
+    await inTime(prepared.run(watched(context, looked)));
     await ended();
   } catch (error) {
     if (error !== over) throw error;
   }
-  return { resources, notes, byFacts };
+  return { resources, notes, byFacts: looked.has('facts'), byHost: ofOneHost.some((name) => looked.has(name)) };
 }
+
+/** What differs from host to host, in a context and in `assumedFacts`. */
+const ofOneHost: readonly (keyof Context | keyof Facts)[] = ['host', 'hostname', 'interfaces'];
+
+const watched = <T extends object>(whole: T, looked: Set<PropertyKey>): T =>
+  new Proxy(whole, {
+    get(target, name) {
+      looked.add(name);
+      return Reflect.get(target, name);
+    },
+  });
 
 /** An `ensure` that only notes what is wished. `ended` @throws Unexpected when one of its calls was not awaited */
 function ensureInto(

@@ -22,11 +22,12 @@ export interface Layers<G extends string> {
   readonly overrides: MapTree | undefined;
 }
 
-/** One host with its vars merged and parsed. */
+/** One host with its vars merged and parsed. Hosts of the same groups that have none of their own share theirs, in `byGroups`. */
 export function loadHost<G extends string, V>(
   { hosts, vars, source }: InventoryDefinition<G, V>,
   name: string,
   { groups, folder, layers, places, overrides }: Layers<G>,
+  byGroups: Map<string, V>,
 ): LoadedHost<V> | { readonly problems: readonly LocatedProblem[] } {
   const entry = ownOf(hosts, name) ?? { address: '' };
   const own = [...groups].filter(([, members]) => members.includes(name)).map(([group]) => group);
@@ -35,19 +36,30 @@ export function loadHost<G extends string, V>(
   const stack = [...files, read, mapOf(entry.vars ?? {}, places.of(name)), overrides];
   const base: MapTree = layers.get('all') ?? { kind: 'map', origin: places.file, entries: new Map() };
   const tree = stack.reduce<MapTree>((under, over) => (over === undefined ? under : mergeMaps(under, over)), base);
-  const written = asWritten(tree, vars.schema);
-  if (written.problems.length > 0) return { problems: written.problems.map((problem) => ({ ...problem, host: name })) };
-  const parsed = vars.schema.safeParse(plain(written.tree));
-  if (!parsed.success) {
-    const problems = schemaProblems(parsed.error.issues, tree, vars.schema, name);
-    return { problems: problems.map((problem) => withWayOut(problem, source, read)) };
-  }
-  const exposed = exposedSecrets(parsed.data, tree, []);
-  if (exposed.length > 0) return { problems: exposed.map((problem) => ({ ...problem, host: name })) };
+  const key = (read?.entries.size ?? 0) + Object.keys(entry.vars ?? {}).length === 0 ? JSON.stringify(own) : undefined;
+  const known = key === undefined ? undefined : byGroups.get(key);
+  const parsed =
+    known === undefined ? parseVars(tree, vars, name, (problem) => withWayOut(problem, source, read)) : { vars: known };
+  if ('problems' in parsed) return parsed;
+  if (key !== undefined) byGroups.set(key, parsed.vars);
   const { address, ssh = {}, become = { method: 'auto' }, local = false, state, patience } = entry;
-  const host = { name, address, groups: own, vars: parsed.data, ssh, become, local };
+  const host = { name, address, groups: own, vars: parsed.vars, ssh, become, local };
   const more = { ...(state === undefined ? {} : { state }), ...(patience === undefined ? {} : { patience }) };
   return { host: { ...host, ...more }, tree };
+}
+
+function parseVars<V>(
+  tree: MapTree,
+  { schema }: InventoryDefinition<string, V>['vars'],
+  host: string,
+  explained: (problem: LocatedProblem) => LocatedProblem,
+): { readonly vars: V } | { readonly problems: readonly LocatedProblem[] } {
+  const written = asWritten(tree, schema);
+  if (written.problems.length > 0) return { problems: written.problems.map((problem) => ({ ...problem, host })) };
+  const parsed = schema.safeParse(plain(written.tree));
+  if (!parsed.success) return { problems: schemaProblems(parsed.error.issues, tree, schema, host).map(explained) };
+  const exposed = exposedSecrets(parsed.data, tree, []);
+  return exposed.length > 0 ? { problems: exposed.map((problem) => ({ ...problem, host })) } : { vars: parsed.data };
 }
 
 /**

@@ -74,9 +74,10 @@ export async function loadInventory<G extends string, V>(
 function loadHosts<G extends string, V>(definition: InventoryDefinition<G, V>, layers: Layers<G>) {
   const loaded: LoadedHost<V>[] = [];
   const problems: LocatedProblem[] = [];
+  const byGroups = new Map<string, V>();
   let failed = 0;
   for (const name of Object.keys(definition.hosts)) {
-    const found = loadHost(definition, name, layers);
+    const found = loadHost(definition, name, layers, byGroups);
     if ('host' in found) loaded.push(found);
     else {
       failed += 1;

@@ -72,7 +72,7 @@ export interface Step<V = unknown> {
 }
 
 export interface PreparedStep {
-  /** as the role will be given them */
+  /** as the role will be given them; hosts whose vars are the same may share one prepared step */
   readonly vars: unknown;
   run(context: Context): Promise<void>;
 }

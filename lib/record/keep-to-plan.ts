@@ -18,7 +18,7 @@ export async function runPlanned(run: Run, plays: readonly PreparedPlay[], plan:
     lost.add(host);
     run.fail(host, play, error);
   };
-  await runPlays({ ...run, check: true, say, lost, fail, changed: new Set(), skip: () => undefined }, plays);
+  await runPlays({ ...run, check: true, say, lost, fail, changed: new WeakSet(), skip: () => undefined }, plays);
   const drift = [...driftOf(plan.changes, plannedIn(events))].filter(([host]) => !lost.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   if (lost.size > 0 || drift.length > 0) return;

@@ -70,7 +70,7 @@ const quietly = (
   inventory,
   lost: new Set(lost),
   memory: memoryOf(),
-  changed: new Set(),
+  changed: new WeakSet(),
   forks: 1,
   abandoned: new Promise(() => {}),
   pause: () => {},

@@ -1,3 +1,5 @@
+import { lately } from '../../lib/index.ts';
+
 /** A name and the address that our block in /etc/hosts gives for it. */
 export interface Entry {
   readonly name: string;
@@ -25,9 +27,13 @@ export const isLoopbackName = (name: string): boolean =>
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
+const addressesIn = lately(
+  (entries: readonly Entry[]) => new Map(entries.map(({ name, address }) => [name.toLowerCase(), address])),
+);
+
 /** Tells a line that gives another address for one of the entries; one that `offLoopback` mends is none. */
 export function contradicting(entries: readonly Entry[], self: string): (line: string) => boolean {
-  const wished = new Map(entries.map(({ name, address }) => [name.toLowerCase(), address]));
+  const wished = addressesIn(entries);
   return (line) => {
     const { address, names } = parseHostsLine(line);
     return names.some((name) => (wished.get(name) ?? address) !== address && !(name === self && isLoopback(address)));

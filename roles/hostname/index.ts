@@ -1,6 +1,6 @@
-import { badInput, block, defineRole, hostname as hostnameResource } from '../../lib/index.ts';
+import { badInput, block, defineRole, hostname as hostnameResource, lately } from '../../lib/index.ts';
 import { endpointUncontradicted } from './contradictions.ts';
-import { contradicting, isLoopbackName } from './hosts-file.ts';
+import { contradicting, type Entry, isLoopbackName } from './hosts-file.ts';
 import { keptByCloudInit, nowhereOnLoopback } from './own-name.ts';
 import { hostnameVars } from './vars.ts';
 
@@ -10,20 +10,15 @@ export const hostname = defineRole({
   dir: import.meta.dirname,
   vars: hostnameVars,
   async run({ host, inventory, ensure }, { endpoint }) {
-    const entries = [...inventory, ...(endpoint === undefined ? [] : [{ name: endpoint.name, address: endpoint.vip }])];
-    const odd = entries.find(({ name }) => isLoopbackName(name));
-    if (odd !== undefined) {
-      throw badInput(`${odd.name} is every machine's name for itself, and cannot be that of ${odd.address}`, {
-        mend: 'give it another name in the inventory, or in cluster.endpoint',
-      });
-    }
+    const api = endpoint && { name: endpoint.name, address: endpoint.vip };
+    const { entries, content } = blockOf(inventory)(api);
     await ensure(
-      ...(endpoint === undefined ? [] : [endpointUncontradicted({ name: endpoint.name, address: endpoint.vip })]),
+      ...(api === undefined ? [] : [endpointUncontradicted(api)]),
       hostnameResource(host.name),
       nowhereOnLoopback(host.name),
       block('/etc/hosts', {
         name: 'cluster',
-        content: entries.map(({ address, name }) => `${address} ${name}`).join('\n'),
+        content,
         create: true,
         // hosts(5) is read from the top.
         above: contradicting(entries, host.name),
@@ -32,5 +27,20 @@ export const hostname = defineRole({
     );
   },
 });
+
+/** Every host has a line for every host: made once, and not 500 times 500. */
+const blockOf = lately((hosts: readonly Entry[]) =>
+  lately((api: Entry | undefined) => blockWith(api === undefined ? hosts : [...hosts, api]), JSON.stringify),
+);
+
+function blockWith(entries: readonly Entry[]): { readonly entries: readonly Entry[]; readonly content: string } {
+  const odd = entries.find(({ name }) => isLoopbackName(name));
+  if (odd !== undefined) {
+    throw badInput(`${odd.name} is every machine's name for itself, and cannot be that of ${odd.address}`, {
+      mend: 'give it another name in the inventory, or in cluster.endpoint',
+    });
+  }
+  return { entries, content: entries.map(({ address, name }) => `${address} ${name}`).join('\n') };
+}
 
 export { hostnameVars } from './vars.ts';

@@ -1,10 +1,12 @@
 import { X509Certificate } from 'node:crypto';
-import { type Probe, sh } from '../../lib/index.ts';
+import { lately, type Probe, sh } from '../../lib/index.ts';
 
 export interface Expiry {
   readonly path: string;
   readonly until: Date;
 }
+
+const validTo = lately((pem: string) => new X509Certificate(pem).validTo);
 
 /** When the certificates of this control plane expire. Keys are not read. */
 export const expiries: Probe<readonly Expiry[]> = {
@@ -25,7 +27,7 @@ exit 0`,
         const end = part.indexOf('\n');
         const pem = part.slice(end + 1);
         if (!pem.includes('BEGIN CERTIFICATE')) return [];
-        return [{ path: part.slice(0, end), until: new Date(new X509Certificate(pem).validTo) }];
+        return [{ path: part.slice(0, end), until: new Date(validTo(pem)) }];
       }),
 };
 

@@ -12,18 +12,20 @@ export function configApi(version: string): ConfigApi {
 
 /** The file for `kubeadm init`, and for single phases of it. */
 export function initConfig(input: InitInput): string {
-  return yamlText(configApi(input.settings.version).init(input));
+  // What holds a secret is made once, and not kept.
+  const isSecret = input.token !== undefined || input.certificateKey !== undefined;
+  return configApi(input.settings.version)
+    .init(input)
+    .map(isSecret ? textOf : sameText)
+    .join('---\n');
 }
 
 /** The file for `kubeadm join`. */
 export function joinConfig(input: JoinInput): string {
-  return yamlText([configApi(input.settings.version).join(input)]);
+  return textOf(configApi(input.settings.version).join(input));
 }
 
 // Go's YAML readers follow 1.1, where `no`, `on` and 0644 are not strings unless quoted.
-const documentText = lately(
-  (document: KubeadmDocument) => stringify(document, { version: '1.1', lineWidth: 0 }),
-  JSON.stringify,
-);
+const textOf = (document: KubeadmDocument): string => stringify(document, { version: '1.1', lineWidth: 0 });
 
-const yamlText = (documents: readonly KubeadmDocument[]): string => documents.map(documentText).join('---\n');
+const sameText = lately(textOf, JSON.stringify);

@@ -59,6 +59,7 @@ export type {
   SshSettings,
   VarsSource,
 } from './inventory/types.ts';
+export { answersApart, kindOf } from './joint.ts';
 export { lately } from './lately.ts';
 export { patiently } from './patience.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
@@ -128,6 +129,6 @@ export { precondition } from './resources/precondition.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { isSecret, redact, reveal, type Secret, secret } from './secret.ts';
 export { readSealed, writeSealed } from './secrets/index.ts';
-export { lines, quote, type Script, type ShellValue, sh } from './sh.ts';
+export { type Joint, lines, quote, type Script, type ShellValue, sh } from './sh.ts';
 export { sideBySide } from './side-by-side.ts';
 export { closest, didYouMean } from './suggest.ts';

@@ -13,3 +13,12 @@ export function kindOf<Item extends object>(
     return question;
   };
 }
+
+/** Of answers that each end in `MARK` `CODE;`. One that has failed has no answer: it is asked again alone, and tells why. */
+export function answersApart(out: Buffer, mark: string, count: number): readonly (Buffer | undefined)[] | undefined {
+  const pieces = out.toString('latin1').split(new RegExp(`${mark}(\\d+);`));
+  if (pieces.length !== 2 * count + 1) return undefined;
+  return Array.from({ length: count }, (_, i) =>
+    pieces[2 * i + 1] === '0' ? Buffer.from(pieces[2 * i] ?? '', 'latin1') : undefined,
+  );
+}

@@ -1,6 +1,4 @@
 import { createHash } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Composer, Parser } from 'yaml';
 import {
   type AnyResource,
   type Change,
@@ -14,6 +12,7 @@ import {
 } from '../index.ts';
 import { both } from './ask-hosts.ts';
 import { apiOf, healthyControlPlane, initCandidate, type Whereabouts } from './control-planes.ts';
+import { documentsIn, inTurns } from './documents.ts';
 import { adminConf } from './paths.ts';
 import { definitionsServed } from './rollout.ts';
 
@@ -114,31 +113,4 @@ async function apply(
         ]),
     manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
   );
-}
-
-/** The documents of a manifest, in YAML 1.1, as Kubernetes itself reads it. Each is read when it is asked for. */
-export function* documentsOf(text: string): Generator<unknown, void> {
-  for (const document of new Composer({ version: '1.1' }).compose(new Parser().parse(text))) {
-    const value: unknown = document.toJS();
-    if (value !== null) yield value;
-  }
-}
-
-const known = new WeakMap<Buffer, Promise<readonly unknown[]>>();
-
-/** A role that is foreseen is given the same answer again when it runs: it is read once. */
-function documentsIn(answer: Buffer): Promise<readonly unknown[]> {
-  const documents = known.get(answer) ?? inTurns(answer.toString('utf8'));
-  known.set(answer, documents);
-  return documents;
-}
-
-/** A manifest can take a tenth of a second, in which other hosts would wait. */
-async function inTurns(text: string): Promise<readonly unknown[]> {
-  const read: unknown[] = [];
-  for (const document of documentsOf(text)) {
-    read.push(document);
-    await nextTurn();
-  }
-  return read;
 }

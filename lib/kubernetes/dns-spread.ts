@@ -1,5 +1,6 @@
-import { type Change, planned, type Resource, sh, sideBySide } from '../index.ts';
+import { type Change, planned, type Resource, sh } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { readRows, rowsOf, sharing } from './listing.ts';
 
 /** Where the cluster's DNS runs, and where it could. */
 export interface DnsPlaces {
@@ -20,9 +21,11 @@ export const dnsSpreadLater = (): Resource<undefined> => planned(kind, id, chang
 
 const annotation = 'konverge/dns-spread';
 const ready = '{.status.conditions[?(@.type=="Ready")].status}';
-const nodesAndTried = `jsonpath={range .items[?(@.kind=="Node")]}{.metadata.name}|${ready}|{.spec.unschedulable}{"\\n"}{end}{"@@\\n"}{range .items[?(@.metadata.name=="coredns")]}{.metadata.annotations.${annotation}}{end}`;
-const podsTemplate =
-  'jsonpath={range .items[*]}{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}{"\\n"}{end}';
+const template = [
+  rowsOf('Node', `{.metadata.name}|${ready}|{.spec.unschedulable}`),
+  `{range .items[?(@.metadata.name=="coredns")]}{.metadata.annotations.${annotation}}{end}{"\\n"}`,
+  rowsOf('Pod', '{.metadata.labels.k8s-app}|{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}'),
+].join('{"@@\\n"}');
 
 /**
  * The pods of CoreDNS are not all on one Node, as they are when only that one had a network when they were made. One of them is
@@ -30,14 +33,16 @@ const podsTemplate =
  * it comes back to the same Node, that is the cluster's wish: it is tried once for the Nodes that there are. `verify` tells.
  */
 export function dnsSpread(api: ApiServer): Resource<DnsPlaces> {
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows: template };
   return {
     kind,
     id,
     probe: {
-      script: sideBySide(sh`${defineKubectl(api)}
-nodes=$(k -n kube-system get nodes,deployments -o ${nodesAndTried}) || exit 1
-pods=$(k -n kube-system get pods -l k8s-app=kube-dns -o ${podsTemplate}) || exit 1
-printf '%s\n' "$nodes" @@ "$pods"`),
+      script: sharing(
+        listing,
+        sh`${readRows(listing)}
+printf '%s\n' "$rows"`,
+      ),
       parse: (out) => placesIn(out.toString('utf8')),
     },
     diff: (places) => (isTogether(places) && places.tried !== namesOf(places) ? changes : []),
@@ -66,7 +71,9 @@ function placesIn(text: string): DnsPlaces {
   const rows = (lines: readonly string[]): readonly (readonly string[])[] => lines.map((line) => line.split('|'));
   return {
     nodes: rows(nodes).flatMap(([name = '', is, isCordoned]) => (is === 'True' && isCordoned !== 'true' ? [name] : [])),
-    pods: rows(pods).flatMap(([name = '', node = '', deleted = '']) => (deleted === '' ? [{ name, node }] : [])),
+    pods: rows(pods).flatMap(([app, name = '', node = '', deleted = '']) =>
+      app === 'kube-dns' && deleted === '' ? [{ name, node }] : [],
+    ),
     tried,
   };
 }

@@ -1,7 +1,7 @@
 /** What kubeadm-init, kubeadm-join and the roles after them share. No role of its own. */
 export { type Answer, askHosts, both, ifReachable, othersOf, reachOf } from './ask-hosts.ts';
 export { caCertHash } from './ca-hash.ts';
-export { applyFromOne, type ClusterManifest, documentsOf } from './cluster-manifest.ts';
+export { applyFromOne, type ClusterManifest } from './cluster-manifest.ts';
 export { type ClusterWitness, clusterWitness } from './cluster-witness.ts';
 export { configMapHas } from './config-map.ts';
 export {
@@ -19,6 +19,7 @@ export {
 } from './control-planes.ts';
 export { type Decision, decide, type JoinStep, memberOf, type Witnesses } from './decide.ts';
 export { dnsSpread, dnsSpreadLater } from './dns-spread.ts';
+export { documentsOf } from './documents.ts';
 export { type DrainOptions, drainable, drained, drainOutlook } from './drain/drained.ts';
 export { type Cordon, cordonReturned } from './drain/lease.ts';
 export { type EndpointState, endpointOpen, endpointReady, endpointState } from './endpoint.ts';
@@ -59,6 +60,7 @@ export {
 } from './kubeadm/settings.ts';
 export { validated } from './kubeadm/validated.ts';
 export { type ApiServer, defineKubectl, definePeek, kubeletWell } from './kubectl.ts';
+export { readRows, rowsOf, sharing } from './listing.ts';
 export { type NodeView, nodeRows, nodesTemplate, nodeTemplate, parseNode } from './node-view.ts';
 export {
   adminConf,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { cordonAnnotation } from './drain/lease.ts';
+import { rowsOf } from './listing.ts';
 
 /** What a Node object says, as far as joining and verifying need it. */
 export interface NodeView {
@@ -30,7 +31,7 @@ const fields = [
 /** kubectl -o value for one Node: one line, fields parted by `|`. jsonpath, since a whole Node is 15 KiB of JSON. */
 export const nodeTemplate = `jsonpath=${fields.join('|')}`;
 /** The same for each Node in a list, within a template: other kinds may be in it too. */
-export const nodeRows = `{range .items[?(@.kind=="Node")]}${fields.join('|')}{"\\n"}{end}`;
+export const nodeRows = rowsOf('Node', fields.join('|'));
 export const nodesTemplate = `jsonpath=${nodeRows}`;
 
 const condition = z.object({ type: z.string(), status: z.string() });

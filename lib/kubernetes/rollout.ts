@@ -1,5 +1,6 @@
-import { gate, type Resource, sh } from '../index.ts';
+import { gate, type Resource, type Script, sh } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { readRows, rowsOf, sharingProbe } from './listing.ts';
 
 const established = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Established")].status} {end}`;
 
@@ -19,6 +20,8 @@ export function definitionsServed(names: readonly string[], api: ApiServer): Res
   };
   return gate('the resource definitions are served', {
     until: sh`${defineKubectl(api)}
+if ( ${discovered(names, api)}
+); then exit 0; fi
 is=$(printf %s ${JSON.stringify(asked)} | k get --ignore-not-found -o ${established} -f -) || exit 1
 left=
 for name in ${names}; do
@@ -29,6 +32,21 @@ done
     mend: 'look at `kubectl describe crd` of the one that is named',
   });
 }
+
+/**
+ * Exits 0 when the API lists each of these `plural.group` in the preferred version of its group, as it does once they are established:
+ * a few lines by curl, where kubectl fetches every definition with its whole schema.
+ */
+const discovered = (names: readonly string[], { address, port }: ApiServer): Script => sh`group=
+for name in ${names}; do
+  if [ "\${name#*.}" != "$group" ]; then
+    group=\${name#*.} apis=${`https://${address}:${port}/apis`}
+    served=$(peek "$apis/$group?pretty=false") || exit 1
+    served=\${served#*'"preferredVersion":{"groupVersion":"'}
+    served=$(peek "$apis/\${served%%'"'*}?pretty=false") || exit 1
+  fi
+  case $served in *'"name":"'"\${name%%.*}"'"'*) ;; *) exit 1 ;; esac
+done`;
 
 interface Rollout {
   readonly namespace: string;
@@ -50,37 +68,36 @@ const counts = [
 
 /** Waits until the controller of each workload has seen its latest version and every pod of it is up to date and available. */
 export function rolledOut({ namespace, workloads, seconds, mend }: Rollout, api: ApiServer): Resource<unknown> {
-  const items = workloads.map((what) => {
-    const [kind, name] = what.split('/');
-    const type = kind === 'daemonset' ? 'DaemonSet' : 'Deployment';
-    return { apiVersion: 'apps/v1', kind: type, metadata: { name, namespace } };
-  });
-  return gate(`${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`, {
-    until: sh`${defineKubectl(api)}
-state=$(printf %s ${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })} |
-  k get -o ${`jsonpath={range .items[*]}${counts}{"\\n"}{end}`} -f -) || exit 1
-printf '%s\n' "$state" | {
-  code=0
+  const titles = workloads.map((what) =>
+    what.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
+  );
+  const rows = rowsOf('DaemonSet', counts) + rowsOf('Deployment', counts);
+  const listing = { api, namespace, kinds: ['daemonsets', 'deployments'], rows };
+  const until = sh`${readRows(listing)}
+done_with() {
   while IFS=, read -r what generation observed wished updated available; do
-    [ "$generation" = "$observed" ] && [ "\${wished:-0}" -gt 0 ] && [ "$wished" = "$updated" ] && [ "$wished" = "$available" ] && continue
+    [ "$what" = "$1" ] || continue
+    [ "$generation" = "$observed" ] && [ "\${wished:-0}" -gt 0 ] && [ "$wished" = "$updated" ] && [ "$wished" = "$available" ] && return
     echo "$what: generation $generation, observed $observed; wished \${wished:-0}, updated \${updated:-0}, available \${available:-0}"
-    code=1
+    return 1
   done
-  exit $code
-}`,
-    seconds,
-    mend,
-  });
+  echo "there is no $1 in" ${namespace}
+  return 1
+}
+code=0
+for title in ${titles}; do printf '%s\n' "$rows" | done_with "$title" || code=1; done
+exit $code`;
+  const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
+  return sharingProbe(listing, gate(id, { until, seconds, mend }));
 }
 
 /** Waits until every Node that is registered is Ready, which it becomes by its network. */
 export function nodesReady(seconds: number, api: ApiServer): Resource<unknown> {
-  return gate('every Node is Ready', {
-    until: sh`${defineKubectl(api)}
-state=$(k get nodes --no-headers) || exit 1
-waiting=$(printf '%s\n' "$state" | grep -v ' Ready') && { printf '%s\n' "$waiting"; exit 1; }
-[ -n "$state" ]`,
-    seconds,
-    mend: 'look at `kubectl describe node` of one of them, and at the pods of the network plugin',
-  });
+  const ready = '.status.conditions[?(@.type=="Ready")]';
+  const rows = rowsOf('Node', `{.metadata.name}: Ready={${ready}.status} {${ready}.reason}`);
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
+  const until = sh`${readRows(listing)}
+! printf '%s\n' "$rows" | grep -v ': Ready=True '`;
+  const mend = 'look at `kubectl describe node` of one of them, and at the pods of the network plugin';
+  return sharingProbe(listing, gate('every Node is Ready', { until, seconds, mend }));
 }

@@ -1,4 +1,3 @@
-import { parseAllDocuments } from 'yaml';
 import { type Context, patiently, pkg, refused, type Script, sh } from '../../lib/index.ts';
 import {
   apiOf,
@@ -20,7 +19,7 @@ import { certificateFor, missingNames } from './certificate.ts';
 import { type Look, lookAt } from './look.ts';
 import { podAsWished } from './pod-as-wished.ts';
 import { podChanges } from './pods.ts';
-import { otherIdentity, withSettings } from './recorded.ts';
+import { clusterConfigurationIn, otherIdentity, withSettings } from './recorded.ts';
 import type { ControlPlaneConfigVars } from './vars.ts';
 
 export async function configureControlPlane(context: Context, vars: ControlPlaneConfigVars): Promise<void> {
@@ -48,8 +47,7 @@ function configOf({ host, inventory }: Context, vars: ControlPlaneConfigVars): s
 
 /** @throws Refused where the vars say another cluster */
 function withRecorded({ recorded }: Look, config: string): string {
-  const documents = parseAllDocuments(config).map((document): Readonly<Record<string, unknown>> => document.toJS());
-  const wished = documents.find(({ kind }) => kind === 'ClusterConfiguration') ?? {};
+  const wished = clusterConfigurationIn(config);
   const others = otherIdentity(recorded, wished);
   if (others.length > 0) {
     throw refused(`the vars say another cluster than this one: ${others.join('; ')}`, {

@@ -1,6 +1,7 @@
-import { parse, parseDocument } from 'yaml';
+import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import type { Change } from '../../lib/index.ts';
+import { type Change, lately } from '../../lib/index.ts';
+import { documentsOf } from '../../lib/kubernetes/index.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({
@@ -26,7 +27,7 @@ const ofTheBeginning = /^--initial-cluster(?:-state)?$/;
  * how long it may take to start: that is how long the kubeadm that wrote it was told to wait.
  */
 export function traits(text: string): ReadonlyMap<string, string> {
-  const { containers, volumes, ...pod } = manifest.parse(parse(text)).spec;
+  const { containers, volumes, ...pod } = manifest.parse(documentsOf(text)[0]).spec;
   const [{ command, volumeMounts, startupProbe: _patience, ...rest }] = containers;
   const found = new Map<string, string>();
   const say = (name: string, value: string): unknown =>
@@ -45,11 +46,13 @@ export function traits(text: string): ReadonlyMap<string, string> {
   return found;
 }
 
+const traitsOf = lately(traits);
+
 /** What differs, in words. Pure. */
 export function podChanges(have: string, wished: string): readonly Change[] {
   // As it mostly is. YAML takes its time: four pods, on each control plane.
   if (have === wished) return [];
-  const [old, fresh] = [have === '' ? new Map<string, string>() : traits(have), traits(wished)];
+  const [old, fresh] = [have === '' ? new Map<string, string>() : traitsOf(have), traitsOf(wished)];
   return [...new Set([...old.keys(), ...fresh.keys()])]
     .filter((name) => old.get(name) !== fresh.get(name))
     .map((name) => ({ path: name, from: old.get(name), to: fresh.get(name) }));
@@ -58,7 +61,7 @@ export function podChanges(have: string, wished: string): readonly Change[] {
 /** `wished`, with what `have` says of how the member of etcd began. */
 export function asItBegan(wished: string, have: string): string {
   const begun = manifest
-    .parse(parse(have))
+    .parse(documentsOf(have)[0])
     .spec.containers[0].command.filter((word) => ofTheBeginning.test(flagOf(word)));
   const document = parseDocument(wished, { version: '1.1' });
   const path = ['spec', 'containers', 0, 'command'];

@@ -14,7 +14,7 @@ export const networkManifest = defineRole({
     ...((text === undefined) === (source === undefined)
       ? [{ message: 'the manifest is given twice, or not at all', mend: 'give either text or source' }]
       : []),
-    ...(text === undefined || [...documentsOf(text)].length > 0
+    ...(text === undefined || documentsOf(text).length > 0
       ? []
       : [{ message: 'the manifest holds nothing', mend: 'see what its file holds' }]),
   ],

@@ -1,12 +1,14 @@
-import { type Probe, sh, sideBySide } from '../../lib/index.ts';
+import { type Probe, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
-  defineKubectl,
   imageVersion,
   type Machine,
   type NodeView,
   nodeRows,
   parseNode,
+  readRows,
+  rowsOf,
+  sharing,
 } from '../../lib/kubernetes/index.ts';
 
 /** One pod of kube-system. */
@@ -39,15 +41,17 @@ const podFields = [
   '{.status.containerStatuses[*].state.running.startedAt}',
   '{.status.containerStatuses[0].image}',
 ].join('|');
-/** One kubectl for both: starting it is most of what a question costs. */
-const template = `jsonpath=${nodeRows}{"@@\\n"}{range .items[?(@.kind=="Pod")]}${podFields}{"\\n"}{end}`;
+const rows = `${nodeRows}{"@@\\n"}${rowsOf('Pod', podFields)}`;
 
 export function clusterState(api: ApiServer): Probe<ClusterState> {
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'pods'], rows };
   return {
-    script: sideBySide(sh`${defineKubectl(api)}
-state=$(k -n kube-system get nodes,pods -o ${template}) || exit 1
-printf '%s\n' "$state" @@
-date -u +%FT%TZ`),
+    script: sharing(
+      listing,
+      sh`${readRows(listing)}
+printf '%s\n' "$rows" @@
+date -u +%FT%TZ`,
+    ),
     parse(out) {
       const [nodes = '', pods = '', now = ''] = out.toString('utf8').split(/^@@\n/m);
       return {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
-import { defineKubectl } from '../../lib/kubernetes/index.ts';
+import { defineKubectl, definitionsServed } from '../../lib/kubernetes/index.ts';
 import { sh } from '../../lib/sh.ts';
 import { runOn } from '../resources/harness.ts';
 import { sandbox } from '../resources/package-sandbox.ts';
@@ -14,6 +14,13 @@ import { sandbox } from '../resources/package-sandbox.ts';
 const folder = mkdtempSync(join(tmpdir(), 'peek-'));
 const at = (name: string): string => join(folder, name);
 let server: Server;
+const discovery = new Map<string, object>([
+  [
+    '/apis/x.org?pretty=false',
+    { versions: [{ groupVersion: 'x.org/v2' }], preferredVersion: { groupVersion: 'x.org/v1' } },
+  ],
+  ['/apis/x.org/v1?pretty=false', { resources: [{ name: 'pools' }, { name: 'peers' }] }],
+]);
 
 /** Signed by the test's own CA; certificate and key in one file, as the kubelet keeps them. */
 function certificate(name: string): string {
@@ -59,8 +66,9 @@ beforeAll(async () => {
   server = createServer(options, ({ url, socket }, response) => {
     const asker =
       socket instanceof TLSSocket && socket.authorized ? String(socket.getPeerCertificate().subject.CN) : 'nobody';
-    response.statusCode = url === '/readyz' ? 200 : 500;
-    response.end(`ok, ${asker}`);
+    const listed = discovery.get(url ?? '');
+    response.statusCode = url === '/readyz' || listed !== undefined ? 200 : 500;
+    response.end(JSON.stringify(listed) ?? `ok, ${asker}`);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
@@ -71,13 +79,29 @@ afterAll(() => {
 
 const port = (): number => z.object({ port: z.number() }).parse(server.address()).port;
 
-it('an API server is asked by curl as the kubelet; where that gives no good answer kubectl is asked', async () => {
+async function node() {
   const host = await sandbox();
   await host.inside(sh`mkdir -p /etc/kubernetes/pki /var/lib/kubelet/pki
 cp ${at('ca')} /etc/kubernetes/pki/ca.crt
 cp ${at('kubelet.pem')} /var/lib/kubelet/pki/kubelet-client-current.pem
 printf '#!/bin/sh\necho kubectl is asked\n' >/usr/bin/kubectl
 chmod 755 /usr/bin/kubectl`);
+  return host;
+}
+
+it('definitions that the API lists are served; of others kubectl must say so', async () => {
+  const host = await node();
+  const served = async (...names: readonly string[]): Promise<string> => {
+    const { script } = definitionsServed(names, { address: '127.0.0.1', port: port() }).probe;
+    return (await runOn('dash', script, host)).stdout.toString().trim();
+  };
+  expect(await served('pools.x.org', 'peers.x.org')).toBe('yes');
+  expect(await served('pools.x.org', 'pool.x.org')).toBe('no');
+  expect(await served('pools.x.org', 'peers.y.org')).toBe('no');
+});
+
+it('an API server is asked by curl as the kubelet; where that gives no good answer kubectl is asked', async () => {
+  const host = await node();
   const ask = (path: string) =>
     runOn(
       'dash',

@@ -44,6 +44,7 @@ test.each([
   [{}, 'the manifest is given twice, or not at all'],
   [{ text, source: { urls: ['https://x.test/y'], sha256 } }, 'the manifest is given twice, or not at all'],
   [{ text: '# nothing\n' }, 'holds nothing'],
+  [{ text: 'a: 1\n---\nb:\n    c: 1\n  d: 2\n' }, 'the manifest is no YAML'],
 ])('refused before the first connection: %j', (vars, why) => {
   const [mn01] = inventory;
   if (mn01 === undefined) throw new Error('no mn01');

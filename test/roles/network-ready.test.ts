@@ -16,8 +16,7 @@ async function run(
 ) {
   const made = world({
     hosts: inventory,
-    answer: (_, script) =>
-      script.includes('unfinished init') ? host : script.includes('k8s-app=kube-dns') ? dns : 'no',
+    answer: (_, script) => (script.includes('unfinished init') ? host : script.includes('labels.k8s-app') ? dns : 'no'),
   });
   return (await made.run(networkReady({ workloads }), on, { check })).said();
 }
@@ -33,7 +32,7 @@ test('the first healthy control plane waits for all; nobody does under --check',
 });
 
 test('CoreDNS, which began on the first Node, is spread before its rollout is waited for', async () => {
-  const dns = 'mn01|True|\nwn01|True|\n@@\n\n@@\ncoredns-a|mn01|\ncoredns-b|mn01|\n';
+  const dns = 'mn01|True|\nwn01|True|\n@@\n\n@@\nkube-dns|coredns-a|mn01|\nkube-dns|coredns-b|mn01|\n';
   const spread = 'mn01: coredns on more than one Node';
   expect(await run('mn01', ['deployment/coredns'], { dns })).toEqual([
     'mn01: gate every Node is Ready',

@@ -108,7 +108,7 @@ describe.each(shells)('%s', (shell) => {
     const wished = { namespace: 'kube-system', workloads, seconds: 1, mend: '' };
     const { script } = rolledOut(wished, { address: '10.0.0.11', port: 6443 }).probe;
     const said = `Deployment/calico-typha,1,1,2,2,2\\nDaemonSet/calico-node,${state}\\n`;
-    const kubectl = `grep -q '"kind":"DaemonSet","metadata":{"name":"calico-node"' && printf '${said}'`;
+    const kubectl = `printf 'Deployment/another,2,1,1,0,0\\n${said}'`;
     const { stdout } = await runOn(shell, script, { path: [await standIns({ kubectl })] });
     expect(stdout.toString().trim()).toBe(yes);
   });

@@ -4,6 +4,7 @@ export { checkCluster } from './checks/index.ts';
 export { hasMember, isExternal } from './etcd.ts';
 export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
+export { isControlPlane, isWorker } from './nodes.ts';
 export { releasesTable } from './releases-table.ts';
 export {
   type ClusterVars,

@@ -92,6 +92,7 @@ export type {
 } from './resources/contract.ts';
 export type { Arch, Facts, NetworkInterface, OsFamily } from './resources/facts/facts.ts';
 export { oldestRelease } from './resources/facts/os.ts';
+export { pullImages } from './resources/image.ts';
 export {
   absent,
   archive,
@@ -126,6 +127,7 @@ export { otherVersion } from './resources/packages/package.ts';
 export { aptRivals, dnfRivals, rivalry } from './resources/packages/repo-rivals.ts';
 export { planned } from './resources/planned.ts';
 export { precondition } from './resources/precondition.ts';
+export { startedAfter } from './resources/services/service-state.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { isSecret, redact, reveal, type Secret, secret } from './secret.ts';
 export { readSealed, writeSealed } from './secrets/index.ts';

@@ -1,6 +1,15 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook } from 'konverge';
-import { certifiesKubelets, hasNetwork, isExternal, networkSteps, saysOfKubelets, settingsOf } from 'konverge/cluster';
+import {
+  certifiesKubelets,
+  hasNetwork,
+  isControlPlane,
+  isExternal,
+  isWorker,
+  networkSteps,
+  saysOfKubelets,
+  settingsOf,
+} from 'konverge/cluster';
 import {
   backupSchedule,
   buildkit,
@@ -42,6 +51,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
   ({ all, group }) => {
     const to = settingsOf(group);
     const nodes = group('controlPlane', 'workers');
+    const images = kubeImages.for(to.kubeImages);
     return [
       play('Every host is fit for it', all, [preflight.for(to.preflight)]),
 
@@ -68,11 +78,11 @@ export const site = playbook<typeof inventory, 'etcd'>(
         buildkit.for(to.buildkit),
       ]),
 
-      play('Every host has the programs and images of Kubernetes', nodes, [
+      play('Every host has the programs of Kubernetes, control planes its images', nodes, [
         kubePackages.for(to.kubePackages),
         // After the packages: kubernetes-cni, which they require, puts its own files in the same place.
         cniPlugins.for(to.cniPlugins),
-        kubeImages.for(to.kubeImages),
+        images.when(isControlPlane),
       ]),
 
       play('The API server has one address', group('controlPlane'), [
@@ -80,8 +90,10 @@ export const site = playbook<typeof inventory, 'etcd'>(
         keepalived.for(to.keepalived),
       ]),
 
-      // One at a time: etcd takes one new member at a time, and each must vote before the next comes.
-      play('The cluster exists', group('controlPlane'), [kubeadmInit.for(to.kubeadmInit)], { serial: 1 }),
+      // Nobody waits for the images of workers: they come while the first control plane starts.
+      play('The cluster exists', nodes, [kubeadmInit.for(to.kubeadmInit).when(isControlPlane), images.when(isWorker)], {
+        oneByOne: group('controlPlane'),
+      }),
       // One first: a field that a kubelet does not know must not stop them all. Who joins later gets them when he does.
       play('Kubelets are set as today', nodes, [kubeletConfig.for(to.kubeletConfig).when(saysOfKubelets)], {
         serial: [1, '100%'],
@@ -89,6 +101,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
       }),
       // It starts on each host that joins.
       play('It gets its network', group('controlPlane'), [kubeProxyConfig.for(to.kubeProxyConfig), ...networkSteps]),
+      // etcd takes one new member at a time, and each must vote before the next comes.
       play('Every host is in it', nodes, [kubeadmJoin.for(to.kubeadmJoin)], { oneByOne: group('controlPlane') }),
       // Whose new flags do not work gets the old ones back, and nobody else gets them.
       play('Control planes are set as today', group('controlPlane'), [controlPlaneConfig.for(to.controlPlaneConfig)], {

@@ -1,5 +1,6 @@
 import { podFindings } from '../../roles/verify/index.ts';
 import { isNode } from '../etcd.ts';
+import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { type ClusterAnswer, type ClusterHost, reached, type Sight } from './look.ts';
 import { type Finding, say } from './shape.ts';
@@ -8,7 +9,7 @@ import { type Finding, say } from './shape.ts';
 export function apiFindings(sight: Sight, vars: ClusterVars): readonly Finding[] {
   const { cluster, hosts } = sight;
   if (cluster === undefined) {
-    const wanted = hosts.some(({ groups }) => groups.includes('controlPlane'));
+    const wanted = hosts.some(isControlPlane);
     return wanted ? [say('error', 'api', 'no API server is ready: of Nodes, pods and versions nothing is known')] : [];
   }
   if ('error' in cluster) return [say('error', 'api', `the API did not say all: ${cluster.error.message}`)];

@@ -1,6 +1,7 @@
 import type { HostView } from '../../lib/index.ts';
 import { etcdFindings, lagOf, nameOf } from '../../lib/kubernetes/index.ts';
 import { hasMember } from '../etcd.ts';
+import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { apiFindings } from './api-findings.ts';
 import { hostFindings } from './host-findings.ts';
@@ -26,7 +27,7 @@ export function findingsOf(sight: Sight): readonly Finding[] {
 
 function vipFindings({ hosts, looks }: Sight, { vars }: HostView<ClusterVars>): readonly Finding[] {
   const holders = hosts.filter(({ name }) => reached(looks, name)?.holdsVip).map(({ name }) => name);
-  if (holders.length === 1 || !hosts.some(({ groups }) => groups.includes('controlPlane'))) return [];
+  if (holders.length === 1 || !hosts.some(isControlPlane)) return [];
   const { vip } = vars.cluster.endpoint;
   const message =
     holders.length === 0

@@ -1,5 +1,6 @@
 import type { Eyes } from '../../lib/index.ts';
 import { lagOf, leaderOf } from '../../lib/kubernetes/index.ts';
+import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { findingsOf } from './findings.ts';
 import { firstCertificate, lookAround, reached, type Sight } from './look.ts';
@@ -15,7 +16,7 @@ export function describe(sight: Sight): Status {
   const { hosts, looks, at, backup, drift } = sight;
   const findings = [...findingsOf(sight)];
   const said = sight.cluster !== undefined && 'said' in sight.cluster ? sight.cluster.said : undefined;
-  const controlPlanes = hosts.filter(({ groups }) => groups.includes('controlPlane'));
+  const controlPlanes = hosts.filter(isControlPlane);
   return {
     schema: 1,
     cluster: hosts[0]?.vars.cluster.name ?? '',

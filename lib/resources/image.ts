@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
 import { sh } from '../sh.ts';
 import type { Resource, Writer } from './contract.ts';
-import { runStaged, type Stages } from './staged-run.ts';
+import { runStaged, type Stage, type Stages } from './staged-run.ts';
 
 export interface ImageOptions {
   /** containerd's namespace; the kubelet's is `k8s.io`, the default */
@@ -36,7 +36,7 @@ fi
       parse: (out) => ({ present: out.toString().split('\n').includes(name) }),
     },
     diff: ({ present }) => (present ? [] : [{ path: 'image', to: name }]),
-    apply: (host) => pull(host, name, namespace),
+    apply: (host) => pullImages(host, [name], { namespace }),
     needs: { images: async () => [name] },
   };
 }
@@ -56,33 +56,63 @@ export function imageName(ref: string): string {
   return digest === undefined ? `${full}:${tag ?? 'latest'}` : `${full}@${digest}`;
 }
 
+/** All that a control plane needs, and no burden for a registry. */
+const atOnce = 8;
+
+/**
+ * For the apply of a resource: afterwards containerd holds these images. They are pulled side by side, so one is unpacked while the
+ * next is on its way. @throws CommandFailed as `image`, of the first that failed, when those beside it have ended
+ */
+export async function pullImages(
+  host: Writer,
+  refs: readonly string[],
+  { namespace = kubeletNamespace }: ImageOptions = {},
+): Promise<void> {
+  const names = [...new Set(refs.map(imageName))];
+  for (let i = 0; i < names.length; i += atOnce) await pull(host, names.slice(i, i + atOnce), namespace);
+}
+
+/** The exit code when the first image fails; the next one for the second, and so on. */
+const notPulled = 72;
+
 /**
  * crictl pulls exactly as the kubelet will: through the CRI plugin with its own configuration. Where there is none (or the
  * namespace is another), ctr does it with the same folder of mirrors; the CRI plugin notices the new image by itself.
  */
-async function pull(host: Writer, name: string, namespace: string): Promise<void> {
+async function pull(host: Writer, names: readonly string[], namespace: string): Promise<void> {
   const script = sh`
 [ -S ${socket} ] || exit 70
 command -v ctr >/dev/null || command -v crictl >/dev/null || exit 71
-if [ ${namespace} = ${kubeletNamespace} ] && command -v crictl >/dev/null; then
-  ${crictl} pull ${name} || exit 72
-else
-  set --
-  if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d; fi
-  ctr -n ${namespace} images pull "$@" ${name} || exit 72
-fi`;
-  await runStaged(host, script, stages(name), { what: `pull ${name}`, timeout: 1800 });
+pull() {
+  if [ ${namespace} = ${kubeletNamespace} ] && command -v crictl >/dev/null; then exec ${crictl} pull "$1"; fi
+  if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
+  exec ctr -n ${namespace} images pull "$@"
+}
+pulls= code=${notPulled}
+for name in ${names}; do pull "$name" & pulls="$pulls $!"; done
+for each in $pulls; do
+  wait "$each" || { wait; exit $code; }
+  code=$((code + 1))
+done`;
+  const what = `pull ${names.length > 1 ? `${names.length} images` : names.join('')}`;
+  await runStaged(host, script, stages(names), { what, timeout: 1800 * names.length });
 }
 
-const stages = (name: string): Stages => ({
+const stages = (names: readonly string[]): Stages => ({
   70: {
-    message: `${name} cannot be pulled: containerd does not run on this host`,
+    message: `${names.join(', ')} cannot be pulled: containerd does not run on this host`,
     mend: 'start containerd first (role containerd); journalctl -u containerd says why it does not',
     touched: false,
   },
-  71: { message: `${name} cannot be pulled: the host has neither crictl nor ctr`, mend: 'install one', touched: false },
-  72: {
-    message: `${name} cannot be pulled`,
-    mend: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
+  71: {
+    message: `${names.join(', ')} cannot be pulled: the host has neither crictl nor ctr`,
+    mend: 'install one',
+    touched: false,
   },
+  ...Object.fromEntries(names.map((name, i) => [notPulled + i, failed(name)])),
+});
+
+const failed = (name: string): Stage => ({
+  message: `${name} cannot be pulled`,
+  mend: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
 });

@@ -1,23 +1,26 @@
-import { type AnyResource, lately, precondition, type Resource, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, lately, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import { parseDump, type Setting } from './config.ts';
 
 const settingsIn = lately(parseDump);
 
-/** What containerd would run with, all imported files and defaults included; undefined = our own file is still to be written. */
+/** What containerd would run with, all imported files and defaults included; undefined = it was not asked. */
 type Effective = ReadonlyMap<string, string> | undefined;
 
 /**
  * containerd, asked itself, has all of these settings and has not disabled its CRI plugin. Another file that `config` imports, or
- * its `extra`, may say otherwise, and then somebody must decide.
+ * its `extra`, may say otherwise, and then somebody must decide. It is not asked while our own file is still to be written, nor
+ * where `isKnown` exits 0.
  */
 export function effectiveConfig(
   program: string,
   config: Pick<AnyResource, 'id' | 'evidence'>,
   wished: readonly Setting[],
+  isKnown: Script = sh`false`,
 ): Resource<Effective> {
   return precondition('effective', 'containerd config', {
     probe: {
       script: sh`
+if ${isKnown}; then exit 0; fi
 have=$(sha256sum 2>/dev/null <${config.id})
 [ -x ${program} ] && [ "\${have%% *}" = ${config.evidence?.digest ?? ''} ] || exit 0
 echo '# of our own file'

@@ -5,9 +5,11 @@ import {
   file,
   gate,
   noConflictingPackages,
+  type Script,
   service,
   sh,
   sourceFor,
+  startedAfter,
   unit,
 } from '../../lib/index.ts';
 import { runcPath } from '../runc/index.ts';
@@ -18,6 +20,7 @@ import { hostsToml, registryProblems } from './registries.ts';
 import { type ContainerdVars, containerdVars } from './vars.ts';
 
 const program = '/usr/local/bin/containerd';
+const configPath = '/etc/containerd/config.toml';
 
 /**
  * Afterwards containerd of exactly this archive runs, with a configuration that Kubernetes can work with, and answers.
@@ -66,12 +69,21 @@ export const containerd = defineRole({
       ...registryFiles(context, vars),
       config,
       daemon,
-      effectiveConfig(program, config, essentials(version, vars.sandboxImage)),
+      effectiveConfig(program, config, essentials(version, vars.sandboxImage), confirmedBefore(vars)),
       service('containerd.service', { enabled: true, running: true, restartOn: [programs, config, daemon] }),
       criAnswers,
     );
   },
 });
+
+/**
+ * To ask containerd is the dearest question to a host. It was asked before we last started it, and has the same to say while program and
+ * file are the same and no other file has a word: `extra` may import some, and containerd 2 reads conf.d by itself.
+ */
+const confirmedBefore = ({ extra }: ContainerdVars): Script =>
+  extra.trim() === ''
+    ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter('containerd.service', [program, configPath])}`
+    : sh`false`;
 
 function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3) {
   const { sandboxImage, restrictOomScoreAdj, extra } = vars;
@@ -82,7 +94,7 @@ function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3)
     registryFolder,
     runcPath,
   };
-  return file('/etc/containerd/config.toml', {
+  return file(configPath, {
     content: template(`config-v${version}.toml.ejs`, data),
     validate: (candidate) => sh`${program} --config ${candidate} config dump >/dev/null`,
     backup: true,

@@ -1,4 +1,4 @@
-import { image, imageName, KonvergeError, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { imageName, KonvergeError, pullImages, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 
 export interface KubeImagesWish {
   readonly version: string;
@@ -33,11 +33,13 @@ export function kubeImagesHeld(wish: KubeImagesWish): Resource<KubeImagesState> 
       if (state.wanted !== undefined) return missing(state).map((ref) => ({ path: ref, to: 'pulled' }));
       return [state.held.length === 0 ? all : { ...all, dependsOn: 'which of them kubeadm wants' }];
     },
-    async apply(host, _state, seen) {
+    async apply(host) {
       const what = 'kubeadm config images list';
       const state = question.parse((await host.run(question.script, { what })).stdout);
       if (state.wanted === undefined) throw cannotSay(state, what);
-      for (const ref of missing(state)) await image(ref).apply(host, { present: false }, seen);
+      // The first brings the layers that they have in common: side by side, ctr would unpack these once for each.
+      await pullImages(host, missing(state).slice(0, 1));
+      await pullImages(host, missing(state).slice(1));
     },
     needs: {
       images: async ({ output }) => {

@@ -12,7 +12,9 @@ export const kubeImages = defineRole({
   vars: kubeImagesVars,
   async run({ ensure, host, inventory }, vars) {
     const controlPlanes = controlPlanesOf(inventory, vars.controlPlaneGroup);
-    const config = initConfig({ settings: vars, machine: { name: host.name, address: host.address }, controlPlanes });
+    // Images do not depend on the machine, and with the same one all hosts are asked the same.
+    const [machine = host] = controlPlanes;
+    const config = initConfig({ settings: vars, machine, controlPlanes });
     await ensure(
       kubeImagesHeld({
         version: vars.version,

@@ -2,8 +2,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { image, imageName } from '../../lib/resources/image.ts';
-import { converge, type Surroundings, shells, tempFolder } from './harness.ts';
+import { image, imageName, pullImages } from '../../lib/resources/image.ts';
+import { converge, localWriter, type Surroundings, shells, tempFolder } from './harness.ts';
 import { settles } from './settles.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
@@ -39,6 +39,7 @@ echo "\${0##*/} $*" >>${folder}/log
 case " $* " in
 *' ls '*) for last; do :; done; last=\${last#name==?}; grep -Fx "\${last%?}" ${folder}/images 2>/dev/null;;
 *' inspecti '*) for last; do :; done; grep -Fx "$last" ${folder}/images;;
+*meeting*) for i in $(seq 100); do [ $(grep -c meeting ${folder}/log) -lt 2 ] || exit 0; sleep 0.05; done; exit 1;;
 *missing*) echo 'not found' >&2; exit 1;;
 *' pull '*) for last; do :; done; echo "$last" >>${folder}/images;;
 esac
@@ -79,6 +80,19 @@ describe('on a host', () => {
     const both = await host(['ctr', 'crictl'], true);
     await converge('dash', image('pause:3.9', { namespace: 'buildkit' }), both);
     expect(await both.log()).toMatch(/^ctr -n buildkit images pull/m);
+  });
+
+  test.each(shells)('several are pulled at the same time, each once, however many, %s', async (shell) => {
+    const here = await host(['crictl'], true);
+    // Each of the first two ends only when the other has begun.
+    const refs = ['meeting:1', 'meeting:2', 'x:0', ...Array.from({ length: 9 }, (_, i) => `x:${i}`)];
+    await pullImages(localWriter(shell, here), refs);
+    expect((await here.log()).match(/ pull /g)).toHaveLength(11);
+  });
+
+  test.each(shells)('of several the one that fails is named, %s', async (shell) => {
+    const pulled = pullImages(localWriter(shell, await host(['crictl'], true)), ['a', 'missing', 'b']);
+    await expect(pulled).rejects.toMatchObject({ message: 'docker.io/library/missing:latest cannot be pulled' });
   });
 
   test('says why it cannot', async () => {

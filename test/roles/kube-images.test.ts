@@ -53,7 +53,8 @@ describe('kube-images', () => {
     const box = await host();
     const wish = await images();
     expect(await converge(shell, wish, box.surroundings)).toHaveLength(7);
-    expect(await held(box)).toEqual(
+    expect((await held(box))[0]).toContain('kube-apiserver');
+    expect((await held(box)).toSorted()).toEqual(
       [
         'kube-apiserver:v1.29.6',
         'kube-controller-manager:v1.29.6',
@@ -62,7 +63,9 @@ describe('kube-images', () => {
         'coredns:v1.11.1',
         'pause:3.9',
         'etcd:3.5.12-0',
-      ].map((name) => `registry.example.internal/k8s/${name}`),
+      ]
+        .map((name) => `registry.example.internal/k8s/${name}`)
+        .toSorted(),
     );
     expect(await converge(shell, wish, box.surroundings)).toEqual([]);
     expect(await readFile(join(box.memory, 'config'), 'utf8')).toContain('kubeadm.k8s.io/v1beta3');

@@ -44,6 +44,13 @@ export function serviceProbe(unit: string, paths: readonly string[]): Probe<Serv
 
 const noteOf = (unit: string): string => `${notesFolder}/${unit}`;
 
+/**
+ * Exits 0 when `service` has started the unit, and none of these files has been changed or replaced since: by their ctime, which
+ * nobody can set back (inode(7)). A file that is not there has been.
+ */
+export const startedAfter = (unit: string, files: readonly string[]): Script =>
+  sh`[ -z "$(find -H ${files} -prune -cnewer ${noteOf(unit)} 2>/dev/null || echo unknown)" ]`;
+
 interface Asked {
   readonly unit: string;
   readonly paths: readonly string[];

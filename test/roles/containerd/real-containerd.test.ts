@@ -81,7 +81,9 @@ it('config.toml of containerd 2 is TOML', async () => {
 describe('on a machine', () => {
   const source = () =>
     release({
-      'bin/containerd': shellProgram(`exec ${join(realContainerd(), 'containerd')} "$@"`),
+      'bin/containerd': shellProgram(
+        `[ ! -e /etc/says-otherwise ] || exec echo nothing\nexec ${join(realContainerd(), 'containerd')} "$@"`,
+      ),
       'bin/containerd-shim-runc-v2': shellProgram(':'),
       'bin/ctr': shellProgram('echo "io.containerd.grpc.v1    cri    linux/amd64    ok    "'),
       'bin/containerd-stress': shellProgram(':'),
@@ -106,6 +108,23 @@ describe('on a machine', () => {
       'file /etc/containerd/config.toml',
       'service containerd.service',
     ]);
+  });
+
+  it.each<[string, string, string | undefined]>([
+    ['its file was written since', '', '/etc/containerd/config.toml'],
+    ['its program was', '', '/usr/local/bin/containerd'],
+    ['there is a conf.d', '', '/etc/containerd/conf.d/more.toml'],
+    ['the vars have extra', '[debug]\n  level = "info"', undefined],
+  ])('containerd is asked again only when %s', async (_, extra, written) => {
+    const host = await machine();
+    const step = containerd({ ...vars, source: await source(), extra });
+    await applied(host, step);
+    await host.put('/etc/says-otherwise', '');
+    if (written !== undefined) {
+      await applied(host, step);
+      await host.put(written, (await host.get(written)) ?? '');
+    }
+    await expect(applied(host, step)).rejects.toThrow('effective configuration is not what Kubernetes needs');
   });
 
   it('what containerd cannot read never takes the place of a good config.toml', async () => {

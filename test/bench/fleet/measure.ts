@@ -63,6 +63,8 @@ export async function measure(folder: string, { hosts, shift, dead, flags }: Way
   });
   const code = await new Promise((resolve) => program.on('close', resolve));
   const wall = (performance.now() - began) / 1000;
+  if (last.trim() === '')
+    throw new Error(`site.ts in ${folder} ended with ${String(code)} before its run began: see above`);
   const { recap } = ending.parse(JSON.parse(last.trim()));
   const lost = recap.filter(({ unreachable }) => unreachable).length;
   if (lost !== dead || (code !== 0 && dead === 0)) {

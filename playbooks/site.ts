@@ -90,7 +90,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
         keepalived.for(to.keepalived),
       ]),
 
-      // Nobody waits for the images of workers: they come while the first control plane starts.
+      // Workers need their images only to join: they come while the first control plane starts.
       play('The cluster exists', nodes, [kubeadmInit.for(to.kubeadmInit).when(isControlPlane), images.when(isWorker)], {
         oneByOne: group('controlPlane'),
       }),

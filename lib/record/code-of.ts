@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { contentOf } from '../content-of.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const isInstalled = house.includes('/node_modules/');
@@ -66,15 +67,6 @@ function filesOf(folder: string): readonly string[] {
     return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   } catch {
     return [];
-  }
-}
-
-/** Hundreds of small files: read one after the other they take a third of the time that promises take. */
-function contentOf(path: string): Buffer | undefined {
-  try {
-    return readFileSync(path);
-  } catch {
-    return undefined;
   }
 }
 

@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod, ParsedKey } from 'ssh2';
+import { contentOf } from '../../content-of.ts';
 import { unreachable } from '../../errors.ts';
 import { reveal, type Secret } from '../../secret.ts';
 import type { ConnectOptions } from '../target.ts';
@@ -77,15 +77,6 @@ async function readKey(file: string, options: ConnectOptions, known?: Secret<str
   // What is no key that ssh2 knows, it passes over by itself.
   if (!isLocked) return { kind: 'usable', file, key: text };
   return { kind: 'locked', file, why: `the passphrase that was given does not open the key file ${file}` };
-}
-
-/** Of ssh's default keys most are not there, for each of hundreds of hosts: that is told sooner than a promise is made. */
-function contentOf(file: string): Buffer | undefined {
-  try {
-    return existsSync(file) ? readFileSync(file) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 // ssh2 takes a dead agent for the end of the whole login; so it is asked first.

@@ -45,7 +45,7 @@ export function serviceProbe(unit: string, paths: readonly string[]): Probe<Serv
 const noteOf = (unit: string): string => `${notesFolder}/${unit}`;
 
 /**
- * Exits 0 when `service` has started the unit, and none of these files has been changed or replaced since: by their ctime, which
+ * Exits 0 when `service` has last started or otherwise changed the unit, and none of these files has been changed or replaced since: by their ctime, which
  * nobody can set back (inode(7)). A file that is not there has been.
  */
 export const startedAfter = (unit: string, files: readonly string[]): Script =>

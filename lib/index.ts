@@ -122,6 +122,7 @@ export {
   timezone,
   unit,
 } from './resources/index.ts';
+export { manifestDocuments } from './resources/manifests/documents.ts';
 export { noConflictingPackages } from './resources/packages/conflicting.ts';
 export { otherVersion } from './resources/packages/package.ts';
 export { aptRivals, dnfRivals, rivalry } from './resources/packages/repo-rivals.ts';

@@ -17,7 +17,7 @@ const deepest = 200;
 export type YamlOptions = ParseOptions & SchemaOptions & { readonly merge?: boolean };
 
 /** Every document of the text. What is wrong with one is in its `errors`: nothing is thrown, whatever the text. */
-export function yamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
+function yamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
   const composer = new Composer({ version: '1.2', logLevel: 'error', ...options });
   return [...composer.compose(tokensOf(text, options.lineCounter), true, text.length)];
 }

@@ -1,36 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import {
-  boolYaml11Tag,
-  CORE_SCHEMA,
-  defineScalarTag,
-  intCoreTag,
-  intYaml11Tag,
-  loadAll,
-  mergeTag,
-  YAMLException,
-} from 'js-yaml';
-import { badInput } from '../index.ts';
-
-// By js-yaml: `yaml`, which keeps lines and comments for what people edit, takes four times as long, and a manifest has thousands of lines.
-
-/** As Go reads it (sigs.k8s.io/yaml): `yes`, 0644 and `<<` of YAML 1.1, but 12:30 and 2020-01-01 are texts. */
-const schema = CORE_SCHEMA.withTags(
-  boolYaml11Tag,
-  mergeTag,
-  defineScalarTag(intYaml11Tag.tagName, {
-    ...intYaml11Tag,
-    resolve: (text, ...more) => (/[:o]/.test(text) ? intCoreTag : intYaml11Tag).resolve(text, ...more),
-  }),
-);
+import { manifestDocuments } from '../index.ts';
 
 /** The documents of a manifest, as kubectl reads them; empty ones are left out. @throws BadInput when it is no YAML */
-export const documentsOf = (text: string): readonly unknown[] => [...oneByOne(text)].flat();
+export const documentsOf = (text: string): readonly unknown[] => [...manifestDocuments(text)];
 
 /** The same, and other hosts need not wait for more than one of them. */
 export async function inTurns(text: string): Promise<readonly unknown[]> {
   const read: unknown[] = [];
-  for (const documents of oneByOne(text)) {
-    read.push(...documents);
+  for (const document of manifestDocuments(text)) {
+    read.push(document);
     await nextTurn();
   }
   return read;
@@ -43,43 +21,4 @@ export function documentsIn(answer: Buffer): Promise<readonly unknown[]> {
   const documents = known.get(answer) ?? inTurns(answer.toString('utf8'));
   known.set(answer, documents);
   return documents;
-}
-
-/** `---` at the beginning of a line is never content: YAML 1.2 §9.1.2. */
-function* oneByOne(text: string): Generator<readonly unknown[], void> {
-  let line = 1;
-  for (const part of text.split(/^(?=---\s)/m)) {
-    const documents = load(part, line);
-    if (part.includes('&') && isEndless(documents)) {
-      throw badInput(`the manifest's aliases (*name) stand for themselves or for far too much, from line ${line} on`, {
-        mend: 'write out what they stand for',
-      });
-    }
-    yield documents;
-    line += part.split('\n').length - 1;
-  }
-}
-
-function load(text: string, firstLine: number): readonly unknown[] {
-  try {
-    // json: of a key that stands twice the last one counts.
-    return loadAll(text, { schema, json: true }).filter((document) => document !== null);
-  } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
-    // Not as its cause: that quotes the text, and a manifest may hold Secrets.
-    const line = firstLine + (error.mark?.line ?? 0);
-    throw badInput(`the manifest is no YAML: ${error.reason}, at line ${line}`, { mend: 'correct it there' });
-  }
-}
-
-/** More values than an API server takes bytes for one object. */
-const mostValues = 3_000_000;
-
-function isEndless(whole: object): boolean {
-  const values: unknown[] = [whole];
-  for (const value of values) {
-    if (values.length > mostValues) return true;
-    if (typeof value === 'object' && value !== null) for (const below of Object.values(value)) values.push(below);
-  }
-  return false;
 }

@@ -150,7 +150,7 @@ test('a list wished where something else is', () => {
 });
 
 test.each([
-  ['kind: [', 'not YAML'],
+  ['kind: [', 'is no YAML'],
   ['a: 1', 'not a Kubernetes object'],
   ['---\n---\n', 'it holds no object'],
   [`${wishes}\n---\n${wishes}`, 'it holds Namespace edge twice'],
@@ -230,4 +230,9 @@ describe('on a host', () => {
     expect(edge().probe.parse(Buffer.from('there is no kubectl\n')).problem).toBe('there is no kubectl');
     expect(() => edge().probe.parse(Buffer.from(''))).toThrow('the host answered nothing');
   });
+});
+
+test('a text means what it means to kubectl', () => {
+  const text = 'apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { hostPID: yes, defaultMode: 0644 }\n';
+  expect(kubeObjects(text)[0]?.['spec']).toEqual({ hostPID: true, defaultMode: 0o644 });
 });

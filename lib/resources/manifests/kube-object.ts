@@ -1,7 +1,6 @@
-import { LineCounter } from 'yaml';
 import { z } from 'zod';
 import { badInput } from '../../errors.ts';
-import { yamlDocuments, yamlValue } from '../../yaml.ts';
+import { manifestDocuments } from './documents.ts';
 
 /** What every Kubernetes object has (API conventions, "Objects"). */
 export interface KubeObject {
@@ -30,7 +29,7 @@ const list = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z
 
 /** Kubernetes objects out of YAML (any number of documents) or of values; lists are taken apart, empty ones left out. */
 export function kubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
-  return (typeof documents === 'string' ? fromYaml(documents) : documents).flatMap((document) => {
+  return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
     if (document === null || document === undefined) return [];
     const many = list.safeParse(document);
     if (many.success) return kubeObjects(many.data.items);
@@ -39,18 +38,6 @@ export function kubeObjects(documents: string | readonly unknown[]): readonly Ku
     throw badInput(`not a Kubernetes object: ${z.prettifyError(one.error)}`, {
       said: JSON.stringify(document).slice(0, 300),
       mend: 'give it apiVersion, kind and metadata.name',
-    });
-  });
-}
-
-function fromYaml(text: string): readonly unknown[] {
-  const lineCounter = new LineCounter();
-  return yamlDocuments(text, { lineCounter }).map((document) => {
-    const [error] = document.errors;
-    if (error === undefined) return yamlValue(document);
-    const { line, col } = lineCounter.linePos(error.pos[0]);
-    throw badInput(`not YAML: ${error.message}, at line ${line}, column ${col}`, {
-      mend: 'correct it there; of a template: see what is put into it',
     });
   });
 }

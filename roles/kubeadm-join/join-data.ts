@@ -1,5 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { command, output, planned, type Resource, reveal, type Secret, secret, sh } from '../../lib/index.ts';
+import {
+  type Change,
+  output,
+  planned,
+  type Resource,
+  reveal,
+  type Secret,
+  secret,
+  sh,
+  type Writer,
+} from '../../lib/index.ts';
 import {
   type ApiServer,
   adminConf,
@@ -48,17 +58,11 @@ trap 'rm -rf "$d"' EXIT
 trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
 cat >"$d/config.yaml" || exit 1
 kubeadm init phase upload-certs --upload-certs --skip-certificate-key-print --config "$d/config.yaml" >/dev/null </dev/null`;
-  const self: Resource<undefined> = {
-    kind: 'kubeadm-certs',
-    id: `certificates for ${joining}`,
-    probe: { script: sh`:`, parse: () => undefined },
-    // Encrypted with a key made for this join, so whatever lies there is of no use: it is done each time, once.
-    diff: (_state, seen) => (seen.changed(self) ? [] : [{ path: 'certificates', to: 'uploaded, encrypted' }]),
-    async apply(host) {
-      await host.run(run, { stdin: Buffer.from(text), what: 'kubeadm init phase upload-certs', timeout: 120 });
-    },
-  };
-  return self;
+  const changes = [{ path: 'certificates', to: 'uploaded, encrypted' }];
+  // Encrypted with a key made for this join, so whatever lies there is of no use.
+  return doneOnce('kubeadm-certs', `certificates for ${joining}`, changes, (host) =>
+    host.run(run, { stdin: Buffer.from(text), what: 'kubeadm init phase upload-certs', timeout: 120 }),
+  );
 }
 
 /** The token of a join, and the uploaded certificates, are of no use to anybody any more. `token` undefined: not made yet. */
@@ -73,14 +77,29 @@ export function joinDataRevoked(
   if (token === undefined) return planned('command', id, changes);
   // The id is the public half of a token.
   const secrets = [`bootstrap-token-${reveal(token).slice(0, 6)}`, ...(withCertificates ? ['kubeadm-certs'] : [])];
-  return command(id, {
-    changes,
-    unless: sh`${defineKubectl(via)}
-left=$(k -n kube-system get secret ${secrets} --ignore-not-found -o name) && [ -z "$left" ]`,
-    // kubeadm-certs is owned by a token of two hours that exists only to be its clock.
-    run: sh`${defineKubectl(via)}
-clock=$(k -n kube-system get secret ${secrets} --ignore-not-found \
-  -o 'jsonpath={.items[*].metadata.ownerReferences[*].name} {.metadata.ownerReferences[*].name}')
-k -n kube-system delete secret ${secrets} $clock --ignore-not-found`,
-  });
+  // kubeadm-certs is owned by a token of two hours that exists only to be its clock.
+  const clock = sh`$(k -n kube-system get secret kubeadm-certs --ignore-not-found -o 'jsonpath={.metadata.ownerReferences[*].name}')`;
+  const run = sh`${defineKubectl(via)}
+k -n kube-system delete secret ${secrets} ${withCertificates ? clock : sh``} --ignore-not-found`;
+  // Nobody asks before or after: this run has made them, and kubectl waits until they are gone. All who join queue up at this host.
+  return doneOnce('command', id, changes, (host) => host.run(run, { what: id }));
+}
+
+/** What has no state to ask for: it is done each time, once. */
+function doneOnce(
+  kind: string,
+  id: string,
+  changes: readonly Change[],
+  work: (host: Writer) => Promise<unknown>,
+): Resource<undefined> {
+  const self: Resource<undefined> = {
+    kind,
+    id,
+    probe: { script: sh`:`, parse: () => undefined },
+    diff: (_state, seen) => (seen.changed(self) ? [] : changes),
+    async apply(host) {
+      await work(host);
+    },
+  };
+  return self;
 }

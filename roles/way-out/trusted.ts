@@ -20,11 +20,13 @@ const places = {
 export function trusted({ os }: Pick<Facts, 'os'>, authorities: string | undefined): readonly AnyResource[] {
   const { folder, update, list } = places[os.family];
   const path = `${folder}/konverge.crt`;
+  // In an image that was built reproducibly all files have one time.
+  const asShipped = sh`{ [ -e ${list} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${list} ]; }`;
   return [
     authorities === undefined ? absent(path) : file(path, { content: `${authorities.trim()}\n` }),
     command('list of trusted authorities', {
       // A file that came, changed or went has made the folder younger than the list.
-      unless: sh`[ ! -d ${folder} ] || [ ${list} -nt ${folder} ]`,
+      unless: sh`[ ! -d ${folder} ] || [ ${list} -nt ${folder} ] || ${asShipped}`,
       run: sh`${update} >/dev/null && touch ${list}`,
     }),
   ];

@@ -54,6 +54,15 @@ test('a unit is loaded, whatever was there, and the second run finds nothing to 
   expect(await outcomesOf(states, { content })).toEqual(wished);
 });
 
+test('a new unit is loaded, and no other with it', async () => {
+  const it = await withSystemd({ [`${brought}/other.service`]: content });
+  const said = async (script: Script) => (await runOn('dash', script, it.surroundings)).stdout.toString().trim();
+  await said(sh`systemctl start other; echo '# edited' >>${brought}/other.service`);
+  await converge('dash', unit('new.service', { content }), it.surroundings);
+  expect(await said(sh`systemctl start new && systemctl is-active new`)).toBe('active');
+  expect(await said(sh`systemctl show --value -p NeedDaemonReload other`)).toBe('yes');
+});
+
 test('a drop-in is loaded, whoever has masked the unit', async () => {
   expect(await outcomesOf(masks, limits)).toEqual(masks.map(([name]) => [name, 'loaded', 'no', '7', []]));
 });

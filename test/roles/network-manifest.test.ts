@@ -20,7 +20,7 @@ async function run(on: string, vars: Parameters<typeof networkManifest>[0], foun
     answer(_, script) {
       if (script.includes('unfinished init')) return hostSays.controlPlane;
       if (script.includes('get --ignore-not-found -o json')) return nothingThere(script);
-      if (script.includes('sha256sum <"$p"')) return 'absent\n';
+      if (script.includes('sha256sum <')) return 'absent\n';
       return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? found : 'no';
     },
   });

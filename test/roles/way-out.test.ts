@@ -89,3 +89,12 @@ it('the host trusts an authority of the operator’s as long as the vars name it
   await reached(box, {});
   expect(await said()).toBe('');
 });
+
+it('the list of authorities of an image whose files all have one time is left alone, until their folder changes', async () => {
+  const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
+  const folder = '/usr/local/share/ca-certificates';
+  await runOn('dash', sh`touch -d @1700000000 ${folder} /etc/ssl/certs/ca-certificates.crt`, box.surroundings);
+  expect(await reached(box, {})).toEqual([]);
+  await runOn('dash', sh`touch ${folder}`, box.surroundings);
+  expect(await reached(box, {})).toEqual([expect.stringContaining('list of trusted authorities')]);
+});

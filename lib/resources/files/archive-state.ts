@@ -1,6 +1,7 @@
 import { type Script, sh } from '../../sh.ts';
 import type { Change } from '../contract.ts';
 import { octal } from './ownership.ts';
+import { defineSumOf } from './sum.ts';
 
 export interface InstalledFile {
   readonly sha256: string | undefined;
@@ -21,14 +22,17 @@ export interface ArchiveState {
 /** Inode, size and time of change of each file, to the nanosecond; GNU stat(1) has that, others print something else. */
 export const identities = (paths: readonly string[]): Script => sh`stat -c 'stat %i %s %.9Z %n' ${paths} 2>/dev/null`;
 
+/** Defines `sums FILE…`. Regular files alone: nobody may ever write to a pipe. */
+const defineSums = sh`${defineSumOf}
+sums() { for each; do [ -f "$each" ] && sum=$(sum_of "$each") && printf '%s  %s\n' "$sum" "$each"; done; }`;
+
 /**
- * The receipt: `archive SHA256`, then what sha256sum(1) and stat(1) said of the members right after they were installed.
+ * The receipt: `archive SHA256`, then the sums of the members, as sha256sum(1) lists them, and what stat(1) said right after they were installed.
  * Reading 150 MB at every run to find nothing is a waste: a file whose inode, size and time of change are those of the
  * receipt is unaltered (whatever writes to it moves the last), and only the others are summed again, as git's index does.
  */
 export const archiveProbe = (receipt: string, paths: readonly string[]): Script => sh`
-# Nobody may ever write to a pipe.
-sums() { for each; do if [ -f "$each" ]; then sha256sum "$each"; fi; done; }
+${defineSums}
 kept=
 if [ -f ${receipt} ]; then kept=$(cat ${receipt}); fi
 printf '%s\n\n--\n' "$kept"

@@ -115,7 +115,7 @@ while [ $# -gt 0 ]; do
   to=$dir/$2
   ${makeFolders(sh`"\${to%/*}"`)} && ${own({ mode, owner: 'root', group: 'root' }, sh`"$x/$1"`)} && sync "$x/$1" &&
     mv -fT "$x/$1" "$to" || exit 73
-  sha256sum "$to" >>"$r" || exit 73
+  sum=$(sum_of "$to") && printf '%s  %s\n' "$sum" "$to" >>"$r" || exit 73
   ${ownLabel(sh`"$to"`)}
   shift 2
 done`;

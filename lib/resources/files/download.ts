@@ -8,6 +8,7 @@ import { type FileState, parseFile } from './file-state.ts';
 import { makeFolders, ownLabel } from './labels.ts';
 import { inWords, own, ownership, ownershipChanges } from './ownership.ts';
 import { look, typeChange } from './path-state.ts';
+import { defineSumOf } from './sum.ts';
 
 export interface DownloadOptions extends Source {
   /** default 0644 */
@@ -46,8 +47,8 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
   };
 }
 
-// At every run, of all of it: openssl(1) uses what the processor has for that, and is three times as fast as coreutils.
-const checksum = sh`[ ! -f "$p" ] || openssl dgst -sha256 -r <"$p" 2>/dev/null || sha256sum <"$p"`;
+const checksum = sh`${defineSumOf}
+[ ! -f "$p" ] || sum_of "$p"`;
 
 const short = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
 

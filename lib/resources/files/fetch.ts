@@ -3,6 +3,7 @@ import { isSha256 } from '../../fields.ts';
 import { type Script, sh } from '../../sh.ts';
 import type { Source } from '../needs.ts';
 import type { Stages } from '../staged-run.ts';
+import { defineSumOf } from './sum.ts';
 
 export type { Source } from '../needs.ts';
 
@@ -32,13 +33,13 @@ export function checkSource(what: string, { urls, sha256 }: Source): void {
 /**
  * Afterwards the file `$part` (set before) has the wished sha256, or the script has ended with one of `fetchStages`. What an
  * earlier, cut download left in `$part` is continued; bytes with a wrong checksum are thrown away. Each source that fails
- * is named on stderr with the reason. (busybox's wget gets no -T: that option crashes the one of Debian 12.)
+ * is named on stderr with the reason. `sum_of` stays defined. (busybox's wget gets no -T: that option crashes the one of Debian 12.)
  */
 export const fetchScript = ({ urls, sha256, patience = 60 }: Source & Patience): Script => sh`
 want=${sha256}
 touch "$part" || exit 83
 [ -s "$part" ] || rm -f "$part"
-sum_of() { sha256sum <"$1" | cut -c 1-64; }
+${defineSumOf}
 right() { [ -f "$part" ] && [ "$(sum_of "$part")" = "$want" ]; }
 get() {
   if command -v curl >/dev/null 2>&1; then

@@ -45,7 +45,7 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
     async apply(host, state, seen) {
       if (state.masked) await host.run(unmask(name), { what: `systemctl unmask ${name}` });
       await applyFile(host, itself, fileBelow(state), seen);
-      await reload(host, name, path);
+      await makeKnown(host, name, path, dropIn === undefined && state.load === 'not-found');
     },
     ...evidenceOf(itself),
   };
@@ -86,8 +86,10 @@ function loading(ofFile: readonly Change[], state: UnitState, dropIn: string | u
   return [{ path: 'loaded', from, to: 'current' }];
 }
 
-async function reload(host: Writer, name: string, path: string): Promise<void> {
-  const script = sh`systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${name}`;
+/** A unit that is new to systemd is read when it is first asked for: a reload would run all generators and read all units. */
+async function makeKnown(host: Writer, name: string, path: string, isNew: boolean): Promise<void> {
+  const isRead = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${name})" = loaded ]` : sh`false`;
+  const script = sh`${isRead} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${name}; }`;
   const said = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
   if (/^LoadState=masked$/m.test(said)) throw maskedByPackage(name);
   if (!/^LoadState=(bad-setting|error)$/m.test(said)) return;

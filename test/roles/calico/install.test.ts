@@ -33,7 +33,7 @@ async function run(on: string, { hosts, text: found = text, pools = '', check = 
       if (script.includes('unfinished init')) return hosts[name];
       if (script.includes('k get ippools')) return pools;
       if (script.includes('get --ignore-not-found -o json')) return nothingThere(script);
-      if (script.includes('sha256sum <"$p"')) return 'absent\n';
+      if (script.includes('sum_of "$p"')) return 'absent\n';
       return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? found : 'no';
     },
   });

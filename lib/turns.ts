@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 let queue: Promise<void> = Promise.resolve();
@@ -9,4 +10,13 @@ let queue: Promise<void> = Promise.resolve();
 export function ownTurn(): Promise<void> {
   queue = queue.then(() => nextTurn());
   return queue;
+}
+
+/**
+ * Once its reader lets the stream flow, each `data` of it comes in a turn of its own. Else all sockets on which something has come are
+ * read in one turn, and twenty handshakes hold the loop for as long as twenty take.
+ */
+export function readInTurns(stream: Readable): void {
+  // With a listener for `readable` a stream does not flow, and says `data` when it is read.
+  stream.once('resume', () => stream.on('readable', () => void ownTurn().then(() => void stream.read())));
 }

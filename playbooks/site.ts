@@ -51,7 +51,12 @@ export const site = playbook<typeof inventory, 'etcd'>(
   ({ all, group }) => {
     const to = settingsOf(group);
     const nodes = group('controlPlane', 'workers');
-    const images = kubeImages.for(to.kubeImages);
+    // The plugins after the packages: kubernetes-cni, which they require, puts its own files in the same place.
+    const kubernetes = [
+      kubePackages.for(to.kubePackages),
+      cniPlugins.for(to.cniPlugins),
+      kubeImages.for(to.kubeImages),
+    ];
     return [
       play('Every host is fit for it', all, [preflight.for(to.preflight)]),
 
@@ -78,22 +83,20 @@ export const site = playbook<typeof inventory, 'etcd'>(
         buildkit.for(to.buildkit),
       ]),
 
-      play('Every host has the programs of Kubernetes, control planes its images', nodes, [
-        kubePackages.for(to.kubePackages),
-        // After the packages: kubernetes-cni, which they require, puts its own files in the same place.
-        cniPlugins.for(to.cniPlugins),
-        images.when(isControlPlane),
-      ]),
+      play('Control planes have the programs and images of Kubernetes', group('controlPlane'), kubernetes),
 
       play('The API server has one address', group('controlPlane'), [
         haproxy.for(to.haproxy),
         keepalived.for(to.keepalived),
       ]),
 
-      // Workers need their images only to join: they come while the first control plane starts.
-      play('The cluster exists', nodes, [kubeadmInit.for(to.kubeadmInit).when(isControlPlane), images.when(isWorker)], {
-        oneByOne: group('controlPlane'),
-      }),
+      // Workers need them only to join: they come while the first control plane starts.
+      play(
+        'The cluster exists',
+        nodes,
+        [kubeadmInit.for(to.kubeadmInit).when(isControlPlane), ...kubernetes.map((role) => role.when(isWorker))],
+        { oneByOne: group('controlPlane') },
+      ),
       // One first: a field that a kubelet does not know must not stop them all. Who joins later gets them when he does.
       play('Kubelets are set as today', nodes, [kubeletConfig.for(to.kubeletConfig).when(saysOfKubelets)], {
         serial: [1, '100%'],

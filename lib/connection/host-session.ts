@@ -1,13 +1,13 @@
 import { connectionLost, interrupted, KonvergeError, timedOut } from '../errors.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
+import { orAborted } from '../task.ts';
 import { ownTurn } from '../turns.ts';
 import { askJointly } from './ask-jointly.ts';
 import { Keeper } from './keeper.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Job } from './shell/shell.ts';
-import { orAborted } from './shell/task.ts';
 import { sourceOf, type Upload, uploadOf } from './shell/upload.ts';
 import type { Standing } from './standing.ts';
 

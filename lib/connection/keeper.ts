@@ -1,7 +1,7 @@
 import { connectionLost, KonvergeError } from '../errors.ts';
+import { within } from '../task.ts';
 import type { Link } from './link.ts';
 import type { Orphan } from './shell/orphan.ts';
-import { within } from './shell/task.ts';
 import {
   type Footing,
   firstFooting,

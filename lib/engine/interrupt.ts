@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../errors.ts';
 import type { Fleet } from './fleet.ts';
@@ -20,8 +21,8 @@ export interface Stop {
   requested(): boolean;
   /** as a first Ctrl-C would */
   request(): void;
-  /** Rejects when nothing that still goes on may be waited for any longer. */
-  readonly abandoned: Promise<never>;
+  /** Aborted when nothing that still goes on may be waited for any longer. */
+  readonly abandoned: AbortSignal;
   /** Gives the signals back. */
   done(): void;
 }
@@ -36,11 +37,9 @@ const graceMs = 1000;
  */
 export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) => void): Stop {
   let count = 0;
-  let abandon: (error: KonvergeError) => void = () => undefined;
-  const abandoned = new Promise<never>((_, reject) => {
-    abandon = reject;
-  });
-  abandoned.catch(() => undefined);
+  const abandon = new AbortController();
+  // Every host that is at work listens.
+  setMaxListeners(0, abandon.signal);
   const signal = (): void => {
     count += 1;
     if (count === 1) return tell('stopping: every host finishes what it is at; Ctrl-C again stops it there');
@@ -49,7 +48,7 @@ export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) =
     // A session that cannot be interrupted is closed with the others when the run ends.
     void Promise.allSettled(fleet.opened().map((session) => session.interrupt()))
       .then(() => sleep(graceMs))
-      .then(() => abandon(interrupted('stopped on request', { mend: 'the same command goes on from here' })));
+      .then(() => abandon.abort(interrupted('stopped on request', { mend: 'the same command goes on from here' })));
   };
   const hangUp = (): void => {
     if (count === 0) signal();
@@ -60,7 +59,7 @@ export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) =
     request: () => {
       count = Math.max(count, 1);
     },
-    abandoned,
+    abandoned: abandon.signal,
     done: () => {
       process.off('SIGINT', signal).off('SIGTERM', signal).off('SIGHUP', hangUp);
     },

@@ -6,9 +6,9 @@ import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { count } from '../report/duration.ts';
 import { failureText } from '../report/failure.ts';
+import { isSameData } from '../same-data.ts';
 import { withOrigin } from './caller.ts';
 import { rehearse } from './rehearse.ts';
-import { isSameData } from './same-data.ts';
 import { stepsFor } from './select-plays.ts';
 
 export interface PreparedStepOn {

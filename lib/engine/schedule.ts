@@ -2,6 +2,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { asKonvergeError, type KonvergeError } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import { batches, tooManyFailed } from '../select/batches.ts';
+import { orAborted } from '../task.ts';
 import { ownTurn } from '../turns.ts';
 import type { RunState } from './context.ts';
 import { lookAhead, type Now } from './foresee.ts';
@@ -14,8 +15,8 @@ export type Consent = 'run' | 'skip' | 'quit';
 /** A run under way: what all its plays share, and the hosts it has lost. */
 export interface Run extends RunState {
   readonly forks: number;
-  /** rejects when the operator will not wait for a role's end */
-  readonly abandoned: Promise<never>;
+  /** aborted when the operator will not wait for a role's end */
+  readonly abandoned: AbortSignal;
   readonly lost: Set<string>;
   fail(host: string, play: string | undefined, error: KonvergeError): void;
   /** with `--step`: what the operator says of this role */
@@ -50,8 +51,8 @@ async function runPlay(run: Run, now: Now, hosts: readonly HostView[]): Promise<
   const isFatal = (): boolean => anyErrorsFatal && hosts.some(({ name }) => run.lost.has(name));
   const lanes = await Promise.all([
     // They keep one slot among them: else each would wait behind all the others.
-    limit(() => runBatches(run, now, batches(single, 1), { limit: pLimit(1), isFatal })),
-    runBatches(run, now, batches(others, serial), { limit, isFatal }),
+    limit(() => runBatches(run, now, batches(single, 1), { limit: pLimit(1), isFatal, beside: 0 })),
+    runBatches(run, now, batches(others, serial), { limit, isFatal, beside: serial === undefined ? single.length : 0 }),
   ]);
   return lanes.every(Boolean);
 }
@@ -61,6 +62,8 @@ interface Pace {
   readonly limit: LimitFunction;
   /** no batch begins any more */
   readonly isFatal: () => boolean;
+  /** hosts of the other lane that count as part of each batch: an only worker that fails is not all of a play */
+  readonly beside: number;
 }
 
 async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[])[], pace: Pace): Promise<boolean> {
@@ -74,7 +77,7 @@ async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[
       }),
     );
     const failed = batch.filter((host) => run.lost.has(host.name)).length;
-    if (pace.isFatal() || tooManyFailed(failed, batch.length, maxFailPercent)) return false;
+    if (pace.isFatal() || tooManyFailed(failed, batch.length + pace.beside, maxFailPercent)) return false;
   }
   return true;
 }
@@ -83,7 +86,7 @@ async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[
 async function call(run: Run, host: HostView): Promise<void> {
   try {
     run.pause();
-    await Promise.race([run.fleet.open(host.name), run.abandoned]);
+    await orAborted(run.fleet.open(host.name), run.abandoned);
   } catch {}
 }
 
@@ -96,7 +99,7 @@ async function runHost(run: Run, now: Now, host: HostView): Promise<void> {
     run.pause();
     if (run.consent === undefined) await lookAhead(run, now, host);
     for (const step of steps) {
-      await Promise.race([runStep(run, play.title, host, step), run.abandoned]);
+      await orAborted(runStep(run, play.title, host, step), run.abandoned);
       done += 1;
     }
   } catch (error) {

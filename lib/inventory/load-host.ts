@@ -1,4 +1,5 @@
 import { own as ownOf } from '../own.ts';
+import { isSameData } from '../same-data.ts';
 import { isSecret } from '../secret.ts';
 import { asWritten } from './as-written.ts';
 import type { LocatedProblem } from './located-problem.ts';
@@ -22,12 +23,15 @@ export interface Layers<G extends string> {
   readonly overrides: MapTree | undefined;
 }
 
-/** One host with its vars merged and parsed. Hosts of the same groups that have none of their own share theirs, in `byGroups`. */
+/** By the groups of a host and the names of its own vars: what the last such host had of its own in hosts.ts, and all its vars. */
+export type ByGroups<V> = Map<string, { readonly given: unknown; readonly vars: V }>;
+
+/** One host with its vars merged and parsed. Hosts of the same groups that have none of their own, or the same, share theirs. */
 export function loadHost<G extends string, V>(
   { hosts, vars, source }: InventoryDefinition<G, V>,
   name: string,
   { groups, folder, layers, places, overrides }: Layers<G>,
-  byGroups: Map<string, V>,
+  byGroups: ByGroups<V>,
 ): LoadedHost<V> | { readonly problems: readonly LocatedProblem[] } {
   const entry = ownOf(hosts, name) ?? { address: '' };
   const own = [...groups].filter(([, members]) => members.includes(name)).map(([group]) => group);
@@ -36,12 +40,13 @@ export function loadHost<G extends string, V>(
   const stack = [...files, read, mapOf(entry.vars ?? {}, places.of(name)), overrides];
   const base: MapTree = layers.get('all') ?? { kind: 'map', origin: places.file, entries: new Map() };
   const tree = stack.reduce<MapTree>((under, over) => (over === undefined ? under : mergeMaps(under, over)), base);
-  const key = (read?.entries.size ?? 0) + Object.keys(entry.vars ?? {}).length === 0 ? JSON.stringify(own) : undefined;
-  const known = key === undefined ? undefined : byGroups.get(key);
-  const parsed =
-    known === undefined ? parseVars(tree, vars, name, (problem) => withWayOut(problem, source, read)) : { vars: known };
+  const given = entry.vars ?? {};
+  const key = (read?.entries.size ?? 0) === 0 ? JSON.stringify([own, Object.keys(given)]) : undefined;
+  const last = key === undefined ? undefined : byGroups.get(key);
+  const known = isSameData(last?.given, given) ? last : undefined;
+  const parsed = known ?? parseVars(tree, vars, name, (problem) => withWayOut(problem, source, read));
   if ('problems' in parsed) return parsed;
-  if (key !== undefined) byGroups.set(key, parsed.vars);
+  if (key !== undefined) byGroups.set(key, { given, vars: parsed.vars });
   const { address, ssh = {}, become = { method: 'auto' }, local = false, state, patience } = entry;
   const host = { name, address, groups: own, vars: parsed.vars, ssh, become, local };
   const more = { ...(state === undefined ? {} : { state }), ...(patience === undefined ? {} : { patience }) };

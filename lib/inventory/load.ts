@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { type Environment, openerFor } from '../secrets/index.ts';
 import { definitionProblems } from './check-definition.ts';
 import { crossCheck } from './cross-check.ts';
-import { type Layers, type LoadedHost, loadHost, partAt } from './load-host.ts';
+import { type ByGroups, type Layers, type LoadedHost, loadHost, partAt } from './load-host.ts';
 import { inventoryError, type LocatedProblem, problemTexts } from './located-problem.ts';
 import { displayIn, placesIn } from './places.ts';
 import { type ShownVar, shownVars } from './show-vars.ts';
@@ -74,7 +74,7 @@ export async function loadInventory<G extends string, V>(
 function loadHosts<G extends string, V>(definition: InventoryDefinition<G, V>, layers: Layers<G>) {
   const loaded: LoadedHost<V>[] = [];
   const problems: LocatedProblem[] = [];
-  const byGroups = new Map<string, V>();
+  const byGroups: ByGroups<V> = new Map();
   let failed = 0;
   for (const name of Object.keys(definition.hosts)) {
     const found = loadHost(definition, name, layers, byGroups);

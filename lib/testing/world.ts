@@ -72,7 +72,7 @@ const quietly = (
   memory: memoryOf(),
   changed: new WeakSet(),
   forks: 1,
-  abandoned: new Promise(() => {}),
+  abandoned: new AbortController().signal,
   pause: () => {},
   skip: () => {},
 });

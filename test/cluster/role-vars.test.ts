@@ -9,24 +9,26 @@ import { inventories } from './inventories.ts';
 /** `role · hosts`, then what it is told there, a line each: what site.ts makes of the vars of an inventory. */
 async function told(name: string): Promise<readonly string[]> {
   const loaded = await load(inventories[name]);
-  const lines: string[] = [];
+  // By role, in whichever play a host gets it.
+  const roles = new Map<string, Map<string, string[]>>();
   for (const play of site.build(clusterOf(loaded, ['etcd']))) {
     for (const step of play.steps) {
-      const alike = new Map<string, string[]>();
+      const alike = roles.get(step.role) ?? new Map<string, string[]>();
+      roles.set(step.role, alike);
       for (const host of play.hosts.filter((each) => step.isFor(each))) {
         const text = JSON.stringify(step.prepare(host, loaded.hosts).vars, (_, value) =>
           isSecret(value) ? '***' : value,
         );
         alike.set(text, [...(alike.get(text) ?? []), host.name]);
       }
-      for (const [text, hosts] of alike) {
-        const head = `${step.role} · ${hosts.join(' ')} · `;
-        const body = stringify(JSON.parse(text), { lineWidth: 0 }).trimEnd().split('\n');
-        lines.push(...body.map((line) => head + line));
-      }
     }
   }
-  return lines;
+  return [...roles].flatMap(([role, alike]) =>
+    [...alike].flatMap(([text, hosts]) => {
+      const body = stringify(JSON.parse(text), { lineWidth: 0 }).trimEnd().split('\n');
+      return body.map((line) => `${role} · ${hosts.join(' ')} · ${line}`);
+    }),
+  );
 }
 
 test('what each role is told of the ordinary cluster', async () => {

@@ -97,7 +97,7 @@ async function run(plays: readonly Play[], { check = false, memory = memoryOf() 
       lost,
       say,
       changed: new Set(),
-      abandoned: new Promise(() => undefined),
+      abandoned: new AbortController().signal,
       pause: () => undefined,
       skip: () => undefined,
       fail: (host, _, error) => {

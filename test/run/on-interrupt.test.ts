@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { onInterrupt } from '../../lib/engine/interrupt.ts';
+import { orAborted } from '../../lib/task.ts';
 import { shellSession } from './shell-session.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -19,7 +20,7 @@ it('tells what each Ctrl-C does; after the second nobody waits for a role that w
   expect(interrupt).not.toHaveBeenCalled();
   process.emit('SIGINT');
   expect(told[1]).toBe('stopping what runs on the hosts; Ctrl-C again leaves it behind');
-  await expect(stop.abandoned).rejects.toMatchObject({ code: 'Interrupted' });
+  await expect(orAborted(new Promise(() => undefined), stop.abandoned)).rejects.toMatchObject({ code: 'Interrupted' });
   expect(interrupt).toHaveBeenCalledOnce();
   expect(() => process.emit('SIGINT')).toThrow('exit 130');
   expect(exit).toHaveBeenCalledOnce();

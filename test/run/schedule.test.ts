@@ -55,7 +55,7 @@ function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void
       // Each role runs once.
       memory: { ...memoryOf(), isWritten: () => true },
       changed: new Set(),
-      abandoned: new Promise(() => undefined),
+      abandoned: new AbortController().signal,
       pause: () => undefined,
       skip: () => undefined,
       say: (event) => event.type === 'play-start' && log.push(event.play),
@@ -96,9 +96,15 @@ describe('hosts that go one by one', () => {
     expect(turns(await played(['w1'], { anyErrorsFatal: true }, 'w2'))).toBe('turns +m1 -m1');
   });
 
+  it('count among the hosts of the play for its share of failures, but in no batch of the others', async () => {
+    expect(await played(['w1', 'w2'], { maxFailPercent: 40 })).toContain('next');
+    expect(await played(['w1', 'w2'], { maxFailPercent: 39 })).not.toContain('next');
+    expect(await played(['w1'], { serial: 1 })).not.toMatch(/w2|next/);
+  });
+
   it('go on when others fail, unless any error is fatal', async () => {
     expect(turns(await played(['w1']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
-    expect(turns(await played(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3');
+    expect(turns(await played(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
     expect(turns(await played(['w1', 'w2'], { anyErrorsFatal: true }))).toBe('turns +m1 -m1');
   });
 });

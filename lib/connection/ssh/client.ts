@@ -2,7 +2,8 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { NodeSSH } from 'node-ssh';
 import type { AuthHandlerMiddleware, Client } from 'ssh2';
-import { within } from '../shell/task.ts';
+import { within } from '../../task.ts';
+import { readInTurns } from '../../turns.ts';
 import { type ConnectOptions, defaultKeepalive } from '../target.ts';
 import { authentication, credentialsOf } from './credentials.ts';
 import type { SshHost } from './host.ts';
@@ -50,6 +51,7 @@ export async function logIn(context: LoginContext): Promise<SshClient> {
   const sock = await context.openStream().catch((thrown: unknown) => {
     throw failure(thrown);
   });
+  readInTurns(sock);
   try {
     const algorithms = { serverHostKey: preferredAlgorithms(known) };
     const waits = { keepaliveInterval: intervalMs, keepaliveCountMax: count, readyTimeout: timeoutMs };

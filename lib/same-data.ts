@@ -1,4 +1,4 @@
-import { isSecret } from '../secret.ts';
+import { isSecret } from './secret.ts';
 
 /**
  * Nobody who reads them can tell the two apart. Stricter than `isDeepStrictEqual`: the order of keys counts, as it does for a template,

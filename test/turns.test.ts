@@ -1,0 +1,34 @@
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { readInTurns } from '../lib/turns.ts';
+
+test('of streams that have something at the same time, one is read in a turn', async () => {
+  const streams = Array.from({ length: 20 }, () => new PassThrough());
+  const turns: number[] = [];
+  let turn = 0;
+  for (const stream of streams) {
+    readInTurns(stream);
+    stream.on('data', () => turns.push(turn));
+  }
+  await nextTurn();
+  for (const stream of streams) stream.write('x');
+  for (; turns.length < streams.length; turn++) await nextTurn();
+  expect(new Set(turns).size).toBe(streams.length);
+});
+
+test('nothing is lost: neither what came before its reader, nor more than a buffer holds, nor its end', async () => {
+  const stream = new PassThrough();
+  readInTurns(stream);
+  stream.write('first');
+  for (let i = 0; i < 5; i++) await nextTurn();
+  let heard = '';
+  stream.on('data', (chunk: Buffer) => {
+    heard += chunk.toString();
+  });
+  const parts = ['a', 'b', 'c'].map((letter) => letter.repeat(100_000));
+  for (const part of parts) stream.write(part);
+  await once(stream.end(), 'end');
+  expect(heard).toBe(`first${parts.join('')}`);
+});

@@ -39,6 +39,25 @@ export function watchLoop(): () => LoopWatch {
   };
 }
 
+/**
+ * Begins to watch; the answer is the longest turn so far, in milliseconds of processor time. It looks at the end of each turn and
+ * wakes nobody: the timer of `watchLoop` costs a program that mostly waits more than all its work.
+ */
+export function watchTurns(): () => number {
+  let [last, longest] = [threadMs(), 0];
+  const look = (): number => {
+    const now = threadMs();
+    [last, longest] = [now, Math.max(longest, now - last)];
+    return longest;
+  };
+  const eachTurn = (): void => {
+    look();
+    setImmediate(eachTurn).unref();
+  };
+  eachTurn();
+  return look;
+}
+
 /** proc(5), schedstat: nanoseconds that this thread, the one that runs JavaScript, has had a processor. */
 function threadMs(): number {
   const length = readSync(schedstat, line, 0, line.length, 0);

@@ -83,12 +83,13 @@ export const site = playbook<typeof inventory, 'etcd'>(
         buildkit.for(to.buildkit),
       ]),
 
-      play('Control planes have the programs and images of Kubernetes', group('controlPlane'), kubernetes),
-
+      // Who holds it is settled during the next play.
       play('The API server has one address', group('controlPlane'), [
         haproxy.for(to.haproxy),
         keepalived.for(to.keepalived),
       ]),
+
+      play('Control planes have the programs and images of Kubernetes', group('controlPlane'), kubernetes),
 
       // Workers need them only to join: they come while the first control plane starts.
       play(

@@ -154,6 +154,7 @@ test('a unit that does not stay up is a failure that says why', async () => {
   const units = [
     ['[Service]\nExecStart=/bin/false\n', 'did not stay up after its start'],
     ['[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n', 'did not stay up after its start'],
+    ['[Service]\nType=notify\nExecStart=/bin/false\n', 'did not start'],
     ['[Service]\nExecStart=/bin/nothing\n', 'did not stay up after its start'],
     ['[Service]\nType=oneshot\nExecStart=/bin/false\n', 'did not start'],
     ['[Service]\n', 'did not start'],

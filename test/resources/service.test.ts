@@ -308,7 +308,9 @@ describe.each(shells)('with a stand-in for systemd, in %s', (shell) => {
     expect(await converge(shell, service('x', wish(with2)), it.surroundings)).toEqual([]);
     await rm(join(it.memory, 'log'));
     await converge(shell, service('x', { enabled: false, running: false, masked: true }), it.surroundings);
-    expect(await log()).toBe('stop -- x\ndisable --runtime -- x.service\ndisable -- x.service\nmask -- x.service\n');
+    expect(await log()).toBe(
+      'stop -- x\ndisable --runtime --no-reload -- x.service\ndisable -- x.service\nmask -- x.service\n',
+    );
     await rm(join(it.memory, 'log'));
     await converge(shell, service('x', { running: true, masked: false }), it.surroundings);
     expect(await log()).toBe('unmask --runtime -- x.service\nunmask -- x.service\nreset-failed -- x\nstart -- x\n');

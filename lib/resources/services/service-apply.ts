@@ -65,7 +65,7 @@ function applyScript({ unit, todo, state, digests, mustStayUp }: ServiceWork): S
     owed?.how === 'restart' ? restartScript(unit) : sh``,
     owed?.how === 'reload' ? reloadScript(unit) : sh``,
     digests === undefined ? sh`` : noteScript(unit, digests),
-    (running === true || owed !== undefined) && mustStayUp ? staysUp(unit) : sh``,
+    (running === true || owed !== undefined) && mustStayUp ? staysUp(unit, owed?.how === 'reload') : sh``,
   );
 }
 
@@ -85,7 +85,8 @@ fi`;
 }
 
 /** What starts it at each boot, and what does so at this one only; each verb alone leaves the other one. */
-const disable = (id: string): Script => sh`systemctl disable --runtime -- ${id} && systemctl disable -- ${id}`;
+const disable = (id: string): Script =>
+  sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id}`;
 
 const unmaskScript = (unit: string, id: string): Script => sh`
 { ${unmask(id)}; } || refuse 'could not be unmasked'
@@ -117,11 +118,16 @@ mkdir -p ${notesFolder} && printf '%s %s %s\n' "\${invocation:--}" ${digests.res
 mv -f ${path}.new ${path} || refuse 'is as wished, but the note of it could not be written'`;
 }
 
-/** Type=simple counts as started once forked; a program that dies at its first line needs a moment to do so. */
-function staysUp(unit: string): Script {
+/**
+ * Type=simple counts as started once forked; a program that dies at its first line needs a moment to do so. One of Type=notify has
+ * said itself that it is ready, and gets the first moment alone: systemd.service(5). After a reload it need not have said so.
+ */
+function staysUp(unit: string, isReloaded: boolean): Script {
   return sh`
 restarts=$(property NRestarts)
-for moment in 0.2 0.3 0.5; do
+set -- 0.2 0.3 0.5
+${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}
+for moment; do
   sleep "$moment"
   case $(property ActiveState) in
     active | reloading) ;;

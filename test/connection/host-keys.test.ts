@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../lib/connection/index.ts';
 import {
   fingerprint,
@@ -12,6 +12,7 @@ import {
   preferredAlgorithms,
 } from '../../lib/connection/ssh/host-keys.ts';
 import type { SshSettings } from '../../lib/inventory/types.ts';
+import { sh } from '../../lib/sh.ts';
 import { keygen, prepareMachine, type Sshd, startSshd } from './sshd.ts';
 
 let sshd: Sshd;
@@ -63,6 +64,18 @@ describe('host keys', () => {
   it.each(['ed25519', 'ecdsa', 'rsa'])('the one key that is known, %s, is the one that is asked for', async (type) => {
     const file = knownHosts(`${name()} ${publicKey(join(sshd.folder, `host_${type}`))}\n`);
     await expect(attempt({ knownHosts: file })).resolves.toBeUndefined();
+  });
+
+  it('the host is not asked to sign with its other keys', async () => {
+    const log = join(folder, 'sshd.log');
+    const talkative = await startSshd({ config: 'LogLevel DEBUG1', hostKeyTypes: ['ed25519', 'rsa'], log });
+    onTestFinished(() => talkative.remove());
+    const session = await connect(talkative.target());
+    await session.run([sh`true`]);
+    await session.close();
+    const said = readFileSync(log, 'utf8');
+    expect(said).toContain('server_input_channel_req');
+    expect(said).not.toContain('hostkeys-prove');
   });
 
   it('a hashed name is found', async () => {

@@ -74,6 +74,8 @@ export interface SshdOptions {
   readonly hostKeyTypes?: readonly string[];
   /** a /run of its own, and so a lock of its own: several such are several hosts */
   readonly ownRun?: boolean;
+  /** the file that it writes its log to */
+  readonly log?: string;
 }
 
 /** An sshd of our own on a free port of 127.0.0.1, in a folder of its own. */
@@ -81,6 +83,7 @@ export async function startSshd({
   config = '',
   hostKeyTypes = ['ed25519'],
   ownRun = false,
+  log = '/dev/null',
 }: SshdOptions = {}): Promise<Sshd> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-sshd-'));
   const port = await freePort();
@@ -94,7 +97,7 @@ export async function startSshd({
   const knownHosts = join(folder, 'known_hosts');
   writeFileSync(knownHosts, `[127.0.0.1]:${port} ${hostKey}\n`);
   writeFileSync(join(folder, 'sshd_config'), sshdConfig(folder, port, hostKeys, config));
-  let daemon = await launch(folder, port, ownRun);
+  let daemon = await launch(folder, port, ownRun, log);
   const stop = async (): Promise<void> => {
     for (const pid of descendants(daemon.pid ?? 0)) kill(pid);
     daemon.kill('SIGKILL');
@@ -118,7 +121,7 @@ export async function startSshd({
     sessions: () => descendants(daemon.pid ?? 0).filter((pid) => commandOf(pid).startsWith('sshd:')),
     stop,
     async start() {
-      daemon = await launch(folder, port, ownRun);
+      daemon = await launch(folder, port, ownRun, log);
     },
     async remove() {
       await stop();
@@ -153,8 +156,8 @@ function sshdConfig(folder: string, port: number, hostKeys: readonly string[], c
 
 const inOwnRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
 
-async function launch(folder: string, port: number, ownRun: boolean): Promise<ChildProcess> {
-  const sshd = ['/usr/sbin/sshd', '-D', '-e', '-f', join(folder, 'sshd_config')];
+async function launch(folder: string, port: number, ownRun: boolean, log: string): Promise<ChildProcess> {
+  const sshd = ['/usr/sbin/sshd', '-D', '-E', log, '-f', join(folder, 'sshd_config')];
   const [program = '', ...words] = ownRun ? ['unshare', '--mount', 'sh', '-c', inOwnRun, 'sh', ...sshd] : sshd;
   const daemon = spawn(program, words, { stdio: 'ignore' });
   for (let tries = 0; tries < 200; tries++) {

@@ -59,6 +59,7 @@ export async function logIn(context: LoginContext): Promise<SshClient> {
     const { connection: client } = ssh;
     if (client === null) throw new Error('node-ssh made no connection');
     const lost = watch(client, sock);
+    askNoProofs(client);
     await connecting;
     client.setNoDelay(true);
     if (shown?.verdict.kind === 'new') await record(host, shown.key);
@@ -83,6 +84,14 @@ function watch(client: Client, sock: Duplex): Promise<Error> {
       .on('end', () => resolve(new Error('the host closed the connection')))
       .on('close', () => resolve(new Error('the connection was closed')));
   });
+}
+
+/**
+ * After the login OpenSSH names all its host keys, and ssh2 has it sign with each (PROTOCOL, hostkeys-prove-00), for an event that we do not
+ * listen to: the key that counts has been checked by then. ssh2 has no setting for that, but asks no server whose make it does not know.
+ */
+function askNoProofs(client: Client): void {
+  client.once('handshake', () => Reflect.set(client, '_remoteVer', ''));
 }
 
 async function record(host: SshHost, key: Buffer): Promise<void> {

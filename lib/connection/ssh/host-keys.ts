@@ -1,7 +1,7 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
-import { appendFile, mkdir, readFile, stat } from 'node:fs/promises';
+import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { runProgram } from '../local-program.ts';
+import { linesAbout } from './known-hosts.ts';
 
 /** One line of known_hosts that speaks of the host; sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
 export interface KnownKey {
@@ -17,21 +17,10 @@ export type Verdict =
   /** `file` holds another key than the one shown */
   | { readonly kind: 'changed'; readonly file: string };
 
-/** What the files know of a host; `ssh-keygen -F` finds hashed names too. A file that is not there knows nothing. */
+/** What the files know of a host, by hashed names too. A file that is not there knows nothing. */
 export async function lookUpHostKeys(name: string, files: readonly string[]): Promise<readonly KnownKey[]> {
-  const found = await Promise.all(
-    files.map(async (file) => {
-      if (!(await holdsSomething(file))) return [];
-      const { stdout } = await runProgram(['ssh-keygen', '-F', name, '-f', file]);
-      return parseKnownKeys(stdout, file);
-    }),
-  );
+  const found = await Promise.all(files.map(async (file) => parseKnownKeys(await linesAbout(name, file), file)));
   return found.flat();
-}
-
-async function holdsSomething(file: string): Promise<boolean> {
-  const known = await stat(file).catch(() => undefined);
-  return known !== undefined && known.isFile() && known.size > 0;
 }
 
 export function parseKnownKeys(text: string, file: string): readonly KnownKey[] {

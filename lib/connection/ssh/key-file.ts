@@ -1,4 +1,4 @@
-import { createHmac } from 'node:crypto';
+import { createHmac, createPrivateKey, sign } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ParsedKey } from 'ssh2';
 import { lately } from '../../lately.ts';
@@ -23,13 +23,21 @@ interface KeyText {
 export const openedKey: (key: KeyText) => Promise<ParsedKey | Error> = lately(
   async ({ text, passphrase }) => {
     const { default: ssh2 } = await import('ssh2');
-    return ssh2.utils.parseKey(text, passphrase && reveal(passphrase));
+    const key = ssh2.utils.parseKey(text, passphrase && reveal(passphrase));
+    return key instanceof Error ? key : readyToSign(key);
   },
   ({ text, passphrase }) =>
     createHmac('sha256', text)
       .update(passphrase === undefined ? '' : reveal(passphrase))
       .digest('hex'),
 );
+
+/** ssh2 has OpenSSL read the key anew for each signature, which takes ten times as long as one of Ed25519 does. */
+function readyToSign(key: ParsedKey): ParsedKey {
+  if (key.type !== 'ssh-ed25519' || !key.isPrivateKey()) return key;
+  const read = createPrivateKey(key.getPrivatePEM());
+  return Object.assign(key, { sign: (data: Buffer) => sign(null, data, read) });
+}
 
 /** Whether the private key can be read with this passphrase. */
 export const opensWith = async (text: Buffer, passphrase: Secret<string>): Promise<boolean> =>

@@ -1,20 +1,31 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-
 /** `work`, or the signal's reason as soon as it is aborted; what `work` does then is nobody's concern any more. */
 export function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason);
-    if (signal.aborted) onAbort();
-    signal.addEventListener('abort', onAbort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+    const waiting = waitingFor(signal).add(reject);
+    if (signal.aborted) reject(signal.reason);
+    void work.then(resolve, reject).then(() => waiting.delete(reject));
   });
 }
 
+type Waiting = Set<(reason: unknown) => void>;
+const bySignal = new WeakMap<AbortSignal, Waiting>();
+
+/** One listener for all: Node goes through those that a signal has whenever one is added, and hundreds of hosts wait for the same. */
+function waitingFor(signal: AbortSignal): Waiting {
+  const known = bySignal.get(signal);
+  if (known !== undefined) return known;
+  const waiting: Waiting = new Set();
+  bySignal.set(signal, waiting);
+  signal.addEventListener('abort', () => {
+    for (const reject of waiting) reject(signal.reason);
+  });
+  return waiting;
+}
+
 /** `work`, or undefined after `ms`, or when it fails. */
-export async function within<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
-  const timer = new AbortController();
-  const late = sleep(ms, undefined, { signal: timer.signal }).catch(() => undefined);
-  const result = await Promise.race([work.catch(() => undefined), late]);
-  timer.abort();
-  return result;
+export function within<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms, undefined);
+    void work.then(resolve, () => resolve(undefined)).then(() => clearTimeout(timer));
+  });
 }

@@ -1,22 +1,33 @@
-import type { Readable } from 'node:stream';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Duplex } from 'node:stream';
 
-let queue: Promise<void> = Promise.resolve();
+const waiting: (() => void)[] = [];
 
 /**
- * Resolves in a turn of the event loop that nobody else who asked has: what a hundred hosts want to do at once is done one
- * after the other, and between them the loop draws, reads keys and signals. Costs nothing where nobody else waits.
+ * Resolves in a turn of the event loop in which no other caller's does. What hundreds of hosts have to do at the same
+ * moment is then done host after host, and between two of them the loop serves sockets, timers, signals and the display.
  */
 export function ownTurn(): Promise<void> {
-  queue = queue.then(() => nextTurn());
-  return queue;
+  return new Promise((resolve) => {
+    if (waiting.push(resolve) === 1) setImmediate(next);
+  });
+}
+
+function next(): void {
+  waiting.shift()?.();
+  if (waiting.length > 0) setImmediate(next);
 }
 
 /**
  * Once its reader lets the stream flow, each `data` of it comes in a turn of its own. Else all sockets on which something has come are
- * read in one turn, and twenty handshakes hold the loop for as long as twenty take.
+ * read in one turn, and twenty handshakes hold the loop for as long as twenty take. What is written in answer leaves as one packet.
  */
-export function readInTurns(stream: Readable): void {
+export function readInTurns(stream: Duplex): void {
+  const read = (): void => {
+    stream.cork();
+    // After all promises that go on from what is read.
+    process.nextTick(() => stream.uncork());
+    stream.read();
+  };
   // With a listener for `readable` a stream does not flow, and says `data` when it is read.
-  stream.once('resume', () => stream.on('readable', () => void ownTurn().then(() => void stream.read())));
+  stream.once('resume', () => stream.on('readable', () => void ownTurn().then(read)));
 }

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { PassThrough } from 'node:stream';
+import { Duplex, PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { readInTurns } from '../lib/turns.ts';
@@ -31,4 +31,23 @@ test('nothing is lost: neither what came before its reader, nor more than a buff
   for (const part of parts) stream.write(part);
   await once(stream.end(), 'end');
   expect(heard).toBe(`first${parts.join('')}`);
+});
+
+test('all that is written in answer to one read leaves together, also what is written after a promise', async () => {
+  const packets: string[] = [];
+  const stream = new Duplex({
+    read: () => undefined,
+    writev(chunks, done) {
+      packets.push(chunks.map(({ chunk }) => String(chunk)).join(''));
+      done();
+    },
+  });
+  readInTurns(stream);
+  stream.on('data', () => {
+    stream.write('a');
+    void Promise.resolve().then(() => stream.write('b'));
+  });
+  stream.push('x');
+  for (let i = 0; i < 5; i++) await nextTurn();
+  expect(packets).toEqual(['ab']);
 });

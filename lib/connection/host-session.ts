@@ -128,7 +128,8 @@ export class HostSession implements Session {
         this.#task = undefined;
       }
     });
-    this.#queue = mine.catch(() => undefined);
+    // Without its value: else each host would keep its last answers.
+    this.#queue = mine.then(nothing, nothing);
     return mine;
   }
 
@@ -154,6 +155,8 @@ export class HostSession implements Session {
     }
   }
 }
+
+const nothing = (): void => undefined;
 
 const isQuestion = (options: RunOptions): boolean =>
   options.repeatable === true && options.stdin === undefined && options.onLine === undefined;

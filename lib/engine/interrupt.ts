@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../errors.ts';
 import type { Fleet } from './fleet.ts';
@@ -38,8 +37,6 @@ const graceMs = 1000;
 export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) => void): Stop {
   let count = 0;
   const abandon = new AbortController();
-  // Every host that is at work listens.
-  setMaxListeners(0, abandon.signal);
   const signal = (): void => {
     count += 1;
     if (count === 1) return tell('stopping: every host finishes what it is at; Ctrl-C again stops it there');

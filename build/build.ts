@@ -62,7 +62,7 @@ async function bundle(): Promise<void> {
     platform: 'node',
     target: 'node20',
     external,
-    banner: { js: '(function (require, here, bring, __dirname) { const module = { exports: {} };' },
+    banner: { js: '(function (require, requireLater, here, bring, __dirname) { const module = { exports: {} };' },
     footer: { js: 'return module.exports; })' },
     metafile: true,
     sourcemap: 'linked',
@@ -70,9 +70,13 @@ async function bundle(): Promise<void> {
     plugins: [inPlace, compiled],
     write: false,
   });
-  for (const { path, text } of outputFiles) writeFileSync(path, text.replaceAll(/\bimport\(/g, 'bring('));
+  for (const { path, text } of outputFiles) writeFileSync(path, withOurLoaders(text));
   writeFileSync(join(dist, 'LICENSES'), licensesOf(Object.keys(metafile.inputs)));
 }
+
+/** `import()`, and named imports from Node's own modules, go by what `runBuilt` gives to the function. */
+const withOurLoaders = (text: string): string =>
+  text.replaceAll(/\bimport\(/g, 'bring(').replaceAll(/(?<=\bimport_\w+ = )require(?=\("node:)/g, 'requireLater');
 
 /** The licences of the packages that these files are from, as each of them asks for. */
 function licensesOf(files: readonly string[]): string {

@@ -6,7 +6,6 @@ const { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSy
 const { createRequire } = process.getBuiltinModule('node:module');
 const path = process.getBuiltinModule('node:path');
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
-const { cachedDataVersionTag } = process.getBuiltinModule('node:v8');
 const vm = process.getBuiltinModule('node:vm');
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -45,7 +44,7 @@ const purpose = process.argv.some((word) => /^--(list-|help|validate|show-vars)/
 
 /** To compile it takes half of a start. What V8 made of it is kept for the next one, for each version of Node. */
 function loadBuilt(file: string): Folders {
-  const kept = `${file}.${purpose}.${cachedDataVersionTag()}`;
+  const kept = `${file}.${purpose}.${process.versions.node.replaceAll('.', '')}`;
   const cachedData = existsSync(kept) ? readFileSync(kept) : undefined;
   const script = new vm.Script(readFileSync(file, 'latin1'), { filename: file, ...(cachedData && { cachedData }) });
   if (script.cachedDataRejected !== false) process.once('exit', () => keep(kept, script));
@@ -56,7 +55,13 @@ function loadBuilt(file: string): Folders {
 export function runBuilt(script: Script, file: string): Folders {
   const run: (...given: readonly unknown[]) => Folders = script.runInThisContext();
   const bring = (name: string): Promise<object> => import(name);
-  return run(createRequire(file), pathToFileURL(file).href, bring, path.dirname(file));
+  return run(createRequire(file), requireLater, pathToFileURL(file).href, bring, path.dirname(file));
+}
+
+/** One of Node's own modules, loaded when something of it is first used: a listing needs neither ciphers nor processes. */
+function requireLater(name: string): object {
+  let module: object | undefined;
+  return new Proxy({}, { get: (_, key) => Reflect.get((module ??= process.getBuiltinModule(name) ?? {}), key) });
 }
 
 /** At the end, when V8 has compiled what such a run needs. A folder in which nobody may write stays as it is. */

@@ -3,7 +3,8 @@ import './uncompiled.ts';
 
 /** For the vars of your own roles: zod's own hundred files would take as long to load as all the rest. */
 export { z } from 'zod';
-export { type DebianArchives, manifestKinds, type Sources as BundleSources } from './bundle/index.ts';
+export type { DebianArchives, Sources as BundleSources } from './bundle/index.ts';
+export { manifestKinds } from './bundle/manifest-kinds.ts';
 export {
   addressAt,
   type Cidr,

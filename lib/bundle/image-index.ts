@@ -1,17 +1,7 @@
 import { z } from 'zod';
 import { commandFailed } from '../errors.ts';
 import { understood } from '../resources/understood.ts';
-
-/**
- * Ends of the names of manifests in a bundle, by their media types: a web server that knows this table is a registry to pull
- * from (https://github.com/opencontainers/distribution-spec, "Pull"). roles/mirror configures it.
- */
-export const manifestKinds = {
-  'application/vnd.oci.image.index.v1+json': 'oci-index',
-  'application/vnd.oci.image.manifest.v1+json': 'oci-manifest',
-  'application/vnd.docker.distribution.manifest.list.v2+json': 'docker-list',
-  'application/vnd.docker.distribution.manifest.v2+json': 'docker-manifest',
-} as const;
+import { manifestKinds } from './manifest-kinds.ts';
 
 const descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
 const manifest = z.object({

@@ -3,9 +3,10 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFile
 import { join } from 'node:path';
 import { badInput, commandFailed, KonvergeError } from '../errors.ts';
 import { sh } from '../sh.ts';
-import { imagePlace, manifestKinds, readManifest, reasonIn } from './image-index.ts';
+import { imagePlace, readManifest, reasonIn } from './image-index.ts';
 import { hasProgram, shell } from './local-shell.ts';
 import { sumOf } from './lock.ts';
+import { manifestKinds } from './manifest-kinds.ts';
 import type { Store } from './store.ts';
 
 export interface ImageWish {

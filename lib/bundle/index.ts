@@ -1,5 +1,4 @@
 export { archivesHere, type DebianArchives } from './archives-here.ts';
-export { manifestKinds } from './image-index.ts';
 export { damagesOf } from './lock.ts';
 export { makeBundle, type Wish } from './make.ts';
 export { progressOf } from './progress.ts';

@@ -1,4 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Environment, Opener } from '../secrets/index.ts';
 import { didYouMean } from '../suggest.ts';
@@ -39,7 +39,7 @@ export async function readVarsFolder(
   const layers = new Map<string, MapTree>();
   const groupOf = new Map(['all', ...groups].map((group) => [groupFileName(group), group]));
   const first = new Map<string, string>();
-  for (const name of await yamlFiles(folder, display, problems)) {
+  for (const name of yamlFiles(folder, display, problems)) {
     const file = display(join(folder, name));
     const stem = name.replace(yamlName, '$1');
     const group = groupOf.get(stem);
@@ -48,7 +48,7 @@ export async function readVarsFolder(
     else if (twin !== undefined) problems.push(twoFiles(file, twin));
     else {
       first.set(stem, file);
-      const read = await readVarsFile(await readFile(join(folder, name)), { file, env, open });
+      const read = await readVarsFile(readFileSync(join(folder, name)), { file, env, open });
       problems.push(...read.problems);
       if (read.tree !== undefined) layers.set(group, read.tree);
     }
@@ -56,13 +56,9 @@ export async function readVarsFolder(
   return { layers, problems };
 }
 
-async function yamlFiles(
-  folder: string,
-  display: (path: string) => string,
-  problems: LocatedProblem[],
-): Promise<readonly string[]> {
+function yamlFiles(folder: string, display: (path: string) => string, problems: LocatedProblem[]): readonly string[] {
   try {
-    const entries = await readdir(folder, { withFileTypes: true });
+    const entries = readdirSync(folder, { withFileTypes: true });
     const files = entries.filter((entry) => !entry.isDirectory() && yamlName.test(entry.name));
     return files.map((entry) => entry.name).toSorted();
   } catch (error) {

@@ -69,3 +69,16 @@ it('a second copy is refused: it would not know the secrets of the first', () =>
   expect(status).toBe(1);
   expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+: import it by its name everywhere/);
 });
+
+it('Node’s own modules are loaded when they are used, not with konverge', () => {
+  const script = `process.on('exit', () => console.error(process.moduleLoadList.join('\\n')));
+await import('konverge/roles');`;
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', script], {
+    cwd: root,
+    encoding: 'utf8',
+  });
+  expect(status).toBe(0);
+  const loaded = stderr.split('\n').map((line) => line.replace('NativeModule ', ''));
+  expect(loaded).toContain('vm');
+  expect(loaded.filter((name) => ['crypto', 'child_process', 'readline', 'v8', 'tls'].includes(name))).toEqual([]);
+});

@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { packageLists, printedFiles } from '../../lib/bundle/debian-index.ts';
-import { manifestKinds, readManifest, reasonIn } from '../../lib/bundle/image-index.ts';
+import { readManifest, reasonIn } from '../../lib/bundle/image-index.ts';
 import { lockText, parseLock } from '../../lib/bundle/lock.ts';
+import { manifestKinds } from '../../lib/bundle/manifest-kinds.ts';
 import { listsOf } from '../../lib/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/errors.ts';
 import { holds, oddText } from './holds.ts';

@@ -57,9 +57,13 @@ function line(name: string, all: readonly Figures[]): string {
   return `  ${name.padEnd(10)} ${wall} s, ${of('trips')} trips a host, ${cpu} ms of processor time, ${memory} MB, ${of('changed')} changes, the event loop held for ${of('held').toFixed(0)} ms\n`;
 }
 
-/** What a host asks at its own address must not leave this machine when that address is made up. The lab's own network is more precise. */
+/**
+ * What a host asks at its own address must not leave this machine when that address is made up: this machine takes it, and refuses at
+ * once. The lab's own network is more precise. Of a route that is `unreachable` Linux tells one asker a second, and the others wait.
+ */
 function fence(): () => void {
-  const route = (what: string): Buffer => execFileSync('ip', ['route', what, 'unreachable', nowhere]);
+  const route = (what: string): Buffer =>
+    execFileSync('ip', ['route', what, 'local', nowhere, 'dev', 'lo', 'table', 'main']);
   route('replace');
   return () => route('del');
 }

@@ -27,8 +27,8 @@ const { values, positionals } = parseArgs({
 /** More names than machines cannot all be as wished, nor all be locked, nor pass preflight; and the lab's networks have no room for so many. */
 const many = [
   '--check',
-  '--start-at',
-  'hostname',
+  '--skip-tags',
+  'preflight',
   '-e',
   `cluster.nodeNetwork=${nowhere}`,
   '-e',

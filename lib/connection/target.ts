@@ -16,6 +16,8 @@ export interface Target {
 
 /** What is the same for every host of a run. The defaults suit the field; tests shorten them. */
 export interface ConnectOptions {
+  /** called when the host itself has shown its key */
+  readonly answered?: () => void;
   /** asked once for each encrypted key file; undefined = leave this key out */
   askPassphrase?(keyFile: string): Promise<Secret<string> | undefined>;
   /** read instead of `~/.ssh/config` and `/etc/ssh/ssh_config`, as `ssh -F` */

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { type ConnectOptions, connect, localSession } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
@@ -6,6 +5,7 @@ import { asKonvergeError, type KonvergeError, refused } from '../errors.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
+import { within } from '../task.ts';
 import { ownTurn } from '../turns.ts';
 import { takeLock } from './take-lock.ts';
 
@@ -27,8 +27,10 @@ export interface Fleet {
 
 /** A burst of handshakes overruns a bastion's MaxStartups, sshd_config(5), and buys nothing. */
 export const connectsAtOnce = 20;
-/** Milliseconds after which a host that has not let us in by then no longer keeps others from being called. */
+/** Milliseconds after which a host that has not answered no longer keeps others from being called. */
 const callMs = 2000;
+/** So many more for one that has, and is slow to let us in: what makes it slow may be shared by all, and more calls only add to it. */
+const loginMs = 8000;
 
 export interface FleetOptions {
   readonly check: boolean;
@@ -47,7 +49,7 @@ export function fleetOf(hosts: readonly Host[], options: FleetOptions): Fleet {
   const open = async (host: Host): Promise<Opened> => {
     const began = performance.now();
     const { name } = host;
-    const session = await inTurn(limit, () => sessionWith(host, options.connection));
+    const session = await inTurn(limit, (answered) => sessionWith(host, { ...options.connection, answered }));
     sessions.push(session);
     if (!options.check) {
       const waiting = (text: string): void => options.waiting?.(name, text);
@@ -76,12 +78,15 @@ export function fleetOf(hosts: readonly Host[], options: FleetOptions): Fleet {
 }
 
 /** Does it when the limit lets it begin; what takes long goes on outside the limit. */
-function inTurn<T>(limit: LimitFunction, work: () => Promise<T>): Promise<T> {
+function inTurn<T>(limit: LimitFunction, work: (answered: () => void) => Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    void limit(() => {
-      const done = work();
-      done.then(resolve, reject);
-      return Promise.race([done.catch(() => undefined), sleep(callMs, undefined, { ref: false })]);
+    void limit(async () => {
+      let more = 0;
+      const done = work(() => {
+        more = loginMs;
+      }).then(resolve, reject);
+      await within(done, callMs);
+      await within(done, more);
     });
   });
 }

@@ -24,6 +24,7 @@ export interface LoginContext {
   readonly host: SshHost;
   readonly timeoutMs: number;
   readonly options: ConnectOptions;
+  readonly answered?: ConnectOptions['answered'] | undefined;
   /** makes the byte stream that SSH runs over */
   readonly openStream: () => Promise<Duplex>;
 }
@@ -40,6 +41,7 @@ export async function logIn(context: LoginContext): Promise<SshClient> {
   const { tried, next } = authentication(usable);
   let shown: Attempt['shown'];
   const hostVerifier = (key: Buffer): boolean => {
+    context.answered?.();
     const verdict = judge(known, key);
     shown = { key, verdict };
     return verdict.kind === 'known' || (verdict.kind === 'new' && host.hostKeys === 'accept-new');

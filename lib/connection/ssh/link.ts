@@ -11,7 +11,7 @@ import { resolveSshHost } from './host.ts';
 const lastWordsMs = 300;
 
 /** A way to `target` by SSH, with OpenSSH's settings for it, over its bastions. */
-export function sshDial(target: Target, usual: ConnectOptions): Dial {
+export function sshDial(target: Target, { answered, ...usual }: ConnectOptions): Dial {
   const { name, ssh: settings, patience = 1 } = target;
   const timeoutMs = (target.connectTimeoutMs ?? defaultConnectTimeoutMs) * patience;
   const { intervalMs, count } = usual.keepalive ?? defaultKeepalive;
@@ -20,7 +20,7 @@ export function sshDial(target: Target, usual: ConnectOptions): Dial {
     const host = await resolveSshHost(target.address, settings, options.sshConfig);
     const route = await routeTo(host, { name, timeoutMs, options, settings });
     try {
-      const client = await logInPatiently({ name, host, timeoutMs, options, openStream: route.openStream });
+      const client = await logInPatiently({ name, host, timeoutMs, options, answered, openStream: route.openStream });
       void client.lost.then(() => route.release());
       return linkOver(client);
     } catch (thrown) {

@@ -236,3 +236,8 @@ test('a text means what it means to kubectl', () => {
   const text = 'apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { hostPID: yes, defaultMode: 0644 }\n';
   expect(kubeObjects(text)[0]?.['spec']).toEqual({ hostPID: true, defaultMode: 0o644 });
 });
+
+test('empty values among the documents are left out, as empty documents of a text are', () => {
+  const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+  expect(kubeObjects([null, map, undefined])).toEqual([map]);
+});

@@ -1,13 +1,5 @@
-import {
-  boolYaml11Tag,
-  CORE_SCHEMA,
-  defineScalarTag,
-  intCoreTag,
-  intYaml11Tag,
-  loadAll,
-  mergeTag,
-  YAMLException,
-} from 'js-yaml';
+import { boolYaml11Tag, CORE_SCHEMA, defineScalarTag, intCoreTag, intYaml11Tag, loadAll, mergeTag } from 'js-yaml';
+import { z } from 'zod';
 import { badInput } from '../../errors.ts';
 
 // By js-yaml: `yaml`, which keeps lines and comments for what people edit, takes four times as long, and a manifest has thousands of lines.
@@ -38,15 +30,21 @@ export function* manifestDocuments(text: string): Generator<unknown, void> {
   }
 }
 
+/** What js-yaml throws; whatever else it may is told of the document as a whole. */
+const complaint = z
+  .object({ reason: z.string(), mark: z.object({ line: z.number() }) })
+  .catch({ reason: 'its document cannot be read', mark: { line: 0 } });
+
 function load(text: string, firstLine: number): readonly unknown[] {
   try {
     // json: of a key that stands twice the last one counts.
     return loadAll(text, { schema, json: true }).filter((document) => document !== null);
   } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
     // Not as its cause: that quotes the text, and a manifest may hold Secrets.
-    const line = firstLine + (error.mark?.line ?? 0);
-    throw badInput(`the manifest is no YAML: ${error.reason}, at line ${line}`, { mend: 'correct it there' });
+    const { reason, mark } = complaint.parse(error);
+    throw badInput(`the manifest is no YAML: ${reason}, at line ${firstLine + mark.line}`, {
+      mend: 'correct it there',
+    });
   }
 }
 

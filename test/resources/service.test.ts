@@ -365,3 +365,25 @@ test('a unit that does not exist: the mend says so', async () => {
     details: { mend: 'install what brings x, or correct its name', touched: true },
   });
 });
+
+test('a service that says when it is ready is watched briefly after a start, and as long as any other after a reload', async () => {
+  const keys = file('/etc/chrony.keys', { content: 'k' });
+  const chrony = service('chrony.service', { running: true, reloadOn: [keys] });
+  const scriptFor = async (is: Partial<ServiceState>): Promise<string> => {
+    const ran: string[] = [];
+    await chrony.apply(
+      {
+        ...localWriter('dash'),
+        run: (script) => {
+          ran.push(script.text);
+          return Promise.resolve({ code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 });
+        },
+      },
+      state(is),
+      nothingChanged,
+    );
+    return ran.join();
+  };
+  expect(await scriptFor({ active: 'inactive', modified: [900] })).toMatch(/0\.2 0\.3 0\.5\s+case .*notify/);
+  expect(await scriptFor({ modified: [1001] })).toMatch(/reload-or-restart[^]*0\.2 0\.3 0\.5\s+for moment/);
+});

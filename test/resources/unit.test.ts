@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type UnitOptions, unit } from '../../lib/resources/services/unit.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
-import { converge, nothingChanged, probeOn, shells } from './harness.ts';
+import { converge, nothingChanged, probeOn, runOn, shells } from './harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 
 const content = '[Service]\nExecStart=/bin/true\n';
@@ -72,4 +72,13 @@ test.each<[string, UnitOptions]>([
   ['x.service', { content, dropIn: '../x' }],
 ])('refused: %s %o', (name, options) => {
   expect(() => unit(name, options)).toThrow(expect.objectContaining({ code: 'BadInput' }));
+});
+
+test('a systemctl that says nothing of a unit leaves its state of loading empty', async () => {
+  const it = await host();
+  await writeFile(join(it.memory, 'unit'), '');
+  const { probe } = unit('x.service', { content });
+  const { stdout } = await runOn('dash', probe.script, it.surroundings);
+  const silent = Buffer.from(stdout.toString().replaceAll(/^LoadState=.*\n/gm, ''));
+  expect(probe.parse(silent)).toMatchObject({ load: '', outdated: false, masked: false });
 });

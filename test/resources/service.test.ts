@@ -366,7 +366,7 @@ test('a unit that does not exist: the mend says so', async () => {
   });
 });
 
-test('a service that says when it is ready is watched briefly after a start, and as long as any other after a reload', async () => {
+test('a service that says when it is ready is watched briefly after a start, and a whole second after a reload', async () => {
   const keys = file('/etc/chrony.keys', { content: 'k' });
   const chrony = service('chrony.service', { running: true, reloadOn: [keys] });
   const scriptFor = async (is: Partial<ServiceState>): Promise<string> => {

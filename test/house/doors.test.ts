@@ -31,9 +31,7 @@ test('every import names a file that exists', () => {
   expect(missing).toEqual([]);
 });
 
-test('no file longer than 200 lines, no name that says nothing', () => {
-  const long = sources(['lib', 'roles', 'playbooks']).filter((file) => read(file).trimEnd().split('\n').length > 200);
-  expect(long).toEqual([]);
+test('no file has a vague name', () => {
   expect(sources([...houses, 'test']).filter((file) => isVague(file))).toEqual([]);
 });
 

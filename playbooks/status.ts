@@ -3,7 +3,7 @@ import { type Eyes, type Look, lookAtHosts, painter, z } from 'konverge';
 import { type ClusterVars, metricsOf, statusOf, statusText } from 'konverge/cluster';
 
 const flags = z.strictObject({
-  drift: z.boolean().default(false).describe('also count what site.ts --check would change'),
+  drift: z.boolean().default(false).describe('also count what npx konverge site --check would change'),
   prom: z.boolean().default(false).describe('as text for Prometheus'),
 });
 

@@ -113,8 +113,8 @@ export function kubernetesMisfit({ kubernetes }: Pick<ReleaseSet, 'kubernetes'>)
   const oldest = knownMinors()[0]?.[0] ?? '';
   if (compareVersions(kubernetes, oldest) < 0) {
     const message = `Kubernetes ${minorOf(kubernetes)} is too old: konverge has ${oldest} and later`;
-    return [{ of: 'kubernetes', message, mend: 'see playbooks/releases.ts' }];
+    return [{ of: 'kubernetes', message, mend: 'see npx konverge releases' }];
   }
   const message = `Kubernetes ${minorOf(kubernetes)} is not in this release's catalogue: nothing is known of what fits it`;
-  return [{ of: 'kubernetes', message, mend: 'see playbooks/releases.ts', note: true }];
+  return [{ of: 'kubernetes', message, mend: 'see npx konverge releases', note: true }];
 }

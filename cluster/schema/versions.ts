@@ -31,7 +31,7 @@ export const versions = said
       const found = given[name] ?? set?.[name];
       if (found !== undefined) return found;
       const message = `is missing, and nothing is known of what goes with Kubernetes ${kubernetes}`;
-      const mend = 'write it, or take a Kubernetes that playbooks/releases.ts lists';
+      const mend = 'set it, or choose a Kubernetes version that `npx konverge releases` lists';
       context.addIssue({ code: 'custom', path: [name], message, params: { mend } });
       return '';
     };

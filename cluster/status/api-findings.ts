@@ -41,7 +41,7 @@ const strangerFindings = ({ known }: Sight, { nodes }: ClusterAnswer): readonly 
     .filter(({ name }) => !known.has(name))
     .map(({ name, ready }) =>
       say('warning', 'node', `Node ${name} is ${ready ? 'Ready' : 'there'}, and no host that the cluster is to have`, {
-        mend: "with `state: 'leaving'` in hosts.ts playbooks/remove.ts takes it out, whether it is on or off",
+        mend: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the machine may be on or off",
       }),
     );
 

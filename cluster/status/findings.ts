@@ -47,7 +47,7 @@ function memberFindings({ hosts, etcd }: Sight, most: number): readonly Finding[
   const late = said.statuses.filter((status) => lagOf(said, status) > most);
   return [
     ...etcdFindings(said, members).map((message) =>
-      say('error', 'etcd', message, message.includes('NOSPACE') ? { mend: 'npx tsx playbooks/defrag.ts' } : {}),
+      say('error', 'etcd', message, message.includes('NOSPACE') ? { mend: 'npx konverge defrag' } : {}),
     ),
     ...late.map((status) => {
       const member = said.members.find(({ id }) => id === status.id);
@@ -61,17 +61,19 @@ function backupFindings({ backup, at }: Sight, hours: number): readonly Finding[
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.at.getTime()) / 3_600_000;
   if (hours === 0 || age <= hours) return [];
   const message = backup === undefined ? 'there is no backup' : `the last backup is ${Math.floor(age)} hours old`;
-  return [say('warning', 'backup', message, { mend: 'npx tsx playbooks/backup.ts' })];
+  return [say('warning', 'backup', message, { mend: 'npx konverge backup' })];
 }
 
 function driftFindings({ drift }: Sight): readonly Finding[] {
   if (drift === undefined) return [];
   const { changes, hosts, failed } = drift;
-  const mend = 'npx tsx playbooks/site.ts --check --diff';
+  const mend = 'npx konverge site --check --diff';
   return [
     ...(changes === 0
       ? []
-      : [say('warning', 'drift', `site.ts would change ${changes} things on ${hosts.join(', ')}`, { mend })]),
-    ...failed.map((host) => say('error', 'drift', `site.ts --check did not come to its end: ${host}`, { mend })),
+      : [say('warning', 'drift', `npx konverge site would change ${changes} things on ${hosts.join(', ')}`, { mend })]),
+    ...failed.map((host) =>
+      say('error', 'drift', `npx konverge site --check did not come to its end: ${host}`, { mend }),
+    ),
   ];
 }

@@ -88,7 +88,7 @@ function memberFindings({ etcd }: HostLook, host: ClusterHost): readonly Finding
     ...(full > host.vars.status.etcdFull
       ? [
           say('warning', 'etcd', `its data fill ${full} % of the quota of etcd`, {
-            mend: 'npx tsx playbooks/defrag.ts; if that frees little, give more: kubeadm.etcdExtraArgs.quota-backend-bytes',
+            mend: 'npx konverge defrag; if that frees little, give more: kubeadm.etcdExtraArgs.quota-backend-bytes',
           }),
         ]
       : []),

@@ -11,7 +11,7 @@ export function metricsOf(status: Status): string {
   const members = (etcd?.members ?? []).map(({ name, healthy }): Sample => [{ member: name }, Number(healthy)]);
   const backedUp = backup === undefined ? [] : [Date.parse(backup.at) / 1000];
   return [
-    metric('exit_code', 'as playbooks/status.ts ends: 0 is well', [[{}, status.exitCode]]),
+    metric('exit_code', 'exit code of npx konverge status: 0 is healthy', [[{}, status.exitCode]]),
     metric('timestamp_seconds', 'when it was looked', [[{}, Date.parse(status.at) / 1000]]),
     metric('findings', 'what is worth saying', counts),
     ...hostMetrics(status),
@@ -21,7 +21,11 @@ export function metricsOf(status: Status): string {
       'when the newest backup was made',
       backedUp.map((value) => [{}, value]),
     ),
-    metric('drift_changes', 'what site.ts --check would change', drift === undefined ? [] : [[{}, drift.changes]]),
+    metric(
+      'drift_changes',
+      'what npx konverge site --check would change',
+      drift === undefined ? [] : [[{}, drift.changes]],
+    ),
   ].join('');
 }
 

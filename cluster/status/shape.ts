@@ -86,7 +86,7 @@ export const statusShape = z.strictObject({
   drift: z
     .strictObject({ changes: z.int(), hosts: z.array(z.string()), failed: z.array(z.string()) })
     .optional()
-    .describe('with --drift: what site.ts --check would change'),
+    .describe('with --drift: what npx konverge site --check would change'),
 });
 
 export type Status = z.output<typeof statusShape>;

@@ -102,7 +102,7 @@ const ansible: Readonly<Record<string, string>> = {
   b: 'nothing to type: it becomes root by itself; how, is said in hosts.ts: become: { method, password }',
   become: 'nothing to type: it becomes root by itself; how, is said in hosts.ts: become: { method, password }',
   'extra-vars': 'type -e key=value or --var key=value',
-  'list-hosts': 'type playbooks/site.ts --list-hosts with the same --limit',
+  'list-hosts': 'type npx konverge site --list-hosts with the same --limit',
   'private-key': "say it in hosts.ts: ssh: { identity: '…' }, or in ~/.ssh/config",
   'start-at-task': 'type --start-at ROLE',
   'syntax-check': 'type --validate: vars, roles and templates are checked for every host, and nothing is contacted',

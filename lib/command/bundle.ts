@@ -64,7 +64,7 @@ export const bundleCommand =
   async (args, program) => {
     const { values, positionals } = parseArguments(args, bundleFlags);
     if (values.help === true) return print(bundleHelp);
-    const mend = 'type for example npx tsx playbooks/bundle.ts /srv/bundle --for debian12/amd64';
+    const mend = 'type for example npx konverge bundle /srv/bundle --for debian12/amd64';
     const dir = onlyWord(positionals, 'in which folder?', mend);
     const folder = resolve(dir);
     if (values.verify === true) return verified(folder);
@@ -88,7 +88,7 @@ export const bundleCommand =
 
 /** @throws BadInput: nobody can guess what hosts run that may not be reachable from here */
 function systemsOf(names: readonly string[]) {
-  const mend = 'type for example --for debian12/amd64; npx tsx playbooks/facts.ts tells what hosts run';
+  const mend = 'type for example --for debian12/amd64; npx konverge facts tells what hosts run';
   if (names.length === 0) throw badInput('for which systems?', { mend });
   return names.map((name) => {
     const system = systemOf(name);

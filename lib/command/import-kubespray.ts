@@ -43,7 +43,7 @@ export const importCommand =
   async (args, program) => {
     const { values, positionals } = parseArguments(args, importFlags);
     if (values.help === true) return print(importHelp);
-    const mend = 'type for example npx tsx playbooks/import-kubespray.ts inventory/mycluster --into inventory/prod';
+    const mend = 'type for example npx konverge import-kubespray inventory/mycluster --into inventory/prod';
     const dir = onlyWord(positionals, 'which inventory?', mend);
     const base = findInventory(undefined, program);
     const own = await importInventory(base);
@@ -72,7 +72,7 @@ function inventoryIn(given: string): string {
 /** Whether konverge takes what was written. @throws BadInput with all that it refuses */
 async function tryOut(file: string): Promise<number> {
   const shown = relative(process.cwd(), file);
-  const next = `npx tsx playbooks/site.ts --inventory ${shown}`;
+  const next = `npx konverge site --inventory ${shown}`;
   try {
     const { notes } = await loadInventory(await importInventory(file), { file });
     return print(['', `Written: ${shown} and group_vars/ beside it.`, ...notes, `Next: ${next} --check`].join('\n'));

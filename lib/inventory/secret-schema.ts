@@ -26,7 +26,7 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
 }
 
 function problemOf(text: unknown, { min = 1, max = Infinity }: SecretLimits): Fault | undefined {
-  const mend = 'write text, encrypted or from the environment: docs/secrets.md';
+  const mend = 'write text, encrypted or from the environment: node_modules/konverge/docs/secrets.md';
   if (text === undefined) return { message: 'is missing', mend };
   if (typeof text === 'number') return { message: 'is a number where text is wanted', mend: 'write it in quotes' };
   if (typeof text !== 'string') return { message: 'must be text', mend };

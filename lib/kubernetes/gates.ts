@@ -12,7 +12,7 @@ export function apiReady(name: string, server: ApiServer): Resource<unknown> {
   return gate(`the API server of ${name} is ready`, {
     until: readyz(server),
     seconds: 180,
-    mend: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in roles/kubeadm-join/README.md`,
+    mend: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
 }
 

@@ -103,7 +103,7 @@ export function readPlan(path: string, playbook: string): Plan {
   }
   if (plan.data.playbook !== playbook) {
     throw badInput(`--plan ${path} was made for the playbook '${plan.data.playbook}', this is '${playbook}'`, {
-      mend: `run playbooks/${plan.data.playbook}.ts, or make a plan with this one`,
+      mend: `run npx konverge ${plan.data.playbook}, or make a plan with this one`,
     });
   }
   return plan.data;

@@ -34,7 +34,7 @@ function identitiesIn(text: string, from: string): readonly Secret<string>[] {
   if (keys.length > 0 && wrong < 0) return hidden;
   const where = wrong < 0 ? from : `${from}:${wrong + 1}`;
   throw badInput(`${where} holds no age identity`, {
-    mend: 'an identity is a line AGE-SECRET-KEY-1…; `npx tsx playbooks/secrets.ts keygen` makes one',
+    mend: 'an identity is a line AGE-SECRET-KEY-1…; `npx konverge secrets keygen` makes one',
   });
 }
 
@@ -43,7 +43,7 @@ function readPrivately(file: string, isNamed: boolean): string {
   const mode = statSync(file, { throwIfNoEntry: false })?.mode;
   if (mode === undefined) {
     const why = isNamed ? `there is no ${file}, which KONVERGE_AGE_IDENTITY_FILE names` : 'there is no age identity';
-    const make = '`npx tsx playbooks/secrets.ts keygen` makes a new one';
+    const make = '`npx konverge secrets keygen` makes a new one';
     throw badInput(why, {
       mend: `put yours into ${file} (mode 600) or export KONVERGE_AGE_IDENTITY; ${make}`,
     });

@@ -34,11 +34,11 @@ function whyNot(said: string): Opened {
   if (said.startsWith('no identity matched')) {
     return {
       problem: 'is encrypted for others: your age identity does not open it',
-      mend: 'ask one of its recipients to add your public key to .age-recipients and run `npx tsx playbooks/secrets.ts rekey`',
+      mend: 'ask one of its recipients to add your public key to .age-recipients and run `npx konverge secrets rekey`',
     };
   }
   return {
     problem: `cannot be decrypted: ${said}`,
-    mend: 'it is damaged, or only a part of it is there: encrypt it anew with `npx tsx playbooks/secrets.ts encrypt`',
+    mend: 'it is damaged, or only a part of it is there: encrypt it again with `npx konverge secrets encrypt`',
   };
 }

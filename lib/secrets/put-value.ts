@@ -22,7 +22,7 @@ export function putAgeValue(text: string, file: string, path: VarPath, armored: 
   const found = candidates.find((each) => each !== undefined && saysTheSame(document, each, path, armored));
   if (found !== undefined) return found;
   throw badInput(`${file}: ${name} cannot be written there by itself`, {
-    mend: 'run `npx tsx playbooks/secrets.ts encrypt` without --in, and paste what it prints',
+    mend: 'run `npx konverge secrets encrypt` without --in, and paste what it prints',
   });
 }
 

@@ -24,13 +24,13 @@ exit 0`,
     refuse(state) {
       if (state === undefined) {
         return refused(`there is no finished bundle in ${folder}`, {
-          mend: `make one with playbooks/bundle.ts, and copy it there: scp -r bundle/. HOST:${folder}/`,
+          mend: `make one with npx konverge bundle, and copy it there: scp -r bundle/. HOST:${folder}/`,
         });
       }
       if (state.length === 0) return undefined;
       const more = state.length > shown ? ` and ${state.length - shown} more` : '';
       return refused(`the bundle in ${folder} is damaged: ${state.slice(0, shown).join(', ')}${more}`, {
-        mend: 'copy these files there again; playbooks/bundle.ts DIR --verify tells whether the original is well',
+        mend: 'copy these files there again; npx konverge bundle DIR --verify tells whether the original is well',
       });
     },
   });

@@ -7,7 +7,9 @@ export const certificatesSettings = z.strictObject({
     .min(1)
     .max(364)
     .default(364)
-    .describe('renew.ts renews what has fewer days left; kubeadm gives 365, so 364 means all but those of today'),
+    .describe(
+      'npx konverge renew renews what has fewer days left; kubeadm gives 365, so 364 means all but those of today',
+    ),
 });
 
 export const kubeCertificatesVars = certificatesSettings.extend({

@@ -106,6 +106,6 @@ function overData({ name, own, registry }: Scene): InitDecision {
   return {
     act: 'refuse',
     why: 'etcd already holds a cluster (keys below /registry), but no control plane of the inventory has it',
-    mend: 'bring a control plane of that cluster back, with its /etc/kubernetes/pki; if the cluster is given up, take a snapshot and delete its keys on an etcd host (`etcdctl del --prefix /registry`, see roles/etcd/README.md)',
+    mend: 'bring a control plane of that cluster back, with its /etc/kubernetes/pki; if the cluster is given up, take a snapshot and delete its keys on an etcd host (`etcdctl del --prefix /registry`, see node_modules/konverge/roles/etcd/README.md)',
   };
 }

@@ -47,7 +47,7 @@ export function decideLeave(w: LeaveWitnesses): LeaveDecision {
   if (own === undefined && (node?.ready === true || member?.healthy === true)) {
     return {
       refuse: `${name} cannot be reached, yet ${node?.ready === true ? 'its kubelet reports' : 'its etcd member is healthy'}: it runs`,
-      mend: 'mend the way to it (see `playbooks/exec.ts`), or switch it off; a machine that is off is removed without being asked',
+      mend: 'restore SSH access to it (test with `npx konverge exec`), or switch it off; a machine that is off is removed without being asked',
     };
   }
   const quorum = member === undefined ? undefined : removal(members ?? [], member);

@@ -22,7 +22,7 @@ export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Pr
   const via = await healthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane that stays has a ready API server', {
-      mend: 'hosts are taken out of a cluster that works: run playbooks/site.ts first; to give up the whole cluster, playbooks/reset.ts',
+      mend: 'hosts are taken out of a cluster that works: run npx konverge site first; to give up the whole cluster, npx konverge reset',
     });
   }
   if (via.host.name !== context.host.name) return;

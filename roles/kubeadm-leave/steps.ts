@@ -77,7 +77,7 @@ async function removeMember({ host, own, via, etcd, vars }: Farewell): Promise<v
   const heir = memberOf({ ...via.host, members });
   if (etcd === undefined || member === undefined || heir === undefined) {
     throw refused(`etcd on ${via.host.name} speaks for ${host.name}, but is no member itself`, {
-      mend: 'run playbooks/site.ts first: it makes every control plane that stays a member',
+      mend: 'run npx konverge site first: it makes every control plane that stays a member',
     });
   }
   const etcdctl = podEtcdctl(viaOf(via, vars));

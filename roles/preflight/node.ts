@@ -25,7 +25,7 @@ export function versionComplaints({ kubelet }: Witness, version: string | undefi
   return [
     {
       what: `this node of a cluster has Kubernetes ${kubelet}, the vars say ${version}`,
-      mend: 'this is an upgrade: type ./playbooks/upgrade.ts with the same flags; or set versions.kubernetes back to what runs',
+      mend: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
     },
   ];
 }

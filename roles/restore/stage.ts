@@ -70,7 +70,7 @@ cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exi
 grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo ${`the backup is not of the cluster ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
 [ ! -e ${caFile} ] || cmp -s pki/ca.crt ${caFile} ||
-  { echo 'the backup is of a cluster with another CA: put its pki back first (docs/backup.md)' >&2; exit 1; }
+  { echo 'the backup is of a cluster with another CA: put its pki back first (node_modules/konverge/docs/backup.md)' >&2; exit 1; }
 ${sumHolds('snapshot.db')}
 manifest=${etcdManifest}
 [ -e "$manifest" ] || manifest=${parked}

@@ -66,7 +66,7 @@ export function clusterComplaints(
       : [
           {
             what: `the API lists pods of a control plane on ${strangers.join(', ')}, and the inventory has none there`,
-            mend: "no kubelet, kube-proxy or CoreDNS is upgraded while they stay behind. One that is gone: `state: 'leaving'` in hosts.ts, and playbooks/remove.ts; one that lives belongs into hosts.ts",
+            mend: "no kubelet, kube-proxy or CoreDNS is upgraded while they stay behind. One that is gone: `state: 'leaving'` in hosts.ts, and npx konverge remove; one that lives belongs into hosts.ts",
           },
         ]),
     ...flagComplaints(vars),
@@ -108,7 +108,7 @@ export function storeComplaints(
   return [
     {
       what: `Kubernetes ${vars.version} brings etcd 3.6, which may bring back members that etcd ${old.version} had removed`,
-      mend: "come to etcd 3.5.26 or later first: by the newest patch of Kubernetes 1.33, or by kubeadm.etcdImage.imageTag: '3.5.26-0' and site.ts",
+      mend: "come to etcd 3.5.26 or later first: by the newest patch of Kubernetes 1.33, or by kubeadm.etcdImage.imageTag: '3.5.26-0' and npx konverge site",
     },
   ];
 }

@@ -86,7 +86,7 @@ export function hostComplaints(seen: HostSide, vars: UpgradePreflightVars): read
       : []),
     ...seen.expired.map((path) => ({
       what: `${path} has expired`,
-      mend: 'renew the certificates first: ./playbooks/renew.ts',
+      mend: 'renew the certificates first: npx konverge renew',
     })),
   ];
 }

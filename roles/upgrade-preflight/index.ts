@@ -36,7 +36,7 @@ async function ofCluster(context: Context, vars: UpgradePreflightVars): Promise<
     return [
       {
         what: 'no control plane with a ready API server can be reached',
-        mend: 'an upgrade begins with a healthy cluster: ./playbooks/verify.ts says what is wrong with it',
+        mend: 'an upgrade begins with a healthy cluster: npx konverge verify says what is wrong with it',
       },
     ];
   }

@@ -126,7 +126,7 @@ function clusterNotes(
     ...(strangers.length === 0
       ? []
       : [
-          `not looked at, as they are no hosts of the inventory: ${strangers.join(', ')} (playbooks/remove.ts takes Nodes out)`,
+          `not looked at, as they are no hosts of the inventory: ${strangers.join(', ')} (npx konverge remove takes Nodes out)`,
         ]),
     ...(together === undefined ? [] : [together]),
   ];
@@ -160,4 +160,4 @@ async function tellCertificates(context: Context, { certificateDays }: VerifyVar
 }
 
 const renewal = (path: string): string =>
-  path.startsWith('etcd-client/') ? 'site.ts --tags etcd-client' : 'playbooks/renew.ts';
+  path.startsWith('etcd-client/') ? 'npx konverge site --tags etcd-client' : 'npx konverge renew';

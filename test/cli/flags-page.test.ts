@@ -54,7 +54,7 @@ const secretsCommand: Command = async (args) =>
     await runSecrets(args, {
       root,
       env: {},
-      program: 'npx tsx playbooks/secrets.ts',
+      program: 'npx konverge secrets',
       say: () => undefined,
       ask: undefined,
       input: () => Promise.reject(new Error('nothing is to be read')),
@@ -70,10 +70,10 @@ interface Program {
 }
 const making = { playbooks: [mirrors, site], sources: bundleSources };
 const programs: readonly Program[] = [
-  { section: 'site.ts', file: 'site.ts', command: commandOf(site), flags: siteFlags, help: helpText('site') },
-  { section: 'exec.ts', file: 'exec.ts', command: execCommand(), flags: execFlags, help: execHelp },
-  { section: 'bundle.ts', file: 'bundle.ts', command: bundleCommand(making), flags: bundleFlags, help: bundleHelp },
-  { section: 'facts.ts', file: 'facts.ts', command: factsCommand(), flags: hostFlags, help: factsHelp },
+  { section: 'site', file: 'site.ts', command: commandOf(site), flags: siteFlags, help: helpText('site') },
+  { section: 'exec', file: 'exec.ts', command: execCommand(), flags: execFlags, help: execHelp },
+  { section: 'bundle', file: 'bundle.ts', command: bundleCommand(making), flags: bundleFlags, help: bundleHelp },
+  { section: 'facts', file: 'facts.ts', command: factsCommand(), flags: hostFlags, help: factsHelp },
 ];
 const all = programs.flatMap((program) => rowsOf(program.section).map((row) => ({ ...row, ...program })));
 
@@ -147,7 +147,7 @@ it.each(all.filter(({ example }) => example !== undefined))(
   },
 );
 
-it.each(rowsOf('secrets.ts'))('secrets.ts $mistake is told what to type', async ({ mistake, told }) => {
+it.each(rowsOf('secrets'))('secrets.ts $mistake is told what to type', async ({ mistake, told }) => {
   const { code, stdout, stderr } = await inProcess(secretsCommand, { folder, file: '', args: argumentsOf(mistake) });
   expect(stderr).toContain(told);
   expect({ code, stdout }).toEqual({ code: 3, stdout: '' });

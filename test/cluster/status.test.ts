@@ -20,7 +20,7 @@ test('a whole cluster: nothing to say', async () => {
     backup  2026-12-18T12:00:01.000Z, 1.0 MiB, /b/kubernetes-x.tgz"
   `);
   expect(metricsOf(status)).toMatchInlineSnapshot(`
-    "# HELP konverge_exit_code as playbooks/status.ts ends: 0 is well
+    "# HELP konverge_exit_code exit code of npx konverge status: 0 is healthy
     # TYPE konverge_exit_code gauge
     konverge_exit_code 0
     # HELP konverge_timestamp_seconds when it was looked

@@ -1,6 +1,11 @@
 import { existsSync } from 'node:fs';
 import { commandsIn, pages, textOf } from './markdown.ts';
 
+/** The start of a command that runs one of these playbooks: by name, or by its file in a clone. */
+export const running = (...names: readonly string[]): RegExp =>
+  new RegExp(`(?:npx konverge |playbooks/)(${names.join('|')})(?:\\.ts)?(?= |$)`);
+export const anyPlaybook = running('[a-z][a-z-]*');
+
 /** Commands that are not run against the lab as they stand, and what runs them. */
 export const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npm ci && npm (run demo|test)$/, 'the demo; .ci/run'],
@@ -10,19 +15,23 @@ export const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npm (init|install) /, 'test/docs/writing.test.ts installs the package its own way'],
   [/^npx tsx --test .*roles\/journald\//, 'test/docs/writing.test.ts, where that role is'],
   [/^npm ci && npm pack$/, 'ring/package.test.ts'],
-  [/^npx tsx playbooks\/logs\.ts /, 'test/docs/writing.test.ts, where that playbook is'],
+  [/^npx konverge logs /, 'test/docs/writing.test.ts, where that playbook is'],
   [/--inventory inventory\/(mycluster|prod)\//, 'test/inventory/ansible, which has such inventories'],
-  [/playbooks\/(import-kubespray|init)\.ts/, 'test/inventory/ansible and test/cli'],
-  [/playbooks\/(remove|reset|upgrade|renew)\.ts/, 'the drills of these names: they end or change the cluster'],
-  [/playbooks\/restore\.ts/, 'drills/restore.test.ts, with a backup that exists'],
-  [/playbooks\/(bundle|mirror)\.ts/, 'test/bundle; they need the internet, or a bundle'],
+  [running('import-kubespray', 'init'), 'test/inventory/ansible and test/cli'],
+  [
+    running('remove', 'reset', 'upgrade', 'renew', 'defrag'),
+    'the drills of these names: they end or change the cluster',
+  ],
+  [running('restore'), 'drills/restore.test.ts, with a backup that exists'],
+  [running('bundle', 'mirror'), 'test/bundle; they need the internet, or a bundle'],
   [/variants\/bundled\.ts/, 'drills/bundle.test.ts, with the bundle that it needs'],
   [/^scp -r bundle/, 'nobody: it copies to a host that is only an example'],
-  [/playbooks\/secrets\.ts/, 'test/secrets, with keys and files of its own'],
+  [running('secrets'), 'test/secrets, with keys and files of its own'],
 ];
 
 /** Every command that the documentation shows. */
 export const shown = pages().flatMap((page) => commandsIn(textOf(page)).map((command) => ({ page, command })));
 /** Has a playbook here, and may be run against the lab. */
 export const isOurs = (command: string): boolean =>
-  existsSync(/playbooks\/[\w-]+\.ts/.exec(command)?.[0] ?? '') && !elsewhere.some(([pattern]) => pattern.test(command));
+  existsSync(`playbooks/${anyPlaybook.exec(command)?.[1] ?? ''}.ts`) &&
+  !elsewhere.some(([pattern]) => pattern.test(command));

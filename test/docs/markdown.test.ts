@@ -87,7 +87,7 @@ describe('what would be wrong is found', () => {
   it.each([
     ['`--chek`', ['--chek']],
     ['`--check --exit-code`', ['--check', '--exit-code']],
-    ['```sh\nnpx tsx playbooks/site.ts --tags a --jsn |\n  jq --raw\n```', ['--tags', '--jsn']],
+    ['```sh\nnpx konverge site --tags a --jsn |\n  jq --raw\n```', ['--tags', '--jsn']],
     ['`npm install --save-dev x`', []],
     ['```\nnpm ci --no-audit\n```', []],
     ['| Ansible | konverge |\n| --- | --- |\n| `--syntax-check` | `--list-tasks` |', ['--list-tasks']],

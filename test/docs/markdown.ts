@@ -46,7 +46,7 @@ export function flagsIn(text: string): readonly string[] {
   const spans = [...ours.replaceAll(fence, '').matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code);
   const lines = [...ours.matchAll(fence)].flatMap(([block]) => block.split('\n'));
   const commands = [...spans, ...lines].flatMap((code) => {
-    const after = /playbooks\/[\w-]+\.ts(.*)/.exec(code)?.[1];
+    const after = /(?:playbooks\/[\w-]+\.ts|npx konverge [a-z][\w-]*)(.*)/.exec(code)?.[1];
     return after ?? (spans.includes(code) && code.startsWith('--') ? code : []);
   });
   // What follows a pipe is another program's.
@@ -67,5 +67,5 @@ export function commandsIn(text: string): readonly string[] {
         .replace(/\s+# .*$/, '')
         .trim(),
     )
-    .filter((line) => /^(npx tsx|npm|node --import tsx) /.test(line));
+    .filter((line) => /^(npx konverge|npx tsx|npm|node --import tsx) /.test(line));
 }

@@ -25,13 +25,8 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 function run(command: string, input: string): Promise<string> {
-  const [, args = ''] = /^npx tsx playbooks\/secrets\.ts (.*?)(?: >> .*)?$/.exec(command) ?? [];
-  const words = [
-    '--import',
-    join(root, 'node_modules/tsx/dist/loader.mjs'),
-    'playbooks/secrets.ts',
-    ...args.split(' '),
-  ];
+  const [, args = ''] = /^npx konverge secrets (.*?)(?: >> .*)?$/.exec(command) ?? [];
+  const words = ['node_modules/konverge/dist/program.js', 'secrets', ...args.split(' ')];
   const env = { PATH: process.env['PATH'], HOME: folder };
   return new Promise((resolve, reject) => {
     const child = execFile(process.execPath, words, { cwd: folder, env }, (error, stdout) =>

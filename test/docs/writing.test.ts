@@ -72,9 +72,9 @@ it('all of it compiles, and what is said not to compile does not', async () => {
 }, 120_000);
 
 const typed = (command: string): readonly string[] => {
-  const [npx, tsx, ...rest] = command.split(' ');
-  expect([npx, tsx]).toEqual(['npx', 'tsx']);
-  return ['--import', 'tsx', ...rest];
+  expect(command).toMatch(/^npx (konverge|tsx) /);
+  const [, program, ...rest] = command.split(' ');
+  return program === 'tsx' ? ['--import', 'tsx', ...rest] : ['node_modules/konverge/dist/program.js', ...rest];
 };
 
 describe('the playbook', () => {

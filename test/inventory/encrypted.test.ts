@@ -107,7 +107,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
     const text = `pass: ${ageBlock(await other.seal('open-sesame'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       '  group_vars/all.yaml:1:1  pass: is encrypted for others: your age identity does not open it',
-      expect.stringContaining('secrets.ts rekey'),
+      expect.stringContaining('npx konverge secrets rekey'),
     ]);
   });
 

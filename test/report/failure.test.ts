@@ -9,7 +9,7 @@ test('what, where, what was run, what it said, from where, how to mend it', () =
       ran   chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       said  Could not parse directive \`servr\` at line 3
       from  roles/chrony/index.ts:22
-      mend  fix the template and run again: npx tsx playbooks/site.ts --tags chrony --limit mn01"
+      mend  fix the template and run again: npx konverge site --tags chrony --limit mn01"
   `);
 });
 

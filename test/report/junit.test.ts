@@ -21,7 +21,7 @@ test('a suite a host, a case a resource', () => {
       ran   chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       said  Could not parse directive \`servr\` at line 3
       from  roles/chrony/index.ts:22
-      mend  fix the template and run again: npx tsx playbooks/site.ts --tags chrony --limit mn01</failure></testcase>
+      mend  fix the template and run again: npx konverge site --tags chrony --limit mn01</failure></testcase>
       </testsuite>
       <testsuite name="wn01" hostname="wn01" timestamp="2026-03-04T05:06:07" tests="2" failures="0" errors="0" skipped="0" time="0.222">
         <testcase classname="wn01.chrony" name="file /etc/chrony.conf" time="0.210"><system-out>changed: content</system-out></testcase>

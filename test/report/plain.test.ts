@@ -40,7 +40,7 @@ test('headings, changes, notes, failures, the recap', async () => {
       ran   chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       said  Could not parse directive \`servr\` at line 3
       from  roles/chrony/index.ts:22
-      mend  fix the template and run again: npx tsx playbooks/site.ts --tags chrony --limit mn01
+      mend  fix the template and run again: npx konverge site --tags chrony --limit mn01
 
     2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms; again on these alone: --limit 'mn01,wn02'
     "

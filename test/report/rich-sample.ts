@@ -33,7 +33,7 @@ export const failures = [
       said: Array.from({ length: 30 }, (_, i) => `line ${i}: Could not parse directive 'servr' ${'…'.repeat(i)}`).join(
         '\n',
       ),
-      mend: 'fix the template or its vars and run again:\nnpx tsx playbooks/site.ts --tags chrony --limit ' + long,
+      mend: 'fix the template or its vars and run again:\nnpx konverge site --tags chrony --limit ' + long,
       touched: false,
     }),
   },

@@ -43,7 +43,7 @@ export const invalid = commandFailed('validation failed', {
   place: { host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf', at: 'roles/chrony/index.ts:22' },
   ran: 'chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)',
   said: 'Could not parse directive `servr` at line 3\n',
-  mend: 'fix the template and run again: npx tsx playbooks/site.ts --tags chrony --limit mn01',
+  mend: 'fix the template and run again: npx konverge site --tags chrony --limit mn01',
   touched: false,
 });
 

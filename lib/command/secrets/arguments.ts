@@ -22,7 +22,7 @@ export interface Accepted {
   readonly flags: readonly Flag[];
   /** how many files it takes at most */
   readonly files: number;
-  /** `npx tsx playbooks/secrets.ts edit group_vars/all.yaml.age` */
+  /** `npx konverge secrets edit group_vars/all.yaml.age` */
   readonly example: string;
 }
 

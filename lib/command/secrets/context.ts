@@ -6,7 +6,7 @@ export interface SecretsContext {
   /** folder of the package.json: `.age-recipients` and `group_vars` are in it */
   readonly root: string;
   readonly env: Environment;
-  /** how this program is called, for examples: `npx tsx playbooks/secrets.ts` */
+  /** how this program is called, for examples: `npx konverge secrets` */
   readonly program: string;
   /** a line for the operator, apart from the result */
   say(line: string): void;

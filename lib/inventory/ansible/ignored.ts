@@ -76,7 +76,7 @@ function notesOf(
     const text = [message, ...lines].join('\n      ');
     notes.push({ origin, path: [], message: text, ...(mend === undefined ? {} : { mend }) });
   };
-  const mend = 'say them in our words; playbooks/import-kubespray.ts writes them down';
+  const mend = 'say them in our words; npx konverge import-kubespray writes them down';
   if (differing.size > 0) add('these settings have another name here, and another value:', differing, mend);
   if (left.size > 0) add('these settings have no counterpart here:', left);
   const names = rest.toSorted();

@@ -60,7 +60,7 @@ export const missing: readonly Missing[] = [
   { theirs: 'registry_enabled', instead: afterwards },
   { theirs: 'argocd_enabled', instead: afterwards },
   { theirs: 'helm_enabled', instead: 'helm needs no part of the cluster: install it where you type' },
-  { theirs: 'auto_renew_certificates', instead: 'playbooks/renew.ts renews them, now and then; so does an upgrade' },
+  { theirs: 'auto_renew_certificates', instead: 'npx konverge renew renews them, now and then; so does an upgrade' },
 ];
 
 /** Whether a value of it asks for something. */

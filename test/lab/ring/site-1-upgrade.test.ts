@@ -11,7 +11,7 @@ const upgrade = (...words: readonly string[]) => playbook('playbooks/upgrade.ts'
 it('site.ts refuses, and says what to type', () => {
   const run = site();
   expect(run.code).toBe(2);
-  expect(JSON.stringify(run.failures[0]?.error)).toContain('playbooks/upgrade.ts');
+  expect(JSON.stringify(run.failures[0]?.error)).toContain('npx konverge upgrade');
   expect(changed(run)).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { isOurs, shown } from '../../docs/commands.ts';
+import { anyPlaybook, isOurs, running, shown } from '../../docs/commands.ts';
 import { onTerminal } from '../../secrets/terminal.ts';
 import { changed, inventoryFile, site } from './site.ts';
 
@@ -13,8 +13,8 @@ const playbooks = [...new Set(shown.map(({ command }) => command))].filter(isOur
 const forLab = (command: string): string =>
   command
     .replaceAll('k8s-', '')
-    .replace(/(playbooks\/[\w-]+\.ts)/, (file) =>
-      command.includes('--inventory') ? file : `${file} --inventory ${inventoryFile}`,
+    .replace(anyPlaybook, (start) =>
+      command.includes('--inventory') ? start : `${start} --inventory ${inventoryFile}`,
     );
 
 /** What comes out where that is not 0. */
@@ -23,7 +23,7 @@ const codes: readonly (readonly [RegExp, readonly number[]])[] = [
   // The run before it was complete: there is nothing to go on with, and that is said.
   [/--resume/, [3]],
   // 5: warnings alone, such as a clock that the lab does not set.
-  [/status\.ts/, [0, 5]],
+  [running('status'), [0, 5]],
 ];
 const wellEnded = (command: string): readonly number[] => codes.find(([what]) => what.test(command))?.[1] ?? [0];
 

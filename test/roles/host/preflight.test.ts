@@ -222,7 +222,7 @@ test('a node of another Kubernetes is upgraded, not installed', async () => {
   const node = `${quiet}joined yes\nkubelet 1.29.6\n`;
   const { error } = await run(preflight({ ...cluster, version: '1.30.1' }), { answer: node, other });
   expect(error?.message).toBe('this node of a cluster has Kubernetes 1.29.6, the vars say 1.30.1');
-  expect(error?.details.mend).toContain('./playbooks/upgrade.ts');
+  expect(error?.details.mend).toContain('npx konverge upgrade');
   expect((await run(preflight({ ...cluster, version: '1.29.6' }), { answer: node, other })).error).toBeUndefined();
 });
 

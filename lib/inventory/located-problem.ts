@@ -37,7 +37,7 @@ function problemLines(problems: readonly Folded[], all: number): readonly string
   return problems.map(({ origin, path, message, mend, hosts }) => {
     const where = path.length === 0 ? '' : `${path.join('.')}: `;
     const line = `  ${originText(origin)}  ${where}${message}${hostsText(hosts, all)}`;
-    return mend === undefined ? line : `${line}\n      mend: ${mend}`;
+    return mend === undefined ? line : `${line}\n      fix: ${mend}`;
   });
 }
 

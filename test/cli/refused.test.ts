@@ -93,7 +93,7 @@ describe('refused before any connection, exit 3, with file and line and how to m
     const [, given, said, mend] = named(name);
     const { code, stdout, stderr } = await site(given);
     expect(stderr).toContain(said);
-    expect(stderr).toContain(mend ?? 'mend');
+    expect(stderr).toContain(mend ?? 'fix: ');
     expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
   });
 

@@ -16,25 +16,25 @@ export const etcdMistakes: readonly Mistake[] = [
     'an external etcd without hosts',
     vars('versions:', '  etcd: external\nversions:'),
     'group_vars/all.yaml:7:3  cluster.etcd: external, but there is no host in the group etcd',
-    'mend: name 1, 3 or 5 hosts there, control planes or others; or take stacked',
+    'fix: name 1, 3 or 5 hosts there, control planes or others; or take stacked',
   ],
   [
     'an even number of etcd hosts',
     external(['store01', 'store02']),
     'hosts.ts  2 hosts in etcd survive no more losses than 1',
-    'mend: take 1 or 3',
+    'fix: take 1 or 3',
   ],
   [
     'hosts that only hold etcd, and a stacked one',
     { hosts: { ...fiveHosts, store01: { address: '192.168.10.51' } }, groups: { ...groups, etcd: ['store01'] } },
     'hosts.ts  is in etcd and in no other group, but cluster.etcd is stacked: nothing would run on it (store01)',
-    'mend: for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
+    'fix: for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
   ],
   [
     'flags of a stacked etcd for an external one',
     external(['store01'], "kubeadm: { etcdExtraArgs: { snapshot-count: '5000' } }\n"),
     'group_vars/all.yaml:22:12  kubeadm.etcdExtraArgs: these are of a stacked etcd, and this one is external',
-    'mend: write them under etcd.extraArgs',
+    'fix: write them under etcd.extraArgs',
   ],
   [
     'an etcd nobody has a checksum of',
@@ -50,7 +50,7 @@ export const etcdMistakes: readonly Mistake[] = [
     'an election before the heartbeat',
     external(['store01'], 'etcd: { heartbeatInterval: 500 }\n'),
     'group_vars/all.yaml:22:1  etcd: electionTimeout is less than five heartbeats',
-    'mend: take ten times heartbeatInterval',
+    'fix: take ten times heartbeatInterval',
   ],
 ];
 

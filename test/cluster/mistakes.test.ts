@@ -19,7 +19,7 @@ describe('one mistake, one problem, with its place', () => {
       const { given, said, mend } = mistake;
       const [first, second, ...more] = await problemsOf(given);
       expect(first).toBe(said);
-      expect(second).toMatch(/^mend: ./);
+      expect(second).toMatch(/^fix: ./);
       expect(second).toContain(mend);
       expect(more).toEqual([]);
     },
@@ -42,7 +42,7 @@ describe('worth knowing, no reason to stop', () => {
 
   test('Calico with a Kubernetes it was not tested with', async () => {
     expect((await load(vars("'3.28.0'", "'3.30.7'"))).notes).toEqual([
-      '  group_vars/all.yaml:13:3  versions.calico: Calico 3.30.7 is tested with Kubernetes 1.31 to 1.35, this is 1.29\n      mend: take 3.29.7, or leave it out: it is chosen by versions.kubernetes',
+      '  group_vars/all.yaml:13:3  versions.calico: Calico 3.30.7 is tested with Kubernetes 1.31 to 1.35, this is 1.29\n      fix: take 3.29.7, or leave it out: it is chosen by versions.kubernetes',
     ]);
   });
 

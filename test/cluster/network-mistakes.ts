@@ -5,13 +5,13 @@ export const networkMistakes: readonly Mistake[] = [
     'podSubnet with host bits',
     vars('10.244.0.0/16', '10.96.0.0/8'),
     "group_vars/all.yaml:3:3  cluster.podSubnet: '10.96.0.0/8' has host bits set",
-    'mend: write 10.0.0.0/8 if that is what you mean, else a network of your own such as 10.244.0.0/16',
+    'fix: write 10.0.0.0/8 if that is what you mean, else a network of your own such as 10.244.0.0/16',
   ],
   [
     'pods and services overlap',
     vars('10.244.0.0/16', '172.16.0.0/12'),
     'group_vars/all.yaml:3:3  cluster.podSubnet: 172.16.0.0/12 overlaps with serviceSubnet 172.16.0.0/16',
-    'mend: choose networks that share no address',
+    'fix: choose networks that share no address',
   ],
   [
     'pods and hosts overlap',
@@ -27,7 +27,7 @@ export const networkMistakes: readonly Mistake[] = [
     'too small a pod network',
     vars('10.244.0.0/16', '10.244.0.0/22'),
     'group_vars/all.yaml:3:3  cluster.podSubnet: 10.244.0.0/22 has room for 4 nodes with a /24 each, and there are 5',
-    'mend: take a /21 or larger',
+    'fix: take a /21 or larger',
   ],
   [
     'a pod network that cannot hold one node',
@@ -58,13 +58,13 @@ export const networkMistakes: readonly Mistake[] = [
     'no network at all',
     vars('10.244.0.0/16', '10.244.0.0'),
     "group_vars/all.yaml:3:3  cluster.podSubnet: '10.244.0.0' is no IPv4 network",
-    'mend: write text such as 10.244.0.0/16',
+    'fix: write text such as 10.244.0.0/16',
   ],
   [
     'VIP outside the node network',
     vars('10.240', '11.240'),
     'group_vars/all.yaml:6:5  cluster.endpoint.vip: 192.168.11.240 is outside cluster.nodeNetwork 192.168.10.0/24',
-    'mend: take a free address of 192.168.10.0/24',
+    'fix: take a free address of 192.168.10.0/24',
   ],
   [
     'VIP is a host',
@@ -90,13 +90,13 @@ export const networkMistakes: readonly Mistake[] = [
     'a missing var',
     vars('    vip: 192.168.10.240', '    port: 8443'),
     'group_vars/all.yaml:5:3  cluster.endpoint.vip: is missing',
-    'mend: write text such as 192.168.10.11 (the virtual address of the API server; free, and inside nodeNetwork',
+    'fix: write text such as 192.168.10.11 (the virtual address of the API server; free, and inside nodeNetwork',
   ],
   [
     'a host outside the node network',
     change({ wn01: { address: '192.168.20.100' } }),
     'hosts.ts  192.168.20.100 is not in cluster.nodeNetwork 192.168.10.0/24 (wn01)',
-    'mend: write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory',
+    'fix: write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory',
   ],
   [
     'a host on the broadcast address',
@@ -120,7 +120,7 @@ export const networkMistakes: readonly Mistake[] = [
       ...change({ mn02: { vars: { keepalived: { priority: 90 } } }, mn03: { vars: { keepalived: { priority: 70 } } } }),
     },
     'group_vars/all.yaml:18:3  keepalived.weight: -2 is too weak to move the VIP: priorities go from 70 to 100 (mn01, mn02, mn03)',
-    'mend: its size must be above 30; -60 with priorities 100, 99, 98 is right',
+    'fix: its size must be above 30; -60 with priorities 100, 99, 98 is right',
   ],
   [
     'equal priorities',
@@ -136,7 +136,7 @@ export const networkMistakes: readonly Mistake[] = [
     'a virtual router id out of range',
     vars('weight: -60', 'virtualRouterId: 256'),
     "group_vars/all.yaml:18:3  keepalived.virtualRouterId: '256' is too large",
-    'mend: write a whole number from 1 to 255 (unique in the network segment)',
+    'fix: write a whole number from 1 to 255 (unique in the network segment)',
   ],
   [
     'too long a VRRP password',
@@ -147,19 +147,19 @@ export const networkMistakes: readonly Mistake[] = [
     'a VRRP password without quotes',
     vars('weight: -60', 'authPass: 1111'),
     'group_vars/all.yaml:18:3  keepalived.authPass: is a number where text is wanted',
-    'mend: write it in quotes',
+    'fix: write it in quotes',
   ],
   [
     'a VRRP password that is not in the environment',
     vars('weight: -60', 'authPass: !env VRRP'),
     'group_vars/all.yaml:18:3  keepalived.authPass: the environment variable VRRP is not set',
-    'mend: export VRRP=… before the run, or remove the line',
+    'fix: export VRRP=… before the run, or remove the line',
   ],
   [
     'the port of the API server',
     vars('    vip:', '    port: 6443\n    vip:'),
     'group_vars/all.yaml:6:5  cluster.endpoint.port: 6443 is taken by kube-apiserver',
-    'mend: take a free port, such as 8443',
+    'fix: take a free port, such as 8443',
   ],
   [
     'a NodePort',
@@ -170,7 +170,7 @@ export const networkMistakes: readonly Mistake[] = [
     'a NodePort of an own range',
     plus("kubeadm: { apiServerExtraArgs: { service-node-port-range: '8000-9000' } }\n"),
     'group_vars/all.yaml:5:3  cluster.endpoint.port: 8443 lies among the NodePorts 8000-9000',
-    'mend: take a port outside, such as 9443',
+    'fix: take a port outside, such as 9443',
   ],
   [
     'an endpoint with the name of a host',
@@ -181,7 +181,7 @@ export const networkMistakes: readonly Mistake[] = [
     'an even number of etcd members',
     { groups: { controlPlane: ['mn01', 'mn02'], workers: ['wn01', 'wn02'] } },
     'hosts.ts  2 control planes make 2 etcd members, which survive no more losses than 1',
-    'mend: take 1 or 3',
+    'fix: take 1 or 3',
   ],
   ['no control plane', { groups: { workers: ['wn01', 'wn02'] } }, 'hosts.ts  there is no control plane'],
   [

@@ -78,7 +78,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
     const text = `pass: x\n${key}: ${ageBlock(await mine.seal('open-sesame'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       `  group_vars/all.yaml:2:1  ${key}: is encrypted, but this var is no secret: it would be shown in diffs and logs`,
-      '      mend: write it in plain text',
+      '      fix: write it in plain text',
     ]);
   });
 
@@ -86,7 +86,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
     const text = `pass: ${ageBlock(await mine.seal('much-too-long-a-secret'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       '  group_vars/all.yaml:1:1  pass: is 22 characters long, at most 13 are allowed',
-      '      mend: take a shorter one',
+      '      fix: take a shorter one',
     ]);
   });
 
@@ -96,7 +96,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
     expect(await problems({ 'all.yaml': text }, { HOME: folder })).toEqual([
       '  group_vars/all.yaml:2:1  pass: is encrypted, and there is no age identity',
       expect.stringMatching(
-        /mend: put yours into .*\/\.config\/konverge\/age\.txt \(mode 600\) or export KONVERGE_AGE_/,
+        /fix: put yours into .*\/\.config\/konverge\/age\.txt \(mode 600\) or export KONVERGE_AGE_/,
       ),
     ]);
     // Nothing encrypted, nothing asked for.
@@ -142,7 +142,7 @@ describe('an identity file', () => {
     const file = fileWith(mine.key, mode);
     const [first, second] = await problems(await sealed(), { KONVERGE_AGE_IDENTITY_FILE: file });
     expect(first).toContain(`others may read the age identity ${file} (mode 0${mode.toString(8)})`);
-    expect(second).toBe(`      mend: chmod 600 ${file}`);
+    expect(second).toBe(`      fix: chmod 600 ${file}`);
   });
 
   test('that is not there, or holds no identity', async () => {
@@ -179,15 +179,15 @@ describe('a whole file', () => {
     const lines = await problems({ 'all.yaml.age': sealed });
     expect(lines).toEqual([
       '  group_vars/all.yaml.age:1:1  name: is a number where text is wanted',
-      '      mend: write text',
+      '      fix: write text',
       '  group_vars/all.yaml.age:2:1  level: the encrypted value is not one of low, high',
-      '      mend: write low or high',
+      '      fix: write low or high',
       '  group_vars/all.yaml.age:3:1  count: is text where a number is wanted',
-      '      mend: write a whole number',
+      '      fix: write a whole number',
       '  group_vars/all.yaml.age:4:1  pass: is 18 characters long, at most 13 are allowed',
-      '      mend: take a shorter one',
+      '      fix: take a shorter one',
       '  group_vars/all.yaml.age:5:1  lits: no such var',
-      "      mend: did you mean 'list'?",
+      "      fix: did you mean 'list'?",
     ]);
   });
 
@@ -204,7 +204,7 @@ describe('a whole file', () => {
     );
     expect(await problems({ 'all.yaml.age': 'name: x\n' })).toEqual([
       '  group_vars/all.yaml.age  is not encrypted, whatever its name says',
-      '      mend: take .age off its name, and encrypt it',
+      '      fix: take .age off its name, and encrypt it',
     ]);
     expect((await problems({ 'all.yaml': '', 'all.yaml.age': sealed }))[0]).toBe(
       '  group_vars/all.yaml.age  stands for the same group as group_vars/all.yaml',

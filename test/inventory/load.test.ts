@@ -114,15 +114,15 @@ describe('problems', () => {
     expect(error.details.touched).toBe(false);
     expect(error.message).toBe(`5 problems in the inventory, nothing was contacted:
   group_vars/all.yaml:1:1  level: is a number where text is wanted (a)
-      mend: write it in quotes: '1'
+      fix: write it in quotes: '1'
   group_vars/all.yaml:2:1  map: is a list where a map is wanted
-      mend: write a map
+      fix: write a map
   group_vars/small2.yaml:1:1  list: is text where a list is wanted (a)
-      mend: write a list
+      fix: write a list
   group_vars/small2.yaml:2:1  leval: no such var (a)
-      mend: did you mean 'level'?
+      fix: did you mean 'level'?
   group_vars/stray.yaml  belongs to no group, so its vars would reach no host
-      mend: files of this inventory's groups: all.yaml, big-ones.yaml, small2.yaml`);
+      fix: files of this inventory's groups: all.yaml, big-ones.yaml, small2.yaml`);
   });
 
   test('many hosts are counted', async () => {
@@ -147,15 +147,15 @@ describe('problems', () => {
     ]);
     expect(await failureOf(loadIn(folder, definition))).toBe(`5 problems in the inventory, nothing was contacted:
   group_vars/all.yaml:1:1  level: level of all
-      mend: lower
+      fix: lower
   group_vars/all.yaml:1:1  map.x: written nowhere
-      mend: write it
+      fix: write it
   hosts.ts  whole
-      mend: all of it
+      fix: all of it
   hosts.ts:2:1  of b (b)
-      mend: b
+      fix: b
   hosts.ts:2:1  level: level of b (b)
-      mend: less`);
+      fix: less`);
     const { folder: broken } = small({ 'all.yaml': 'level: 1\n' });
     expect(await failureOf(loadIn(broken, definition))).toContain('1 problem in the inventory');
   });
@@ -195,25 +195,25 @@ describe('hosts and groups', () => {
   test('are checked by themselves', async () => {
     expect((await failureOf(loadIn(folderWith({}), definition))).split('\n').slice(1)).toEqual([
       "  hosts.ts  'Bad_Name' is no host name",
-      '      mend: use lower case letters, digits and -',
+      '      fix: use lower case letters, digits and -',
       '  hosts.ts  ok has the address 1, and so has Bad_Name',
-      '      mend: give each host its own',
+      '      fix: give each host its own',
       '  hosts.ts  ok: ssh.port 0 is no port',
-      '      mend: write the port that sshd listens on; 22 is the default',
+      '      fix: write the port that sshd listens on; 22 is the default',
       '  hosts.ts  ok: patience 0.5 is no whole number from 1 on',
-      '      mend: write 5 for five times the time',
+      '      fix: write 5 for five times the time',
       "  hosts.ts  'all' is every host and cannot be defined",
-      '      mend: leave it out',
+      '      fix: leave it out',
       "  hosts.ts  'ok' is a host and a group",
-      '      mend: rename one of them',
+      '      fix: rename one of them',
       "  hosts.ts  group ok: no host is named 'okk'",
-      "      mend: did you mean 'ok'?",
+      "      fix: did you mean 'ok'?",
       '  hosts.ts  group ok names twin twice',
-      '      mend: name it once',
+      '      fix: name it once',
       "  hosts.ts  'no group' is no group name",
-      '      mend: use letters and digits',
+      '      fix: use letters and digits',
       "  hosts.ts  group no group: no host is named 'nobody'",
-      '      mend: name it under hosts, or take it out here',
+      '      fix: name it under hosts, or take it out here',
     ]);
   });
 

@@ -32,9 +32,9 @@ const hosts = (count: number, of: (i: number) => string): readonly string[] =>
   Array.from({ length: count }, (_, i) => of(i + 1));
 
 const inside =
-  'mend: write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory; or mend cluster.nodeNetwork';
+  'fix: write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory; or mend cluster.nodeNetwork';
 const named =
-  "mend: name it, and say the address beside the name: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory";
+  "fix: name it, and say the address beside the name: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory";
 
 describe('one mistake, one problem', () => {
   it.each([

@@ -58,7 +58,7 @@ it('is what --inventory reads: hosts in the order of their groups, and a word on
     `${file}  these settings have another name here, and another value:`,
     'kube_pods_subnet: 10.233.64.0/18 → cluster.podSubnet (here 10.244.0.0/16)',
     'kube_service_addresses: 10.233.0.0/18 → cluster.serviceSubnet (here 172.16.0.0/16)',
-    'mend: say them in our words; npx konverge import-kubespray writes them down',
+    'fix: say them in our words; npx konverge import-kubespray writes them down',
     `${file}  no vars of konverge, ignored: bin_dir, etcd_member_name, kube_encrypt_token, loadbalancer_apiserver_port and 1 more`,
     `${file}  etcd runs on every control plane (node2, node1, node3); the group etcd counts only with cluster.etcd: external`,
     `${file}:5:1  control planes and workers at once, taken as control planes, which run pods only with kubeadm.taintControlPlanes: false: node3`,

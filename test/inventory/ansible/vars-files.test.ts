@@ -46,9 +46,9 @@ describe('of several that stand for a group the first counts alone', () => {
       'kube_node.yaml': '',
     });
     expect(notes).toContain('group_vars/all.yml  is not read, by Ansible neither, as there is group_vars/all');
-    expect(notes).toContain('mend: move it into all/');
+    expect(notes).toContain('fix: move it into all/');
     expect(notes).toContain('group_vars/kube_node.yaml  is not read');
-    expect(notes).toContain('mend: keep one of them');
+    expect(notes).toContain('fix: keep one of them');
   });
 });
 

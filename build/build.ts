@@ -122,8 +122,9 @@ function programs(): void {
 }
 
 function compile(source: string, target: string): void {
-  const text = readFileSync(join(root, source), 'utf8');
-  writeFileSync(join(dist, target), transformSync(text, { loader: 'ts', target: 'node20' }).code);
+  const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
+  // A playbook that imports its neighbour gets the compiled one.
+  writeFileSync(join(dist, target), code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js'));
 }
 
 if (!isUpToDate()) await make();

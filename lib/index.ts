@@ -29,6 +29,7 @@ export {
 } from './command/adhoc/index.ts';
 export { main } from './command/main.ts';
 export { withFlags } from './command/own-flags.ts';
+export { printMain } from './command/print-main.ts';
 export { secretsMain } from './command/secrets/main.ts';
 export {
   asKonvergeError,

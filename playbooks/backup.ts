@@ -10,7 +10,7 @@ export const backups = playbook<typeof inventory, 'etcd'>(
   ({ group, folder }) => [
     play('This machine has a backup', group('controlPlane'), [backup.for(settingsOf(group, folder).backup)]),
   ],
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: "Back up etcd and the cluster's certificates to this machine." },
 );
 
 await main(import.meta, backups);

@@ -4,5 +4,6 @@ import { bundleSources } from 'konverge/cluster';
 import { mirrors } from './mirror.ts';
 import { site } from './site.ts';
 
-// All that these playbooks take from the internet, in a folder: npx konverge bundle bundle --for debian12/amd64
+export const description = 'Download all that the hosts need into an offline bundle.';
+
 await bundles(import.meta, { playbooks: [mirrors, site], sources: bundleSources });

@@ -18,7 +18,7 @@ export const defrag = playbook<typeof inventory, 'etcd'>(
       play('etcd by itself', group('etcd'), [members.when(isExternal)], carefully),
     ];
   },
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: 'Defragment etcd, one member at a time, and clear its space alarm.' },
 );
 
 await main(import.meta, defrag);

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { execOnHosts } from 'konverge';
 
-// One command on many hosts: npx konverge exec --limit workers -- uptime
+export const description = 'Run one command on many hosts, as root.';
+
 await execOnHosts(import.meta, { optional: ['etcd'] });

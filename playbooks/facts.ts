@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { showFacts } from 'konverge';
 
-// What is known of the hosts: npx konverge facts --limit k8s-mn01
+export const description = 'Show the facts that konverge gathers from each host.';
+
 await showFacts(import.meta, { optional: ['etcd'] });

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { importKubespray } from 'konverge';
 
-// An inventory of Kubespray in our words: npx konverge import-kubespray inventory/mycluster --into inventory/prod
+export const description = 'Convert a Kubespray inventory.';
+
 await importKubespray(import.meta, { optional: ['etcd'] });

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { initRepository } from 'konverge';
 
-// An inventory in a repository of your own: npx konverge init my-cluster
+export const description = 'Create a project: inventory, vars and a site playbook.';
+
 await initRepository(import.meta);

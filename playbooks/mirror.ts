@@ -17,7 +17,7 @@ export const mirrors = playbook<typeof inventory, 'etcd'>(
       ]),
     ];
   },
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: 'Set up a host that serves an offline bundle to the others.' },
 );
 
 await main(import.meta, mirrors);

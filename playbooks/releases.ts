@@ -1,5 +1,7 @@
 #!/usr/bin/env -S node --import tsx
+import { printMain } from 'konverge';
 import { releasesTable } from 'konverge/cluster';
 
-// Which releases go together, by the minor version of Kubernetes: `versions: { kubernetes: … }` alone chooses the others.
-process.stdout.write(releasesTable(new Date()));
+export const description = 'List the component versions for each Kubernetes release.';
+
+await printMain(import.meta, description, () => releasesTable(new Date()));

@@ -39,6 +39,9 @@ export const remove = (given: z.output<typeof flags>) =>
   );
 
 export const removing = withFlags({
+  description: `DESTROYS DATA: remove the hosts marked state: 'leaving'.
+Drains them, takes them out of the cluster and deletes their Kubernetes data.
+Asks for confirmation; --check shows what would be deleted.`,
   flags,
   book: remove,
   consent: (_hosts, _given, leaving) => {

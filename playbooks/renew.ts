@@ -36,7 +36,7 @@ export const renew = playbook<typeof inventory, 'etcd'>(
       play('Kubelets are let in', group('workers'), [kubeletCertificate.for(to.kubeletCertificate)]),
     ];
   },
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: "Renew the cluster's certificates, one control plane at a time." },
 );
 
 await main(import.meta, renew);

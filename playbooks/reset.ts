@@ -25,6 +25,9 @@ export const reset = (given: z.output<typeof flags>) =>
   );
 
 export const resetting = withFlags({
+  description: `DESTROYS DATA: delete Kubernetes and its data from hosts.
+With --whole-cluster that includes etcd, and so everything the cluster stores.
+Asks for confirmation; --check shows what would be deleted.`,
   flags,
   book: reset,
   consent: (hosts, given) => {

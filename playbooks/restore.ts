@@ -32,6 +32,9 @@ export const restored = (file: string, id: string) =>
   );
 
 export const restoring = withFlags({
+  description: `DESTROYS DATA: replace the contents of etcd with a backup.
+Everything stored since the backup is lost, and the API is down for minutes.
+Asks for confirmation; --check shows what would change.`,
   flags: z.strictObject({
     from: z
       .string()

@@ -1,5 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { secretsMain } from 'konverge';
 
-// Makes identities and encrypts vars: --help says how.
+export const description = 'Create age identities and encrypt vars.';
+
 await secretsMain(import.meta);

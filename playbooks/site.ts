@@ -125,7 +125,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
       play('It is what it should be', nodes, [verify.for(to.verify)]),
     ];
   },
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: 'Build the cluster, or bring it to the desired state.' },
 );
 
 await main(import.meta, site);

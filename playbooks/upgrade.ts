@@ -79,7 +79,7 @@ export const upgrade = playbook<typeof inventory, 'etcd'>(
       play('It is what it should be', nodes, [verify.for(to.verify)]),
     ];
   },
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: 'Upgrade the cluster to the versions in the vars, draining nodes.' },
 );
 
 await main(import.meta, upgrade);

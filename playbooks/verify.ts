@@ -10,7 +10,7 @@ export const proof = playbook<typeof inventory, 'etcd'>(
   ({ group }) => [
     play('It is what it should be', group('controlPlane', 'workers'), [verify.for(settingsOf(group).verify)]),
   ],
-  { optional: ['etcd'] },
+  { optional: ['etcd'], description: 'Check that the cluster works and matches the inventory.' },
 );
 
 await main(import.meta, proof);

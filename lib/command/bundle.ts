@@ -21,7 +21,7 @@ import { type Command, print, runAsProgram } from './program.ts';
 import { inventoryFor, silentInventoryFor } from './select.ts';
 
 /** One screen: what an operator needs to type. */
-export const bundleHelp = `Usage: npx tsx playbooks/bundle.ts DIR --for SYSTEM/ARCH
+export const bundleHelp = `Usage: npx konverge bundle DIR --for SYSTEM/ARCH
 
 Makes DIR a bundle: all that the hosts of the inventory take from the internet, for a site that has none. Run
 it again after it broke off: it goes on where it was. docs/bundle.md says how hosts come to use it.
@@ -29,7 +29,7 @@ it again after it broke off: it goes on where it was. docs/bundle.md says how ho
       --for SYSTEM/ARCH  what the hosts run, as ${systemNames.join(', ')};
                          once for each kind
       --verify           is every byte of DIR as it was when it was made?
-  -i, --inventory FILE   default: the nearest hosts.ts above the playbook
+  -i, --inventory FILE   default: the project's hosts.ts
   -e, --var KEY=VALUE    a var for this once
   -v, --verbose          stacks of failures
   -h, --help

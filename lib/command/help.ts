@@ -1,20 +1,32 @@
 import type { FlagSpecs } from './arguments.ts';
 import { ownLines } from './own-flags.ts';
 
-/** One screen: what an operator needs to type. `own`: flags that this playbook alone has. */
-export const helpText = (playbook: string, own: FlagSpecs = {}): string =>
-  `Usage: npx tsx playbooks/${playbook}.ts [options]
+interface About {
+  /** how the user starts the playbook */
+  readonly command?: string;
+  readonly description?: string | undefined;
+}
 
-Brings the hosts to what the playbook says; what is so already is left alone.
-Every flag with an example: docs/flags.md. Secrets: docs/secrets.md.
-${Object.keys(own).length === 0 ? '' : `\nOf ${playbook}.ts alone\n${ownLines(own)}`}${flagsText}`;
+const defaultDescription = 'Brings the hosts to the state that the playbook describes.';
+
+/** The `--help` of a playbook, on one screen. `own`: flags that only this playbook has. */
+export const helpText = (
+  playbook: string,
+  own: FlagSpecs = {},
+  { command = `npx konverge ${playbook}`, description = defaultDescription }: About = {},
+): string =>
+  `Usage: ${command} [options]
+
+${description}
+Every flag with an example: docs/flags.md in the konverge package.
+${Object.keys(own).length === 0 ? '' : `\nOptions of ${playbook}\n${ownLines(own)}`}${flagsText}`;
 
 const flagsText = `
 Selection
   -t, --tags A,B         only roles with one of these tags (role names are tags)
       --skip-tags A,B    all but these
   -l, --limit PATTERN    only these hosts: 'workers:!wn02', 'cp*', 'workers[0]'
-  -i, --inventory FILE   default: the nearest hosts.ts above the playbook
+  -i, --inventory FILE   default: the project's hosts.ts
       --start-at ROLE    leave out the roles before this one
   -e, --var KEY=VALUE    a var for this run; also '{ yaml }' and @file.yaml
 
@@ -23,7 +35,7 @@ What to do
   -D, --diff             show files as unified diffs
       --out FILE         with --check: keep what would change, as a plan
       --plan FILE        apply exactly that plan; refused if a host has drifted
-      --resume           go on with the last run that broke off
+      --resume           continue the last interrupted run
       --step             ask before each role
       --exit-code        with --check: exit 5 when something would change
       --validate         are vars, roles and templates right for every host?
@@ -33,12 +45,12 @@ What to do
       --show-vars HOST   how it is reached; every var, with its file:line
 
 How
-  -f, --forks N          hosts at work at once (default 50)
+  -f, --forks N          hosts to run in parallel (default 50)
   -k, --ask-pass         ask for the SSH password of hosts that have none
   -K, --ask-become-pass  ask for the sudo password; Enter: the same as -k
       --plain            plain lines even on a terminal
       --json             one event a line (docs/events.md)
-  -v, --verbose          also what was found as wished; stacks of failures
+  -v, --verbose          also unchanged resources; stack traces
       --profile          at the end: slowest resources, round trips
       --report FILE      a page of the run: timeline, diffs, failures (HTML)
       --junit FILE       the run as JUnit XML

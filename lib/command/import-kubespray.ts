@@ -11,7 +11,7 @@ import { writeInventory } from './kubespray/write.ts';
 import { type Command, print, runAsProgram } from './program.ts';
 
 /** One screen: what an operator needs to type. */
-export const importHelp = `Usage: npx tsx playbooks/import-kubespray.ts DIR [--into NEWDIR]
+export const importHelp = `Usage: npx konverge import-kubespray DIR [--into NEWDIR]
 
 Says what an inventory of Kubespray is in our words, and what of it has no counterpart.
 DIR is the folder with its inventory.ini or hosts.yaml, or that file. Nothing is contacted.

@@ -17,7 +17,7 @@ import { type Flags, parseFlags } from './flags.ts';
 import { helpText } from './help.ts';
 import { listing } from './listing.ts';
 import type { Flagged } from './own-flags.ts';
-import { type Command, print, runAsProgram } from './program.ts';
+import { type Command, print, runAsProgram, typedAs } from './program.ts';
 import { runPlaybook } from './run-playbook.ts';
 import { inventoryFor, limited } from './select.ts';
 import { varsListing } from './vars-listing.ts';
@@ -33,7 +33,8 @@ export const commandOf =
   async (args, file) => {
     const own: Flagged<G, V> = 'specs' in given ? given : { specs: {}, book: () => given };
     const flags = parseFlags(args, own.specs);
-    if (flags.help) return print(helpText(parse(file).name, own.specs));
+    const about = { command: typedAs(file), description: given.description };
+    if (flags.help) return print(helpText(parse(file).name, own.specs, about));
     const book = own.book(flags.own);
     const inventory = await inventoryFor<G, V>(flags, file, book.optional);
     if (flags.showVars !== undefined) print(await varsListing(flags.showVars, inventory));

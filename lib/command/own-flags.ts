@@ -15,12 +15,15 @@ export interface Sure {
 /** A playbook whose program has flags of its own, or that asks before it destroys. Made by `withFlags`. */
 export interface Flagged<G extends string = string, V = unknown> {
   readonly specs: FlagSpecs;
+  readonly description?: string;
   /** @throws BadInput for a value that is missing or wrong */
   book(typed: Typed): Playbook<G, V>;
   consent?(hosts: readonly HostView<V>[], typed: Typed, leaving: readonly HostView<V>[]): Sure;
 }
 
 interface Parts<S extends z.ZodObject, G extends string, V> {
+  /** shown by `--help`, as for `playbook()`; it belongs here because `book` needs the flags */
+  readonly description?: string;
   /** a flag each: text, or `z.boolean()`; `.describe()` is its line in --help, `.meta({ examples: ['…'] })` what a mistake is told */
   readonly flags: S;
   readonly book: (given: z.output<S>) => Playbook<G, V>;
@@ -35,10 +38,11 @@ const yes: FlagSpec = { type: 'string', once: true, example: '--yes NAME', about
 
 /** `await main(import.meta, withFlags({ flags: z.strictObject({ from: z.string() }), book: ({ from }) => … }))` */
 export function withFlags<S extends z.ZodObject, G extends string, V>(parts: Parts<S, G, V>): Flagged<G, V> {
-  const { flags, book, consent } = parts;
+  const { flags, book, consent, description } = parts;
   const given = (typed: Typed): z.output<S> => parsedFlags(flags, typed);
   return {
     specs: { ...specsOf(flags), ...(consent === undefined ? {} : { yes }) },
+    ...(description === undefined ? {} : { description }),
     book: (typed) => book(given(typed)),
     ...(consent === undefined ? {} : { consent: (hosts, typed, leaving) => consent(hosts, given(typed), leaving) }),
   };

@@ -1,5 +1,5 @@
-import { realpathSync } from 'node:fs';
-import { dirname, parse, relative } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError } from '../errors.ts';
 import { failureText, painter, printable } from '../report/index.ts';
@@ -13,22 +13,39 @@ export type Command = (args: readonly string[], file: string) => Promise<number>
  * code; what is thrown is printed as a failure, and is 3 for bad input, 130 for an interrupt and else 1.
  */
 export async function runAsProgram(meta: ImportMeta, command: Command): Promise<void> {
-  const program = process.argv[1];
-  if (program === undefined || realpathSync(program) !== realpathSync(fileURLToPath(meta.url))) return;
+  const file = startedFile(meta);
+  if (file === undefined) return;
   // A reader that has gone (`2>&1 | head`), a terminal that was closed: no reason to end in the middle of a change.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  process.exitCode = await withPatientOptimizer(() =>
-    exitCodeOf(command, process.argv.slice(2), fileURLToPath(meta.url)),
-  );
+  process.exitCode = await withPatientOptimizer(() => exitCodeOf(command, process.argv.slice(2), file));
   // A role that was given up may have left a timer, or a connection of its own, that would keep the process alive.
   if (process.exitCode === 130) setTimeout(() => process.exit(), 2000).unref();
 }
 
-const isShipped = (program: string): boolean => program.includes('/node_modules/');
+/** The path of the module when it is the program that was started; undefined when it is only imported. */
+export function startedFile(meta: ImportMeta): string | undefined {
+  const started = process.argv[1];
+  // After `node --eval`, argv[1] is an argument and need not be a file.
+  if (started === undefined || !existsSync(started)) return undefined;
+  const file = fileURLToPath(meta.url);
+  if (realpathSync(started) !== realpathSync(file)) return undefined;
+  // Node resolves a linked package to its clone, where the playbook would find the clone's inventory.
+  return started.includes('/node_modules/konverge/') ? started : file;
+}
 
-/** How an operator types the program. */
-export const typedAs = (program: string): string =>
-  isShipped(program) ? `npx konverge ${parse(program).name}` : `npx tsx ${relative(process.cwd(), program)}`;
+/** The top folder of the running konverge package, with links resolved. */
+export const packageRoot = resolve(import.meta.dirname, '../..');
+
+/** Whether the playbook came with a package. A linked konverge is outside node_modules, but runs its playbooks from dist/. */
+const isShipped = (program: string): boolean =>
+  program.includes('/node_modules/') || dirname(program) === join(packageRoot, 'dist/playbooks');
+
+/** The command that starts the program from the current folder. */
+export function typedAs(program: string): string {
+  const { name } = parse(program);
+  const isFoundByName = isShipped(program) || program === resolve('playbooks', `${name}.ts`);
+  return isFoundByName ? `npx konverge ${name}` : `npx tsx ${relative(process.cwd(), program)}`;
+}
 
 /** Where what belongs to a program is looked for: beside it and above. One that came in a package has nothing of its own. */
 export const homeOf = (program: string): string => (isShipped(program) ? process.cwd() : dirname(program));

@@ -20,13 +20,15 @@ export interface InventoryFlags {
 
 /**
  * The inventory that the command line names, else the one nearest above the program, with every var of every host
- * checked; notes go to stderr. Nothing is contacted. `optional`: groups that it need not have. @throws BadInput
+ * checked; notes go to stderr, and so does the path of an inventory that the user did not name. Nothing is contacted.
+ * `optional`: groups that it need not have. @throws BadInput
  */
 export async function inventoryFor<G extends string, V>(
   flags: InventoryFlags,
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
+  if (flags.inventory === undefined) tell(`inventory: ${findInventory(undefined, program)}`);
   const inventory = await silentInventoryFor<G, V>(flags, program, optional);
   if (inventory.notes.length > 0) tell(inventory.notes.join('\n'));
   return inventory;

@@ -26,6 +26,8 @@ export interface Play<V = unknown> {
 
 export interface Playbook<G extends string = string, V = unknown> {
   readonly name: string;
+  /** shown by `--help`; its first line is the summary that `konverge --help` lists */
+  readonly description?: string;
   /** groups that an inventory need not have: a play on one that is not there has no hosts */
   readonly optional?: readonly G[];
   build(cluster: Cluster<G, V>): readonly Play<V>[];
@@ -48,9 +50,9 @@ export function play<V>(
 export function playbook<I extends InventoryDefinition<never>, Optional extends string = never>(
   name: string,
   build: (cluster: Cluster<GroupsOf<I> | Optional, VarsOf<I>>) => readonly Play<VarsOf<I>>[],
-  { optional = [] }: { readonly optional?: readonly Optional[] } = {},
+  { optional = [], description }: { readonly optional?: readonly Optional[]; readonly description?: string } = {},
 ): Playbook<GroupsOf<I> | Optional, VarsOf<I>> {
-  return { name, optional, build };
+  return { name, optional, build, ...(description === undefined ? {} : { description }) };
 }
 
 export type GroupsOf<I> = I extends InventoryDefinition<infer G> ? G : never;

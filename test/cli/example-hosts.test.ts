@@ -30,6 +30,9 @@ test.each<[string, readonly string[], Command]>([
 test.each([['--validate'], ['--list-tasks'], ['--list-hosts'], ['--show-vars', 'k8s-mn01']])(
   'the example inventory: %s contacts nobody, and works',
   async (...args) => {
-    expect(await typed('site', commandOf(site), ...args)).toMatchObject({ code: 0, stderr: '' });
+    expect(await typed('site', commandOf(site), ...args)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^inventory: \S+\/hosts\.ts\n$/),
+    });
   },
 );

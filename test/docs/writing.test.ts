@@ -82,7 +82,11 @@ describe('the playbook', () => {
     const [shown] = consoleOf(aRole);
     expect(shown?.command).toContain('--list-tasks');
     const { code, stdout, stderr } = await runIn(folder, 'node', typed(shown?.command ?? ''));
-    expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: shown?.prints, stderr: '' });
+    expect({ code, stdout, stderr }).toEqual({
+      code: 0,
+      stdout: shown?.prints,
+      stderr: `inventory: ${folder}/hosts.ts\n`,
+    });
   }, 60_000);
 
   it('has a role whose own tests pass', async () => {

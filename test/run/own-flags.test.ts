@@ -41,7 +41,7 @@ const run = (...args: readonly string[]): Promise<Ended> =>
 describe('flags of a playbook of its own', () => {
   test('stand in its help', async () => {
     const { stdout } = await run('--help');
-    expect(stdout).toContain('Of empty.ts alone\n      --folder FOLDER    what is emptied\n');
+    expect(stdout).toContain('Options of empty\n      --folder FOLDER    what is emptied\n');
     expect(stdout).toMatch(/--all .*\n {6}--yes NAME .*\n\nSelection/);
   });
 

@@ -18,13 +18,14 @@ const sixFiles = ['h1', 'h2', 'h3'].flatMap((host) => [`${host}/first`, `${host}
 describe('--check --out, then --plan', () => {
   it('applies exactly the plan, once; what drifts in between is refused before anything is changed', async () => {
     const plan = join(three.folder, 'plan.json');
-    expect(await three.here('--check', '--out', plan, ...tags, '--plain')).toMatchObject({ code: 0, stderr: '' });
+    const stderr = `inventory: ${join(three.folder, 'hosts.ts')}\n`;
+    expect(await three.here('--check', '--out', plan, ...tags, '--plain')).toMatchObject({ code: 0, stderr });
     expect(filesIn(three.made)).toEqual([]);
     expect(statSync(plan).mode & 0o777).toBe(0o600);
     expect(JSON.parse(read(plan))).toMatchObject({ playbook: 'three', selection: { tags: ['first', 'last'] } });
 
     const done = await three.here('--plan', plan, '--plain');
-    expect(done).toMatchObject({ code: 0, stderr: '' });
+    expect(done).toMatchObject({ code: 0, stderr });
     expect(filesIn(three.made)).toEqual(sixFiles);
 
     const again = await three.here('--plan', plan, '--plain');

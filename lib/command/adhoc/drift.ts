@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, join, parse } from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
+import { packageRoot } from '../program.ts';
 
 /** What `--check` of a playbook has found. */
 export interface Drift {
@@ -20,9 +22,17 @@ const event = z.object({
   status: z.string().optional(),
 });
 
-/** Runs `--check` of the playbook that lies beside `program`, as a program of its own. */
+/** Node's arguments for the playbook beside `program`, or else for the one that `konverge NAME` would run. */
+function startOf(program: string, playbook: string): readonly string[] {
+  const beside = join(dirname(program), playbook);
+  return existsSync(beside)
+    ? [...process.execArgv, beside]
+    : [join(packageRoot, 'dist/program.js'), parse(playbook).name];
+}
+
+/** Runs `--check` of the playbook in a child process. */
 export async function driftOf(program: string, playbook: string, args: readonly string[]): Promise<Drift> {
-  const words = [...process.execArgv, join(dirname(program), playbook), '--check', '--json', ...args];
+  const words = [...startOf(program, playbook), '--check', '--json', ...args];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
   const ended = new Promise<number | null>((done) => child.on('close', done));
   const hosts: string[] = [];

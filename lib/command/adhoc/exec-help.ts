@@ -1,5 +1,5 @@
 /** One screen: what an operator needs to type. */
-export const execHelp = `Usage: npx tsx playbooks/exec.ts [options] -- COMMAND [ARGUMENT…]
+export const execHelp = `Usage: npx konverge exec [options] -- COMMAND [ARGUMENT…]
 
 One command on many hosts at once, as root. What each host prints comes as
 'host | line', its stderr as 'host ! line'.
@@ -10,7 +10,7 @@ One command on many hosts at once, as root. What each host prints comes as
 
 Selection
   -l, --limit PATTERN    only these hosts: 'workers:!wn02', 'cp*', 'workers[0]'
-  -i, --inventory FILE   default: the nearest hosts.ts above the playbook
+  -i, --inventory FILE   default: the project's hosts.ts
   -e, --var KEY=VALUE    a var, where the inventory would not be right without
 
 How

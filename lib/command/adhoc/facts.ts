@@ -15,14 +15,14 @@ import { inventoryFor } from '../select.ts';
 import { selectedHosts } from './selected-hosts.ts';
 
 /** One screen: what an operator needs to type. */
-export const factsHelp = `Usage: npx tsx playbooks/facts.ts [options]
+export const factsHelp = `Usage: npx konverge facts [options]
 
 What konverge knows of each host before a role begins; one round trip a host,
 which takes no lock and changes nothing.
 
 Selection
   -l, --limit PATTERN    only these hosts: 'workers:!wn02', 'cp*', 'workers[0]'
-  -i, --inventory FILE   default: the nearest hosts.ts above the playbook
+  -i, --inventory FILE   default: the project's hosts.ts
   -e, --var KEY=VALUE    a var, where the inventory would not be right without
 
 How

@@ -9,7 +9,7 @@ import { askForAccess } from '../access.ts';
 import { parseArguments } from '../arguments.ts';
 import { hostFlags, parseForks, refuseTypedPassword } from '../host-flags.ts';
 import { ownLines, parsedFlags, specsOf } from '../own-flags.ts';
-import { type Command, print, runAsProgram } from '../program.ts';
+import { type Command, print, runAsProgram, typedAs } from '../program.ts';
 import { inventoryFor } from '../select.ts';
 import { type Drift, driftOf } from './drift.ts';
 import { selectedHosts } from './selected-hosts.ts';
@@ -57,7 +57,8 @@ export const lookCommand =
     const own = specsOf(flags);
     const { values, positionals } = parseArguments(args, { ...hostFlags, ...own });
     refuseTypedPassword(positionals, values);
-    if (values.help) return print(`${about}\n\n${ownLines(own)}${hostLines}\nExit codes\n${exitCodes}\n`);
+    const usage = `Usage: ${typedAs(program)} [options]`;
+    if (values.help) return print(`${usage}\n\n${about}\n\n${ownLines(own)}${hostLines}\nExit codes\n${exitCodes}\n`);
     const given = parsedFlags(flags, values);
     const inventory = await inventoryFor<string, V>(
       { inventory: values.inventory, vars: values.var ?? [] },
@@ -98,7 +99,7 @@ const sameInventory = (typed: { readonly inventory?: string; readonly var?: read
 ];
 
 const hostLines = `  -l, --limit PATTERN    only these hosts
-  -i, --inventory FILE   default: the nearest hosts.ts above the program
+  -i, --inventory FILE   default: the project's hosts.ts
   -e, --var KEY=VALUE    a var for this once
   -f, --forks N          hosts asked at once (default 50)
   -k, --ask-pass         ask for the SSH password of hosts that have none

@@ -1,18 +1,16 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { asKonvergeError } from '../../errors.ts';
 import { failureText, painter, tell } from '../../report/index.ts';
 import { composedSecret } from '../../secret.ts';
 import { askSecret, hasTerminal } from '../../secrets/index.ts';
-import { homeOf, typedAs } from '../program.ts';
+import { homeOf, startedFile, typedAs } from '../program.ts';
 
 /** The command of encrypted vars, when its file is the program. Sets the exit code. */
 export async function secretsMain(meta: ImportMeta): Promise<void> {
-  const file = fileURLToPath(meta.url);
-  const program = process.argv[1];
-  if (program === undefined || realpathSync(program) !== realpathSync(file)) return;
+  const file = startedFile(meta);
+  if (file === undefined) return;
   try {
     // Everything else of this module is loaded by every playbook; this is not.
     const { runSecrets } = await import('./run.ts');

@@ -1,12 +1,14 @@
 import { defineConfig } from 'vitest/config';
 import { sourcesByName } from './test/by-name.ts';
 
-// Measurements, one at a time: what runs beside them is measured too.
+// Tests that assert on time (`npm run bench:timing`). Files run one at a time, so that they do not slow each other down.
 export default defineConfig({
   resolve: { alias: sourcesByName },
   test: {
     include: ['test/bench/**/*.test.ts'],
     globalSetup: ['test/machine.ts', 'test/built.ts'],
     fileParallelism: false,
+    testTimeout: 120_000,
+    hookTimeout: 60_000,
   },
 });

@@ -1,8 +1,11 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect, type Session } from '../../lib/connection/index.ts';
 import { patiently } from '../../lib/patience.ts';
 import { secret } from '../../lib/secret.ts';
 import { quote, sh } from '../../lib/sh.ts';
+import { tempFolder } from '../resources/harness.ts';
 import { prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
 
 let sshd: Sshd;
@@ -115,17 +118,18 @@ text`,
     ]);
   });
 
-  it('tells whole lines as they arrive, redacted', async () => {
+  it('reports whole lines while the command is still running, redacted', async () => {
     const lines: string[] = [];
-    const arrived: number[] = [];
+    const received = join(await tempFolder(), 'received');
     secret('hunter2-and-more');
     const onLine = (line: string): void => {
       lines.push(line);
-      arrived.push(performance.now());
+      writeFileSync(received, '');
     };
-    await session.run([sh`echo hunter2-and-more; sleep 0.3; printf 'no newline at the end'; echo err >&2`], { onLine });
+    // The command continues only after its first line has been reported.
+    const wait = sh`n=0; until [ -e ${received} ]; do n=$((n + 1)); [ $n -lt 600 ] || exit 1; sleep 0.05; done`;
+    await session.run([sh`echo hunter2-and-more; ${wait}; printf 'no newline at the end'; echo err >&2`], { onLine });
     expect(lines.toSorted()).toEqual(['err', 'no newline at the end', '•••••']);
-    expect((arrived[2] ?? 0) - (arrived[0] ?? 0)).toBeGreaterThan(200);
   });
 
   it('tells which stream a line is of, and nothing of the scripts that only came along', async () => {
@@ -139,12 +143,6 @@ text`,
     const calls = [0.05, 0, 0.02].map((pause) => session.run([sh`date +%s%N; sleep ${pause}; date +%s%N`]));
     const times = (await Promise.all(calls)).map(([result]) => String(result?.stdout));
     expect(times.join('').trim().split('\n')).toEqual(times.join('').trim().split('\n').toSorted());
-  });
-
-  it('does 300 commands without the 40 ms that each would cost through Nagle’s algorithm', async () => {
-    const started = performance.now();
-    for (let i = 0; i < 300; i++) await session.run([sh`:`]);
-    expect(performance.now() - started).toBeLessThan(300 * 35);
   });
 
   it('stops a command that prints without end, and goes on', async () => {

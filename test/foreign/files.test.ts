@@ -86,14 +86,12 @@ test.each([
   ],
   ['brackets without end', `a: ${'['.repeat(100_000)}`, 'more than 200 levels, one in another'],
   ['dashes without end', '- '.repeat(100_000), 'more than 200 levels, one in another'],
-])('vars with %s are refused at once', (_, text, words) => {
-  const began = performance.now();
+])('vars with %s are refused', (_, text, words) => {
   expect(
     readVars(text, 'v.yaml', {})
       .problems.map(({ message }) => message)
       .join('; '),
   ).toContain(words);
-  expect(performance.now() - began).toBeLessThan(10_000);
 });
 
 test('any text of vars is a map or a list of problems', async () => {

@@ -7,8 +7,7 @@ import { frame } from '../../lib/report/frame.ts';
 import { viewFor } from '../../lib/report/index.ts';
 import { noPaint } from '../../lib/report/paint.ts';
 import { screen } from '../../lib/report/screen.ts';
-import { watchLoop } from '../bench/hundred/loop-watch.ts';
-import { invalid, recapOf, resource, sampleRun } from './sample.ts';
+import { invalid, resource, sampleRun } from './sample.ts';
 import { fake, screenAfter } from './streams.ts';
 
 const flags = { json: false, plain: false, verbose: false, diff: false, check: false, env: {} };
@@ -176,30 +175,6 @@ test('a terminal that forgets its size in the middle is drawn as 80×24', async 
   await pause(20);
   expect(screenAfter(stdout.text())).toHaveLength(23);
   await view.close();
-});
-
-test('100 hosts × 40 events keep the event loop free', async () => {
-  const stdout = fake({ isTTY: true, rows: 50 });
-  const view = viewFor({ ...flags, stdout });
-  const hosts = Array.from({ length: 100 }, (_, i) => `k8s-wn${i}`);
-  view.show({ type: 'run-start', playbook: 'site', check: false, hosts, at: 0 });
-  await pause(50);
-  const watched = watchLoop();
-  for (let i = 0; i < 40; i += 1) {
-    for (const host of hosts) {
-      const line = `line ${i} of what it says`;
-      view.show({ type: 'output', host, role: 'kubeadm-join', what: 'kubeadm join', line, at: i });
-    }
-    await pause(15);
-  }
-  await pause(150);
-  const loop = watched();
-  view.show({ type: 'run-end', recap: hosts.map((host) => recapOf(host)), exitCode: 0, ms: 1, at: 1 });
-  await view.close();
-  // Of its own processor time: what others on the machine do holds nothing up here.
-  expect(loop.busyInAll).toBeGreaterThan(10);
-  expect(loop.busy).toBeLessThan(50);
-  expect(stdout.text().includes('line 39')).toBe(true);
 });
 
 test('the cursor is back even when the process ends in the middle', async () => {

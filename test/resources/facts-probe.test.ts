@@ -236,11 +236,13 @@ test('without iproute2 the tables of the kernel say the same', () => {
 
 describe.each(shells)('really asked, %s', (shell) => {
   test('knows this machine', async () => {
+    const sentAt = Date.now();
     const result = await runOn(shell, factsProbe.script);
     expect(result.code).toBe(0);
     const found = factsProbe.parse(result.stdout);
     expect(found.hostname).toBe(hostname());
-    expect(Math.abs(found.clockSkew)).toBeLessThan(5000);
+    // It is the same clock: the time that the probe read (to the second, with busybox) lies between question and answer.
+    expect(Math.abs(found.clockSkew)).toBeLessThanOrEqual(Date.now() - sentAt + 1000);
     expect(found.interfaces.find(({ name }) => name === 'lo')?.addresses).toContain('127.0.0.1/8');
     expect(found.memory).toBeGreaterThan(100);
     expect(found.cpus).toBeGreaterThan(0);

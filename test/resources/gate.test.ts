@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { patienceVariable } from '../../lib/patience.ts';
@@ -16,16 +16,17 @@ describe.each(shells)('gate, under %s', (shell) => {
     expect(await converge(shell, wish)).toEqual([]);
   });
 
-  it('gives up in time, with what was said last', async () => {
-    const until = sh`echo "still at $((1 + 1))"; echo why >&2; exit 5 # no`;
+  it('times out, with the last output', async () => {
+    const attempts = join(await tempFolder(), 'attempts');
+    const until = sh`printf x >>${attempts}; echo "still at $((1 + 1))"; echo why >&2; exit 5 # no`;
     const wish = gate('never', { until, seconds: 1, every: 0.2, mend: 'look at the log' });
-    const began = performance.now();
     await expect(converge(shell, wish)).rejects.toMatchObject({
       code: 'TimedOut',
       message: 'waited 1 s in vain for: never',
       details: { said: 'still at 2\nwhy', mend: 'look at the log; a slow host: its `patience` in hosts.ts' },
     });
-    expect(performance.now() - began).toBeLessThan(4000);
+    // The probe, the first attempt, and at most one more for each 0.2 s of the 1 s. A slow machine makes fewer.
+    expect(readFileSync(attempts, 'utf8')).toMatch(/^x{2,8}$/);
   });
 
   it('has more patience with a slow host', async () => {

@@ -5,6 +5,9 @@ import { type Script, sh } from '../../lib/sh.ts';
 import { converge, localWriter, type Surroundings } from './harness.ts';
 import { sandbox } from './package-sandbox.ts';
 
+/** Created in the sandbox just before the lock is released. */
+const released = '/var/lib/lock-released';
+
 // Real locks of real programs: another process holds one as dpkg, apt, RPM and dnf do.
 const holder = `import fcntl, os, sys, time
 name, seconds = sys.argv[1], float(sys.argv[2])
@@ -16,6 +19,7 @@ else:
     fcntl.lockf(file, fcntl.LOCK_EX)
 print(os.getpid(), flush=True)
 time.sleep(seconds)
+open('${released}', 'w').close()
 if name.endswith('.pid'): os.remove(name)`;
 
 /** Whatever is run there begins while `file` is locked, for so many seconds more. */
@@ -43,9 +47,9 @@ describe('the locks of others', { timeout: 120_000 }, () => {
       ['/var/lib/dnf/rpmdb_lock.pid', sh`tool 'dnf clean' dnf clean all || fail`],
     ];
     for (const [file, script] of cases) {
-      const began = performance.now();
-      await runTools(localWriter('dash', lockedFor(1, file, box)), script, {});
-      expect(performance.now() - began).toBeGreaterThan(1000);
+      // The command may finish only after the other process has released the lock.
+      const waited = sh`${script}; tool 'check that the lock was released' rm ${released} || fail`;
+      expect(await runTools(localWriter('dash', lockedFor(1, file, box)), waited, {})).toMatchObject({ code: 0 });
     }
   });
 

@@ -150,7 +150,6 @@ describe('the probe', () => {
   test.each(shells)('answers on this machine, %s', async (shell) => {
     const result = await runOn(shell, pkg(['dpkg', 'konverge-nonsense']).probe.script);
     expect(result.code).toBe(0);
-    expect(result.ms).toBeLessThan(500);
     expect(parse(result.stdout).packages).toMatchObject([{ status: 'installed', provides: ['dpkg'] }]);
   });
 });

@@ -1,9 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { connectsAtOnce, fleetOf } from '../../lib/engine/fleet.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
+import { tempFolder } from '../resources/harness.ts';
 
 const hostAt = (sshd: Sshd, name: string, at: number): Host => ({
   name,
@@ -24,33 +27,32 @@ it('hosts that take a connection and say nothing keep nobody else waiting for th
   const { port } = z.object({ port: z.number() }).parse(silent.address());
   const dead = Array.from({ length: connectsAtOnce }, (_, i) => hostAt(sshd, `dead${i}`, port));
   const fleet = fleetOf([...dead, hostAt(sshd, 'alive', sshd.port)], { check: true, connected: () => undefined });
-  const failures = dead.map(({ name }) =>
-    fleet.open(name).then(
-      () => 'open',
-      () => 'failed',
-    ),
-  );
-  const began = performance.now();
+  const failed: string[] = [];
+  const attempts = dead.map(({ name }) => fleet.open(name).catch(() => failed.push(name)));
   await fleet.open('alive');
-  // Their timeout is 15 s.
-  expect(performance.now() - began).toBeLessThan(10_000);
+  // None of them had to time out first.
+  expect(failed).toEqual([]);
   expect(sockets.size).toBe(connectsAtOnce);
   silent.close();
   for (const socket of sockets) socket.destroy();
-  expect(new Set(await Promise.all(failures))).toEqual(new Set(['failed']));
+  await Promise.all(attempts);
+  expect(failed).toHaveLength(connectsAtOnce);
   await fleet.close();
   await sshd.remove();
 });
 
 it('hosts that answer and are slow to let us in are not joined by ever more', async () => {
   prepareMachine();
-  const sshd = await startSshd({ config: 'ForceCommand sleep 4; eval "$SSH_ORIGINAL_COMMAND"' });
+  const log = join(await tempFolder(), 'logins');
+  const slowLogin = `echo begin >>${log}; sleep 3; echo end >>${log}; eval "$SSH_ORIGINAL_COMMAND"`;
+  const sshd = await startSshd({ config: `ForceCommand ${slowLogin}` });
   onTestFinished(() => sshd.remove());
   const hosts = Array.from({ length: connectsAtOnce + 1 }, (_, i) => hostAt(sshd, `slow${i}`, sshd.port));
   const fleet = fleetOf(hosts, { check: true, connected: () => undefined });
   onTestFinished(() => fleet.close());
-  const began = performance.now();
   await Promise.all(hosts.map(({ name }) => fleet.open(name)));
-  // The last is called when one of the others is in, and takes as long.
-  expect(performance.now() - began).toBeGreaterThan(8000);
+  // The last host is contacted only after one of the others has logged in.
+  const events = readFileSync(log, 'utf8').trim().split('\n');
+  expect(events).toHaveLength(2 * hosts.length);
+  expect(events.indexOf('end')).toBeLessThanOrEqual(connectsAtOnce);
 });

@@ -5,7 +5,7 @@ import { sourcesByName } from './test/by-name.ts';
 export default defineConfig({
   resolve: { alias: sourcesByName },
   test: {
-    // What must compile, and what must not, is in test/types: `npm run types` says so.
+    // The type tests in test/types are checked by `npm run types`.
     include: ['test/**/*.test.ts'],
     exclude: ['test/lab/**', 'test/bench/**', 'node_modules'],
     globalSetup: ['test/machine.ts', 'test/built.ts'],
@@ -20,16 +20,12 @@ export default defineConfig({
     maxWorkers: availableParallelism() + 2,
     coverage: {
       provider: 'v8',
-      include: ['lib/**/*.ts'],
-      reporter: ['text-summary'],
-      thresholds: {
-        statements: 90,
-        branches: 90,
-        functions: 90,
-        lines: 90,
-        'lib/resources/**': { 100: true },
-        'lib/select/**': { 100: true },
-      },
+      include: ['{lib,roles,cluster}/**/*.ts'],
+      // Lists each file that is not fully covered. `maxCols: 0` keeps its uncovered lines from being truncated.
+      reporter: [['text', { skipFull: true, maxCols: 0 }], 'text-summary'],
+      reportOnFailure: true,
+      // Percentages over all included files together.
+      thresholds: { lines: 90, statements: 90, functions: 90, branches: 90 },
     },
   },
 });

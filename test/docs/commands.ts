@@ -9,6 +9,7 @@ export const anyPlaybook = running('[a-z][a-z-]*');
 /** Commands that are not run against the lab as they stand, and what runs them. */
 export const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npm ci && npm (run demo|test)$/, 'the demo; .ci/run'],
+  [/^npm ci && npm run test:unit$/, 'npm run check:quick; npm test runs the same files'],
   [/^npm run demo$/, 'the demo'],
   [/^npm run bench -- /, 'whoever measures: it needs a machine with nothing else to do'],
   [/^npm run lab -- (up|down|status|shell|reset|stop|start|snapshot|prune|vm)\b/, 'ring e and the drills'],

@@ -1,0 +1,33 @@
+import { defineConfig } from 'vitest/config';
+import { sourcesByName } from './test/by-name.ts';
+
+// The tests that need neither root nor programs beyond Node and a base Linux system. Nothing is installed or built.
+// vitest.config.ts runs these files too.
+export default defineConfig({
+  resolve: { alias: sourcesByName },
+  test: {
+    include: [
+      'test/*.test.ts',
+      'test/{cluster,inventory,select}/**/*.test.ts',
+      'test/adhoc/exec-flags.test.ts',
+      'test/bundle/{archives-here,store}.test.ts',
+      'test/cli/{care,example-hosts,flags-page,validate}.test.ts',
+      'test/connection/{ask-jointly,way}.test.ts',
+      'test/docs/{commands,from-kubespray,markdown,vars-page}.test.ts',
+      'test/foreign/{answers,bundle,command-line,files}.test.ts',
+      'test/house/{cycles,odd-states,package,removal,role-readmes,settings,vars-table}.test.ts',
+      'test/kubernetes/{decide,dns-spread,documents,etcd-members,etcd-view,hand-over,listing,ports,reports,upgrade}.test.ts',
+      'test/report/{canary,exec,failure,html,json,junit,live,lost-hosts,plain,words}.test.ts',
+      'test/roles/{artifact,kube-proxy-config}.test.ts',
+      'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave,kubelet/fields,kubelet/flags}.test.ts',
+      'test/run/{code-of,depends,flags,foresee,journal,many-hosts,optimizer,own-flags,prepare,schedule,template}.test.ts',
+      'test/secrets/{put-value,sealed-file}.test.ts',
+    ],
+    exclude: ['test/sh.test.ts', 'test/inventory/ansible/{import-kubespray,kubespray}.test.ts'],
+    isolate: false,
+    setupFiles: ['test/fresh.ts'],
+    unstubEnvs: true,
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+  },
+});

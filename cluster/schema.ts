@@ -45,8 +45,11 @@ export const clusterVars = z.strictObject({
   packages: packagesSettings.prefault({}),
   timezone: fields.timezone.default('UTC'),
   chrony: chronySettings,
-  kernelModules,
-  sysctl: kernelSettings,
+  kernelModules: kernelModules
+    .unwrap()
+    .default([])
+    .describe('kernel modules to load in addition to those a node requires'),
+  sysctl: kernelSettings.describe('sysctls to set in addition to those a node requires; a list of numbers is one text'),
   networkManager,
   firewall: firewallMode,
   firewalld: firewalldSettings.prefault({}),

@@ -66,23 +66,13 @@ chrony:
   # No host serves time to the others: with a single inner server all clocks would depend on it.
   allow: []
 
-# nf_conntrack too: net.netfilter.nf_conntrack_max does not exist without it.
-kernelModules: [overlay, br_netfilter, nf_conntrack]
+# The modules and sysctls that a node requires follow from the other vars (docs/requirements.md); these two lists add to them.
+# kernelModules: [dm_crypt]
 
-# Each key once. Left out on purpose: fs.file-max and fs.nr_open (systemd sets higher ones), disable_ipv6 (breaks ::1),
+# Optional tuning. Left out on purpose: fs.file-max and fs.nr_open (systemd sets higher ones), disable_ipv6 (breaks ::1),
 # rp_filter=0 (gives up anti-spoofing), tcp_syn_retries=1 (gives up after 3 s), tcp_tw_reuse, tcp_max_tw_buckets=6000
 # (low for proxies), swappiness (there is no swap).
 sysctl:
-  # What Kubernetes needs.
-  net.ipv4.ip_forward: 1
-  net.bridge.bridge-nf-call-iptables: 1
-  net.bridge.bridge-nf-call-ip6tables: 1
-  net.bridge.bridge-nf-call-arptables: 1
-  # What the kubelet expects of a node (protectKernelDefaults).
-  kernel.panic: 10
-  kernel.panic_on_oops: 1
-  vm.overcommit_memory: 1
-  vm.panic_on_oom: 0
   # Many connections. NodePorts are kept free, instead of a port range that cuts into them.
   net.ipv4.ip_local_reserved_ports: "30000-32767"
   net.core.netdev_max_backlog: 16384
@@ -148,8 +138,6 @@ network:
 calico:
   # plain (no Typha) does up to 50 hosts.
   variant: typha
-  # Not 1: with a single Typha its host is a single point of failure.
-  typhaReplicas: 3
   encapsulation: ipip
   mode: Always
 

@@ -1,17 +1,19 @@
 import type { Problem } from '../../lib/index.ts';
+import { calicoSettings } from '../../roles/calico/index.ts';
 import { isNode } from '../etcd.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 const plainLimit = 50;
+const { typhaReplicas: defaultTyphaReplicas } = calicoSettings.parse({});
 
-/** Typha has a host for each replica; and notes where Calico's makers would advise something else. */
+/** Typha has a node for each replica (the role lowers the default to fit), and large clusters are advised to use it. */
 export const calico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = hosts[0]?.vars;
   if (vars === undefined || vars.network.plugin !== 'calico') return [];
   const { variant, typhaReplicas } = vars.calico;
   const problems: Problem[] = [];
-  if (variant === 'typha' && typhaReplicas > hosts.length) {
+  if (variant === 'typha' && typhaReplicas > Math.max(hosts.length, defaultTyphaReplicas)) {
     problems.push({
       path: ['calico', 'typhaReplicas'],
       message: `${typhaReplicas} replicas need a host each, as they listen on port 5473 of it, and there are ${hosts.length}`,

@@ -1,5 +1,6 @@
 import type { Problem } from '../../lib/index.ts';
 import { isPort } from '../../lib/kubernetes/index.ts';
+import { isWorker } from '../nodes.ts';
 import { nodePortsOf, portsOn } from '../ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
 
@@ -23,6 +24,15 @@ export const members: ClusterCheck = (hosts) => {
     problems.push({ path: [], message, mend: `take ${count - 1} or ${count + 1}`, ...forNow(hosts) });
   }
   return problems;
+};
+
+/** A cluster without workers runs workloads only if its control-plane nodes are not tainted. */
+export const schedulable: ClusterCheck = (hosts) => {
+  const controlPlanes = controlPlanesOf(hosts);
+  const takesPods = hosts.some(isWorker) || controlPlanes.some(({ vars }) => !vars.kubeadm.taintControlPlanes);
+  if (takesPods || controlPlanes.length === 0) return [];
+  const message = 'there are no workers and the control-plane nodes are tainted, so your pods will stay Pending';
+  return [{ path: ['kubeadm', 'taintControlPlanes'], message, mend: 'write false, or add workers', severity: 'note' }];
 };
 
 /** haproxy shares its hosts with the control plane, so its port must be free there and no NodePort. */

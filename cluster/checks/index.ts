@@ -2,7 +2,7 @@ import { adviceFor } from '../advice.ts';
 import { checksums, pause } from './artifacts.ts';
 import { calico } from './calico.ts';
 import type { ClusterCheck } from './cluster-host.ts';
-import { endpoint, members } from './control-planes.ts';
+import { endpoint, members, schedulable } from './control-planes.ts';
 import { etcd } from './etcd.ts';
 import { failover } from './failover.ts';
 import { hostAddresses, networks, virtualAddress } from './networks.ts';
@@ -18,6 +18,7 @@ const checks: readonly ClusterCheck[] = [
   hostAddresses,
   virtualAddress,
   members,
+  schedulable,
   etcd,
   endpoint,
   nodePorts,

@@ -1,61 +1,30 @@
-import type { Problem } from '../../lib/index.ts';
+import { type Problem, sameSysctl } from '../../lib/index.ts';
+import { isNode } from '../etcd.ts';
 import { kernelSetting } from '../kernel-setting.ts';
-import { nodePortsOf } from '../ports.ts';
+import { kubeletSysctls, requirementsOf } from '../requirements.ts';
 import { conntrackMax } from '../settings/kubeadm.ts';
-import type { ClusterCheck, ClusterHost } from './cluster-host.ts';
+import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
-const needed = ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables'];
+/** No sysctl of the operator's contradicts what a node requires. */
+export const sysctl: ClusterCheck = (hosts) => {
+  const [controlPlane] = controlPlanesOf(hosts);
+  return hosts.filter(isNode).flatMap((host) => [...contradicted(host, controlPlane), ...conntrack(host)]);
+};
 
-/** No kernel setting works against the cluster. */
-export const sysctl: ClusterCheck = (hosts) =>
-  hosts.flatMap((host) => [...switchedOff(host), ...ports(host), ...conntrack(host)]);
-
-function switchedOff({ name: host, vars }: ClusterHost): readonly Problem[] {
-  return needed.flatMap((key) => {
-    const set = kernelSetting(vars, key);
-    if (set === undefined || set.value === '1') return [];
-    return [{ path: ['sysctl', set.name], host, message: 'pods reach nothing unless it is 1', mend: 'write 1' }];
-  });
-}
-
-// The kernel's own, ip-sysctl.rst.
-const localPorts = '32768 60999';
-
-/** Outgoing connections must not take the ports that services are published on. */
-function ports({ name: host, vars }: ClusterHost): readonly Problem[] {
-  const kept = 'net.ipv4.ip_local_reserved_ports';
-  const [range, reserved] = [kernelSetting(vars, 'net.ipv4.ip_local_port_range'), kernelSetting(vars, kept)];
-  const nodePorts = rangeOf(nodePortsOf(vars));
-  const local = rangeOf(range?.value ?? localPorts);
-  if (nodePorts === undefined || local === undefined) return [];
-  const [low, high] = [Math.max(local[0], nodePorts[0]), Math.min(local[1], nodePorts[1])];
-  if (low > high || covers(reserved?.value ?? '', low, high)) return [];
+function contradicted(host: ClusterHost, controlPlane: ClusterHost | undefined): readonly Problem[] {
+  const { sysctls } = requirementsOf(host, controlPlane);
+  const differing = (key: string, value: number, message: string): readonly Problem[] => {
+    const set = kernelSetting(host.vars, key);
+    if (set === undefined || sameSysctl(key, set.value, String(value))) return [];
+    return [{ path: ['sysctl', set.name], host: host.name, message, mend: `write ${value}` }];
+  };
+  const overwritten = Object.entries(kubeletSysctls)
+    .filter(([key]) => !sysctls.some((required) => required.key === key))
+    .flatMap(([key, value]) => differing(key, value, `the kubelet sets it to ${value} each time it starts`));
   return [
-    {
-      path: ['sysctl', range?.name ?? reserved?.name ?? kept],
-      host,
-      message: `${local.join('–')} holds the NodePorts ${nodePorts.join('–')}`,
-      mend: `keep them free: ${kept}: '${nodePorts.join('-')}'`,
-    },
+    ...sysctls.flatMap(({ key, value, cause }) => differing(key, value, cause)),
+    ...overwritten.map((problem) => ({ ...problem, severity: 'note' as const })),
   ];
-}
-
-/** Whether a list such as `8443,30000-32767` holds every port from `low` to `high`. */
-function covers(list: string, low: number, high: number): boolean {
-  const ranges = list
-    .split(',')
-    .map(rangeOf)
-    .filter((each) => each !== undefined);
-  const next = ranges
-    .toSorted((a, b) => a[0] - b[0])
-    .reduce((free, [first, last]) => (first <= free && last >= free ? last + 1 : free), low);
-  return next > high;
-}
-
-/** `30000-32767`, `32768 60999`, `8443` */
-function rangeOf(text: string): readonly [number, number] | undefined {
-  const [, low, high] = /^\s*(\d+)(?:[-\s]+(\d+))?\s*$/.exec(text) ?? [];
-  return low === undefined ? undefined : [Number(low), Number(high ?? low)];
 }
 
 /** kube-proxy sets it when it starts, whoever has set it before: one of the two must not. */

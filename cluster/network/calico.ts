@@ -21,6 +21,7 @@ export function calicoOf({ vars }: HostView<NetworkVars>) {
     imageRegistry: mirrorOf(vars).calicoImages,
     podSubnet: vars.cluster.podSubnet,
     hostPlugins: [...pluginsOf(vars.versions.cniPlugins)],
+    nodeGroups: ['controlPlane', 'workers'],
     apiPort: vars.cluster.apiPort,
   };
 }

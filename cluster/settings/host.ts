@@ -5,6 +5,7 @@ import { isNode } from '../etcd.ts';
 import { mirrorOf } from '../mirrors.ts';
 import { proxyOf } from '../outside.ts';
 import { portsOn } from '../ports.ts';
+import { kernelConfigOf, requirementsOf } from '../requirements.ts';
 import type { ClusterVars } from '../schema.ts';
 import { artifact, checksumKey } from '../sources.ts';
 
@@ -18,12 +19,8 @@ function unknownOn(host: Host, arch: 'amd64' | 'arm64'): string[] {
     .map((name) => checksumKey(name, host.vars));
 }
 
-/** kube-proxy needs no program for IPVS, but who wants to see or delete its virtual services does. */
-const toolsOfProxy = (host: Host): readonly string[] =>
-  isNode(host) && host.vars.kubeadm.kubeProxy['mode'] === 'ipvs' ? ['ipvsadm'] : [];
-
-/** What the roles are told that prepare a machine before Kubernetes comes. */
-export const hostSettings = {
+/** What the roles are told that prepare a machine before Kubernetes comes. `controlPlane`: the first control-plane node. */
+export const hostSettings = (controlPlane: Host | undefined) => ({
   preflight: (host: Host) => ({
     ...host.vars.preflight,
     controlPlane: host.groups.includes('controlPlane'),
@@ -47,7 +44,7 @@ export const hostSettings = {
     ...mirrorOf(host.vars).packageMirror,
     ...(servesBundle(host) ? bundledArchives : {}),
     ...host.vars.packages,
-    extra: [...toolsOfProxy(host), ...host.vars.packages.extra],
+    extra: [...requirementsOf(host, controlPlane).packages, ...host.vars.packages.extra],
   }),
   firewalld: (host: Host) => ({
     ...host.vars.firewalld,
@@ -57,10 +54,6 @@ export const hostSettings = {
     podSubnet: host.vars.cluster.podSubnet,
   }),
   selinux: ({ vars }: Host) => ({ mode: vars.selinux }),
-  sysctl: ({ vars }: Host) => ({
-    modules: vars.kernelModules,
-    settings: vars.sysctl,
-    networkManager: vars.networkManager,
-  }),
+  sysctl: (host: Host) => ({ ...kernelConfigOf(host, controlPlane), networkManager: host.vars.networkManager }),
   chrony: ({ vars }: Host) => ({ ...vars.chrony, timezone: vars.timezone }),
-};
+});

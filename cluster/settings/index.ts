@@ -24,7 +24,7 @@ export function settingsOf(group: GroupOf, folder = '.') {
   const [controlPlane, etcd] = [group('controlPlane'), group('etcd')];
   const kubeadm = (host: Host) => kubeadmOf(host, etcd);
   return {
-    ...hostSettings,
+    ...hostSettings(controlPlane.hosts[0]),
     ...runtimeSettings,
     networkReady: networkReadyOf,
     ...kubeletSettings([...controlPlane.hosts, ...group('workers').hosts]),

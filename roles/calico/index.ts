@@ -1,6 +1,7 @@
 import { defineRole } from '../../lib/index.ts';
 import { installCalico } from './install.ts';
-import { calicoVars } from './vars.ts';
+import { typhaReplicasFor } from './typha.ts';
+import { calicoVars, defaultTyphaReplicas } from './vars.ts';
 
 /**
  * Afterwards Calico is the cluster’s network: its objects are as wished. It starts on every host that is there or comes; the role
@@ -20,11 +21,11 @@ export const calico = defineRole({
     ...(encapsulation === 'vxlan' && mode === 'Never'
       ? [{ message: 'mode Never is routing by BGP, which vxlan does without', mend: 'take Always or CrossSubnet' }]
       : []),
-    ...(variant === 'typha' && typhaReplicas > inventory.length
+    ...(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas)
       ? [{ message: `typhaReplicas: ${typhaReplicas} need as many hosts`, mend: `take ${inventory.length} at most` }]
       : []),
   ],
-  run: installCalico,
+  run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: typhaReplicasFor(vars, context.inventory) }),
 });
 
 export { calicoPorts, calicoWorkloads } from './network.ts';

@@ -2,9 +2,15 @@ import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { clusterShape } from '../../lib/kubernetes/index.ts';
 
+export const defaultTyphaReplicas = 3;
+
 export const calicoSettings = z.strictObject({
   variant: z.enum(['typha', 'plain']).default('typha').describe('plain, which has no Typha, suits up to 50 hosts'),
-  typhaReplicas: z.int().min(1).default(3).describe('3 and one more for each 200 hosts; each needs a host of its own'),
+  typhaReplicas: z
+    .int()
+    .min(1)
+    .default(defaultTyphaReplicas)
+    .describe('one per node at most: a smaller cluster gets fewer than the default'),
   encapsulation: z.enum(['ipip', 'vxlan']).default('ipip').describe('how pod traffic crosses hosts'),
   mode: z.enum(['Always', 'CrossSubnet', 'Never']).default('Always').describe('when it is encapsulated'),
   mtu: z.int().min(576).max(9_000).optional().describe('default: Calico finds out'),
@@ -28,6 +34,7 @@ export const calicoVars = calicoSettings.extend({
     .describe(
       'programs in /opt/cni/bin that somebody else keeps there: Calico installs its own beside them, not over them',
     ),
+  nodeGroups: z.array(z.string()).optional().describe('the groups whose hosts are nodes; default: every host is one'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });

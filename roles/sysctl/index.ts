@@ -1,5 +1,6 @@
-import { defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
+import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
 import { contradictions } from './contradictions.ts';
+import { modulesToLoad } from './modules.ts';
 import { overriding, surroundings } from './surroundings.ts';
 import { sysctlVars } from './vars.ts';
 
@@ -11,8 +12,11 @@ export const sysctl = defineRole({
   async run({ ensure, read, note }, { modules, settings, networkManager }) {
     // After 99-sysctl.conf, which leads to /etc/sysctl.conf on both families: the last file has the last word, sysctl.d(5).
     const name = '99-zz-konverge.conf';
+    const names = modulesToLoad({ modules, settings });
+    const loaded =
+      names.length > 0 ? kernelModule(names, { persist: 'konverge' }) : absent('/etc/modules-load.d/konverge.conf');
     // Modules first: net.bridge.* and net.netfilter.* exist only with theirs.
-    const [, parameters] = await ensure(kernelModule(modules, { persist: 'konverge' }), sysctls(name, settings));
+    const [, parameters] = await ensure(loaded, sysctls(name, settings));
     for (const text of parameters.out?.notSettable ?? []) note(`not settable here: ${text}`);
 
     const around = await read(surroundings(name));

@@ -14,7 +14,6 @@ const value = z.union([z.number(), z.string()]).superRefine((given, context) => 
 
 export const kernelModules = z
   .array(fields.kernelModuleName)
-  .min(1)
   .default(['overlay', 'br_netfilter', 'nf_conntrack'])
   .describe('kernel modules, loaded now and at each boot');
 
@@ -32,3 +31,5 @@ export const networkManager = z
   .describe("unmanaged: where NetworkManager runs, it is told to leave the cluster network's interfaces alone");
 
 export const sysctlVars = z.strictObject({ modules: kernelModules, settings: kernelSettings, networkManager });
+
+export type SysctlVars = z.output<typeof sysctlVars>;

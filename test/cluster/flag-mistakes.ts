@@ -95,12 +95,6 @@ export const flagMistakes: readonly Mistake[] = [
     `group_vars/all.yaml:${end}:49  kubeadm.kubelet.authentication.x509.clientCAFile: ${certificates}`,
   ],
   [
-    'NodePorts among the ports of outgoing connections',
-    plus(`kubeadm: { apiServerExtraArgs: { ${nodePorts}: 20000-40000 } }\n`),
-    'group_vars/all.yaml:15:1  sysctl.net.ipv4.ip_local_reserved_ports: 32768–60999 holds the NodePorts 20000–40000',
-    "fix: keep them free: net.ipv4.ip_local_reserved_ports: '20000-40000'",
-  ],
-  [
     'too few networks of pods, each as large as was said',
     vars('10.244.0.0/16', '10.244.0.0/24', "kubeadm: { controllerManagerExtraArgs: { node-cidr-mask-size: '26' } }\n"),
     'group_vars/all.yaml:3:3  cluster.podSubnet: 10.244.0.0/24 has room for 4 nodes with a /26 each, and there are 5',

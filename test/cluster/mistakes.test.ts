@@ -55,7 +55,9 @@ describe('worth knowing, no reason to stop', () => {
   test('many hosts without Typha', async () => {
     const many = Array.from({ length: 60 }, (_, i) => [`n${i}`, { address: `192.168.10.${i + 1}` }] as const);
     const given = { ...vars('typhaReplicas: 3', 'variant: plain'), hosts: Object.fromEntries(many) };
-    expect((await load({ ...given, groups: { controlPlane: ['n0'] } })).notes[0]).toContain('60 hosts are many');
+    expect((await load({ ...given, groups: { controlPlane: ['n0'], workers: ['n1'] } })).notes[0]).toContain(
+      '60 hosts are many',
+    );
   });
 });
 

@@ -1,24 +1,29 @@
 import { expect, test } from 'vitest';
 import { contradictions } from '../../roles/sysctl/contradictions.ts';
+import { modulesToLoad } from '../../roles/sysctl/modules.ts';
 import { overriding, surroundings } from '../../roles/sysctl/surroundings.ts';
 import { runOn } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 
-const modules = ['overlay', 'br_netfilter', 'nf_conntrack'];
+const bridged = { 'net.bridge.bridge-nf-call-iptables': 1 };
+test.each<[string[], Record<string, number>, string[]]>([
+  [['overlay'], { 'net.netfilter.nf_conntrack_max': 1 }, ['overlay', 'nf_conntrack']],
+  [[], { 'net/nf_conntrack_max': 1 }, ['nf_conntrack']],
+  [[], bridged, ['br_netfilter']],
+  [['br-netfilter'], bridged, ['br-netfilter']],
+  [[], { 'net.ipv4.vs.conntrack': 1 }, ['ip_vs']],
+  [[], { 'vm.swappiness': 1 }, []],
+])('modules %j with sysctls %j load %j', (modules, settings, loaded) => {
+  expect(modulesToLoad({ modules, settings })).toEqual(loaded);
+});
+
 const noIpv6 = { 'net.ipv6.conf.all.disable_ipv6': 1 };
-test.each<[string, readonly string[], Record<string, string | number>, string | undefined]>([
-  ['all there', modules, { 'net.netfilter.nf_conntrack_max': 1, 'net.bridge.bridge-nf-call-iptables': 1 }, undefined],
-  ['no conntrack', ['overlay'], { 'net.netfilter.nf_conntrack_max': 1 }, 'only with the kernel module nf_conntrack'],
-  ['its other name', ['overlay'], { 'net/nf_conntrack_max': 1 }, 'only with the kernel module nf_conntrack'],
-  ['no bridges', ['nf_conntrack'], { 'net.bridge.bridge-nf-call-iptables': 1 }, 'the kernel module br_netfilter'],
-  ['spelt with a dash', ['br-netfilter'], { 'net.bridge.bridge-nf-call-iptables': 1 }, undefined],
-  ['IPVS', modules, { 'net.ipv4.vs.conntrack': 1 }, 'the kernel module ip_vs'],
-  ['IPv6 off and filtered', modules, { ...noIpv6, 'net/bridge/bridge-nf-call-ip6tables': 1 }, 'contradicts'],
-  ['IPv6 off', modules, noIpv6, undefined],
-  ['IPv6 on', modules, { 'net.ipv6.conf.all.disable_ipv6': 0, 'net.bridge.bridge-nf-call-ip6tables': 1 }, undefined],
-])('%s', (_name, loaded, settings, why) => {
-  const said = contradictions({ modules: loaded, settings });
-  expect(said.map(({ message }) => message.includes(why ?? 'nothing'))).toEqual(why === undefined ? [] : [true]);
+test.each<[string, Record<string, number>, number]>([
+  ['IPv6 off and filtered', { ...noIpv6, 'net/bridge/bridge-nf-call-ip6tables': 1 }, 1],
+  ['IPv6 off', noIpv6, 0],
+  ['IPv6 on', { 'net.ipv6.conf.all.disable_ipv6': 0, 'net.bridge.bridge-nf-call-ip6tables': 1 }, 0],
+])('%s', (_name, settings, count) => {
+  expect(contradictions({ settings }).filter(({ message }) => message.includes('contradicts'))).toHaveLength(count);
 });
 
 test('a file of others that wins at boot is named, one that does not is not', async () => {

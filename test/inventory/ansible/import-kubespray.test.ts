@@ -33,7 +33,7 @@ describe('each setting is where it was true, with a word on where it comes from'
     ['group_vars/all.yaml', `  etcd: external # etcd_deployment_type, ${vars}/all/all.yml:6\n`],
     ['group_vars/all.yaml', '  nodeNetwork: 10.20.0.0/24 # holds every address'],
     ['group_vars/all.yaml', '  kernel.pid_max: 131072 # additional_sysctl'],
-    ['group_vars/all.yaml', '  net.ipv4.ip_forward: 1\n'],
+    ['group_vars/all.yaml', '  net.core.somaxconn: 32768\n'],
     ['group_vars/control-plane.yaml', `    maxPods: 110 # kubelet_max_pods, ${vars}/k8s_cluster/k8s-cluster.yml:7\n`],
     ['group_vars/workers.yaml', '        - https://mirror.example.internal\n'],
     [

@@ -98,7 +98,7 @@ it('gives vars that the schema knows, under those of -e', async () => {
   expect(stdout).toMatch(/^selinux: "enforcing" +# test\/fixtures\/kubespray\/host_vars\/node5:3:1$/m);
   expect(stdout).toMatch(/^timezone: "Europe\/Berlin" +# .*all\.yml:8:1$/m);
   expect(stdout).toMatch(/^sysctl\.vm\.max_map_count: 1 +# -e /m);
-  expect(stdout).toMatch(/^sysctl\.net\.ipv4\.ip_forward: 1 +# group_vars\/all\.yaml:/m);
+  expect(stdout).toMatch(/^sysctl\.net\.core\.somaxconn: 32768 +# group_vars\/all\.yaml:/m);
 }, 60_000);
 
 it.each([

@@ -12,6 +12,8 @@ export interface Place {
 
 export interface Details {
   readonly place?: Place;
+  /** a short name for `ran`, such as `kubeadm init`; text output shows it in place of a script */
+  readonly command?: string;
   /** what was run, already free of secrets */
   readonly ran?: string;
   /** what it printed */

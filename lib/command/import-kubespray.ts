@@ -79,7 +79,7 @@ async function tryOut(file: string): Promise<number> {
   } catch (thrown) {
     if (!(thrown instanceof KonvergeError)) throw thrown;
     throw badInput(`${shown} is written, and refused as it stands.\n${thrown.message}`, {
-      mend: [thrown.details.mend, `mend it there, then: ${next} --list-hosts`].filter(Boolean).join('; '),
+      mend: [thrown.details.mend, `correct it there, then: ${next} --list-hosts`].filter(Boolean).join('; '),
     });
   }
 }

@@ -3,6 +3,7 @@ import { asKonvergeError, commandFailed, type KonvergeError, probeFailed } from 
 import type { AnyResource, CommandResult, Probe } from '../resources/contract.ts';
 import { understood } from '../resources/understood.ts';
 import type { Script } from '../sh.ts';
+import { scriptFix } from './script-fix.ts';
 
 export const nameOf = (resource: AnyResource): string => `${resource.kind} ${resource.id}`;
 
@@ -28,9 +29,11 @@ export function parse<State>(probe: Probe<State>, result: CommandResult | undefi
   if (result === undefined) throw probeFailed(`${what}: no answer`);
   const { stdout } = result;
   if (result.code === 0) return understood(() => probe.parse(stdout), notUnderstood(probe.script, stdout));
+  const said = result.stderr.toString('utf8').trim() || result.stdout.toString('utf8').trim();
   throw probeFailed(`its state could not be read (exit ${result.code})`, {
     ran: probe.script.text,
-    said: result.stderr.toString('utf8').trim() || result.stdout.toString('utf8').trim(),
+    said,
+    mend: scriptFix(result.code, said),
   });
 }
 
@@ -40,7 +43,7 @@ const notUnderstood =
     probeFailed(`its state could not be read: nobody here understands the answer (${length} bytes)`, {
       cause,
       ran: text,
-      mend: 'run that on the host and see what it prints: an alias, a wrapper or a broken program may be in between',
+      mend: 'run the command on the host and see what it prints: an alias, a wrapper or a broken program may be in between',
     });
 
 /** stderr first: there it says why. */
@@ -53,8 +56,11 @@ export const saidBy = ({ stderr, stdout }: CommandResult): string =>
 /** A command's result, or the error that says what was run and what it said. */
 export function expectCode(result: CommandResult, ok: readonly number[], what: string, ran: string): CommandResult {
   if (ok.includes(result.code)) return result;
+  const said = saidBy(result);
   throw commandFailed(`${what} failed (exit ${result.code}, ${(result.ms / 1000).toFixed(1)} s)`, {
+    command: what,
     ran,
-    said: saidBy(result),
+    said,
+    mend: scriptFix(result.code, said),
   });
 }

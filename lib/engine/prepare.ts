@@ -123,7 +123,7 @@ function throwAll(problems: readonly Problem[]): void {
   if (problems.length === 1) throw inWords(first);
   const texts = problems.map((each) => failureText(inWords(each)));
   throw badInput(`${problems.length} problems, nothing was contacted:\n${texts.join('\n')}`, {
-    mend: 'mend them and run again',
+    mend: 'correct them and run again',
   });
 }
 

@@ -1,6 +1,6 @@
 import { isUnreachable } from '../errors.ts';
 import type { RunEvent } from './events.ts';
-import { withoutHost } from './failure.ts';
+import { withCause, withoutHost } from './failure.ts';
 import { oneLine } from './printable.ts';
 
 export type HostState = 'waiting' | 'running' | 'done' | 'failed' | 'unreachable';
@@ -84,7 +84,7 @@ function onHost(row: Row, event: Extract<RunEvent, { host: string }>): void {
   if (event.type === 'host-failed') {
     const lost = isUnreachable(event.error, event.host);
     const { place: { resource = '' } = {} } = event.error.details;
-    const line = withoutHost(oneLine(event.error.message), event.host);
+    const line = withCause(withoutHost(oneLine(event.error.message), event.host), event.error.details);
     set(row, { state: lost ? 'unreachable' : 'failed', what: oneLine(resource), line, failed: row.failed + 1 });
   }
 }

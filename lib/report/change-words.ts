@@ -1,14 +1,37 @@
 import type { Change } from '../resources/contract.ts';
+import { count } from './duration.ts';
 import { oneLine } from './printable.ts';
 import { cut } from './width.ts';
 
 const longest = 60;
 
+/** A list of changes that is longer than this does not go on one line. */
+const maxListLength = 160;
+
 /** `content, mode 0600 → 0644`, and what it depends on */
-export function changeWords(changes: readonly Change[]): string {
+export const changeWords = (changes: readonly Change[]): string => changes.map(words).join(', ') + condition(changes);
+
+export interface ChangeList {
+  /** for the resource's own line */
+  readonly summary: string;
+  /** one line for each change, where they are listed below it */
+  readonly details: readonly string[];
+}
+
+/** The changes for a terminal. A long list is counted and its first few are named; with `all`, each gets its own line. */
+export function changeList(changes: readonly Change[], all: boolean): ChangeList {
+  const each = changes.map(words);
+  if (each.length < 2 || each.join(', ').length <= maxListLength) return { summary: changeWords(changes), details: [] };
+  const total = count(each.length, 'change');
+  if (all) return { summary: total + condition(changes), details: each };
+  const first = each.slice(0, 3).filter((_, i) => i === 0 || each.slice(0, i + 1).join(', ').length <= maxListLength);
+  const named = `${cut(first.join(', '), maxListLength)} and ${each.length - first.length} more`;
+  return { summary: `${total}: ${named} (--diff lists all)${condition(changes)}`, details: [] };
+}
+
+function condition(changes: readonly Change[]): string {
   const depends = dependency(changes);
-  const all = changes.map((change) => words(change)).join(', ');
-  return depends === undefined ? all : `${all} (depends on ${oneLine(depends)})`;
+  return depends === undefined ? '' : ` (depends on ${oneLine(depends)})`;
 }
 
 /** What decides whether a resource is changed at all: `unit containerd.service`; undefined = it is. */

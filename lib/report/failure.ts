@@ -1,34 +1,59 @@
-import type { KonvergeError } from '../errors.ts';
+import type { Details, KonvergeError } from '../errors.ts';
 import { inSources } from '../stack.ts';
 import { noPaint, type Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
+import { causeIn, relevantLines, shortened } from './relevant-output.ts';
 
 export interface FailureOptions {
-  /** also stacks and causes, and everything that was said */
+  /** also the script, the whole output, stacks and causes */
   readonly verbose?: boolean;
   readonly paint?: Paint;
   /** who has failed like this, when it is not this host alone */
   readonly hosts?: string;
 }
 
-/** What a program prints at its end tells more than how it began. */
-const shownLines = 20;
+const labelWidth = 'command:'.length;
+const maxCommandLength = 160;
 
-/** One failure as an operator needs it: where, what, what was run, what it said, how to mend it. No newline at the end. */
+/** One failure: where and why, then the command, its relevant output and the fix. No newline at the end. */
 export function failureText(error: KonvergeError, options: FailureOptions = {}): string {
   const { verbose = false, paint = noPaint, hosts } = options;
   const { ran, said, mend, place } = error.details;
-  // Several problems are told together, one below the other: in one line nobody could read them.
-  const [first = '', ...more] = printable(error.message).trim().split('\n');
+  // A message may list several problems, one per line.
+  const [first = '', ...more] = linesOf(error.message);
   return [
     paint('red', `✖ ${lineOf(error, first, hosts)}`),
-    ...more.map((line) => line.trimEnd()),
-    ...field('ran', ran, verbose, paint),
-    ...field('said', said, verbose, paint),
-    ...field('from', place?.at, verbose, paint),
-    ...field('mend', mend, verbose, paint),
+    ...more,
+    ...field('command', linesOf(commandLine(error.details, verbose ? 'below' : 'see --verbose')), paint),
+    ...field('output', verbose ? linesOf(said) : relevantLines(linesOf(said)), paint),
+    ...field('from', linesOf(place?.at), paint),
+    ...field('fix', linesOf(mend), paint),
+    ...(verbose && isScript(ran) ? field('script', linesOf(ran), paint) : []),
     ...(verbose ? reasons(error).map((line) => paint('dim', line)) : []),
   ].join('\n');
+}
+
+/** Whether what was run is too long to show as one short line. */
+export function isScript(ran: string | undefined): boolean {
+  const [first = '', ...more] = linesOf(ran);
+  return more.length > 0 || first.length > maxCommandLength;
+}
+
+/** What was run, in one short line. `where` tells the reader how to find the whole script. */
+export function commandLine({ command, ran }: Details, where: string): string | undefined {
+  if (!isScript(ran)) return ran ?? command;
+  const [first = '', ...more] = linesOf(ran);
+  if (more.length === 0) return `${shortened(first, maxCommandLength)} (in full: ${where})`;
+  const size = `script of ${more.length + 1} lines`;
+  return command === undefined
+    ? `a shell ${size} (${where})`
+    : `${shortened(oneLine(command), maxCommandLength)} (${size}, ${where})`;
+}
+
+/** The message in one line. One that only gives an exit code is followed by the cause that the output names. */
+export function withCause(message: string, { said }: Details): string {
+  const cause = /\(exit \d+(, [\d.]+ s)?\)$/.test(message) ? causeIn(linesOf(said)) : undefined;
+  return cause === undefined ? message : `${message}: ${oneLine(cause)}`;
 }
 
 /** `mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing` */
@@ -44,7 +69,7 @@ function lineOf(error: KonvergeError, message: string, hosts?: string): string {
     .flatMap((part) => (part === undefined ? [] : [oneLine(part)]))
     .join(' · ');
   const what = withoutHost(oneLine(message).replace(/\.$/, ''), host) || error.code;
-  return `${where === '' ? '' : `${where}: `}${what}${touched(error, what)}`;
+  return `${where === '' ? '' : `${where}: `}${withCause(what, error.details)}${touched(error, what)}`;
 }
 
 function touched({ details }: KonvergeError, what: string): string {
@@ -54,15 +79,14 @@ function touched({ details }: KonvergeError, what: string): string {
   return details.place.role === undefined ? ', the host was not touched' : ', it changed nothing';
 }
 
-function field(name: string, text: string | undefined, verbose: boolean, paint: Paint): readonly string[] {
-  const lines = printable(text ?? '')
-    .trim()
-    .split('\n')
-    .map((line) => line.trimEnd());
-  if (lines.length === 1 && lines[0] === '') return [];
-  const hidden = verbose ? 0 : Math.max(0, lines.length - shownLines);
-  const shown = hidden > 1 ? [`(${hidden} lines before, see --verbose)`, ...lines.slice(hidden)] : lines;
-  return shown.map((line, i) => `  ${i === 0 ? paint('bold', name.padEnd(5)) : '     '} ${line}`.trimEnd());
+function linesOf(text: string | undefined): readonly string[] {
+  const shown = printable(text ?? '').trim();
+  return shown === '' ? [] : shown.split('\n').map((line) => line.trimEnd());
+}
+
+function field(name: string, lines: readonly string[], paint: Paint): readonly string[] {
+  const label = paint('bold', `${name}:`.padEnd(labelWidth));
+  return lines.map((line, i) => `  ${i === 0 ? label : ' '.repeat(labelWidth)} ${line}`.trimEnd());
 }
 
 function reasons(error: unknown, depth = 0): readonly string[] {
@@ -70,6 +94,5 @@ function reasons(error: unknown, depth = 0): readonly string[] {
   const stack = printable(inSources(error.stack ?? `${error.name}: ${error.message}`))
     .trim()
     .split('\n');
-  const intro = depth === 0 ? 'stack' : 'cause';
-  return [...stack.map((line, i) => `  ${i === 0 ? intro : '     '} ${line}`), ...reasons(error.cause, depth + 1)];
+  return [...field(depth === 0 ? 'stack' : 'cause', stack, noPaint), ...reasons(error.cause, depth + 1)];
 }

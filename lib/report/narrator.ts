@@ -1,4 +1,4 @@
-import { changeWords, dependency } from './change-words.ts';
+import { changeList, dependency } from './change-words.ts';
 import { diffs } from './diffs.ts';
 import { count, duration } from './duration.ts';
 import type { RunEvent } from './events.ts';
@@ -32,7 +32,8 @@ export function narrator(options: NarratorOptions): (event: RunEvent) => readonl
   };
 }
 
-function tell(event: RunEvent, isFirst: boolean, { paint, verbose }: NarratorOptions): readonly string[] {
+function tell(event: RunEvent, isFirst: boolean, options: NarratorOptions): readonly string[] {
+  const { paint, verbose } = options;
   switch (event.type) {
     case 'run-start':
       return [
@@ -46,7 +47,7 @@ function tell(event: RunEvent, isFirst: boolean, { paint, verbose }: NarratorOpt
     case 'host-connected':
       return verbose ? [`  ${event.host}: connected (${duration(event.ms)})`] : [];
     case 'resource':
-      return resource(event, verbose, paint);
+      return resource(event, options);
     case 'note':
       return [note(event, paint)];
     case 'stopping':
@@ -61,14 +62,15 @@ function tell(event: RunEvent, isFirst: boolean, { paint, verbose }: NarratorOpt
 }
 
 /** A failed resource is not told here: its `host-failed` says the same and more. */
-function resource(event: Event<'resource'>, verbose: boolean, paint: Paint): readonly string[] {
+function resource(event: Event<'resource'>, { paint, verbose, diff }: NarratorOptions): readonly string[] {
   const { status, kind, id, changes, ms } = event;
   const what = `${where(event)} · ${kind} ${oneLine(id)}`;
   if (status === 'ok') return verbose ? [paint('green', `✔ ${what}: as wished (${duration(ms)})`)] : [];
-  if (status === 'changed') return [paint('yellow', `± ${what}: ${changeWords(changes)} (${duration(ms)})`)];
-  if (status !== 'would-change') return [];
+  if (status !== 'changed' && status !== 'would-change') return [];
+  const { summary, details } = changeList(changes, verbose || diff);
   const would = dependency(changes) === undefined ? 'would change' : 'may change';
-  return [paint('yellow', `± ${what}: ${would}: ${changeWords(changes)}`)];
+  const told = status === 'changed' ? `${summary} (${duration(ms)})` : `${would}: ${summary}`;
+  return [paint('yellow', `± ${what}: ${told}`), ...details.map((line) => `    ${line}`)];
 }
 
 const note = (event: Event<'note'>, paint: Paint): string => paint('cyan', `ℹ ${where(event)}: ${oneLine(event.text)}`);

@@ -41,11 +41,14 @@ function alike(failures: readonly KonvergeError[], verbose: boolean): readonly A
   const found = new Map<string, Alike>();
   for (const error of failures) {
     const { host = '' } = error.details.place ?? {};
-    const key = verbose ? String(found.size) : failureText(error, { hosts: '' });
+    const key = verbose ? String(found.size) : withoutDuration(failureText(error, { hosts: '' }));
     found.set(key, { error: found.get(key)?.error ?? error, hosts: [...(found.get(key)?.hosts ?? []), host] });
   }
   return [...found.values()].map(({ error, hosts }) => ({ error, hosts: hosts.toSorted(byName().compare) }));
 }
+
+/** The same command fails a little sooner or later on each host. */
+const withoutDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
 
 /** Not made before it is needed: the first one of a process takes longer than all that `--list-tasks` prints. */
 const byName = (): Intl.Collator => new Intl.Collator('en', { numeric: true });

@@ -91,7 +91,7 @@ const refusalOf = (fields: readonly string[]): KonvergeError | undefined =>
     ? undefined
     : refused(`kubeadm knows no ${fields.join(', no ')}`, {
         ran: 'kubeadm config images list --config …',
-        mend: 'mend the name in group_vars, under kubeadm.kubelet or kubeadm.kubeProxy; each version has fields of its own',
+        mend: 'correct the name in group_vars, under kubeadm.kubelet or kubeadm.kubeProxy; each version has fields of its own',
       });
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '');

@@ -13,6 +13,6 @@ export function refuse(complaints: readonly Complaint[]): void {
   if (complaints.length === 1) throw refused(first.what, { mend: first.mend });
   throw refused(`${complaints.length} things are wrong with this host`, {
     said: complaints.map(({ what, mend }) => `${what}\n  → ${mend}`).join('\n'),
-    mend: 'mend them all, then run again',
+    mend: 'correct them all, then run again',
   });
 }

@@ -57,7 +57,7 @@ describe('exec', () => {
   it('tells of a host that cannot be reached, and does the others', async () => {
     const { code, stdout, stderr } = await exec('--fold', '--', origin);
     expect(stdout).toBe(`worker-1, w2\n  | itself\n\nw3\n  | ${users.trusted}\n`);
-    expect(stderr).toMatch(/^✖ dead: .*refuses the connection[^]*\n {2}mend {2}[^]*\nexit 0 {7}worker-1, w2, w3\n/);
+    expect(stderr).toMatch(/^✖ dead: .*refuses the connection[^]*\n {2}fix: [^]*\nexit 0 {7}worker-1, w2, w3\n/);
     expect(stderr).toContain('\nUnreachable  dead\n1 of 4 hosts failed');
     expect(code).toBe(4);
   });
@@ -125,6 +125,6 @@ describe('misuse is told before anything is contacted', () => {
   it('a host that nobody knows', async () => {
     const { code, stdout, stderr } = await exec('--limit', 'worker1', '--', 'uptime');
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
-    expect(stderr).toBe("✖ --limit: no host or group is named 'worker1'\n  mend  did you mean 'worker-1'?\n");
+    expect(stderr).toBe("✖ --limit: no host or group is named 'worker1'\n  fix:     did you mean 'worker-1'?\n");
   });
 });

@@ -56,7 +56,7 @@ await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRep
       .split('\n')
       .findIndex((each) => each.includes('pkg([')) + 1;
   expect(stderr).toMatch(
-    new RegExp(`not the name of a package: 'no name'\\n  from  \\S*/roles/package-repos/index\\.ts:${line}\\n`),
+    new RegExp(`not the name of a package: 'no name'\\n  from:    \\S*/roles/package-repos/index\\.ts:${line}\\n`),
   );
 });
 

@@ -24,7 +24,7 @@ test.each<[string, readonly string[], Command]>([
   const { code, stdout, stderr } = await typed(name, command, ...args);
   expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
   expect(stderr).toMatch(/still has addresses of the example: k8s-(mn01 192\.0\.2\.11|wn01 192\.0\.2\.100)/);
-  expect(stderr).toMatch(/mend\s+write names and addresses of your machines into hosts\.ts/);
+  expect(stderr).toMatch(/fix:\s+write names and addresses of your machines into hosts\.ts/);
 });
 
 test.each([['--validate'], ['--list-tasks'], ['--list-hosts'], ['--show-vars', 'k8s-mn01']])(

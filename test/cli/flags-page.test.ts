@@ -105,7 +105,7 @@ it.each(all)('$section $mistake is told what to type', async ({ mistake, told, .
   const before = door.visitors();
   const { code, stdout, stderr } = await run(program, mistake);
   expect(stderr).toContain(told);
-  expect(stderr).toContain('mend');
+  expect(stderr).toContain('fix:');
   expect(stderr).not.toContain('hunter2');
   expect({ code, stdout, visitors: door.visitors() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
 });
@@ -113,10 +113,10 @@ it.each(all)('$section $mistake is told what to type', async ({ mistake, told, .
 it.each([
   ['--limit=', '--limit is empty', "type for example --limit 'workers:!wn02', or leave it out"],
   ['--limit -wn01', "'-wn01' looks like a flag", '--limit=-wn01'],
-  ['--limit @nowhere', "cannot read 'nowhere'", 'mend'],
+  ['--limit @nowhere', "cannot read 'nowhere'", 'fix:'],
   ['--limit wn01 --limit wn02', '--limit is given twice', 'type --limit once'],
   ['--tags ,', "--tags ',' names no tag", 'type for example --tags chrony,haproxy'],
-  ['--inventory group_vars', 'group_vars', 'mend'],
+  ['--inventory group_vars', 'group_vars', 'fix:'],
   ['-e @group_vars', '-e @group_vars cannot be read', 'type for example -e @vars.yaml'],
   ['--check --out .', '--out . cannot be written: it is a directory', '--check --out plan.json'],
   ['--check --out nowhere/plan.json', '--out nowhere/plan.json cannot be written', '--check --out plan.json'],

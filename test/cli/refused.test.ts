@@ -103,7 +103,7 @@ describe('refused before any connection, exit 3, with file and line and how to m
     [['--limit', 'wn1'], 'wn1', "did you mean 'wn01'?"],
     [['--limit', 'workers:!wn03'], 'wn03', "did you mean 'mn03'?"],
     [['--limit', 'worker'], 'worker', "did you mean 'workers'?"],
-    [['--limit', 'workers:!workers'], '--limit', 'mend'],
+    [['--limit', 'workers:!workers'], '--limit', 'fix:'],
     [['--chek'], '--chek', 'did you mean --check?'],
     [['-e', 'firewall=rulez'], '-e firewall', "did you mean 'rules'?"],
     [['--forks', 'many'], '--forks', 'type for example --forks 20'],

@@ -44,7 +44,7 @@ test('the verdict, the failure with its mend, every section', () => {
     '✖ 1 failure',
     '5',
   ]);
-  expect(page).toContain('<dt>mend</dt><dd><pre>see what the kubelet says on the host: journalctl');
+  expect(page).toContain('<dt>fix</dt><dd><pre>see what the kubelet says on the host: journalctl');
   expect(page.match(/<section id="[a-z]+">/g)?.map((each) => each.slice(13, -2))).toEqual([
     'failures',
     'timeline',

@@ -18,10 +18,10 @@ test('a suite a host, a case a resource', () => {
       <testsuite name="mn01" hostname="mn01" timestamp="2026-03-04T05:06:07" tests="2" failures="1" errors="0" skipped="0" time="0.024">
         <testcase classname="mn01.chrony" name="package chrony" time="0.012"/>
         <testcase classname="mn01.chrony" name="file /etc/chrony.conf" time="0.012"><failure type="CommandFailed" message="mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing">✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
-      ran   chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
-      said  Could not parse directive \`servr\` at line 3
-      from  roles/chrony/index.ts:22
-      mend  fix the template and run again: npx konverge site --tags chrony --limit mn01</failure></testcase>
+      command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
+      output:  Could not parse directive \`servr\` at line 3
+      from:    roles/chrony/index.ts:22
+      fix:     fix the template and run again: npx konverge site --tags chrony --limit mn01</failure></testcase>
       </testsuite>
       <testsuite name="wn01" hostname="wn01" timestamp="2026-03-04T05:06:07" tests="2" failures="0" errors="0" skipped="0" time="0.222">
         <testcase classname="wn01.chrony" name="file /etc/chrony.conf" time="0.210"><system-out>changed: content</system-out></testcase>
@@ -29,7 +29,7 @@ test('a suite a host, a case a resource', () => {
       </testsuite>
       <testsuite name="wn02" hostname="wn02" timestamp="2026-03-04T05:06:07" tests="1" failures="0" errors="1" skipped="0" time="0.000">
         <testcase classname="wn02.Every node" name="Unreachable" time="0.000"><error type="Unreachable" message="wn02: no route to host">✖ wn02: no route to host
-      mend  is it up?</error></testcase>
+      fix:     is it up?</error></testcase>
       </testsuite>
     </testsuites>
     "

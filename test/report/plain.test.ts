@@ -34,13 +34,13 @@ test('headings, changes, notes, failures, the recap', async () => {
     total   2        1       1            1        1  662 ms      7
 
     ✖ wn02: no route to host
-      mend  is it up?
+      fix:     is it up?
 
     ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
-      ran   chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
-      said  Could not parse directive \`servr\` at line 3
-      from  roles/chrony/index.ts:22
-      mend  fix the template and run again: npx konverge site --tags chrony --limit mn01
+      command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
+      output:  Could not parse directive \`servr\` at line 3
+      from:    roles/chrony/index.ts:22
+      fix:     fix the template and run again: npx konverge site --tags chrony --limit mn01
 
     2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms; again on these alone: --limit 'mn01,wn02'
     "
@@ -64,7 +64,7 @@ test('what went wrong on many hosts in the same way is told once at the end, wit
   expect(text.slice(text.lastIndexOf('\ntotal'))).toMatch(
     /^\ntotal[^\n]*\n\n✖ wn01–wn29 · chrony · package chrony: apt-get failed\n/,
   );
-  expect(text).toContain('\n\n✖ wn30 · chrony · package chrony: apt-get failed\n  said  E: another thing\n');
+  expect(text).toContain('\n\n✖ wn30 · chrony · package chrony: apt-get failed\n  output:  E: another thing\n');
   expect(text).toMatch(/\n30 of 30 hosts failed, [^;\n]*\.\n$/);
 });
 
@@ -117,7 +117,7 @@ test.each([
 test('--verbose tells what was found as wished, connections and live output too', async () => {
   const quiet = new Set((await shown(sampleRun())).split('\n'));
   const more = (await shown(sampleRun(), { verbose: true })).split('\n').filter((line) => !quiet.has(line));
-  expect(more.filter((line) => !/^ +(stack|at) /.test(line)).join('\n')).toMatchInlineSnapshot(`
+  expect(more.filter((line) => !/^ +(stack:|at) /.test(line)).join('\n')).toMatchInlineSnapshot(`
     "  mn01: connected (90 ms)
       wn01: connected (95 ms)
     ✔ mn01 · chrony · package chrony: as wished (12 ms)
@@ -247,4 +247,19 @@ test('tee shows everything to everyone', async () => {
   await view.close();
   expect(outs[0]?.text()).toBe(outs[1]?.text());
   expect(outs[0]?.text()).toContain('"run-end"');
+});
+
+test('a long list of changes is counted; --diff, --verbose and JSON have every change', async () => {
+  const changes = Array.from({ length: 40 }, (_, i) => ({ path: `ConfigMap kube-system/c${i}`, to: 'created' }));
+  const [start] = sampleRun();
+  const applied = sampleRun().find((event) => event.type === 'resource' && event.status === 'changed');
+  if (start === undefined || applied?.type !== 'resource') throw new Error('the sample run has changed');
+  const events = [start, { ...applied, kind: 'manifest', id: 'calico', changes }];
+  expect((await shown(events)).split('\n')[1]).toMatchInlineSnapshot(
+    `"± wn01 · chrony · manifest calico: 40 changes: ConfigMap kube-system/c0 absent → created, ConfigMap kube-system/c1 absent → created, ConfigMap kube-system/c2 absent → created and 37 more (--diff lists all) (210 ms)"`,
+  );
+  const listed = changes.map(({ path }) => `    ${path} absent → created\n`).join('');
+  expect(await shown(events, { diff: true })).toContain(`manifest calico: 40 changes (210 ms)\n${listed}`);
+  expect(await shown(events, { verbose: true })).toContain(listed);
+  expect(await shown(events, { json: true })).toContain(JSON.stringify(changes));
 });

@@ -14,7 +14,7 @@ test.each(steps)('of several programs the one that failed is named: %s', async (
   for (const shell of shells) {
     await expect(runTools(localWriter(shell), script, {})).rejects.toMatchObject({
       message: `${failing} failed (exit 7)`,
-      details: { ran: failing, mend: `run \`${failing}\` on the host, mend what it says, then run again` },
+      details: { ran: failing, mend: `run \`${failing}\` on the host, correct what it reports, then run again` },
     });
   }
 });
@@ -34,7 +34,7 @@ test.each([
   ['E: The list of sources could not be read.', 'correct the list of repositories that is named'],
   [
     'dpkg: error processing package kubelet (--configure):',
-    "a package's own script failed: mend what it says (kubelet)",
+    "a package's own script failed: correct what it reports (kubelet)",
   ],
   ['The following packages have unmet dependencies:', 'wish for versions that fit together'],
   ['E: Failed to fetch http://m.test/x  Could not connect to m.test:80', 'check that the host reaches its package'],
@@ -46,7 +46,7 @@ test.each([
     'Caused by:     Signature Packet v3 is not considered secure since 2026-02-01T00:00:00Z\nE: The repository is not signed.',
     'take a later version, whose repository is signed anew',
   ],
-  ['something else', 'run `apt-get install a` on the host, mend what it says'],
+  ['something else', 'run `apt-get install a` on the host, correct what it reports'],
 ])('%s: has its mend', (said, mend) => {
   const { message, details } = toolFailed('apt-get install a failed (exit 100)', said);
   expect([message, details.ran, details.said]).toEqual([

@@ -44,7 +44,7 @@ describe('--check --out, then --plan', () => {
     const refused = await three.here('--plan', plan, '--plain');
     expect(refused.code).toBe(2);
     expect(refused.stdout).toMatch(/h2 · last · file .*\/h2\/last: it has drifted from the plan: nothing was planned/);
-    expect(refused.stdout).toMatch(/mend {2}look at what changed there, then make a new plan/);
+    expect(refused.stdout).toMatch(/fix: +look at what changed there, then make a new plan/);
     expect(filesIn(three.made)).toEqual(sixFiles.filter((file) => !['h1/first', 'h3/last'].includes(file)));
     expect(read(join(three.made, 'h2/last'))).toBe('by hand');
   });

@@ -103,7 +103,7 @@ describe('no secret leaves its place', () => {
     ],
     ['apply', 0, /"text":"plain is •••••,/, atWork, ['--verbose', '--json', '--diff', '--profile']],
     ['again', 0, /^n1 +4 +0 +0 /m, atWork, ['--verbose', '--plain', '--diff']],
-    ['failing', 2, /^ {2}said {2}refused: '•••••'$/m, atWork, ['--verbose', '--plain', '--diff', ...failing]],
+    ['failing', 2, /^ {2}output: {2}refused: '•••••'$/m, atWork, ['--verbose', '--plain', '--diff', ...failing]],
     ['failing-json', 2, /"line":"trying •••••"/, atWork, ['--verbose', '--json', ...failing]],
     ['vars', 0, /^vault\.value: "•••••" +# group_vars\/all\.yaml:4:3 \(!age\)$/m, nobody, ['--show-vars', 'n1']],
     ['refused', 3, /vault\.plain: must be text/, nobody, ['-e', 'vault={ plain: [1] }', '-e', 'vault.value=']],

@@ -1,5 +1,5 @@
 import { count, duration } from '../duration.ts';
-import { failureLine } from '../failure.ts';
+import { commandLine, failureLine, isScript } from '../failure.ts';
 import { printable } from '../printable.ts';
 import { html, type Markup } from './markup.ts';
 import type { ChangeGroup, Model } from './model.ts';
@@ -8,8 +8,11 @@ export function failures({ failures: all }: Model): Markup | undefined {
   if (all.length === 0) return undefined;
   const cards = all.map((error) => {
     const { ran, said, mend, place } = error.details;
+    const script = isScript(ran)
+      ? html`<details><summary>script</summary><pre>${printable(ran ?? '').trim()}</pre></details>`
+      : undefined;
     return html`<article class="failure"><h3>✖ ${failureLine(error)}</h3><dl>
-${field('ran', ran)}${field('said', said)}${field('from', place?.at)}${field('mend', mend)}</dl></article>`;
+${field('command', commandLine(error.details, 'below'))}${field('output', said)}${field('from', place?.at)}${field('fix', mend)}</dl>${script}</article>`;
   });
   return html`<section id="failures"><h2>${count(all.length, 'failure')}</h2>${cards}</section>`;
 }

@@ -10,7 +10,7 @@ export function toolFailed(title: string, said: string): KonvergeError {
   return commandFailed(title, {
     ran,
     said,
-    mend: mendFor(said) ?? `run \`${ran}\` on the host, mend what it says, then run again`,
+    mend: mendFor(said) ?? `run \`${ran}\` on the host, correct what it reports, then run again`,
   });
 }
 
@@ -46,7 +46,7 @@ const mends: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /error processing package (\S+)|scriptlet failed|Error in \S+ scriptlet/,
-    "a package's own script failed: mend what it says ($1), then run again",
+    "a package's own script failed: correct what it reports ($1), then run again",
   ],
   [
     /unmet dependencies|nothing provides|conflicting requests|held broken packages/,

@@ -38,6 +38,7 @@ export async function applyService(host: Writer, work: ServiceWork): Promise<voi
   if (result.code === 0) return;
   const [what = '', ...said] = result.stdout.toString().split('\n');
   throw commandFailed(`${work.unit} ${what}`, {
+    command: `systemctl: ${work.unit}`,
     ran: script.text,
     said: said.join('\n').trim(),
     mend: mendFor(work),

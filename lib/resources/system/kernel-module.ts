@@ -139,6 +139,7 @@ done`;
   const result = await host.run(script, { okCodes: [0, 1, 127], what: `modprobe ${names.join(' ')}` });
   if (result.code === 0) return;
   throw commandFailed(`the kernel modules ${names.join(', ')} cannot all be loaded`, {
+    command: `modprobe ${names.join(' ')}`,
     ran: script.text.trim(),
     said: result.stderr.toString().trim(),
     mend:

@@ -41,7 +41,7 @@ async function told(paths: readonly Path[], value: unknown): Promise<string> {
   return lines.join('\n');
 }
 
-const problem = / {2}group_vars\/all\.yaml:\d+:\d+ {2}(\S[^:\n]*): .+\n {6}mend: (\S.*)(?:\n|$)/g;
+const problem = / {2}group_vars\/all\.yaml:\d+:\d+ {2}(\S[^:\n]*): .+\n {6}fix: (\S.*)(?:\n|$)/g;
 
 /** The values that a mend proposes, where it names any. */
 function proposed(mend: string): readonly unknown[] {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isVague, offence } from './doors.ts';
-import { houses, importsOf, read, root, sources, specifiers } from './imports.ts';
+import { houses, importsOf, root, sources, specifiers } from './imports.ts';
 import { roleNames } from './role-readmes.ts';
 
 const files = [...sources(houses), ...['hosts.ts'].filter((file) => existsSync(join(root, file)))];

@@ -51,7 +51,7 @@ describe('!env in an INI', () => {
 
   it('that is not set is told with its place', () => {
     expect(() => read(withHost('ansible_become_pass=!env NOT_SET'))).toThrow(
-      /hosts\.ini:2:1 {2}ansible_become_pass: the environment variable NOT_SET is not set\n +mend: export NOT_SET=…/,
+      /hosts\.ini:2:1 {2}ansible_become_pass: the environment variable NOT_SET is not set\n +fix: export NOT_SET=…/,
     );
   });
 });

@@ -15,6 +15,7 @@ export default defineConfig({
       'test/docs/{commands,from-kubespray,markdown,vars-page}.test.ts',
       'test/foreign/{answers,bundle,command-line,files}.test.ts',
       'test/house/{cycles,odd-states,package,removal,role-readmes,settings,vars-table}.test.ts',
+      'test/kubeconfig/merge.test.ts',
       'test/kubernetes/{decide,documents,etcd-members,ports,upgrade}.test.ts',
       'test/report/{canary,exec,failure,html,json,junit,live,lost-hosts,plain,words}.test.ts',
       'test/roles/{artifact,kube-proxy-config}.test.ts',

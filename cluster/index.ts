@@ -2,6 +2,7 @@ export { bundleHosts } from './bundle-host.ts';
 export { bundleSources } from './bundle-sources.ts';
 export { checkCluster } from './checks/index.ts';
 export { hasMember, isExternal } from './etcd.ts';
+export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
 export { isControlPlane, isWorker } from './nodes.ts';

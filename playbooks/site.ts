@@ -6,6 +6,7 @@ import {
   isControlPlane,
   isExternal,
   isWorker,
+  kubeconfigHint,
   networkSteps,
   saysOfKubelets,
   settingsOf,
@@ -125,7 +126,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
       play('It is what it should be', nodes, [verify.for(to.verify)]),
     ];
   },
-  { optional: ['etcd'], description: 'Build the cluster, or bring it to the desired state.' },
+  { optional: ['etcd'], description: 'Build the cluster, or bring it to the desired state.', epilogue: kubeconfigHint },
 );
 
 await main(import.meta, site);

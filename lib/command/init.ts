@@ -31,7 +31,10 @@ export const initCommand: Command = async (args) => {
   if (values.help === true) return print(initHelp);
   const mend = 'type for example npx konverge init my-cluster, or . for the folder you are in';
   const folder = resolve(onlyWord(positionals, 'in which folder?', mend));
-  const files = new Map([...starterFiles(), ['.gitignore', 'node_modules\n.konverge/\n'] as const]);
+  const files = new Map([
+    ...starterFiles(),
+    ['.gitignore', 'node_modules\n.konverge/\n/kubeconfig\n/kubeconfig.part\n'] as const,
+  ]);
   const told = [...files].map(([path, text]) => write(join(folder, path), text));
   return print([...told, packageFile(folder), '', ...nextSteps(folder)].join('\n'));
 };

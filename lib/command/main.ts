@@ -82,7 +82,12 @@ async function act<G extends string, V>(
   if (plan !== undefined) refuseOtherVars(plan, played);
   if (flags.out !== undefined) refuseUnwritable(flags.out);
   await agreed(own, { played, leaving: clusterOf(inventory).leaving.hosts }, flags);
-  return runPlaybook({ ...work, plays: rest?.plays ?? prepared });
+  const exitCode = await runPlaybook({ ...work, plays: rest?.plays ?? prepared });
+  const isWhole = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
+  if (book.epilogue !== undefined && exitCode === 0 && isWhole && !flags.check && !flags.json) {
+    print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
+  }
+  return exitCode;
 }
 
 /** The selection that was typed, or the one that a plan or a journal brings. @throws BadInput */

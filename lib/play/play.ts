@@ -30,7 +30,16 @@ export interface Playbook<G extends string = string, V = unknown> {
   readonly description?: string;
   /** groups that an inventory need not have: a play on one that is not there has no hosts */
   readonly optional?: readonly G[];
+  /** What to do next; printed after a successful run of the whole playbook, but not with `--check` or `--json`. */
+  readonly epilogue?: (run: FinishedRun) => string;
   build(cluster: Cluster<G, V>): readonly Play<V>[];
+}
+
+export interface FinishedRun {
+  /** the directory of the inventory */
+  readonly folder: string;
+  /** the value of `--inventory`, if it was given */
+  readonly inventoryFlag: string | undefined;
 }
 
 export function play<V>(
@@ -50,9 +59,9 @@ export function play<V>(
 export function playbook<I extends InventoryDefinition<never>, Optional extends string = never>(
   name: string,
   build: (cluster: Cluster<GroupsOf<I> | Optional, VarsOf<I>>) => readonly Play<VarsOf<I>>[],
-  { optional = [], description }: { readonly optional?: readonly Optional[]; readonly description?: string } = {},
+  { optional = [], ...texts }: Pick<Playbook<Optional>, 'optional' | 'description' | 'epilogue'> = {},
 ): Playbook<GroupsOf<I> | Optional, VarsOf<I>> {
-  return { name, optional, build, ...(description === undefined ? {} : { description }) };
+  return { name, optional, build, ...texts };
 }
 
 export type GroupsOf<I> = I extends InventoryDefinition<infer G> ? G : never;

@@ -10,6 +10,7 @@ import { helpText } from '../../lib/command/help.ts';
 import { importFlags } from '../../lib/command/import-kubespray.ts';
 import { specsOf } from '../../lib/command/own-flags.ts';
 import { helpOf } from '../../lib/command/secrets/help.ts';
+import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removing } from '../../playbooks/remove.ts';
 import { resetting } from '../../playbooks/reset.ts';
 import { restoring } from '../../playbooks/restore.ts';
@@ -17,7 +18,13 @@ import { statusLook } from '../../playbooks/status.ts';
 import { root } from '../house/imports.ts';
 import { anchorsIn, commandsIn, flagsIn, linksIn, pages, textOf } from './markdown.ts';
 
-const own = { ...restoring.specs, ...removing.specs, ...resetting.specs, ...specsOf(statusLook.flags) };
+const own = {
+  ...restoring.specs,
+  ...removing.specs,
+  ...resetting.specs,
+  ...specsOf(statusLook.flags),
+  ...specsOf(kubeconfig.flags),
+};
 const ownFlags = (args: readonly string[]): unknown => parseArguments(args, own);
 const programs: readonly ((args: readonly string[]) => unknown)[] = [
   parseFlags,

@@ -1,0 +1,186 @@
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
+import { z } from 'zod';
+import { badInput, type Eyes, fields, isOfTheHost, KonvergeError, type Look, refused, sh } from '../../lib/index.ts';
+import { isControlPlane } from '../nodes.ts';
+import type { ClusterVars } from '../schema.ts';
+import { adminCredentials, type Credentials, firstCertified } from './credentials.ts';
+import { missingIgnoreRule, readLocal, writeLocal } from './local-file.ts';
+import { type Access, parseKubeconfig, refuseCollisions, refuseOtherEntries, withAccess } from './merge.ts';
+
+const path = z.string().regex(/^(?!-$)[^\n]*[^\n/]$/, 'must name a file');
+
+const flags = z.strictObject({
+  output: path
+    .optional()
+    .describe('the file to write; default: kubeconfig, beside the inventory')
+    .meta({ examples: ['admin.yaml'] }),
+  merge: path
+    .optional()
+    .describe('add the cluster to this file and keep its other entries')
+    .meta({ examples: ['~/.kube/config'] }),
+  name: fields.dnsName
+    .optional()
+    .describe('name of the cluster and the context; default: cluster.name')
+    .meta({ examples: ['staging'] }),
+  server: z
+    .url({ protocol: /^https$/, error: 'must be an https:// URL' })
+    .optional()
+    .describe('URL of the API server as this machine reaches it; default: the VIP')
+    .meta({ examples: ['https://127.0.0.1:8443'] }),
+  check: z.boolean().default(false).describe('list what would change, and write nothing'),
+});
+
+type Flags = z.output<typeof flags>;
+type Answer = Awaited<ReturnType<Look<typeof flags, ClusterVars>['look']>>;
+
+const defaultFile = (folder: string): string => resolve(folder, 'kubeconfig');
+
+/** The command `konverge kubeconfig`: docs/kubeconfig.md. It only reads from hosts, so it takes no lock and emits no events. */
+export const kubeconfigCommand = {
+  about: `Fetch the admin kubeconfig to this machine.
+It comes from the first control-plane node that answers, and is written with mode 0600. Nothing changes on the hosts.`,
+  flags,
+  optional: ['etcd'],
+  exitCodes: `  0 done   1 the serving certificate fits no known name   2 no control-plane node has a usable kubeconfig
+  3 bad input or an unusable local file   4 no control-plane node could be reached`,
+  look: fetchKubeconfig,
+} satisfies Look<typeof flags, ClusterVars>;
+
+/** What a successful `site` ends with. */
+export function kubeconfigHint({
+  folder,
+  inventoryFlag,
+}: {
+  readonly folder: string;
+  readonly inventoryFlag: string | undefined;
+}): string {
+  const inventory = inventoryFlag === undefined ? '' : sh` -i ${inventoryFlag}`.text.trim();
+  return `To use the cluster from this machine:
+  ${`npx konverge kubeconfig ${inventory}`.trim()}
+  ${sh`kubectl --kubeconfig ${defaultFile(folder)} get nodes`.text}`;
+}
+
+function targetOf({ output, merge }: Flags, folder: string): string {
+  if (output !== undefined && merge !== undefined) {
+    throw badInput('--output and --merge cannot be used together', { mend: 'give one of them' });
+  }
+  const typed = output ?? merge;
+  // The shell leaves the tilde of --merge=~/.kube/config unexpanded.
+  return typed === undefined ? defaultFile(folder) : resolve(typed.replace(/^~(?=\/)/, () => homedir()));
+}
+
+async function fetchKubeconfig(eyes: Eyes<ClusterVars>, given: Flags): Promise<Answer> {
+  const file = targetOf(given, eyes.folder);
+  const nodes = eyes.hosts.filter(isControlPlane);
+  const cluster = nodes[0]?.vars.cluster;
+  if (cluster === undefined) throw badInput('no control-plane node is selected', { mend: 'leave out --limit' });
+  const name = given.name ?? cluster.name;
+  const read = () => {
+    const local = readLocal(file);
+    const config = parseKubeconfig(file, local.text);
+    if (given.merge === undefined) refuseOtherEntries(config, name);
+    return { local, config };
+  };
+  // Once to refuse a bad file before connecting, and again afterwards to keep what kubectl wrote meanwhile.
+  read();
+  const { source, skipped } = await firstUsable(eyes, nodes);
+  if (source === undefined) return failure(skipped, eyes.json);
+  const { local, config } = read();
+
+  const access = accessOf(name, given.server, cluster, source.credentials);
+  if (given.merge !== undefined) refuseCollisions(config, access);
+  const text = withAccess(config, access);
+  const isStale = text !== local.text || local.mode !== 0o600;
+  const rule = missingIgnoreRule(local.path, eyes.folder);
+  if (!given.check) await writeLocal(local.path, isStale ? text : undefined, rule);
+  const result = {
+    file,
+    context: name,
+    server: access.server,
+    source: source.host,
+    expires: source.credentials.expires.toISOString(),
+    check: given.check,
+    changed: [...(rule === undefined ? [] : [rule.file]), ...(isStale ? [file] : [])],
+    skipped,
+  };
+  return { text: eyes.json ? JSON.stringify(result) : summary(result), exitCode: 0 };
+}
+
+interface Skipped {
+  readonly host: string;
+  readonly reachable: boolean;
+  readonly problem: string;
+  readonly fix: string;
+}
+
+/** In inventory order: each node has its own client certificate, and a second run should get the same one. */
+async function firstUsable(eyes: Eyes<ClusterVars>, nodes: readonly { readonly name: string }[]) {
+  const skipped: Skipped[] = [];
+  for (const { name: host } of nodes) {
+    try {
+      const found = await eyes.read(host, adminCredentials);
+      if ('problem' in found) skipped.push({ host, reachable: true, ...found, fix: 'npx konverge site' });
+      else if (found.expires > new Date()) return { source: { host, credentials: found }, skipped };
+      else {
+        const problem = `the admin certificate expired at ${found.expires.toISOString()}`;
+        skipped.push({ host, reachable: true, problem, fix: 'npx konverge renew' });
+      }
+    } catch (error) {
+      if (!(error instanceof KonvergeError) || !isOfTheHost(error)) throw error;
+      const fix = error.details.mend ?? 'check that you can log in to it with ssh';
+      skipped.push({ host, reachable: false, problem: error.message, fix });
+    }
+  }
+  return { source: undefined, skipped };
+}
+
+/** The server is the VIP, because the endpoint's name may exist only in the nodes' /etc/hosts. @throws Refused */
+function accessOf(
+  name: string,
+  url: string | undefined,
+  { endpoint }: ClusterVars['cluster'],
+  credentials: Credentials,
+): Access {
+  const server = url ?? `https://${endpoint.vip}:${endpoint.port}`;
+  const host = new URL(server).hostname.replaceAll(/[[\]]/g, '');
+  // kubeadm puts `kubernetes` into the certificate of every API server.
+  const names = [host, endpoint.name ?? endpoint.vip, 'kubernetes'];
+  const certified = firstCertified(credentials.serving, names);
+  if (certified === undefined) {
+    throw refused(`the API server's certificate is valid for none of ${[...new Set(names)].join(', ')}`, {
+      mend: 'npx konverge site issues one with the names in the vars',
+    });
+  }
+  const { authority, certificate, key } = credentials;
+  return { name, server, tlsServerName: certified === host ? undefined : certified, authority, certificate, key };
+}
+
+function failure(skipped: readonly Skipped[], json: boolean): Answer {
+  const error = 'no control-plane node provided a kubeconfig; nothing was written';
+  const lines = skipped.map(({ host, problem, fix }) => `  ${host}: ${problem}\n    fix: ${fix}`);
+  const text = json ? JSON.stringify({ error, skipped }) : [error, ...lines].join('\n');
+  return { text, exitCode: skipped.some(({ reachable }) => reachable) ? 2 : 4 };
+}
+
+interface Result {
+  readonly file: string;
+  readonly context: string;
+  readonly server: string;
+  readonly source: string;
+  readonly expires: string;
+  readonly check: boolean;
+  readonly changed: readonly string[];
+  readonly skipped: readonly Skipped[];
+}
+
+function summary({ file, context, server, source, expires, check, changed, skipped }: Result): string {
+  const use = sh`kubectl --kubeconfig ${file} --context ${context} get nodes`.text;
+  return [
+    ...skipped.map(({ host, problem }) => `skipped ${host}: ${problem}`),
+    ...changed.map((each) => `${check ? 'would change' : 'changed'}: ${each}`),
+    ...(changed.includes(file) ? [] : [`unchanged: ${file}`]),
+    `context ${context}: ${server}, with the admin certificate of ${source}, valid until ${expires.slice(0, 10)}`,
+    ...(check ? [] : ['', 'To use it:', `  ${use}`]),
+  ].join('\n');
+}

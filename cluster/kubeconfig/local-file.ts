@@ -1,0 +1,78 @@
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { Readable } from 'node:stream';
+import { badInput, writeSealed } from '../../lib/index.ts';
+
+export interface LocalFile {
+  /** With symbolic links resolved, so that a link stays a link. */
+  readonly path: string;
+  /** Empty if the file does not exist. */
+  readonly text: string;
+  readonly mode: number | undefined;
+}
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+/** @throws BadInput if it is not a readable regular file, or if git tracks it */
+export function readLocal(file: string): LocalFile {
+  const mend = 'name another file with --output FILE or --merge FILE';
+  let local: LocalFile;
+  try {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats === undefined) return { path: file, text: '', mode: undefined };
+    if (!stats.isFile()) throw new Error('it is not a regular file');
+    local = { path: realpathSync(file), text: readFileSync(file, 'utf8'), mode: stats.mode & 0o777 };
+  } catch (error) {
+    throw badInput(`${file} cannot be read: ${reasonOf(error)}`, { mend });
+  }
+  if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
+  throw badInput(`git tracks ${local.path}, so the administrator's key would be committed`, {
+    mend: `untrack it with git rm --cached, or ${mend}`,
+  });
+}
+
+/** Exit status of a git command about the file; null if git is not installed. Runs in the nearest existing directory. */
+function git(path: string, ...args: readonly string[]): number | null {
+  let cwd = dirname(path);
+  while (!existsSync(cwd)) cwd = dirname(cwd);
+  return spawnSync('git', [...args, '--', relative(cwd, path)], { cwd, stdio: 'ignore' }).status;
+}
+
+export interface IgnoreRule {
+  readonly file: string;
+  readonly addition: string;
+}
+
+/**
+ * What the .gitignore beside the file lacks, if anything. Outside a repository only a project's directory gets a rule,
+ * because it may become one.
+ */
+export function missingIgnoreRule(path: string, projectFolder: string): IgnoreRule | undefined {
+  const status = git(path, 'check-ignore', '--quiet');
+  const isRepository = status === 0 || status === 1;
+  if (status === 0 || (!isRepository && ![projectFolder, realpathSync(projectFolder)].includes(dirname(path))))
+    return undefined;
+  const file = join(dirname(path), '.gitignore');
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const pattern = `/${basename(path).replaceAll(/[\\*?[ ]/g, '\\$&')}`;
+  if (!isRepository && text.split(/\r?\n/).includes(pattern)) return undefined;
+  // A killed run can leave the .part file behind.
+  return { file, addition: `${text === '' || text.endsWith('\n') ? '' : '\n'}${pattern}\n${pattern}.part\n` };
+}
+
+/** Adds the rule first, so that git never sees the key; then replaces the file atomically, with mode 0600. @throws BadInput */
+export async function writeLocal(path: string, text: string | undefined, rule: IgnoreRule | undefined): Promise<void> {
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    if (rule !== undefined) appendFileSync(rule.file, rule.addition);
+    if (text === undefined) return;
+    // An existing temporary file would keep its mode.
+    rmSync(`${path}.part`, { force: true });
+    await writeSealed(path, Readable.from([Buffer.from(text)]), []);
+  } catch (error) {
+    throw badInput(`${path} cannot be written: ${reasonOf(error)}`, {
+      mend: 'make its directory writable, or name another file with --output FILE',
+    });
+  }
+}

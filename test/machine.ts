@@ -23,6 +23,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/unshare': 'util-linux',
   '/usr/bin/wget': 'wget',
   '/usr/lib/systemd/systemd': 'systemd',
+  '/usr/sbin/dnsmasq': 'dnsmasq-base',
   '/usr/sbin/firewalld': 'firewalld',
   '/usr/sbin/haproxy': 'haproxy',
   '/usr/sbin/ip': 'iproute2',

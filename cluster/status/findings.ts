@@ -18,6 +18,7 @@ export function findingsOf(sight: Sight): readonly Finding[] {
     ...sight.hosts.flatMap((host) => hostFindings(sight, host)),
     ...vipFindings(sight, first),
     ...apiFindings(sight, first.vars),
+    ...dataPlaneFindings(sight),
     ...memberFindings(sight, first.vars.status.etcdLag),
     ...backupFindings(sight, first.vars.status.backupHours),
     ...driftFindings(sight),
@@ -34,6 +35,17 @@ function vipFindings({ hosts, looks }: Sight, { vars }: HostView<ClusterVars>): 
       ? `no control plane that answers holds the VIP ${vip}`
       : `the VIP ${vip} is on ${holders.join(' and ')} at once`;
   return [say('error', 'vip', message, { mend: 'journalctl -u keepalived on the control planes' })];
+}
+
+function dataPlaneFindings({ dataPlane }: Sight): readonly Finding[] {
+  if (dataPlane === undefined) return [];
+  if ('error' in dataPlane)
+    return [say('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
+  const { problems, skipped } = dataPlane.said;
+  return [
+    ...problems.map(({ message, fix }) => say('error', 'pod', message, { mend: fix })),
+    ...skipped.map((text) => say('note', 'pod', `skipped ${text}`)),
+  ];
 }
 
 function memberFindings({ hosts, etcd }: Sight, most: number): readonly Finding[] {

@@ -1,6 +1,21 @@
-import { asKonvergeError, type Drift, type Eyes, type HostView, hostSet, type KonvergeError } from '../../lib/index.ts';
+import {
+  asKonvergeError,
+  type Drift,
+  type Eyes,
+  type HostView,
+  hostSet,
+  type KonvergeError,
+  type Probe,
+} from '../../lib/index.ts';
 import { type ApiServer, clientEtcdctl, type EtcdView, etcdView, podEtcdctl } from '../../lib/kubernetes/index.ts';
-import { type ClusterState, clusterState, type Expiry, expiries } from '../../roles/verify/index.ts';
+import {
+  type ClusterState,
+  checkDataPlane,
+  clusterState,
+  type DataPlaneReport,
+  type Expiry,
+  expiries,
+} from '../../roles/verify/index.ts';
 import { externalEtcd, isNode } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
 import { type ApiLook, apiLook } from './api-look.ts';
@@ -25,6 +40,8 @@ export interface Sight {
   readonly cluster: Asked<ClusterAnswer> | undefined;
   /** undefined = there was nobody to ask it through */
   readonly etcd: Asked<EtcdView> | undefined;
+  /** undefined = no API server is ready */
+  readonly dataPlane?: Asked<DataPlaneReport> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
 }
@@ -45,6 +62,7 @@ export async function lookAround(eyes: Eyes<ClusterVars>, drift: boolean): Promi
     looks,
     cluster: speaker && (await asked(lookAtCluster(eyes, speaker))),
     etcd: await lookAtEtcd(eyes, speaker, speakers),
+    dataPlane: speaker && (await asked(testDataPlane(eyes, speaker, looks))),
     backup: newestBackup(eyes.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
     drift: await drifted,
   };
@@ -93,6 +111,19 @@ async function lookAtCluster(eyes: Eyes<ClusterVars>, speaker: ClusterHost) {
     eyes.read(speaker.name, apiLook(serverOf(speaker))),
   ]);
   return { ...state, ...more };
+}
+
+/** A failure is tested again: a pod that ends during the test is no fault of the network. */
+async function testDataPlane(eyes: Eyes<ClusterVars>, speaker: ClusterHost, looks: Sight['looks']) {
+  const access = {
+    controlPlane: speaker.name,
+    api: serverOf(speaker),
+    nodes: eyes.hosts.filter((host) => isNode(host) && reached(looks, host.name)).map(({ name }) => name),
+    read: <T>(host: string, probe: Probe<T>) => eyes.read(host, probe),
+  };
+  const settings = { dataPlane: speaker.vars.verify.dataPlane, network: speaker.vars.network.plugin !== 'none' };
+  const first = await checkDataPlane(access, settings);
+  return first.problems.length === 0 ? first : checkDataPlane(access, settings);
 }
 
 /** An external etcd is asked without any API server. */

@@ -5,7 +5,7 @@ type Sample = readonly [labels: Labels, value: number];
 
 /** The status as Prometheus reads it from a file: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function metricsOf(status: Status): string {
-  const { findings, etcd, backup, drift } = status;
+  const { findings, etcd, dataPlane, backup, drift } = status;
   const count = (severity: string): number => findings.filter((each) => each.severity === severity).length;
   const counts = ['error', 'warning'].map((severity): Sample => [{ severity }, count(severity)]);
   const members = (etcd?.members ?? []).map(({ name, healthy }): Sample => [{ member: name }, Number(healthy)]);
@@ -16,6 +16,11 @@ export function metricsOf(status: Status): string {
     metric('findings', 'what is worth saying', counts),
     ...hostMetrics(status),
     metric('etcd_healthy', '1 = the member is healthy', members),
+    metric(
+      'data_plane_problems',
+      'failures of pod traffic, Services and DNS',
+      dataPlane === undefined ? [] : [[{}, dataPlane.problems.length]],
+    ),
     metric(
       'backup_timestamp_seconds',
       'when the newest backup was made',

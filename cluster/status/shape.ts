@@ -77,6 +77,10 @@ export const statusShape = z.strictObject({
     })
     .optional()
     .describe('absent = it could not be asked'),
+  dataPlane: z
+    .strictObject({ problems: z.array(z.string()), verified: z.array(z.string()), skipped: z.array(z.string()) })
+    .optional()
+    .describe('pod traffic, Services and DNS; absent = no API server answered'),
   vip: z.strictObject({ address: z.string(), holders: z.array(z.string()) }),
   backup: z
     .strictObject({ file: z.string(), at: z.iso.datetime(), bytes: z.number() })

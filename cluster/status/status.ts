@@ -39,6 +39,7 @@ export function describe(sight: Sight): Status {
     }),
     images: Object.fromEntries([...(said?.images ?? [])].map(([host, images]) => [host, { ...images }])),
     ...etcdPart(sight),
+    ...dataPlanePart(sight),
     vip: {
       address: hosts[0]?.vars.cluster.endpoint.vip ?? '',
       holders: hosts.filter(({ name }) => reached(looks, name)?.holdsVip).map(({ name }) => name),
@@ -68,6 +69,14 @@ function hostRow(sight: Sight, name: string): Status['hosts'][number] {
     ...(look?.clockMs !== undefined && { clockMs: look.clockMs }),
     ...(look?.endpointMs !== undefined && { endpointMs: look.endpointMs }),
     ...(certificate !== undefined && { certificate }),
+  };
+}
+
+function dataPlanePart({ dataPlane }: Sight): Pick<Status, 'dataPlane'> {
+  if (dataPlane === undefined || 'error' in dataPlane) return {};
+  const { problems, verified, skipped } = dataPlane.said;
+  return {
+    dataPlane: { problems: problems.map(({ message }) => message), verified: [...verified], skipped: [...skipped] },
   };
 }
 

@@ -60,11 +60,12 @@ const memberCell = ({ healthy, bytes }: Member, leads: boolean): string =>
 
 export const mebibytes = (bytes: number): string => `${(bytes / 1_048_576).toFixed(1)} MiB`;
 
-function clusterLines({ vip, etcd, backup, drift }: Status): readonly string[] {
+function clusterLines({ vip, etcd, dataPlane, backup, drift }: Status): readonly string[] {
   const versions = [...new Set((etcd?.members ?? []).flatMap(({ version }) => version ?? []))].join(', ');
   return [
     `VIP     ${vip.address} on ${vip.holders.join(', ') || 'nobody'}`,
     `etcd    ${etcd === undefined ? 'not asked' : `${etcd.topology}, ${etcd.members.length} members, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
+    ...(dataPlane?.verified ?? []).map((text, i) => `${i === 0 ? 'network' : '       '} ${text}`),
     `backup  ${backup === undefined ? 'none' : `${backup.at}, ${mebibytes(backup.bytes)}, ${backup.file}`}`,
     ...(drift === undefined ? [] : [`drift   ${drift.changes} changes`]),
   ];

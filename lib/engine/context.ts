@@ -72,7 +72,8 @@ export function contextFor(
     factsOfAll: () =>
       underWay.track({ kind: 'factsOfAll', host: opened.host.name }, () => factsOfAll(run.fleet, run.inventory)),
     ...templatesOf(dir),
-    note: (text) => run.say({ type: 'note', host: opened.host.name, role, text }),
+    note: (text, options) =>
+      run.say({ type: options?.summary ? 'summary' : 'note', host: opened.host.name, role, text }),
   };
   return { context, underWay };
 }

@@ -37,8 +37,11 @@ export interface Context extends Reach {
   readonly template: (name: string, data: object) => string;
   /** The same where secrets may occur; the text is a secret itself. */
   readonly secretTemplate: (name: string, data: object) => Secret<string>;
-  /** One line for the operator, shown under the host: a fact worth knowing, not a change. */
-  readonly note: (text: string) => void;
+  /**
+   * One line for the operator, shown under the host: a fact worth knowing, not a change.
+   * With `summary` it is shown once at the end instead, when a run of this role alone succeeds without changes.
+   */
+  readonly note: (text: string, options?: { readonly summary?: boolean }) => void;
 }
 
 export interface RoleDefinition<S extends ZodType> {

@@ -14,13 +14,21 @@ export interface EndingOptions {
 export function ending({ paint, verbose, profile }: EndingOptions): (event: RunEvent) => string {
   const failures: KonvergeError[] = [];
   const times = profiler();
+  const roles = new Set<string>();
+  const summaries = new Set<string>();
   let check = false;
   return (event) => {
     times.show(event);
     if (event.type === 'run-start') check = event.check;
     if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
+    if (event.type === 'role-start') roles.add(event.role);
+    if (event.type === 'summary') summaries.add(event.text);
     if (event.type !== 'run-end') return '';
     const { recap, exitCode, ms } = event;
-    return (profile ? times.text(paint) : '') + recapText({ recap, failures, check, exitCode, ms }, { verbose, paint });
+    const summary = roles.size === 1 ? [...summaries] : [];
+    return (
+      (profile ? times.text(paint) : '') +
+      recapText({ recap, failures, check, exitCode, ms, summary }, { verbose, paint })
+    );
   };
 }

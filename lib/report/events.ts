@@ -26,6 +26,8 @@ export type RunEvent =
       at: number;
     }
   | { type: 'note'; host: string; role: string; text: string; at: number }
+  /** what a role has established, for the end of the run */
+  | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** a line of live output of a long command */
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
   | { type: 'role-end'; host: string; play: string; role: string; ms: number; trips: number; at: number }

@@ -4,6 +4,7 @@ import type { Recap } from './events.ts';
 import { failureText } from './failure.ts';
 import { foldedNames } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
+import { oneLine } from './printable.ts';
 import { table } from './table.ts';
 import type { Segment } from './width.ts';
 
@@ -13,6 +14,8 @@ export interface End {
   readonly check: boolean;
   readonly exitCode: number;
   readonly ms: number;
+  /** replaces "Nothing to do" */
+  readonly summary?: readonly string[];
 }
 
 export interface RecapOptions {
@@ -99,7 +102,7 @@ function sumOf(recap: readonly Recap[]): Omit<Line, 'ms'> {
 const mostNamed = 20;
 
 /** What the whole table says, in one sentence, with what to type next when something failed. */
-function sentence({ recap, check, exitCode, ms }: End, paint: Paint): string {
+function sentence({ recap, check, exitCode, ms, summary = [] }: End, paint: Paint): string {
   const hosts = count(recap.length, 'host');
   const lost = recap.filter((each) => each.failed > 0 || each.unreachable);
   const changed = recap.filter((each) => each.changed > 0);
@@ -115,5 +118,6 @@ function sentence({ recap, check, exitCode, ms }: End, paint: Paint): string {
   if (exitCode !== 0 && exitCode !== 5)
     return paint('red', `The run failed (exit code ${exitCode}), ${what}, ${took}.`);
   if (changes > 0) return paint('yellow', `${what}, ${took}.`);
+  if (summary.length > 0) return [`Checked ${hosts} ${took}.`, ...summary.map(oneLine)].join('\n');
   return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} as wished, ${took}.`);
 }

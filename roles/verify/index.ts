@@ -4,11 +4,14 @@ import { verifyCluster } from './verify-cluster.ts';
 
 /**
  * Reads only. Succeeds when the cluster is what the inventory says: every Node Ready at its version and address, every
- * pod of kube-system Ready and not restarting, etcd whole, the VIP on one host, the API there for every host.
+ * pod of kube-system Ready and not restarting, etcd whole, the VIP on one host, the API there for every host, and
+ * pod traffic, Services and DNS working on every node.
  */
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 
 export { type Expiry, expiries } from './certificates.ts';
 export { type ClusterState, clusterState, type PodView, podFindings } from './cluster-state.ts';
+export { checkDataPlane } from './data-plane/check.ts';
+export type { DataPlaneReport } from './data-plane/diagnose.ts';
 export { holds } from './host-checks.ts';
 export { verifySettings, verifyVars } from './vars.ts';

@@ -8,6 +8,7 @@ export const verifySettings = z.strictObject({
     .min(0)
     .default(15)
     .describe('how long every container of kube-system must have run without a restart'),
+  dataPlane: z.boolean().default(true).describe('test pod traffic, a cluster IP and cluster DNS from every node'),
   certificateDays: z.int().min(0).default(30).describe('certificates that expire sooner are named'),
 });
 

@@ -1,5 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { asKonvergeError, type Context, type HostView, type Reach, refused, type Script } from '../../lib/index.ts';
+import {
+  asKonvergeError,
+  type Context,
+  type HostView,
+  type Probe,
+  type Reach,
+  refused,
+  type Script,
+} from '../../lib/index.ts';
 import {
   apiOf,
   askHosts,
@@ -28,6 +36,7 @@ import {
   secondsUntilStable,
   versionFindings,
 } from './cluster-state.ts';
+import { checkDataPlane } from './data-plane/check.ts';
 import { holds, hostFindings, hostState, vipFindings } from './host-checks.ts';
 import type { VerifyVars } from './vars.ts';
 
@@ -47,22 +56,27 @@ export async function verifyCluster(context: Context, vars: VerifyVars): Promise
     await context.ensure();
     seen = await look(context, vars);
   }
-  const { findings, notes } = seen;
+  const { findings, notes, fixes = [], summary = [] } = seen;
   if (findings.length > 0 && !context.check) {
     throw refused(findings.join('\n'), {
-      mend: `the cluster was given ${seconds} s; each line names where to look`,
+      mend: [...new Set(fixes), `the cluster was given ${seconds} s; each line names where to look`].join('\n'),
     });
   }
   if (findings.length === 0 && context.host.groups.includes(vars.controlPlaneGroup)) {
     await tellCertificates(context, vars);
   }
   for (const text of findings.length > 0 ? findings : notes) context.note(text);
+  const closing = findings.length > 0 ? ['Not verified: the notes above list what is wrong'] : summary;
+  for (const text of closing) context.note(text, { summary: true });
 }
 
 /** What is wrong; and what is worth knowing when nothing is. */
 interface Seen {
   readonly findings: readonly string[];
   readonly notes: readonly string[];
+  readonly fixes?: readonly string[];
+  /** what was verified and what was skipped, for the end of the run */
+  readonly summary?: readonly string[];
 }
 
 async function look(context: Context, vars: VerifyVars): Promise<Seen> {
@@ -73,9 +87,40 @@ async function look(context: Context, vars: VerifyVars): Promise<Seen> {
     .read(hostState(vars, apiOf(context.host, vars)))
     .then((state) => hostFindings(context.host.name, state, vars));
   if (speaker === undefined) return only([...(await own), ...(isFirst(context, vars) ? [noApi] : [])]);
-  if (speaker.host.name !== context.host.name) return only(await own);
+  if (speaker.host.name !== context.host.name) return { ...only(await own), summary: [hostSummary] };
   const [host, cluster] = await both(own, lookAtCluster(context, vars).catch(asFinding));
-  return { findings: [...host, ...cluster.findings, ...(await lookForVip(context, vars))], notes: cluster.notes };
+  const [vip, dataPlane] = await both(lookForVip(context, vars), testDataPlane(context, vars).catch(asFinding));
+  return {
+    findings: [...host, ...cluster.findings, ...vip, ...dataPlane.findings],
+    notes: [...cluster.notes, ...dataPlane.notes],
+    fixes: dataPlane.fixes ?? [],
+    summary: [hostSummary, ...clusterSummary(context, vars), ...(dataPlane.summary ?? [])],
+  };
+}
+
+const hostSummary = 'Verified: on each host, the kubelet is active and the API answers through its endpoint';
+
+const clusterSummary = ({ inventory }: Context, vars: VerifyVars): readonly string[] => [
+  `Verified: every Node (${nodesOf(inventory, vars).length}) is ${vars.network ? 'Ready' : 'registered'} at ${vars.version}, and the ${vars.network ? '' : 'scheduled '}pods of kube-system are Ready`,
+  `Verified: etcd is healthy${vars.vip === undefined ? '' : `, and one control plane holds the VIP ${vars.vip}`}`,
+];
+
+async function testDataPlane(context: Context, vars: VerifyVars): Promise<Seen> {
+  const { host, inventory, lost } = context;
+  const access = {
+    controlPlane: host.name,
+    api: apiOf(host, vars),
+    nodes: nodesOf(inventory, vars).flatMap(({ name }) => (lost.has(name) ? [] : [name])),
+    read: async <T>(name: string, probe: Probe<T>): Promise<T> =>
+      (name === host.name ? context : await context.on(name)).read(probe),
+  };
+  const { problems, verified, skipped } = await checkDataPlane(access, vars);
+  return {
+    findings: problems.map(({ message }) => message),
+    fixes: problems.map(({ fix }) => fix),
+    notes: skipped.map((text) => `skipped ${text}`),
+    summary: [...verified.map((text) => `Verified: ${text}`), ...skipped.map((text) => `Skipped ${text}`)],
+  };
 }
 
 const only = (findings: readonly string[]): Seen => ({ findings, notes: [] });

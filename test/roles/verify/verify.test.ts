@@ -18,7 +18,14 @@ import { caPem, hostSays, inventory } from '../../kubernetes/hosts.ts';
 import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 
-const given = { version: '1.29.6', endpoint: '10.0.0.240', vip: '10.0.0.240', seconds: 0, stableSeconds: 0 };
+const given = {
+  version: '1.29.6',
+  endpoint: '10.0.0.240',
+  vip: '10.0.0.240',
+  seconds: 0,
+  stableSeconds: 0,
+  dataPlane: false,
+};
 const vars = verifyVars.parse(given);
 const api = { address: '10.0.0.11', port: 6443 };
 
@@ -260,6 +267,7 @@ describe('the role', () => {
     expect(first.notes).toEqual([
       expect.stringMatching(/first certificate to expire is pki\/apiserver\.crt, in [01] days: renew it/),
       '4 Nodes are Ready at 1.29.6; etcd has 3 healthy members, its leader is mn02',
+      'skipped the data plane: verify.dataPlane is false',
     ]);
     expect((await run('wn01', {})).notes).toEqual([]);
     expect(first.deeds).toEqual([]);

@@ -1,0 +1,62 @@
+import { asKonvergeError, isOfTheHost, type Probe } from '../../../lib/index.ts';
+import type { ApiServer } from '../../../lib/kubernetes/index.ts';
+import { type DataPlaneReport, diagnose } from './diagnose.ts';
+import { plansOf } from './plan.ts';
+import { dataPlaneProbe } from './probe.ts';
+import { allPolicies, topology } from './topology.ts';
+
+export interface DataPlaneAccess {
+  /** the control plane that queries the API */
+  readonly controlPlane: string;
+  readonly api: ApiServer;
+  /** the hosts to test from */
+  readonly nodes: readonly string[];
+  readonly read: <T>(host: string, probe: Probe<T>) => Promise<T>;
+}
+
+export interface DataPlaneSettings {
+  /** `verify.dataPlane` */
+  readonly dataPlane: boolean;
+  /** konverge installs the network plugin */
+  readonly network: boolean;
+}
+
+const notTested = (why: string): DataPlaneReport => ({
+  problems: [],
+  verified: [],
+  skipped: [`the data plane: ${why}`],
+});
+
+/**
+ * Tests pod traffic, a cluster IP and cluster DNS from every node, for `verify` and `status`. Read-only; one round trip
+ * to the control plane and one to each node. @throws ProbeFailed when the API does not answer
+ */
+export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlaneSettings): Promise<DataPlaneReport> {
+  if (!settings.dataPlane) return notTested('verify.dataPlane is false');
+  if (!settings.network) return notTested('network.plugin is none');
+  const { controlPlane, api, nodes, read } = access;
+  const cluster = await read(controlPlane, topology(api, nodes.length));
+  const errors = new Map<string, string>();
+  const answers = await Promise.all(
+    plansOf(cluster, nodes).map(async (plan) => {
+      try {
+        return [{ plan, results: await read(plan.node.name, dataPlaneProbe(plan, cluster)) }];
+      } catch (error) {
+        if (!isOfTheHost(error)) throw error;
+        errors.set(plan.node.name, asKonvergeError(error).message);
+        return [];
+      }
+    }),
+  );
+  const tested = answers.flat();
+  const first = diagnose(cluster, tested);
+  const report =
+    first.problems.length === 0
+      ? first
+      : diagnose({ ...cluster, policies: await read(controlPlane, allPolicies(api)) }, tested);
+  const names = new Set(tested.map(({ plan }) => plan.node.name));
+  const untested = nodes
+    .filter((name) => !names.has(name))
+    .map((name) => `the data plane from ${name}: ${errors.get(name) ?? 'it is not a Ready Node'}`);
+  return { ...report, skipped: [...report.skipped, ...untested] };
+}

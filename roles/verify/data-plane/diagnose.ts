@@ -1,0 +1,290 @@
+import type { NodePlan, Target } from './plan.ts';
+import { type Connection, lookupName, type NodeResults, type Results } from './probe.ts';
+import { type NetworkPod, type Policy, policyFor, type Topology } from './topology.ts';
+
+export interface Tested {
+  readonly plan: NodePlan;
+  readonly results: NodeResults;
+}
+
+export interface DataPlaneProblem {
+  readonly message: string;
+  readonly fix: string;
+}
+
+export interface DataPlaneReport {
+  readonly problems: readonly DataPlaneProblem[];
+  /** what passed everywhere it was tested */
+  readonly verified: readonly string[];
+  /** what was not tested or is inconclusive, and why */
+  readonly skipped: readonly string[];
+}
+
+/** A network namespace that tests ran in: a pod's, or without `pod` the node's. */
+interface Source extends Tested, Results {
+  readonly pod: NetworkPod | undefined;
+}
+
+/** One test. Failures that differ in their source alone are reported as one. */
+interface Check {
+  readonly test: 'traffic' | 'service' | 'dns';
+  readonly source: Source;
+  readonly target?: Target;
+  /** absent = it passed */
+  readonly failure?: { readonly what: string; readonly cause: string; readonly fix: string };
+  /** the pods whose network policies could explain a failure */
+  readonly pods: readonly (NetworkPod | undefined)[];
+}
+
+const isReached = (connection: Connection | undefined): boolean => connection !== undefined && connection !== 'failed';
+const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
+const podName = ({ namespace, name }: NetworkPod): string => `${namespace}/${name}`;
+const sourceName = ({ plan, pod }: Source): string =>
+  pod === undefined ? plan.node.name : `${plan.node.name} (pod ${podName(pod)})`;
+
+function listOf(names: readonly string[]): string {
+  const unique = [...new Set(names)];
+  return unique.length > 6 ? `${unique.slice(0, 5).join(', ')} and ${unique.length - 5} more` : unique.join(', ');
+}
+
+/** Turns the results of all nodes into problems with their likely causes. Pure. */
+export function diagnose(topology: Topology, tested: readonly Tested[]): DataPlaneReport {
+  const filtering = tested.flatMap(selfFiltering);
+  const unusable = new Set([...filtering.map(({ address }) => address), ...unreachedTunnels(tested)]);
+  const sources = tested.flatMap(sourcesOf).filter(({ pod }) => !unusable.has(pod?.address ?? ''));
+  const checks = sources.flatMap((source) => [
+    ...source.plan.targets.filter(({ address }) => !unusable.has(address)).flatMap((to) => trafficCheck(source, to)),
+    serviceCheck(source, topology),
+    ...dnsChecks(source, topology),
+  ]);
+  const excuse = ({ pods }: Check): Policy | undefined =>
+    pods.map((pod) => policyFor(topology.policies, pod)).find(Boolean);
+  const failed = checks.filter(({ failure }) => failure !== undefined);
+  const noResolver = sources.filter(({ lookups }) => [...lookups.values()].includes('unavailable'));
+  const tunnels = tested.filter(({ plan }) => unusable.has(plan.node.tunnelAddress ?? ''));
+  const skip = (names: readonly string[], text: (list: string) => string): readonly string[] =>
+    names.length === 0 ? [] : [text(listOf(names))];
+  return {
+    problems: [
+      ...forwardingProblems(tested),
+      ...nameServerProblems(topology),
+      ...grouped(failed.filter((check) => excuse(check) === undefined)),
+    ],
+    verified: verifiedOf(checks, topology),
+    skipped: [
+      ...policySkips(failed, excuse),
+      ...skip(filtering.map(podName), (list) => `tests with pod ${list}: a firewall separates it from its own node`),
+      ...skip(
+        tunnels.map(({ plan }) => plan.node.name),
+        (list) => `traffic to the tunnel address of ${list}: no node reaches it, which a host firewall can cause`,
+      ),
+      ...skip(noResolver.map(sourceName), (list) => `cluster DNS from ${list}: unshare, mount or getent failed there`),
+    ],
+  };
+}
+
+function sourcesOf(tested: Tested): readonly Source[] {
+  const { fromNode, fromPod } = tested.results;
+  return [
+    { ...tested, ...fromNode, pod: undefined },
+    ...(fromPod === undefined ? [] : [{ ...tested, ...fromPod, pod: tested.plan.pod }]),
+  ];
+}
+
+/** A workload may filter its own traffic, as VPN clients do. It is used only if it and its own node reach each other. */
+function selfFiltering({ plan: { node, pod }, results: { fromNode, fromPod } }: Tested): readonly NetworkPod[] {
+  if (pod === undefined || pod.namespace === 'kube-system') return [];
+  const isOpen =
+    isReached(fromNode.connections.get(pod.address)) &&
+    (fromPod === undefined || isReached(fromPod.connections.get(node.address)));
+  return isOpen ? [] : [pod];
+}
+
+/** A host firewall may close a tunnel address to all. A node that is cut off shows in its own tests. */
+function unreachedTunnels(tested: readonly Tested[]): readonly string[] {
+  const tries = tested.flatMap(({ plan, results }) =>
+    plan.targets
+      .filter(({ pod }) => pod === undefined)
+      .map(({ address }) => ({ address, ok: isReached(results.fromNode.connections.get(address)) })),
+  );
+  const reached = new Set(tries.filter(({ ok }) => ok).map(({ address }) => address));
+  return tries.map(({ address }) => address).filter((address) => !reached.has(address));
+}
+
+function trafficCheck(source: Source, target: Target): readonly Check[] {
+  const connection = source.connections.get(target.address);
+  // Pods need not be allowed to reach the kubelet of another node.
+  if (connection === undefined || (source.pod !== undefined && target.pod === undefined)) return [];
+  const check = { test: 'traffic', source, target, pods: [source.pod, target.pod] } as const;
+  const { pod, node, address } = target;
+  const to = `${node} (${pod === undefined ? 'tunnel address' : `pod ${podName(pod)},`} ${address})`;
+  if (connection === 'failed') {
+    return [{ ...check, failure: { what: `pod traffic to ${to} is dropped`, ...dropCause(source, target) } }];
+  }
+  if (connection !== 'stalled' || pod?.isDns === false) return [check];
+  const failure = {
+    what: `large packets to ${to} are lost`,
+    cause: 'the MTU of the pod network is too large: a connection opens, and then stalls',
+    fix: 'set calico.mtu (or the MTU of your network plugin) to the MTU between the nodes, minus 20 for IPIP or 50 for VXLAN',
+  };
+  return [{ ...check, failure }];
+}
+
+const tunnelKinds = [
+  { device: /dev tunl0/, traffic: 'IPIP (IP protocol 4)' },
+  { device: /dev vxlan\.calico/, traffic: 'VXLAN (UDP port 4789)' },
+  { device: /dev (flannel\.|cilium_)/, traffic: 'VXLAN (UDP port 8472)' },
+];
+
+function dropCause({ plan, results, pod }: Source, target: Target): { readonly cause: string; readonly fix: string } {
+  const route = results.routes.get(target.address) ?? '';
+  if (target.node === plan.node.name || (pod && isReached(results.fromNode.connections.get(target.address)))) {
+    return {
+      cause: 'a packet filter on one of the nodes drops the packets of pods',
+      fix: 'allow the pod subnet in the firewalls of the nodes: see `iptables -S FORWARD` and `nft list ruleset`',
+    };
+  }
+  if (route === '' || /^(blackhole|unreachable|prohibit) /.test(route)) {
+    return {
+      cause: 'the source has no route to that pod address',
+      fix: "read the log of the network plugin's pod on both nodes; Calico without VXLAN needs BGP (TCP port 179) between them",
+    };
+  }
+  const traffic = tunnelKinds.find(({ device }) => device.test(route))?.traffic ?? 'directly routed pod traffic';
+  return {
+    cause: `a firewall or the network drops ${traffic} between the nodes`,
+    fix: `allow ${traffic} in both directions, in host firewalls and security groups`,
+  };
+}
+
+const kubeProxyFix = 'read the log of kube-proxy on that node, and delete its pod so that it writes its rules again';
+
+const reachesService = ({ connections }: Results, { apiService }: Topology): boolean =>
+  ['answered', 'stalled'].includes(connections.get(apiService) ?? '');
+
+/** The backends of the Service `kubernetes` are outside the pod network, so this tests the Service rules alone. */
+function serviceCheck(source: Source, topology: Topology): Check {
+  const check = { test: 'service', source, pods: [source.pod] } as const;
+  if (reachesService(source, topology)) return check;
+  const what = `the Service kubernetes (${topology.apiService}:443) is unreachable`;
+  const failure = reachesService(source.results.fromNode, topology)
+    ? {
+        what,
+        cause: "the node reaches it, but does not forward or masquerade its pods' packets",
+        fix: 'allow the pod subnet in the firewall of that node: see `iptables -S FORWARD` and `nft list ruleset`',
+      }
+    : { what, cause: 'the node has no Service rules from kube-proxy', fix: kubeProxyFix };
+  return { ...check, failure };
+}
+
+function dnsChecks(source: Source, topology: Topology): readonly Check[] {
+  const { dnsPods } = source.plan;
+  if (dnsPods.length === 0) return [];
+  return [...source.lookups].flatMap(([server, lookup]): readonly Check[] => {
+    if (lookup === 'unavailable') return [];
+    const check = { test: 'dns', source, pods: [source.pod, ...dnsPods] } as const;
+    if (lookup === 'resolved') return [check];
+    const pod = dnsPods.find(({ address }) => address === server);
+    const name = pod === undefined ? `cluster DNS (${server})` : `DNS pod ${pod.name} on ${pod.node} (${server})`;
+    const what = `${name} does not resolve ${lookupName(topology)}`;
+    return [{ ...check, failure: { what, ...dnsCause(source, pod, topology) } }];
+  });
+}
+
+/** `pod`: the DNS pod that was queried; undefined = the Service. */
+function dnsCause(source: Source, pod: NetworkPod | undefined, topology: Topology) {
+  const { fromNode } = source.results;
+  const direct = (pod === undefined ? source.plan.dnsPods : [pod]).map(({ address }) => fromNode.lookups.get(address));
+  if (direct.includes('silent')) {
+    return {
+      cause: 'CoreDNS is Ready but unreachable on UDP port 53',
+      fix: 'allow pod traffic to the CoreDNS pods, UDP port 53 included, on their nodes and on the way there',
+    };
+  }
+  if (direct.includes('negative')) {
+    return {
+      cause: 'CoreDNS is Ready, but queries are rejected or it does not serve the cluster domain',
+      fix: 'see `kubectl -n kube-system logs -l k8s-app=kube-dns` and the ConfigMap coredns',
+    };
+  }
+  if (fromNode.lookups.get(topology.dnsService ?? '') !== 'resolved') {
+    return { cause: 'the DNS pods answer, but the node has no Service rules for them', fix: kubeProxyFix };
+  }
+  return {
+    cause: "the node's own queries are answered, but its pods' packets are filtered",
+    fix: 'allow the pod subnet in the firewalls of the nodes; a bridge needs net.bridge.bridge-nf-call-iptables = 1',
+  };
+}
+
+function forwardingProblems(tested: readonly Tested[]): readonly DataPlaneProblem[] {
+  const names = tested.filter(({ results }) => !results.forwards).map(({ plan }) => plan.node.name);
+  if (names.length === 0) return [];
+  const message = `pod traffic is not forwarded on ${listOf(names)}: net.ipv4.ip_forward is 0`;
+  return [{ message, fix: 'npx konverge site' }];
+}
+
+function nameServerProblems({ dnsService, pods }: Topology): readonly DataPlaneProblem[] {
+  if (dnsService !== undefined && pods.some(({ isDns }) => isDns)) return [];
+  const why = dnsService === undefined ? 'kube-system has no Service kube-dns' : 'no CoreDNS pod is Ready';
+  const fix = 'see `kubectl -n kube-system get deployments,pods,services -l k8s-app=kube-dns`';
+  return [{ message: `the cluster has no name server: ${why}`, fix }];
+}
+
+const maxGroups = 15;
+
+function grouped(failed: readonly Check[]): readonly DataPlaneProblem[] {
+  const key = ({ failure }: Check): string => `${failure?.what} ${failure?.cause}`;
+  const order = ['service', 'traffic', 'dns'];
+  const groups = new Map<string, Check[]>();
+  for (const check of failed.toSorted((a, b) => order.indexOf(a.test) - order.indexOf(b.test))) {
+    groups.set(key(check), [...(groups.get(key(check)) ?? []), check]);
+  }
+  const problems = [...groups.values()].flatMap((checks) => {
+    const failure = checks[0]?.failure;
+    if (failure === undefined) return [];
+    // A pod fails where its node does: it is named only when it fails alone.
+    const nodes = new Set(checks.filter(({ source }) => source.pod === undefined).map(({ source }) => source.plan));
+    const names = checks.map(({ source }) => (nodes.has(source.plan) ? source.plan.node.name : sourceName(source)));
+    return [{ message: `from ${listOf(names)}: ${failure.what}. Likely cause: ${failure.cause}`, fix: failure.fix }];
+  });
+  if (problems.length <= maxGroups) return problems;
+  const message = `${count(problems.length - maxGroups, 'more data plane failure')} not listed`;
+  return [...problems.slice(0, maxGroups), { message, fix: 'fix the listed failures, then test again' }];
+}
+
+const testNames = { traffic: 'pod traffic', service: 'the Service kubernetes', dns: 'cluster DNS' } as const;
+
+function policySkips(failed: readonly Check[], excuse: (check: Check) => Policy | undefined): readonly string[] {
+  return Object.entries(testNames).flatMap(([test, name]) => {
+    const checks = failed.filter((check) => check.test === test && excuse(check) !== undefined);
+    const policies = checks
+      .flatMap((check) => excuse(check) ?? [])
+      .map((policy) => `${policy.kind} ${policy.namespace}${policy.namespace && '/'}${policy.name}`);
+    const from = listOf(checks.map(({ source }) => source.plan.node.name));
+    return checks.length === 0
+      ? []
+      : [`${name} from ${from}: tests got no answer, and ${listOf(policies)} may deny them`];
+  });
+}
+
+function verifiedOf(checks: readonly Check[], topology: Topology): readonly string[] {
+  const passed = (test: Check['test']): readonly Check[] => {
+    const all = checks.filter((check) => check.test === test);
+    return all.some(({ failure }) => failure !== undefined) ? [] : all;
+  };
+  const from = (some: readonly Check[]): string => {
+    const sources = [...new Set(some.map(({ source }) => source))];
+    const pods = sources.filter(({ pod }) => pod !== undefined).length;
+    return `from ${count(sources.length - pods, 'node')} and ${count(pods, 'pod')}`;
+  };
+  const across = passed('traffic').filter(({ source, target }) => target?.node !== source.plan.node.name);
+  const pairs = new Set(
+    across.map(({ source, target }) => [source.plan.node.name, target?.node ?? ''].toSorted().join()),
+  );
+  const [service, dns] = [passed('service'), passed('dns')];
+  return [
+    ...(across.length === 0 ? [] : [`pod traffic passes between ${count(pairs.size, 'node pair')}, ${from(across)}`]),
+    ...(service.length === 0 ? [] : [`the cluster IP ${topology.apiService} answers ${from(service)}`]),
+    ...(dns.length === 0 ? [] : [`cluster DNS resolves ${lookupName(topology)} ${from(dns)}`]),
+  ];
+}

@@ -1,0 +1,52 @@
+import { type NetworkNode, type NetworkPod, policyFor, type Topology } from './topology.ts';
+
+/** An address in the pod network: a pod's, or without `pod` the tunnel address of a node. */
+export interface Target {
+  readonly node: string;
+  readonly address: string;
+  readonly pod: NetworkPod | undefined;
+}
+
+/** What one node tests. */
+export interface NodePlan {
+  readonly node: NetworkNode;
+  /** The pod from whose network namespace the tests are repeated. */
+  readonly pod: NetworkPod | undefined;
+  readonly dnsPods: readonly NetworkPod[];
+  /** the DNS pods, and an address on each of the next nodes */
+  readonly targets: readonly Target[];
+}
+
+// Constants per node keep the work linear. With four peers, every pair of up to nine nodes is tested.
+const maxPeers = 4;
+const maxDnsPods = 3;
+
+/** Up to `count` items from `start` on, wrapping around. */
+const window = <T>(items: readonly T[], start: number, count: number): readonly T[] =>
+  Array.from({ length: Math.min(count, items.length) }, (_, i) => items[(start + i) % items.length]).filter(
+    (item) => item !== undefined,
+  );
+
+const targetOf = (pod: NetworkPod): Target => ({ node: pod.node, address: pod.address, pod });
+
+/** One plan for each Ready Node among `names`. */
+export function plansOf({ nodes: all, pods, policies }: Topology, names: readonly string[]): readonly NodePlan[] {
+  const known = new Set(names);
+  const nodes = all.filter(({ name }) => known.has(name));
+  const dns = pods.filter(({ isDns, node }) => isDns && known.has(node));
+  // A DNS pod comes last: it is a target already, and does not use its own Service.
+  const rank = ({ isDns, namespace }: NetworkPod): number => (isDns ? 2 : namespace === 'kube-system' ? 0 : 1);
+  const candidates = pods.filter((pod) => policyFor(policies, pod) === undefined).toSorted((a, b) => rank(a) - rank(b));
+  const podOn = new Map(candidates.toReversed().map((pod) => [pod.node, pod]));
+  const addresses = nodes.map(({ name, tunnelAddress }): Target | undefined => {
+    const pod = podOn.get(name);
+    if (pod !== undefined) return targetOf(pod);
+    return tunnelAddress === undefined ? undefined : { node: name, address: tunnelAddress, pod: undefined };
+  });
+  return nodes.map((node, i) => {
+    const dnsPods = window(dns, i, maxDnsPods);
+    const next = [...addresses.slice(i + 1), ...addresses.slice(0, i)].filter((target) => target !== undefined);
+    const peers = next.slice(0, maxPeers).filter(({ address }) => !dnsPods.some((pod) => pod.address === address));
+    return { node, pod: podOn.get(node.name), dnsPods, targets: [...dnsPods.map(targetOf), ...peers] };
+  });
+}

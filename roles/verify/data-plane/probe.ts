@@ -1,0 +1,131 @@
+import { lines, type Probe, patiently, type Script, sh } from '../../../lib/index.ts';
+import type { NodePlan, Target } from './plan.ts';
+import type { Topology } from './topology.ts';
+
+/** `stalled`: connected, and then no complete answer in time. `refused`: a TCP reset came back, so packets pass both ways. */
+export type Connection = 'answered' | 'stalled' | 'refused' | 'failed';
+
+/** `silent`: no reply in time. `negative`: a rejection, or a reply without the expected address. */
+export type Lookup = 'resolved' | 'silent' | 'negative' | 'unavailable';
+
+/** The results from one network namespace, by destination address. */
+export interface Results {
+  readonly connections: ReadonlyMap<string, Connection>;
+  readonly lookups: ReadonlyMap<string, Lookup>;
+}
+
+export interface NodeResults {
+  readonly fromNode: Results;
+  /** undefined = the node has no pod to test from */
+  readonly fromPod: Results | undefined;
+  readonly forwards: boolean;
+  /** by target address: the routes that match it, without the default route */
+  readonly routes: ReadonlyMap<string, string>;
+}
+
+export type Services = Pick<Topology, 'apiService' | 'dnsService' | 'dnsDomain'>;
+
+export const lookupName = ({ dnsDomain }: Services): string => `kubernetes.default.svc.${dnsDomain}`;
+
+const kubeletUrl = (address: string): string => `https://${address}:10250/healthz`;
+
+/** CoreDNS's metrics fill several packets. Other pods are tried on the discard port, so no application sees a request. */
+function urlOf({ address, pod }: Pick<Target, 'address' | 'pod'>): string {
+  if (pod === undefined) return kubeletUrl(address);
+  return pod.isDns ? `http://${address}:9153/metrics` : `http://${address}:9/`;
+}
+
+// The padding makes the request larger than a jumbo frame. curl before 7.68 has no parallel mode, and exits with 2.
+// Only the verbose log tells a refused connection from an unreachable address. One write a line keeps the jobs' lines apart.
+const defineConnect = sh`limit=${patiently(4)}; echo "node limit $limit"
+request() {
+  $enter curl -q -skv --http1.1 --noproxy '*' --max-time "$limit" \
+    -H "X-Padding: $(printf %010000d 0)" -w '\nhttp %{url_effective} %{time_connect} %{time_total}\n' "$@" 2>&1
+}
+connect() {
+  { request --parallel --parallel-immediate "$@"; [ $? != 2 ] || request "$@"; } |
+    sed -n -e "s/^http /$from &/p" -e "s/^\* .*onnect to \([0-9.]*\) port .*Connection refused.*/$from refused \1/p" \
+      -e "s/^\* Connected to \([0-9.]*\) .*/$from connected \1/p" |
+    while read -r line; do echo "$line"; done
+}`;
+
+// getent is the one UDP resolver that every host has, and it takes its server from /etc/resolv.conf alone. So it gets an
+// empty /etc in a private mount namespace, which ends with it. With noclobber, no existing file can be overwritten.
+const resolve = `set -C
+mount -n -t tmpfs tmpfs /etc && printf 'nameserver %s\\noptions timeout:%s attempts:5\\n' "$1" "$3" >/etc/resolv.conf || exit 125
+exec timeout $(($3 * 3)) getent -s dns ahostsv4 "$2."`;
+
+const defineLookup = sh`lookup() {
+  answer=$($enter unshare --mount --propagation private sh -c ${resolve} sh "$1" "$2" ${patiently(1)} 2>/dev/null)
+  echo "$from lookup $1 $? \${answer%% *}"
+}`;
+
+/** Sets `$enter` to the command that runs a program in the network namespace with this address. */
+const enterPod = (address: string): Script => sh`from=pod enter=
+for ns in /run/netns/* /run/containerd/io.containerd.grpc.v1.cri/netns/*; do
+  [ -e "$ns" ] && [ -n "$(nsenter --net="$ns" ip -o addr show to ${`${address}/32`} 2>/dev/null)" ] || continue
+  enter="nsenter --net=$ns"
+  break
+done`;
+
+function tests(urls: readonly string[], servers: readonly string[], services: Services): Script {
+  const all = [...new Set([`https://${services.apiService}:443/livez`, ...urls])];
+  return lines(
+    sh`connect ${all.flatMap((url) => ['-o', '/dev/null', url])} &`,
+    ...servers.map((server) => sh`lookup ${server} ${lookupName(services)} &`),
+  );
+}
+
+/** Runs a node's tests, all at the same time, from its own network namespace and from that of its pod. Writes nothing. */
+export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, services: Services): Probe<NodeResults> {
+  const service = services.dnsService === undefined ? [] : [services.dnsService];
+  const servers = dnsPods.map(({ address }) => address);
+  const ownPod = pod === undefined ? [] : [urlOf({ address: pod.address, pod })];
+  const remote = targets.filter((target) => target.node !== node.name);
+  const fromPod = tests([...remote.map(urlOf), kubeletUrl(node.address)], pod?.isDns ? [] : service, services);
+  return {
+    script: lines(
+      sh`command -v curl >/dev/null || { echo 'curl is not installed' >&2; exit 1; }`,
+      defineConnect,
+      defineLookup,
+      sh`from=node enter=`,
+      tests([...targets.map(urlOf), ...ownPod], [...service, ...servers], services),
+      pod === undefined ? sh`:` : lines(enterPod(pod.address), sh`if [ -n "$enter" ]; then`, fromPod, sh`fi`),
+      sh`read -r forwards </proc/sys/net/ipv4/ip_forward; echo "node forwards $forwards"`,
+      ...remote.map(
+        ({ address }) => sh`echo node route ${address} $(ip route show match ${address} | grep -v ^default)`,
+      ),
+      sh`wait`,
+    ),
+    parse: (out) => parseResults(out.toString('utf8'), services),
+  };
+}
+
+function parseResults(text: string, { apiService }: Services): NodeResults {
+  const table = text.split('\n').map((line) => line.split(' '));
+  const of = (from: string, kind: string): readonly (readonly string[])[] =>
+    table.filter((cells) => cells[0] === from && cells[1] === kind).map((cells) => cells.slice(2));
+  const limit = Number(of('node', 'limit')[0]?.[0]);
+  const results = (from: string): Results => {
+    const refused = new Set(of(from, 'refused').map(([address]) => address));
+    // time_connect stays 0 when the TLS handshake does not finish.
+    const connected = new Set(of(from, 'connected').map(([address]) => address));
+    const connections = of(from, 'http').map(([url = '', connect, total]): [string, Connection] => {
+      const address = /\/\/([^:/]+)/.exec(url)?.[1] ?? '';
+      if (Number(connect) > 0 || connected.has(address))
+        return [address, Number(total) > limit * 0.98 ? 'stalled' : 'answered'];
+      return [address, refused.has(address) ? 'refused' : 'failed'];
+    });
+    const lookups = of(from, 'lookup').map(([server = '', code, answer]): [string, Lookup] => {
+      if (code === '0' || code === '2') return [server, answer === apiService ? 'resolved' : 'negative'];
+      return [server, code === '124' ? 'silent' : 'unavailable'];
+    });
+    return { connections: new Map(connections), lookups: new Map(lookups) };
+  };
+  return {
+    fromNode: results('node'),
+    fromPod: of('pod', 'http').length === 0 ? undefined : results('pod'),
+    forwards: of('node', 'forwards')[0]?.[0] !== '0',
+    routes: new Map(of('node', 'route').map(([address = '', ...route]) => [address, route.join(' ')])),
+  };
+}

@@ -1,0 +1,137 @@
+import { type Probe, sh } from '../../../lib/index.ts';
+import { type ApiServer, defineKubectl, kubeletConfig, rowsOf } from '../../../lib/kubernetes/index.ts';
+
+export interface NetworkNode {
+  readonly name: string;
+  readonly address: string;
+  /** Its own address in the pod network: that of Calico's IPIP or VXLAN device. */
+  readonly tunnelAddress: string | undefined;
+}
+
+export interface NetworkPod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly node: string;
+  readonly address: string;
+  readonly isDns: boolean;
+}
+
+export interface Policy {
+  readonly kind: string;
+  /** '' = it applies to the whole cluster */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** What the API knows of the pod network. */
+export interface Topology {
+  /** Ready Nodes */
+  readonly nodes: readonly NetworkNode[];
+  /** Ready pods that have an address in the pod network */
+  readonly pods: readonly NetworkPod[];
+  readonly policies: readonly Policy[];
+  /** cluster IP of the Service `kubernetes` */
+  readonly apiService: string;
+  /** cluster IP of the DNS Service; undefined = there is none */
+  readonly dnsService: string | undefined;
+  readonly dnsDomain: string;
+}
+
+const row = (kind: string, ...paths: readonly string[]): string =>
+  rowsOf(kind, [kind, ...paths.map((path) => `{${path}}`)].join('|'));
+const ready = '.status.conditions[?(@.type=="Ready")].status';
+const identity = ['.metadata.namespace', '.metadata.name'];
+const app = '.metadata.labels.k8s-app';
+const calico = (name: string): string => `.metadata.annotations.projectcalico\\.org/${name}`;
+
+const rows = [
+  row(
+    'Node',
+    '.metadata.name',
+    ready,
+    '.status.addresses[?(@.type=="InternalIP")].address',
+    calico('IPv4IPIPTunnelAddr'),
+    calico('IPv4VXLANTunnelAddr'),
+  ),
+  row(
+    'Pod',
+    ...identity,
+    '.spec.nodeName',
+    '.status.podIP',
+    app,
+    ready,
+    '.spec.hostNetwork',
+    '.spec.runtimeClassName',
+    '.metadata.deletionTimestamp',
+  ),
+  row('Service', ...identity, '.spec.clusterIP', app),
+  row('NetworkPolicy', ...identity),
+].join('');
+
+/** In a larger cluster only kube-system is listed: all pods would take kubectl many seconds and gigabytes. */
+const maxNodesForAllNamespaces = 30;
+
+export function topology(api: ApiServer, nodeCount: number): Probe<Topology> {
+  const scope = nodeCount > maxNodesForAllNamespaces ? ['-n', 'kube-system'] : ['--all-namespaces'];
+  return {
+    script: sh`${defineKubectl(api)}
+k get ${scope} nodes,pods,services,networkpolicies.networking.k8s.io -o ${`jsonpath=${rows}`} || exit 1
+service=$(k get --raw /api/v1/namespaces/default/services/kubernetes) || exit 1
+printf 'ApiService|%s\n' "$(printf '%s\n' "$service" | sed -n 's/.*"clusterIP": *"\([^"]*\)".*/\1/p')"
+printf 'Domain|%s\n' "$(sed -n 's/^clusterDomain: *//p' ${kubeletConfig} | tr -d "\"'")"`,
+    parse: (out) => parseTopology(out.toString('utf8')),
+  };
+}
+
+function parseTopology(text: string): Topology {
+  const table = text.split('\n').map((line) => line.split('|'));
+  const of = (kind: string): readonly (readonly string[])[] =>
+    table.filter(([first]) => first === kind).map((cells) => cells.slice(1));
+  const dns = of('Service').find(
+    ([namespace, name, address, label]) =>
+      namespace === 'kube-system' && address !== 'None' && (name === 'kube-dns' || label === 'kube-dns'),
+  );
+  return {
+    nodes: of('Node').flatMap(([name = '', isReady, addresses = '', ipip, vxlan]) =>
+      isReady === 'True'
+        ? [{ name, address: addresses.split(' ')[0] ?? '', tunnelAddress: ipip || vxlan || undefined }]
+        : [],
+    ),
+    pods: of('Pod').flatMap(parsePod),
+    policies: of('NetworkPolicy').map(([namespace = '', name = '']) => ({ kind: 'NetworkPolicy', namespace, name })),
+    apiService: of('ApiService')[0]?.[0] ?? '',
+    dnsService: dns?.[2],
+    dnsDomain: of('Domain')[0]?.[0] || 'cluster.local',
+  };
+}
+
+/** A pod of another runtime class (Kata, gVisor) has its network stack outside its network namespace. */
+function parsePod(cells: readonly string[]): readonly NetworkPod[] {
+  const [namespace = '', name = '', node = '', address = '', label, isReady, hostNetwork, runtime, deleted] = cells;
+  if (isReady !== 'True' || address === '' || hostNetwork === 'true' || runtime || deleted) return [];
+  return [{ namespace, name, node, address, isDns: namespace === 'kube-system' && label === 'kube-dns' }];
+}
+
+const policyRows = 'jsonpath={range .items[*]}{.kind}|{.metadata.namespace}|{.metadata.name}{"\\n"}{end}';
+
+/** Network policies of every kind, also those of Calico and Cilium. Slower than `topology`: read only after a failure. */
+export function allPolicies(api: ApiServer): Probe<readonly Policy[]> {
+  return {
+    script: sh`${defineKubectl(api)}
+kinds=$(k api-resources -o name 2>/dev/null | grep 'networkpolicies\.' | grep -v '^staged' | tr '\n' ,)
+k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyRows}`,
+    parse: (out) =>
+      out
+        .toString('utf8')
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => {
+          const [kind = '', namespace = '', name = ''] = line.split('|');
+          return { kind, namespace, name };
+        }),
+  };
+}
+
+/** A policy that may apply to the pod. Selectors and rules are not evaluated. */
+export const policyFor = (policies: readonly Policy[], pod: NetworkPod | undefined): Policy | undefined =>
+  pod && policies.find(({ namespace }) => namespace === '' || namespace === pod.namespace);

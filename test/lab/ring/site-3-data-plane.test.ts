@@ -1,0 +1,78 @@
+import { spawnSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import { env, inventoryFile, on, playbook } from './site.ts';
+import { statusNow } from './status.ts';
+
+const nodes = ['mn01', 'mn02', 'mn03', 'wn01', 'wn02'] as const;
+type Node = (typeof nodes)[number];
+
+const get = (what: string, path: string): string =>
+  on('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf get ${what} -o jsonpath='${path}'`);
+
+function dnsNodes(): readonly Node[] {
+  const names = get('-n kube-system pods -l k8s-app=kube-dns', '{.items[*].spec.nodeName}').split(' ');
+  return nodes.filter((name) => names.includes(name));
+}
+
+/** Expects that verify and status both fail with this message while the iptables rules exist, and removes the rules. */
+function expectFailure(rules: readonly (readonly [Node, string])[], message: RegExp): void {
+  const added: (readonly [Node, string])[] = [];
+  try {
+    for (const [node, rule] of rules) {
+      on(node, `iptables -w -I ${rule}`);
+      added.push([node, rule]);
+    }
+    const verify = playbook('playbooks/verify.ts', '-e', 'verify.seconds=0');
+    expect(verify.failures.map(({ error }) => error.message).join('\n')).toMatch(message);
+    expect(verify.code).toBe(2);
+    const { status } = statusNow();
+    expect(status.dataPlane?.problems.join('\n')).toMatch(message);
+    expect(status.exitCode).toBe(2);
+  } finally {
+    for (const [node, rule] of added) on(node, `iptables -w -D ${rule}`);
+  }
+}
+
+describe('verify and status test the data plane', () => {
+  it('name the two nodes between which pod traffic is dropped', () => {
+    const [to] = dnsNodes();
+    const from = to === 'wn02' ? 'wn01' : 'wn02';
+    const subnet = get(`node ${to}`, '{.spec.podCIDR}');
+    expectFailure(
+      [[from, `POSTROUTING -t mangle -d ${subnet} -j DROP`]],
+      new RegExp(`from ${from}: pod traffic to ${to} .* is dropped\\. Likely cause: a firewall or the network drops`),
+    );
+  });
+
+  it('say that CoreDNS is Ready but unreachable', () => {
+    expectFailure(
+      dnsNodes().map((node) => [node, 'POSTROUTING -t mangle -p udp --dport 53 -j DROP']),
+      /cluster DNS .* does not resolve .* CoreDNS is Ready but unreachable/,
+    );
+  });
+
+  it('name the node that has no Service rules', () => {
+    const addresses = get('services --all-namespaces', '{.items[*].spec.clusterIP}').match(/[\d.]+/g) ?? [];
+    const services = `-d ${addresses.join(',')}`;
+    // kube-proxy would restore deleted rules, so they are bypassed. The DROP keeps untranslated packets on the node.
+    expectFailure(
+      [
+        ['wn01', `POSTROUTING -t mangle ${services} -j DROP`],
+        ['wn01', `OUTPUT -t nat ${services} -j ACCEPT`],
+        ['wn01', `PREROUTING -t nat ${services} -j ACCEPT`],
+      ],
+      /from wn01: the Service kubernetes .* no Service rules/,
+    );
+  });
+
+  it('pass again afterwards, and verify ends with what it verified', () => {
+    const words = ['--import', 'tsx', 'playbooks/verify.ts', '--inventory', inventoryFile, '-e', 'verify.seconds=90'];
+    const { status: code, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8', env: env() });
+    expect(stdout).toMatch(
+      /Verified: pod traffic passes .*\nVerified: the cluster IP .*\nVerified: cluster DNS .* 5 nodes/,
+    );
+    expect(stdout).not.toContain('Nothing to do');
+    expect(code).toBe(0);
+    expect(statusNow().status.dataPlane).toMatchObject({ problems: [], skipped: [], verified: { length: 3 } });
+  });
+});

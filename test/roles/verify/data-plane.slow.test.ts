@@ -1,0 +1,142 @@
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Probe } from '../../../lib/index.ts';
+import { checkDataPlane } from '../../../roles/verify/index.ts';
+import { runOn, type Shell, shells } from '../../resources/harness.ts';
+import { podNetwork } from './pod-network.ts';
+
+let network: Awaited<ReturnType<typeof podNetwork>>;
+beforeAll(async () => {
+  network = await podNetwork();
+});
+afterAll(() => network.stop());
+
+const cluster = [
+  ...[1, 2, 3].map((i) => `Node|n${i}|True|192.0.2.${i}||10.244.${i}.1`),
+  'Pod|kube-system|coredns-a|n1|10.244.1.2|kube-dns|True|||',
+  'Pod|default|web|n2|10.244.2.2||True|||',
+  'Service|kube-system|kube-dns|10.96.0.10|kube-dns',
+  'ApiService|10.96.0.1',
+].join('\n');
+
+/** The API's answers are given; the nodes' scripts run for real. */
+function check({
+  shell = 'dash',
+  policies = '',
+  domain = '',
+}: {
+  shell?: Shell;
+  policies?: string;
+  domain?: string;
+} = {}) {
+  async function read<T>(host: string, { script, parse }: Probe<T>): Promise<T> {
+    if (host === 'api') {
+      return parse(Buffer.from(script.text.includes('api-resources') ? policies : `${cluster}\nDomain|${domain}`));
+    }
+    const { code, stdout, stderr } = await runOn(shell, script, { wrap: network.enter(host) });
+    expect({ code, stderr: stderr.toString() }).toEqual({ code: 0, stderr: '' });
+    return parse(stdout);
+  }
+  const access = { controlPlane: 'api', api: { address: '192.0.2.1', port: 6443 }, nodes: ['n1', 'n2', 'n3'], read };
+  return checkDataPlane(access, { dataPlane: true, network: true });
+}
+
+const problems = async (options?: Parameters<typeof check>[0]) =>
+  (await check(options)).problems.map(({ message }) => message);
+
+function change(name: string, command: string, undo: string): void {
+  network.run(name, command);
+  onTestFinished(() => void network.run(name, undo));
+}
+const rule = (name: string, text: string): void => change(name, `iptables -I ${text}`, `iptables -D ${text}`);
+
+const healthy = {
+  problems: [],
+  skipped: [],
+  verified: [
+    'pod traffic passes between 3 node pairs, from 3 nodes and 2 pods',
+    'the cluster IP 10.96.0.1 answers from 3 nodes and 2 pods',
+    'cluster DNS resolves kubernetes.default.svc.cluster.local from 3 nodes and 1 pod',
+  ],
+};
+
+test.each(shells)('a healthy network passes, and resolv.conf is untouched: %s', async (shell) => {
+  const before = readFileSync('/etc/resolv.conf');
+  expect(await check({ shell })).toEqual(healthy);
+  expect(readFileSync('/etc/resolv.conf')).toEqual(before);
+});
+
+test('VXLAN dropped between two nodes names both, also where one has no pod', async () => {
+  rule('n3', 'INPUT -s 192.0.2.2 -p udp --dport 4789 -j DROP');
+  const cause = 'is dropped. Likely cause: a firewall or the network drops VXLAN (UDP port 4789) between the nodes';
+  expect(await problems()).toEqual([
+    `from n2: pod traffic to n3 (tunnel address 10.244.3.1) ${cause}`,
+    `from n3: pod traffic to n2 (pod default/web, 10.244.2.2) ${cause}`,
+  ]);
+});
+
+test('a filter that hits only pods is found from the pod', async () => {
+  rule('n2', 'FORWARD -s 10.244.2.2 -d 10.244.1.2 -m conntrack --ctstate NEW -j DROP');
+  expect(await problems()).toEqual([
+    expect.stringMatching(/^from n2 \(pod default\/web\): pod traffic to n1 .* a packet filter/),
+    expect.stringMatching(/^from n2 \(pod default\/web\): cluster DNS .* its pods' packets are filtered/),
+  ]);
+});
+
+test('a missing route', async () => {
+  const route = '10.244.2.0/24 via 10.244.2.1 dev vxlan.calico onlink';
+  change('n3', `ip route del ${route}`, `ip route add ${route}`);
+  expect(await problems()).toContainEqual(expect.stringMatching(/^from n3: pod traffic to n2 .* has no route/));
+});
+
+test('lost large packets point at the MTU', async () => {
+  rule('n3', 'INPUT -s 192.0.2.1 -p udp -m length --length 1400:65535 -j DROP');
+  expect(await problems()).toContainEqual(expect.stringMatching(/^from n3: large packets to n1 .* MTU/));
+});
+
+test('a DNS pod that is Ready but unreachable', async () => {
+  rule('p1', 'INPUT -p udp --dport 53 -j DROP');
+  expect(await problems()).toEqual([
+    expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/),
+    expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/),
+  ]);
+});
+
+test('a DNS pod that does not serve the cluster domain', async () => {
+  expect(await problems({ domain: 'other.test' })).toContainEqual(
+    expect.stringMatching(/kubernetes\.default\.svc\.other\.test\. .* does not serve the cluster domain/),
+  );
+});
+
+test('a node without Service rules', async () => {
+  rule('n3', 'SERVICES -t nat -j RETURN');
+  expect(await problems()).toEqual([
+    'from n3: the Service kubernetes (10.96.0.1:443) is unreachable. Likely cause: the node has no Service rules from kube-proxy',
+    expect.stringMatching(/^from n3: cluster DNS .* no Service rules/),
+  ]);
+});
+
+test('a default-deny policy is no failure, and is named', async () => {
+  rule('n1', 'FORWARD -d 10.244.1.2 -m conntrack --ctstate NEW -j DROP');
+  const report = await check({ policies: 'GlobalNetworkPolicy||deny\n' });
+  expect(report).toEqual({
+    problems: [],
+    verified: ['the cluster IP 10.96.0.1 answers from 3 nodes and 2 pods'],
+    skipped: [
+      'pod traffic from n2, n3: tests got no answer, and GlobalNetworkPolicy deny may deny them',
+      'cluster DNS from n2, n3: tests got no answer, and GlobalNetworkPolicy deny may deny them',
+    ],
+  });
+});
+
+test('a workload with a firewall of its own is no failure', async () => {
+  rule('p2', 'OUTPUT -j DROP');
+  expect(await check()).toMatchObject({
+    problems: [],
+    skipped: ['tests with pod default/web: a firewall separates it from its own node'],
+  });
+});
+
+test('it passes again afterwards', async () => {
+  expect(await check()).toEqual(healthy);
+});

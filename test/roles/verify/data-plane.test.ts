@@ -1,0 +1,112 @@
+import { expect, test } from 'vitest';
+import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
+import { plansOf } from '../../../roles/verify/data-plane/plan.ts';
+import { topology } from '../../../roles/verify/data-plane/topology.ts';
+import { checkDataPlane } from '../../../roles/verify/index.ts';
+import { statusWith } from '../../cluster/sight.ts';
+
+const api = { address: '192.0.2.1', port: 6443 };
+const names = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);
+const dns = ['Pod|kube-system|coredns|n0|10.244.0.2|kube-dns|True|||', 'Service|kube-system|kube-dns|10.96.0.10|'];
+
+function cluster(count: number, rows: readonly string[] = dns) {
+  const nodes = names(count).map((name, i) => `Node|${name}|True|node-${i}|tunnel-${i}|`);
+  return topology(api, count).parse(Buffer.from([...nodes, ...rows, 'ApiService|10.96.0.1', 'Domain|'].join('\n')));
+}
+
+/** Diagnoses nodes on which everything works but the connections that `fails` names. */
+function diagnosis(
+  seen: ReturnType<typeof cluster>,
+  fails: (from: string, to: string) => boolean,
+  route = '',
+  forwards = true,
+) {
+  const tested = plansOf(seen, names(seen.nodes.length)).map((plan) => {
+    const addresses = ['10.96.0.1', ...plan.targets.map(({ address }) => address)];
+    const connections = new Map(
+      addresses.map((to) => [to, fails(plan.node.name, to) ? 'failed' : 'answered'] as const),
+    );
+    const routes = new Map(addresses.map((to) => [to, route]));
+    return { plan, results: { fromNode: { connections, lookups: new Map() }, fromPod: undefined, forwards, routes } };
+  });
+  return diagnose(seen, tested);
+}
+
+test('only Ready pods with a network namespace of their own are used', () => {
+  const { pods } = cluster(1, [
+    'Pod|a|usable|n0|10.244.0.2||True|||',
+    'Pod|a|not-ready|n0|10.244.0.3||False|||',
+    'Pod|a|host-network|n0|192.0.2.1||True|true||',
+    'Pod|a|sandboxed|n0|10.244.0.4||True||kata|',
+    'Pod|a|terminating|n0|10.244.0.5||True|||2030-01-01T00:00:00Z',
+  ]);
+  expect(pods.map(({ name }) => name)).toEqual(['usable']);
+});
+
+test('a pod in a namespace with a policy is not chosen', () => {
+  const seen = cluster(1, ['Pod|a|x|n0|10.244.0.2||True|||', 'Pod|b|y|n0|10.244.0.3||True|||', 'NetworkPolicy|a|deny']);
+  expect(plansOf(seen, ['n0'])[0]?.pod?.name).toBe('y');
+});
+
+test('nine nodes test all their pairs; 500 test five addresses each at most', () => {
+  expect(diagnosis(cluster(9), () => false).verified[0]).toContain('36 node pairs');
+  const plans = plansOf(cluster(500), names(500));
+  expect(Math.max(...plans.map(({ targets }) => targets.length))).toBe(5);
+  expect(new Set(plans.flatMap(({ targets }) => targets.map(({ node }) => node))).size).toBe(500);
+});
+
+test.each([
+  ['10.244.0.0/26 via 192.0.2.1 dev tunl0 proto bird onlink', 'drops IPIP (IP protocol 4)'],
+  ['10.244.0.0/24 via 10.244.0.0 dev flannel.1 onlink', 'drops VXLAN (UDP port 8472)'],
+  ['10.244.0.0/24 via 192.0.2.1 dev eth0', 'drops directly routed pod traffic'],
+  ['', 'has no route'],
+])('the cause follows from the route %j', (route, cause) => {
+  const { problems } = diagnosis(cluster(3), (from, to) => from === 'n2' && to === '10.244.0.2', route);
+  expect(problems.map(({ message }) => message)).toEqual([expect.stringContaining(cause)]);
+  expect(problems[0]?.message).toMatch(/^from n2: pod traffic to n0 /);
+});
+
+test('an outage of 500 nodes is one line', () => {
+  const { problems } = diagnosis(cluster(500), (from, to) => to !== '10.96.0.1' && from !== 'n0', 'x dev tunl0');
+  expect(problems.length).toBeLessThan(6);
+  expect(problems.map(({ message }) => message)).toContainEqual(
+    expect.stringContaining('n5 and 494 more: pod traffic to n0'),
+  );
+});
+
+test('a tunnel address that is closed to all nodes is skipped', () => {
+  expect(diagnosis(cluster(3), (_, to) => to === 'tunnel-2')).toMatchObject({
+    problems: [],
+    skipped: [expect.stringContaining('tunnel address of n2')],
+  });
+});
+
+test.each([
+  [dns.slice(0, 1), true, 'the cluster has no name server: kube-system has no Service kube-dns'],
+  [dns.slice(1), true, 'the cluster has no name server: no CoreDNS pod is Ready'],
+  [dns, false, 'pod traffic is not forwarded on n0: net.ipv4.ip_forward is 0'],
+])('no name server, no forwarding: %#', (rows, forwards, message) => {
+  expect(diagnosis(cluster(1, rows), () => false, '', forwards).problems).toMatchObject([{ message }]);
+});
+
+test('without a network plugin no host is asked', async () => {
+  const access = { controlPlane: 'n0', api, nodes: ['n0'], read: () => Promise.reject(new Error('asked')) };
+  expect(await checkDataPlane(access, { dataPlane: true, network: false })).toEqual({
+    problems: [],
+    verified: [],
+    skipped: ['the data plane: network.plugin is none'],
+  });
+});
+
+test('status: a problem is an error, and what was skipped is a note', async () => {
+  const said = { problems: [{ message: 'dropped', fix: 'allow it' }], verified: ['DNS'], skipped: ['x: why'] };
+  expect(await statusWith({ dataPlane: { said } })).toMatchObject({
+    exitCode: 2,
+    dataPlane: { problems: ['dropped'], verified: ['DNS'], skipped: ['x: why'] },
+    findings: [
+      { severity: 'error', message: 'dropped', mend: 'allow it' },
+      { severity: 'note', message: 'skipped x: why' },
+    ],
+  });
+  expect((await statusWith({ dataPlane: { said: { ...said, problems: [] } } })).exitCode).toBe(0);
+});

@@ -29,13 +29,15 @@ function check({
   policies?: string;
   domain?: string;
 } = {}) {
-  async function read<T>(host: string, { script, parse }: Probe<T>): Promise<T> {
+  async function read<T>(host: string, probe: Probe<T>): Promise<T> {
     if (host === 'api') {
-      return parse(Buffer.from(script.text.includes('api-resources') ? policies : `${cluster}\nDomain|${domain}`));
+      return probe.parse(
+        Buffer.from(probe.script.text.includes('api-resources') ? policies : `${cluster}\nDomain|${domain}`),
+      );
     }
-    const { code, stdout, stderr } = await runOn(shell, script, { wrap: network.enter(host) });
+    const { code, stdout, stderr } = await runOn(shell, probe.script, { wrap: network.enter(host) });
     expect({ code, stderr: stderr.toString() }).toEqual({ code: 0, stderr: '' });
-    return parse(stdout);
+    return probe.parse(stdout);
   }
   const access = { controlPlane: 'api', api: { address: '192.0.2.1', port: 6443 }, nodes: ['n1', 'n2', 'n3'], read };
   return checkDataPlane(access, { dataPlane: true, network: true });

@@ -43,8 +43,7 @@ function cloneOf(commit: string): { readonly folder: string; readonly remove: ()
   git('worktree', 'add', '--force', '--detach', folder, commit);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   // The same measure, and the versions that today's lab has.
-  for (const ours of ['test/bench', 'test/lab/group_vars'])
-    cpSync(join(root, ours), join(folder, ours), { recursive: true });
+  for (const ours of ['test/bench', 'test/lab']) cpSync(join(root, ours), join(folder, ours), { recursive: true });
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' });
   return { folder, remove: () => git('worktree', 'remove', '--force', folder) };
 }

@@ -11,7 +11,7 @@ export const rootfs: Artefact = {
 
 export const signingKey: Artefact = { name: 'signing-key', recipe: 'signing-key.sh' };
 
-/** `1.32.2/kubeadm` */
+/** `1.34.3/kubeadm` */
 export const kubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
 
 const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
@@ -60,19 +60,21 @@ const kubernetesRpms: Artefact = {
 const archives: Artefact = {
   name: 'archives',
   recipe: 'archives.sh',
-  reads: ['../../fixtures/calico/calico-typha-v3.28.0.yaml'],
+  reads: ['calico-typha.yaml'],
   inputs: { PARTS: parts, STANDINS: standins },
 };
 
 const olderEtcd: Artefact = { name: 'older-etcd', recipe: 'older-etcd.sh' };
+
+const coredns: Artefact = { name: 'coredns', recipe: 'coredns.sh' };
 
 const imageBase: Artefact = { name: 'image-base', recipe: 'image-base.sh' };
 
 export const images: Artefact = {
   name: 'images',
   recipe: 'images.sh',
-  reads: ['registry-storage.ts'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STANDINS: standins, BASE: imageBase },
+  reads: ['registry-storage.ts', 'entrypoints/coredns.sh', 'entrypoints/etcd.sh'],
+  inputs: { KUBERNETES: kubernetes, PARTS: parts, STANDINS: standins, BASE: imageBase, COREDNS: coredns },
 };
 
 export const mirrorRootfs: Artefact = {

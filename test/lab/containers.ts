@@ -41,6 +41,8 @@ async function createHost(name: HostName): Promise<void> {
     // all of them would write their units to its root, and the kubelet would not find its slices.
     ['--systemd=false', '--env', 'container=podman', '--stop-signal', 'SIGRTMIN+3'],
     ['--tmpfs', '/run:mode=755', '--tmpfs', '/run/lock', '--tmpfs', '/tmp:mode=1777'],
+    // A new network namespace inherits this from the machine, where podman turns it on. Distributions ship it off.
+    ['--sysctl', 'net.ipv4.ip_forward=0'],
     ...bundleFor(name),
     ...volumes.map((volume) => ['--volume', `${containerOf(name)}-${volume}:/var/lib/${volume}`]),
   ].flat();

@@ -1,28 +1,35 @@
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { $ } from 'zx/core';
 import { say } from './artefact.ts';
 import { up } from './cli.ts';
-import { sshArguments } from './identity.ts';
-import { groups, hostNames } from './layout.ts';
+import { resetHost } from './containers.ts';
+import { cacheDir, hostNames } from './layout.ts';
 import { locked } from './lock.ts';
 
-/** The whole product on the whole lab: hosts, site.ts, and what the cluster says of itself. */
+/** The README's quick start on five bare hosts of the lab, up to a request between two pods. Arguments go to `site`. */
 
-const root = join(import.meta.dirname, '..', '..');
-const shown = $({ stdio: 'inherit', nothrow: true, cwd: root });
+await locked(async () => {
+  await up(hostNames);
+  for (const name of hostNames) await resetHost(name);
+});
 
-async function timed<T>(what: string, run: () => PromiseLike<T>): Promise<T> {
-  const started = Date.now();
-  const result = await run();
-  say(`${what}: ${((Date.now() - started) / 1000).toFixed(1)} s`);
-  return result;
+// Imported only now: the overrides are read from the lock file that `up` writes.
+const { callWorkload, createProject, kubectl, pack } = await import('./quick-start.ts');
+
+const folder = join(cacheDir, 'demo');
+const project = join(folder, 'my-cluster');
+
+function konverge(...args: readonly string[]): void {
+  say(`npx konverge ${args.join(' ')}`);
+  execFileSync('npx', ['konverge', ...args], { cwd: project, stdio: 'inherit' });
 }
 
-await timed('the lab is up', () => locked(() => up(hostNames)));
-const words = ['--import', 'tsx', 'playbooks/site.ts', '--inventory', 'test/lab/hosts.ts', ...process.argv.slice(2)];
-const site = await timed('site.ts', () => shown`${process.execPath} ${words}`);
-if (site.exitCode === 0) {
-  const [first] = groups.controlPlane;
-  await shown`ssh ${sshArguments(first)} kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o wide`;
-}
-process.exitCode = site.exitCode ?? 1;
+rmSync(folder, { recursive: true, force: true });
+say(`packing konverge, installing it in ${project}, and running konverge init`);
+createProject(project, pack(folder));
+konverge('site', ...process.argv.slice(2));
+konverge('kubeconfig');
+console.log(kubectl(project, ['get', 'nodes', '-o', 'wide']));
+say('a pod on worker1 requests http://web, a Service in front of a pod on worker2');
+console.log(callWorkload(project));

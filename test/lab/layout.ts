@@ -119,10 +119,13 @@ export const bundle = {
   from: () => process.env['KONVERGE_LAB_BUNDLE'],
 } as const;
 
-/** Versions of Kubernetes that the mirror has (recipes/kubernetes.sh), in order; `own` is that of group_vars. */
-export const kubernetes = { older: ['1.30.3', '1.31.4'], before: '1.32.2', own: '1.32.3', next: '1.33.4' } as const;
+/** Versions of Kubernetes that the mirror has (recipes/kubernetes.sh), in order; `own` is the default. */
+export const kubernetes = { older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'], before: '1.34.0', own: '1.34.3' } as const;
 
-/** The words that ask for another version than group_vars does. */
+/** The manifest of the Calico stub, as this machine reaches it. */
+export const calicoManifestUrl = `http://127.0.0.1:${mirror.publishedPort}/calico/v3.31.7/manifests/calico-typha.yaml`;
+
+/** The words that ask for another version than the default. */
 export const at = (version: string): readonly string[] => ['-e', `versions.kubernetes=${version}`];
 
 /** An image that does nothing, for pods that only have to be there. */

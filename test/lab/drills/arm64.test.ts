@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { arm, vm } from '../layout.ts';
+import { versionsOf } from '../releases.ts';
 import { changed, lab, labInventory, on, type SiteRun, site } from '../ring/site.ts';
 
 /** Two virtual machines of different processors in one inventory: each is given the programs of its own. No Kubernetes: the lab has none for arm64. */
@@ -38,7 +39,7 @@ it.each([
 ] as const)('%s runs programs of %s', (host, machine, elf) => {
   expect(on(host, 'uname -m')).toBe(machine);
   expect(on(host, 'systemctl is-active containerd buildkit chrony')).toBe('active\nactive\nactive');
-  expect(on(host, 'ctr version && runc --version && nerdctl --version')).toContain('1.7.24');
+  expect(on(host, 'ctr version && runc --version && nerdctl --version')).toContain(versionsOf('containerd').at(-1));
   // The byte of an ELF file that names the processor.
   const kinds = 'cd /opt/cni/bin && for plugin in *; do od -An -tx1 -j18 -N1 "$plugin"; done | sort -u';
   expect(on(host, kinds)).toBe(elf);

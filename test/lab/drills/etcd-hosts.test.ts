@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { at, type HostName, hostNames, hosts, kubernetes, pauseImage } from '../layout.ts';
+import { versionsOf } from '../releases.ts';
 import { allAt, asked, beginAsking, versions } from '../ring/bystanders.ts';
 import { destroyed } from '../ring/destroyed.ts';
 import { changed, lab, labInventory, on, playbook, site } from '../ring/site.ts';
@@ -47,7 +48,7 @@ it('etcd comes to its next minor version, and then Kubernetes; no request fails'
   expect(upgraded).toMatchObject(well);
   expect(answers.failed).toEqual([]);
   expect(versions(parts)).toEqual(allAt(next, parts));
-  expect(etcdVersions()).toEqual(parts.etcd.map(() => '3.5.16'));
+  expect(etcdVersions()).toEqual(parts.etcd.map(() => versionsOf('etcd').at(-1)));
   expect(changed(run('site'))).toEqual([]);
 });
 

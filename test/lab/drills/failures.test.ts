@@ -62,7 +62,7 @@ describe('one host', () => {
   });
 
   it('finds no such package', () => {
-    const run = site('--tags', 'kube-packages', '--limit', 'workers', '-e', 'versions.kubernetes=1.32.99');
+    const run = site('--tags', 'kube-packages', '--limit', 'workers', '-e', 'versions.kubernetes=1.34.99');
     expect(run.code).toBe(2);
     expect(run.failures[0]?.error.message).toMatch(/1\.32\.99/);
   });

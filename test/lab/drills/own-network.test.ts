@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../../house/imports.ts';
 import { inventory } from '../hosts.ts';
-import { hostNames, mirror } from '../layout.ts';
+import { calicoManifestUrl, hostNames, mirror } from '../layout.ts';
 import { lab, on, site } from '../ring/site.ts';
 
 // A cluster from a folder of its own, where the packed konverge is installed, with a network plugin that konverge does not know.
@@ -15,12 +15,11 @@ const inFolder = (program: string, ...args: readonly string[]) =>
   spawnSync(program, args, { cwd: folder, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1' } });
 const ownSite = (...args: readonly string[]) => inFolder('npx', 'tsx', 'playbooks/site.ts', ...args);
 
-/** Calico as its makers publish it: the lab has no other plugin, and nothing of our role is in this one. */
+/** The manifest of the Calico stub: the lab has no other plugin, and nothing of our role is in this one. */
 async function pluginFile(): Promise<string> {
-  const url = `http://127.0.0.1:${mirror.publishedPort}/calico/v3.28.0/manifests/calico-typha.yaml`;
-  const answer = await fetch(url);
-  if (!answer.ok) throw new Error(`${url}: ${answer.status}`);
-  return (await answer.text()).replaceAll(/docker\.io\/calico/g, `${mirror.registry}/calico`);
+  const answer = await fetch(calicoManifestUrl);
+  if (!answer.ok) throw new Error(`${calicoManifestUrl}: ${answer.status}`);
+  return (await answer.text()).replaceAll(/quay\.io\/calico/g, `${mirror.registry}/calico`);
 }
 
 const hostsFile = `import { defineInventory, groupVars } from 'konverge';

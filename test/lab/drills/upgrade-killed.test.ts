@@ -1,13 +1,16 @@
-import { expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { at, groups, hostNames, kubernetes } from '../layout.ts';
 import { allAt, versions } from '../ring/bystanders.ts';
 import { killedAtEachStep } from '../ring/killed.ts';
 import { changed, lab, on, playbook, site } from '../ring/site.ts';
 import { deathsOfKubeadm, killKubeadm } from './killed-kubeadm.ts';
+import { installOlderSet } from './older-set.ts';
 
 /** An upgrade to the next minor version that is killed at every step there is. */
 
-const toNext = at(kubernetes.next);
+const toNext = at(kubernetes.own);
+
+beforeAll(installOlderSet);
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 /** What kubeadm writes after the last manifest. */
 const leftOld =
@@ -25,7 +28,7 @@ it('konverge is killed after each change, and kubeadm between its renames and at
   const moments = [...deathsOfKubeadm('mn02'), ...deathsOfKubeadm('mn03')];
   process.stdout.write(`konverge was killed ${steps.length} times, kubeadm at ${moments.join(', ')}\n`);
   expect(deathsOfKubeadm('mn01')).toEqual(pods);
-  expect(versions()).toEqual(allAt(kubernetes.next));
+  expect(versions()).toEqual(allAt(kubernetes.own));
   expect(groups.controlPlane.map((name) => on(name, leftOld))).toEqual(['', '', '']);
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
   expect(steps.length + pods.length + moments.length).toBeGreaterThanOrEqual(50);

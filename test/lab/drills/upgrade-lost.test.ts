@@ -1,13 +1,16 @@
-import { expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { at, hostNames, kubernetes } from '../layout.ts';
 import { allAt, versions } from '../ring/bystanders.ts';
 import { cutOffInUpgrade, killKubeadmInUpgrade } from '../ring/cut-off.ts';
 import { members, remove, whileLeaving } from '../ring/leaving.ts';
 import { lab, playbook, site } from '../ring/site.ts';
+import { installOlderSet } from './older-set.ts';
 
 /** A control plane dies in the middle of its upgrade, for good. */
 
-const toNext = at(kubernetes.next);
+const toNext = at(kubernetes.own);
+
+beforeAll(installOlderSet);
 const well = { code: 0, failures: [] };
 
 it('the run ends, and etcd goes on with the other two', () => {
@@ -33,7 +36,7 @@ it('a new machine takes its place', () => {
   lab('reset', 'mn02');
   expect(site(...toNext)).toMatchObject(well);
   expect(members('mn01')).toEqual(['mn01', 'mn02', 'mn03']);
-  expect(versions()).toEqual(allAt(kubernetes.next));
+  expect(versions()).toEqual(allAt(kubernetes.own));
 });
 
 it('the lab is as it was', () => {

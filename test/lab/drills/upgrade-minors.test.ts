@@ -13,21 +13,18 @@ it(`is made with ${oldest}, by the older of kubeadm's configurations`, () => {
   expect(versions()).toEqual(allAt(oldest));
 });
 
-it.each([...between, kubernetes.own, kubernetes.next])(
-  'goes on to %s while it is used, and has nothing left to do there',
-  (version) => {
-    beginWorkload();
-    beginAsking();
-    const run = playbook('playbooks/upgrade.ts', ...at(version));
-    const used = { ...asked(), ...served() };
-    process.stdout.write(`at ${version} in ${run.seconds.toFixed(0)} s; ${JSON.stringify(used)}\n`);
-    expect(run).toMatchObject({ code: 0, failures: [] });
-    expect(used).toMatchObject({ failed: [], fewest: expect.toSatisfy((pods: number) => pods >= 2) });
-    expect(used.longestGap).toBeLessThan(10);
-    expect(versions()).toEqual(allAt(version));
-    expect(changed(site(...at(version)))).toEqual([]);
-  },
-);
+it.each([...between, kubernetes.own])('goes on to %s while it is used, and has nothing left to do there', (version) => {
+  beginWorkload();
+  beginAsking();
+  const run = playbook('playbooks/upgrade.ts', ...at(version));
+  const used = { ...asked(), ...served() };
+  process.stdout.write(`at ${version} in ${run.seconds.toFixed(0)} s; ${JSON.stringify(used)}\n`);
+  expect(run).toMatchObject({ code: 0, failures: [] });
+  expect(used).toMatchObject({ failed: [], fewest: expect.toSatisfy((pods: number) => pods >= 2) });
+  expect(used.longestGap).toBeLessThan(10);
+  expect(versions()).toEqual(allAt(version));
+  expect(changed(site(...at(version)))).toEqual([]);
+});
 
 it('the lab is as it was', () => {
   lab('reset', ...hostNames);

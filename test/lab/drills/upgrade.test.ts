@@ -1,11 +1,14 @@
-import { expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { at, groups, hostNames, kubernetes } from '../layout.ts';
 import { allAt, versions } from '../ring/bystanders.ts';
 import { cutOffInUpgrade } from '../ring/cut-off.ts';
 import { killedAfter } from '../ring/killed.ts';
 import { changed, lab, on, playbook, site } from '../ring/site.ts';
+import { installOlderSet } from './older-set.ts';
 
-const toNext = at(kubernetes.next);
+const toNext = at(kubernetes.own);
+
+beforeAll(installOlderSet);
 
 it('a control plane that loses its power in its turn is named, and no other has its turn; the next run ends it', () => {
   cutOffInUpgrade('mn02');
@@ -16,7 +19,7 @@ it('a control plane that loses its power in its turn is named, and no other has 
     ...run.recap.filter((row) => row.unreachable).map(({ host }) => host),
   ]).toContain('mn02');
   lab('start', 'mn02');
-  expect(versions()).not.toEqual(allAt(kubernetes.next));
+  expect(versions()).not.toEqual(allAt(kubernetes.own));
 });
 
 it('the next minor version comes to every host, though the run is killed ten times on the way, and kubeadm five times', async () => {
@@ -32,7 +35,7 @@ it('the next minor version comes to every host, though the run is killed ten tim
   const run = playbook('playbooks/upgrade.ts', ...toNext);
   process.stdout.write(`and ended in ${run.seconds.toFixed(0)} s\n`);
   expect(run.failures).toEqual([]);
-  expect(versions()).toEqual(allAt(kubernetes.next));
+  expect(versions()).toEqual(allAt(kubernetes.own));
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
 });
 

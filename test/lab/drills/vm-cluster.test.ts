@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { mirror, vm } from '../layout.ts';
+import { calicoManifestUrl, mirror, vm } from '../layout.ts';
 import { until } from '../ring/leaving.ts';
 import { changed, lab, labInventory, on, playbook, site } from '../ring/site.ts';
 import { reboot } from './reboot.ts';
@@ -20,10 +20,8 @@ const words = [...labInventory('vm'), '-e', 'network.plugin=manifest', '-e', `ne
 
 beforeAll(async () => {
   process.env['KONVERGE_LAB_VM_TIME'] = 'own';
-  const url = `http://127.0.0.1:${mirror.publishedPort}/calico/v3.28.0/manifests/calico-typha.yaml`;
-  // With a quarter of the only processor for itself it would leave no room for the second CoreDNS.
-  const text = (await (await fetch(url)).text()).replaceAll('cpu: 250m', 'cpu: 100m');
-  writeFileSync(plugin, text.replaceAll('docker.io/calico', `${mirror.registry}/calico`));
+  const text = await (await fetch(calicoManifestUrl)).text();
+  writeFileSync(plugin, text.replaceAll('quay.io/calico', `${mirror.registry}/calico`));
   lab('vm', 'down');
   lab('vm', 'up');
 });

@@ -14,20 +14,29 @@ archive() {
 part() { mkdir -p "$WORK/$1" && echo "$WORK/$1"; }
 releases() { echo "github/$1/releases/download/$2"; }
 
-tree=$(part containerd) && mkdir "$tree/bin"
-for name in containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 containerd-stress ctr; do
-  [ ! -e "$parts/usr/bin/$name" ] || cp "$parts/usr/bin/$name" "$tree/bin/"
-done
-archive "$(releases containerd/containerd v1.7.24)/containerd-1.7.24-linux-$ARCH.tar.gz" "$tree" bin
+# usage: containerd PARTS
+containerd() (
+  source "$1/versions"
+  tree=$(part "containerd-$containerd_version") && mkdir "$tree/bin"
+  for name in containerd containerd-shim containerd-shim-runc-v1 containerd-shim-runc-v2 containerd-stress ctr; do
+    [ ! -e "$1/usr/bin/$name" ] || cp "$1/usr/bin/$name" "$tree/bin/"
+  done
+  archive "$(releases containerd/containerd "v$containerd_version")/containerd-$containerd_version-linux-$ARCH.tar.gz" "$tree" bin
+)
+containerd "$parts"
+containerd "$parts/older"
 
-install -D -m 0755 "$parts/usr/sbin/runc" "$OUT/$(releases opencontainers/runc v1.1.5)/runc.$ARCH"
+source "$parts/versions"
+install -D -m 0755 "$parts/usr/sbin/runc" "$OUT/$(releases opencontainers/runc "v$runc_version")/runc.$ARCH"
 
+cni=v$containernetworking_plugins_version
 tree=$(part cni) && cp "$parts"/usr/lib/cni/* "$tree/"
-archive "$(releases containernetworking/plugins v1.1.1)/cni-plugins-linux-$ARCH-v1.1.1.tgz" "$tree" .
+archive "$(releases containernetworking/plugins "$cni")/cni-plugins-linux-$ARCH-$cni.tgz" "$tree" .
 
-tree=$(part etcd) && mkdir "$tree/etcd-v3.5.16-linux-$ARCH"
-cp "$parts"/usr/bin/etcd{,ctl,utl} "$tree/etcd-v3.5.16-linux-$ARCH/"
-archive "$(releases etcd-io/etcd v3.5.16)/etcd-v3.5.16-linux-$ARCH.tar.gz" "$tree" etcd-v3.5.16-linux-$ARCH
+etcd=etcd-v$etcd_server_version-linux-$ARCH
+tree=$(part etcd) && mkdir "$tree/$etcd"
+cp "$parts"/usr/bin/etcd{,ctl,utl} "$tree/$etcd/"
+archive "$(releases etcd-io/etcd "v$etcd_server_version")/$etcd.tar.gz" "$tree" "$etcd"
 
 tree=$(part nerdctl) && cp "$standins/standin" "$tree/nerdctl"
 archive "$(releases containerd/nerdctl v1.4.0)/nerdctl-1.4.0-linux-$ARCH.tar.gz" "$tree" nerdctl
@@ -40,4 +49,4 @@ archive "$(releases moby/buildkit v0.12.5)/buildkit-v0.12.5.linux-$ARCH.tar.gz" 
 tree=$(part crictl) && cp "$standins/crictl" "$tree/crictl"
 archive "$(releases kubernetes-sigs/cri-tools v1.32.0)/crictl-v1.32.0-linux-$ARCH.tar.gz" "$tree" crictl
 
-install -D -m 0644 "$RECIPES/../../fixtures/calico/calico-typha-v3.28.0.yaml" "$OUT/calico/v3.28.0/manifests/calico-typha.yaml"
+install -D -m 0644 "$RECIPES/calico-typha.yaml" "$OUT/calico/v3.31.7/manifests/calico-typha.yaml"

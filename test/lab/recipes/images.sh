@@ -38,26 +38,39 @@ for programs in "$IN_KUBERNETES"/*; do kubernetes "${programs##*/}" "$programs";
 layer etcd "$IN_PARTS/usr/bin/etcd" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcdctl" usr/local/bin/etcdctl \
   "$IN_PARTS/usr/bin/etcdutl" usr/local/bin/etcdutl
 layer pause "$IN_STANDINS/bin/pause" pause
-layer coredns "$standin" coredns
+layer etcd-flags "$RECIPES/entrypoints/etcd.sh" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcd" usr/local/libexec/etcd
+layer coredns "$RECIPES/entrypoints/coredns.sh" coredns "$IN_COREDNS/coredns" usr/bin/coredns
+
+busybox=$WORK/busybox.tree/bin/busybox
+install -D -m 0755 "$(find "$IN_PARTS" -type f -path '*bin/busybox')" "$busybox"
+for applet in $("$busybox" --list); do [ "$applet" = busybox ] || ln -s busybox "${busybox%/*}/$applet"; done
+layer busybox
+image busybox stable '' /bin/sh busybox
+
+source "$IN_PARTS/versions"
 # The three have the tags that each kubeadm asks for; what is in them is the same.
 for programs in "$IN_KUBERNETES"/*; do
   "$programs/kubeadm" config images list --kubernetes-version "v${programs##*/}"
 done | sed -nE 's,.*/(etcd|pause|coredns):,\1 ,p' | sort -u > "$WORK/asked"
 while read -r name tag; do
   case $name in
-    etcd) image etcd "$tag" '' /usr/local/bin/etcd base etcd ;;
+    etcd)
+      layers=(base etcd)
+      [[ $tag == 3.5.* || $etcd_server_version != 3.5.* ]] || layers+=(etcd-flags)
+      image etcd "$tag" '' /usr/local/bin/etcd "${layers[@]}"
+      ;;
     pause) image pause "$tag" 65535 /pause pause ;;
-    coredns) image coredns "$tag" '' /coredns coredns ;;
+    coredns) image coredns "$tag" '' /coredns busybox coredns ;;
   esac
 done < "$WORK/asked"
 
 layer calico-cni "$standin" opt/cni/bin/install "$standin" opt/cni/bin/calico-ipam
-image calico/cni v3.28.0 '' /opt/cni/bin/install calico-cni
+image calico/cni v3.31.7 '' /opt/cni/bin/install calico-cni
 layer calico-node "$standin" bin/calico-node
-image calico/node v3.28.0 '' /bin/calico-node base calico-node
+image calico/node v3.31.7 '' /bin/calico-node base calico-node
 layer calico-controllers "$standin" usr/bin/kube-controllers "$standin" usr/bin/check-status
-image calico/kube-controllers v3.28.0 999 /usr/bin/kube-controllers calico-controllers
+image calico/kube-controllers v3.31.7 999 /usr/bin/kube-controllers calico-controllers
 layer calico-typha "$standin" usr/bin/calico-typha
-image calico/typha v3.28.0 999 /usr/bin/calico-typha calico-typha
+image calico/typha v3.31.7 999 /usr/bin/calico-typha calico-typha
 
 node --import tsx "$RECIPES/registry-storage.ts" "$WORK/images" "$WORK" "$OUT" >&2

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The packages of pkgs.k8s.io's flat repositories, one a minor version, under the same names, with the same files in the same places.
 set -euo pipefail
+source "$IN_PARTS/versions"
 
 # usage: package TREE VERSION DEPENDS DESCRIPTION   the package is called as the folder TREE; made in the repository at hand
 package() {
@@ -50,7 +51,7 @@ tools() {
 
   mkdir -p "$WORK/kubernetes-cni/opt/cni/bin"
   cp "$IN_PARTS"/usr/lib/cni/* "$WORK/kubernetes-cni/opt/cni/bin/"
-  package "$WORK/kubernetes-cni" 1.1.1-2.1 '' 'Binaries required to provision container networking'
+  package "$WORK/kubernetes-cni" "$containernetworking_plugins_version-2.1" '' 'Binaries required to provision container networking'
 }
 
 # usage: publish MINOR

@@ -16,13 +16,6 @@ const (
 	controllersMark = "/tmp/kube-controllers.ready"
 )
 
-func coredns([]string) error {
-	return untilSignal(
-		func() error { return serveOK(":8080") },
-		func() error { return serveOK(":8181") },
-	)
-}
-
 func typha([]string) error {
 	return untilSignal(
 		func() error { return serveOK("127.0.0.1:9098") },

@@ -15,7 +15,6 @@ var acts = map[string]func(args []string) error{
 	"nerdctl":          nerdctl,
 	"buildctl":         buildctl,
 	"buildkitd":        buildkitd,
-	"coredns":          coredns,
 	"calico-ipam":      func([]string) error { return nil },
 	"install":          installCNI,
 	"calico-node":      calicoNode,

@@ -1,0 +1,32 @@
+import { kubernetes, mirror, network } from './layout.ts';
+import { checksums, newestVersions } from './releases.ts';
+
+/** Everything that a project must set to run in the lab, apart from its addresses. Real hosts need none of it. */
+export const overrides = {
+  // The lab has no internet: downloads, images and the time come from its mirror.
+  mirror: {
+    kubernetesPackages: `${mirror.url}/kubernetes/core:/stable:`,
+    imageRepository: mirror.registry,
+    calicoImages: `${mirror.registry}/calico`,
+    releases: `${mirror.url}/github`,
+    calicoManifests: `${mirror.url}/calico`,
+  },
+  chrony: { servers: [network.mirror], pools: [] },
+  // The mirror has Debian's and conda-forge's builds, which have their own versions and checksums.
+  versions: { kubernetes: kubernetes.own, ...newestVersions() },
+  checksums: checksums(),
+  containerd: {
+    // The mirror's registry has no TLS.
+    registries: { [mirror.registry]: { mirrors: [`http://${mirror.registry}`], server: `http://${mirror.registry}` } },
+    // A container may not lower the OOM score of its processes below its own.
+    restrictOomScoreAdj: true,
+  },
+  // A connection takes two file descriptors, and a container may not raise the machine's limit of 20000.
+  haproxy: { maxConnections: 2000 },
+  kubeadm: {
+    // The machine's kernel may ship no configuration file for kubeadm to read.
+    ignorePreflightErrors: ['SystemVerification'],
+    // A container may not set nf_conntrack_max.
+    kubeProxy: { conntrack: { maxPerCore: 0 } },
+  },
+};

@@ -1,0 +1,65 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { z } from 'konverge';
+import { armLockPath, lockPath } from './layout.ts';
+
+/** The releases that the lab built on this machine, read from the mirror's lock file. Empty before the first `lab up`. */
+
+interface Release {
+  readonly name: string;
+  readonly version: string;
+  /** undefined for a manifest */
+  readonly arch: 'amd64' | 'arm64' | undefined;
+  readonly sha256: string;
+}
+
+const namesOfRepositories: Readonly<Record<string, string>> = { plugins: 'cni-plugins', 'cri-tools': 'crictl' };
+
+function releaseAt(path: string, sha256: string): readonly Release[] {
+  const [, repository, version] = /^github\/[^/]+\/([^/]+)\/releases\/download\/v([\d.]+)\//.exec(path) ?? [];
+  if (repository !== undefined && version !== undefined) {
+    const arch = path.includes('arm64') ? 'arm64' : 'amd64';
+    return [{ name: namesOfRepositories[repository] ?? repository, version, arch, sha256 }];
+  }
+  const [, tag, name] = /^calico\/v([\d.]+)\/manifests\/(.*)\.yaml$/.exec(path) ?? [];
+  return tag === undefined || name === undefined ? [] : [{ name, version: tag, arch: undefined, sha256 }];
+}
+
+const releases = (): readonly Release[] =>
+  [lockPath, armLockPath]
+    .filter((path) => existsSync(path))
+    .flatMap((path) => Object.entries(z.record(z.string(), z.string()).parse(JSON.parse(readFileSync(path, 'utf8')))))
+    .flatMap(([path, sha256]) => releaseAt(path, sha256));
+
+/** The versions of a component on the mirror, oldest first. */
+export const versionsOf = (name: string): readonly string[] =>
+  releases()
+    .filter((release) => release.name === name && release.arch !== 'arm64')
+    .map(({ version }) => version)
+    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+
+/** The newest version of each component, as the var `versions`. */
+export function newestVersions(): Record<string, string> {
+  const names = { cniPlugins: 'cni-plugins', calico: 'calico-typha' };
+  const sameName = ['containerd', 'runc', 'crictl', 'nerdctl', 'buildkit', 'etcd'].map((name) => [name, name] as const);
+  return Object.fromEntries(
+    [...sameName, ...Object.entries(names)].flatMap(([key, name]) =>
+      versionsOf(name)
+        .slice(-1)
+        .map((version) => [key, version]),
+    ),
+  );
+}
+
+type ByArch = Partial<Record<'amd64' | 'arm64', string>>;
+
+/** The var `checksums`. */
+export function checksums(): Record<string, string | ByArch> {
+  const archives: Record<string, ByArch> = {};
+  const manifests: Record<string, string> = {};
+  for (const { name, version, arch, sha256 } of releases()) {
+    const key = `${name}-${version}`;
+    if (arch === undefined) manifests[key] = sha256;
+    else archives[key] = { ...archives[key], [arch]: sha256 };
+  }
+  return { ...archives, ...manifests };
+}

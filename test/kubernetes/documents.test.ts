@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { documentsOf, inTurns } from '../../lib/kubernetes/documents.ts';
+import { labManifest } from '../roles/calico/lab-manifest.ts';
+import { describeUpstream, readUpstream } from '../upstream.ts';
 
 // What kubectl 1.32 makes of them: `kubectl label --local -f - a=b -o json`.
 test.each<[string, unknown]>([
@@ -19,9 +20,15 @@ test('documents, empty ones, aliases, and what only looks like the beginning of 
   expect(documentsOf(text)).toEqual([{ a: '---\n', '---b': 1 }, [1, 1]]);
 });
 
-test("Calico's manifest is what another reader makes of it", async () => {
-  const text = readFileSync(new URL('../fixtures/calico/calico-typha-v3.28.0.yaml', import.meta.url), 'utf8');
+async function expectSameAsYamlPackage(text: string): Promise<void> {
   expect(await inTurns(text)).toEqual(parseAllDocuments(text, { version: '1.1' }).map((each): unknown => each.toJS()));
+}
+
+test("the lab's manifest is read as the yaml package reads it", () => expectSameAsYamlPackage(labManifest.text));
+
+describeUpstream("Calico's manifest", () => {
+  test('is read as the yaml package reads it', () =>
+    expectSameAsYamlPackage(readUpstream('calico/calico-typha-3.28.0.yaml')));
 });
 
 test.each([

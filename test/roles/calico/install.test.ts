@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { definitionsServed, rolledOut } from '../../../lib/kubernetes/index.ts';
 import { world } from '../../../lib/testing/index.ts';
@@ -8,12 +7,15 @@ import { hostSays, inventory } from '../../kubernetes/hosts.ts';
 import { nothingThere } from '../../kubernetes/nothing-there.ts';
 import { standIns } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
+import { labManifest } from './lab-manifest.ts';
 
-const text = readFileSync(new URL('../../fixtures/calico/calico-typha-v3.28.0.yaml', import.meta.url), 'utf8');
+const text = labManifest.text;
 const given = {
-  version: '3.28.0',
+  version: labManifest.version,
   source: {
-    urls: ['https://raw.githubusercontent.com/projectcalico/calico/v3.28.0/manifests/calico-typha.yaml'],
+    urls: [
+      `https://raw.githubusercontent.com/projectcalico/calico/v${labManifest.version}/manifests/calico-typha.yaml`,
+    ],
     sha256: createHash('sha256').update(text).digest('hex'),
   },
   podSubnet: '10.244.0.0/16',
@@ -52,8 +54,10 @@ test('definitions first, then the rest', async () => {
     'mn01: gate the resource definitions are served',
     'mn01: manifest calico',
   ]);
-  expect(done.deeds[1]?.changes).toHaveLength(18);
-  expect(done.deeds[3]?.changes).toHaveLength(16);
+  const kinds = text.match(/^kind: .*/gm) ?? [];
+  const definitions = kinds.filter((kind) => kind === 'kind: CustomResourceDefinition');
+  expect(done.deeds[1]?.changes).toHaveLength(definitions.length);
+  expect(done.deeds[3]?.changes).toHaveLength(kinds.length - definitions.length);
   expect(done.notes).toEqual([]);
 });
 

@@ -1,13 +1,16 @@
-import { readFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { describe, expect, test } from 'vitest';
-import { parseAllDocuments, stringify } from 'yaml';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
 import { documentsOf } from '../../../lib/kubernetes/index.ts';
+import { calico } from '../../../releases/sums/calico.ts';
+import { calicoTypha } from '../../../releases/sums/calico-typha.ts';
 import { calicoObjects, type KubernetesObject, type ObjectSettings } from '../../../roles/calico/objects.ts';
+import { describeUpstream, readUpstream } from '../../upstream.ts';
+import { labManifest } from './lab-manifest.ts';
 
-const manifest = readFileSync(new URL('../../fixtures/calico/calico-typha-v3.28.0.yaml', import.meta.url), 'utf8');
 const settings: ObjectSettings = {
-  version: '3.28.0',
+  version: labManifest.version,
   imageRegistry: 'registry.example:5000/calico',
   podSubnet: '10.244.0.0/16',
   encapsulation: 'ipip',
@@ -17,104 +20,135 @@ const settings: ObjectSettings = {
   autodetection: 'kubernetes-internal-ip',
   hostPlugins: [],
 };
-const original: readonly KubernetesObject[] = parseAllDocuments(manifest).map((each): KubernetesObject => each.toJS());
 
-// A quarter of a second each, most of it for the YAML; several tests look at the same ones.
-const known = new Map<string, readonly KubernetesObject[]>();
-function made(more: Partial<ObjectSettings> = {}): readonly KubernetesObject[] {
-  const key = JSON.stringify(more);
-  const objects = known.get(key) ?? calicoObjects([...documentsOf(manifest)], { ...settings, ...more });
-  known.set(key, objects);
-  return objects;
-}
-const textOf = (objects: readonly KubernetesObject[], kind: string, name: string): string =>
-  stringify(objects.filter((each) => each.kind === kind && each.metadata.name === name));
-const node = (more: Partial<ObjectSettings> = {}): string => textOf(made(more), 'DaemonSet', 'calico-node');
+const nameOf = (object: KubernetesObject) => `${object.kind} ${object.metadata.name}`;
+const textOf = (objects: readonly KubernetesObject[], name: string): string =>
+  stringify(objects.filter((each) => nameOf(each) === name));
+const imagesIn = (text: string): readonly string[] => text.match(/(?<=^[ -]*image: )\S+$/gm) ?? [];
 
-describe('the real manifest of 3.28.0', () => {
-  test('is whole: the same objects in the same order', () => {
-    const names = (objects: readonly KubernetesObject[]) => objects.map((each) => `${each.kind} ${each.metadata.name}`);
-    expect(names(made())).toEqual(names(original));
-    expect(made()).toHaveLength(34);
+/** The tests that every manifest must pass. */
+function manifestTests(version: string, hasTypha: boolean, read: () => string): void {
+  let manifest = '';
+  let documents: readonly unknown[] = [];
+  // A second parse, which calicoObjects never receives and so cannot modify.
+  let original: readonly unknown[] = [];
+  beforeAll(() => {
+    manifest = read();
+    documents = [...documentsOf(manifest)];
+    original = [...documentsOf(manifest)];
+  });
+  const edited = (more: Partial<ObjectSettings> = {}) => calicoObjects(documents, { ...settings, version, ...more });
+  const node = (more: Partial<ObjectSettings> = {}) => textOf(edited(more), 'DaemonSet calico-node');
+  const config = (more: Partial<ObjectSettings> = {}) => textOf(edited(more), 'ConfigMap calico-config');
+
+  test('keeps every object, in the same order', () => {
+    expect(edited()).toHaveLength(manifest.match(/^kind: /gm)?.length ?? -1);
+    expect(original).toMatchObject(edited().map(({ kind, metadata }) => ({ kind, metadata })));
   });
 
-  test('changes nothing but what it is asked to', () => {
-    const changed = made({ imageRegistry: 'docker.io/calico', mtu: 1400 })
-      .filter((each, i) => !isDeepStrictEqual(each, original[i]))
-      .map((each) => `${each.kind} ${each.metadata.name}`);
-    expect(changed).toEqual(['ConfigMap calico-config', 'DaemonSet calico-node', 'Deployment calico-typha']);
+  test('changes only the objects that the settings concern', () => {
+    const imageRegistry = imagesIn(manifest)[0]?.replace(/\/[^/]+$/, '') ?? '';
+    const changed = edited({ imageRegistry, mtu: 1400 }).filter((each, i) => !isDeepStrictEqual(each, original[i]));
+    const typha = hasTypha ? ['Deployment calico-typha'] : [];
+    expect(changed.map(nameOf)).toEqual(['ConfigMap calico-config', 'DaemonSet calico-node', ...typha]);
   });
 
-  test('every image comes from the registry', () => {
-    const images = stringify(made()).match(/image: .*/g);
-    expect(new Set(images)).toEqual(
-      new Set(
-        ['cni', 'node', 'kube-controllers', 'typha'].map(
-          (name) => `image: registry.example:5000/calico/${name}:v3.28.0`,
-        ),
-      ),
-    );
-    expect(images).toHaveLength(6);
+  test('takes every image from the configured registry', () => {
+    const images = imagesIn(stringify(edited().filter(({ kind }) => kind !== 'CustomResourceDefinition')));
+    const names = ['cni', 'node', 'kube-controllers', ...(hasTypha ? ['typha'] : [])];
+    expect(new Set(images)).toEqual(new Set(names.map((name) => `registry.example:5000/calico/${name}:v${version}`)));
+    expect(images).toHaveLength(imagesIn(manifest).length);
   });
 
-  test('only Typha gets the replicas', () => {
-    expect(textOf(made(), 'Deployment', 'calico-typha')).toContain('replicas: 3');
-    expect(textOf(made(), 'Deployment', 'calico-kube-controllers')).toContain('replicas: 1');
+  test('sets the replicas of Typha only', () => {
+    expect(textOf(edited(), 'Deployment calico-typha').includes('replicas: 3')).toBe(hasTypha);
+    expect(textOf(edited(), 'Deployment calico-kube-controllers')).toContain('replicas: 1');
   });
 
-  test('IPIP, with BIRD', () => {
+  test('configures IPIP, with BIRD', () => {
     const text = node();
     for (const [name, value] of [
       ['CALICO_IPV4POOL_CIDR', '10.244.0.0/16'],
       ['CALICO_IPV4POOL_IPIP', 'CrossSubnet'],
       ['CALICO_IPV4POOL_VXLAN', 'Never'],
       ['IP_AUTODETECTION_METHOD', 'kubernetes-internal-ip'],
-      ['CALICO_IPV6POOL_VXLAN', 'Never'],
     ]) {
-      expect(text.match(new RegExp(`- name: ${name}\\n +value: ${value}\\n`, 'g')) ?? []).toHaveLength(1);
+      expect(text.match(new RegExp(`- name: ${name}\\n.*`, 'g'))).toEqual([expect.stringContaining(`value: ${value}`)]);
     }
     expect(text).toContain('-bird-ready');
-    expect(textOf(made(), 'ConfigMap', 'calico-config')).toContain('calico_backend: bird');
+    expect(config()).toContain('calico_backend: bird');
   });
 
-  test('VXLAN, without BIRD', () => {
+  test('configures VXLAN, without BIRD', () => {
     const text = node({ encapsulation: 'vxlan', mode: 'Always' });
     expect(text).toMatch(/CALICO_IPV4POOL_IPIP\n +value: Never/);
     expect(text).toMatch(/CALICO_IPV4POOL_VXLAN\n +value: Always/);
     expect(text).not.toContain('-bird-');
     expect(text).toContain('-felix-live');
     expect(text).toContain('-felix-ready');
-    expect(text).toContain('periodSeconds: 10');
-    expect(textOf(made({ encapsulation: 'vxlan' }), 'ConfigMap', 'calico-config')).toContain('calico_backend: vxlan');
+    expect(config({ encapsulation: 'vxlan' })).toContain('calico_backend: vxlan');
   });
 
-  test('the MTU is text, or Calico’s own choice', () => {
-    expect(textOf(made({ mtu: 1450 }), 'ConfigMap', 'calico-config')).toContain('veth_mtu: "1450"');
-    expect(textOf(made(), 'ConfigMap', 'calico-config')).toContain('veth_mtu: "0"');
+  test('keeps the other environment variables and probe settings', () => {
+    const lines = (text: string) => text.match(/(- name: [A-Z_\d]+|\w+Seconds: \d+)$/gm) ?? [];
+    const before = lines(stringify(original[edited().map(nameOf).indexOf('DaemonSet calico-node')]));
+    expect(before).toContain('- name: NODENAME');
+    expect(lines(node({ encapsulation: 'vxlan' }))).toEqual(expect.arrayContaining([...before]));
   });
 
-  test('its installer leaves the plugins of the host alone', () => {
-    const text = node({ hostPlugins: ['host-local', 'portmap'] });
-    expect(text.match(/- name: SKIP_CNI_BINARIES\n +value: host-local,portmap\n/g)).toHaveLength(1);
-    expect(text.indexOf('SKIP_CNI_BINARIES')).toBeGreaterThan(text.indexOf('name: install-cni'));
-    expect(text.indexOf('SKIP_CNI_BINARIES')).toBeLessThan(text.indexOf('name: mount-bpffs'));
+  test('writes the MTU as a string, and leaves it to Calico by default', () => {
+    expect(config({ mtu: 1450 })).toContain('veth_mtu: "1450"');
+    expect(config()).toContain('veth_mtu: "0"');
+  });
+
+  test("tells the installer not to overwrite the host's CNI plugins", () => {
+    const hostPlugins = ['host-local', 'portmap'];
+    expect(node({ hostPlugins }).match(/SKIP_CNI_BINARIES/g)).toHaveLength(1);
+    expect(edited({ hostPlugins }).find((each) => nameOf(each) === 'DaemonSet calico-node')).toHaveProperty(
+      'spec.template.spec.initContainers',
+      expect.arrayContaining([
+        expect.objectContaining({
+          name: 'install-cni',
+          env: expect.arrayContaining([{ name: 'SKIP_CNI_BINARIES', value: 'host-local,portmap' }]),
+        }),
+      ]),
+    );
     expect(node()).not.toContain('SKIP_CNI_BINARIES');
   });
 
-  test('images of the second registry come from ours too', () => {
-    const later = calicoObjects(
-      [...documentsOf(manifest.replaceAll('docker.io/calico/', 'quay.io/calico/'))],
-      settings,
-    );
-    expect(stringify(later)).not.toContain('quay.io');
+  test('is refused for another version', () => {
+    expect(() => edited({ version: '3.99.0' })).toThrow(`/calico/cni:v${version}`);
+    expect(() => edited({ version: '3.99.0' })).toThrow('not of version 3.99.0: it uses ');
   });
+}
+
+describe("the lab's manifest", () => {
+  manifestTests(labManifest.version, true, () => labManifest.text);
 });
 
-test('the manifest of another version, or a page about it, is refused', () => {
-  expect(() => made({ version: '3.28.1' })).toThrow(
-    /not of version 3\.28\.1: it uses docker\.io\/calico\/cni:v3\.28\.0/,
-  );
-  const master = [...documentsOf(manifest.replaceAll(':v3.28.0', ':master'))];
+for (const [name, sums] of [
+  ['calico', calico],
+  ['calico-typha', calicoTypha],
+] as const) {
+  for (const version of ['3.28.0', '3.31.7', '3.32.1']) {
+    describeUpstream(`Calico's ${name}.yaml ${version}`, () => {
+      const read = () => readUpstream(`calico/${name}-${version}.yaml`);
+      test('has the checksum in releases/sums', () => {
+        expect(createHash('sha256').update(read()).digest('hex')).toBe(sums[version]);
+      });
+      manifestTests(version, name === 'calico-typha', read);
+    });
+  }
+}
+
+test.each(['docker.io', 'quay.io'])('images from %s are taken from the configured registry', (registry) => {
+  const manifest = labManifest.text.replaceAll(/\w+\.io\/calico\//g, `${registry}/calico/`);
+  expect(manifest).toContain(registry);
+  expect(stringify(calicoObjects([...documentsOf(manifest)], settings))).not.toContain(registry);
+});
+
+test("a branch's manifest, or a document without calico-node, is refused", () => {
+  const master = [...documentsOf(labManifest.text.replaceAll(`:v${labManifest.version}`, ':master'))];
   expect(() => calicoObjects(master, settings)).toThrow(/:master/);
   expect(() => calicoObjects([{ apiVersion: 'v1', kind: 'List', metadata: { name: 'x' } }], settings)).toThrow(
     /no DaemonSet/,

@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { sourcesByName } from './test/by-name.ts';
 
-// The tests that need neither root nor programs beyond Node and a base Linux system. Nothing is installed or built.
+// Quick tests that need neither root nor programs beyond Node and a base Linux system. Nothing is installed or built.
 // vitest.config.ts runs these files too.
 export default defineConfig({
   resolve: { alias: sourcesByName },
@@ -13,10 +13,10 @@ export default defineConfig({
       'test/bundle/archives-here.test.ts',
       'test/cli/validate.test.ts',
       'test/docs/{commands,from-kubespray,markdown,vars-page}.test.ts',
-      'test/foreign/{answers,bundle,command-line,files}.test.ts',
+      'test/foreign/{bundle,command-line}.test.ts',
       'test/house/{cycles,odd-states,package,removal,role-readmes,settings,vars-table}.test.ts',
       'test/kubeconfig/merge.test.ts',
-      'test/kubernetes/{decide,documents,etcd-members,ports,upgrade}.test.ts',
+      'test/kubernetes/{decide,etcd-members,ports,upgrade}.test.ts',
       'test/report/{canary,exec,failure,html,json,junit,live,lost-hosts,plain,words}.test.ts',
       'test/roles/{artifact,kube-proxy-config}.test.ts',
       'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave}.test.ts',
@@ -24,7 +24,11 @@ export default defineConfig({
       'test/run/{code-of,depends,flags,journal,many-hosts,optimizer,prepare,schedule,template}.test.ts',
       'test/secrets/{put-value,sealed-file}.test.ts',
     ],
-    exclude: ['test/cluster/status-looks.test.ts', 'test/inventory/ansible/{import-kubespray,kubespray}.test.ts'],
+    // every-rule is too slow for this selection; the others start programs.
+    exclude: [
+      'test/cluster/{every-rule,status-looks}.test.ts',
+      'test/inventory/ansible/{import-kubespray,kubespray}.test.ts',
+    ],
     isolate: false,
     setupFiles: ['test/fresh.ts'],
     unstubEnvs: true,

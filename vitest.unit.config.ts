@@ -12,7 +12,7 @@ export default defineConfig({
       'test/adhoc/exec-flags.test.ts',
       'test/bundle/archives-here.test.ts',
       'test/cli/validate.test.ts',
-      'test/docs/{commands,from-kubespray,markdown,vars-page}.test.ts',
+      'test/docs/{from-kubespray,markdown,vars-page}.test.ts',
       'test/foreign/{bundle,command-line}.test.ts',
       'test/house/{cycles,odd-states,package,removal,role-readmes,settings,vars-table}.test.ts',
       'test/kubeconfig/merge.test.ts',

@@ -2,8 +2,8 @@ import { defineInventory, groupVars } from 'konverge';
 import { checkCluster, clusterVars } from 'konverge/cluster';
 
 /**
- * Your machines: the address of each inside the cluster's network, and what it is. 192.0.2.x is nobody's: until these are
- * addresses of yours, nothing is contacted. A host that SSH reaches in another way: ssh: { host, port, user, jump, identity }
+ * Your machines: each one's address in the cluster's network, and its groups. 192.0.2.x are example addresses: konverge
+ * contacts no host until you replace them. If SSH reaches a host another way, add ssh: { host, port, user, jump, identity }
  */
 export const inventory = defineInventory({
   vars: groupVars('group_vars', clusterVars, checkCluster),

@@ -1,15 +1,17 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
-import { z } from 'zod';
+import { dirname, join, relative, resolve } from 'node:path';
+import { quote } from '../sh.ts';
 import { type FlagSpecs, onlyWord, parseArguments } from './arguments.ts';
-import { type Command, print, runAsProgram } from './program.ts';
+import { type Command, packageRoot, print, runAsProgram } from './program.ts';
+import { type ProjectManifest, projectManifest } from './project-manifest.ts';
 
 const initHelp = `Usage: npx konverge init DIR
 
-Begins an inventory of your own in DIR: hosts.ts, group_vars/all.yaml, playbooks/site.ts and what belongs to
-them. What is there already stays as it is. Nothing is contacted.
+Creates a project in DIR: hosts.ts, group_vars/all.yaml, playbooks/site.ts and
+supporting files. Existing files are kept; an existing package.json gets the
+entries that it lacks. Nothing is contacted.
 
-  -v, --verbose          stacks of failures
+  -v, --verbose          stack traces
   -h, --help
 `;
 
@@ -19,8 +21,7 @@ export const initFlags = {
 } as const satisfies FlagSpecs;
 
 /** The files as they will be, in the folder `starter` at the top of the package. */
-const starter = resolve(import.meta.dirname, '../../starter');
-const own = resolve(starter, '../package.json');
+const starter = join(packageRoot, 'starter');
 
 /** Begins a repository of the operator's own. Sets the exit code. */
 export const initRepository = (meta: ImportMeta): Promise<void> => runAsProgram(meta, initCommand);
@@ -31,12 +32,13 @@ export const initCommand: Command = async (args) => {
   if (values.help === true) return print(initHelp);
   const mend = 'type for example npx konverge init my-cluster, or . for the folder you are in';
   const folder = resolve(onlyWord(positionals, 'in which folder?', mend));
+  const manifest = projectManifest(folder, packageRoot);
   const files = new Map([
     ...starterFiles(),
     ['.gitignore', 'node_modules\n.konverge/\n/kubeconfig\n/kubeconfig.part\n'] as const,
   ]);
   const told = [...files].map(([path, text]) => write(join(folder, path), text));
-  return print([...told, packageFile(folder), '', ...nextSteps(folder)].join('\n'));
+  return print([...told, writeManifest(folder, manifest), '', ...nextSteps(folder, manifest)].join('\n'));
 };
 
 function starterFiles(): ReadonlyMap<string, string> {
@@ -54,48 +56,23 @@ function write(path: string, text: string): string {
   return `  written  ${shown}`;
 }
 
-const konverge = z.object({
-  version: z.string(),
-  devDependencies: z.object({ '@types/node': z.string(), typescript: z.string() }),
-});
-const manifest = z.looseObject({ type: z.string().optional() });
-
-/**
- * Playbooks are ES modules, which package.json has to say. `npm install` has often made one that says nothing of it: there
- * the line is added, and nothing else changes.
- */
-function packageFile(folder: string): string {
+function writeManifest(folder: string, { text, added, isCommonJs }: ProjectManifest): string {
   const path = join(folder, 'package.json');
-  if (!existsSync(path)) {
-    return write(path, `${JSON.stringify(freshManifest(basename(folder)), undefined, 2)}\n`);
-  }
-  const found = manifest.parse(JSON.parse(readFileSync(path, 'utf8')));
+  if (!existsSync(path)) return write(path, text);
   const shown = relative(process.cwd(), path);
-  if (found.type === 'module') return `  kept     ${shown}`;
-  if (found.type !== undefined) return `  kept     ${shown}; playbooks need: npm pkg set type=module`;
-  writeFileSync(path, `${JSON.stringify({ ...found, type: 'module' }, undefined, 2)}\n`);
-  return `  kept     ${shown}, with "type": "module" added`;
+  const hint = isCommonJs ? '; playbooks need: npm pkg set type=module' : '';
+  if (added.length === 0) return `  kept     ${shown}${hint}`;
+  writeFileSync(path, text);
+  return `  updated  ${shown}: added ${added.join(', ')}${hint}`;
 }
 
-/** Our types are our sources, so they are checked with the versions that we are written for. */
-function freshManifest(folder: string): object {
-  const { version, devDependencies } = konverge.parse(JSON.parse(readFileSync(own, 'utf8')));
-  return {
-    name: folder.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-'),
-    private: true,
-    type: 'module',
-    dependencies: { konverge: `^${version}` },
-    devDependencies,
-  };
-}
-
-function nextSteps(folder: string): readonly string[] {
-  const isHere = folder === process.cwd();
-  const isInstalled = existsSync(join(folder, 'node_modules/konverge'));
-  const steps = [...(isHere ? [] : [`cd ${relative(process.cwd(), folder)}`]), ...(isInstalled ? [] : ['npm install'])];
+function nextSteps(folder: string, { packages }: ProjectManifest): readonly string[] {
+  const isInstalled = packages.every((name) => existsSync(join(folder, 'node_modules', name)));
+  const usesPnpm = existsSync(join(folder, 'pnpm-lock.yaml'));
   return [
     'Next: write the addresses of your machines into hosts.ts and group_vars/all.yaml, then',
-    ...steps.map((step) => `  ${step}`),
-    '  npx tsx playbooks/site.ts --validate',
+    ...(folder === process.cwd() ? [] : [`  cd ${quote(relative(process.cwd(), folder))}`]),
+    ...(isInstalled ? [] : [`  ${usesPnpm ? 'pnpm' : 'npm'} install`]),
+    '  npx konverge site --validate',
   ];
 }

@@ -2,5 +2,5 @@
 import { main } from 'konverge';
 import { site } from 'konverge/playbooks/site';
 
-// From bare machines to a verified cluster; on a cluster that stands, nothing.
+// Builds the cluster, or brings it to the desired state. Run it with: npx konverge site
 await main(import.meta, site);

@@ -1,8 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { initCommand } from '../../lib/command/init.ts';
+import { originOf } from '../../lib/command/project-manifest.ts';
+import { root } from '../house/imports.ts';
 import { type Ended, inProcess } from '../run/in-process.ts';
 
 let folder: string;
@@ -18,11 +20,11 @@ test('a new folder gets all that a repository needs', async () => {
   const { code, stdout } = await init('Our Cluster');
   expect(code).toBe(0);
   expect(stdout).toContain('written  Our Cluster/hosts.ts');
-  expect(stdout).toContain('npm install');
+  expect(stdout).toContain("  cd 'Our Cluster'\n  npm install\n  npx konverge site --validate");
   expect(JSON.parse(read('Our Cluster/package.json'))).toMatchObject({
     name: 'our-cluster',
     type: 'module',
-    dependencies: { konverge: expect.stringMatching(/^\^\d/) },
+    dependencies: { konverge: `file:${relative(join(folder, 'Our Cluster'), root)}` },
     devDependencies: { typescript: expect.any(String), '@types/node': expect.any(String) },
   });
   expect(read('Our Cluster/.gitignore')).toContain('node_modules\n');
@@ -35,13 +37,53 @@ test('what is there stays as it is', async () => {
   expect((await init('.')).stdout).not.toContain('written');
 });
 
-test('a package.json that says nothing of modules gets that line; one that says otherwise is left alone', async () => {
-  writeFileSync(join(folder, 'package.json'), '{ "name": "x" }');
-  await init('.');
-  expect(JSON.parse(read('package.json'))).toEqual({ name: 'x', type: 'module' });
+test('an existing package.json gets what it lacks and keeps its values, order and indentation', async () => {
+  const mine = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(mine, undefined, '\t'));
+  expect((await init('.')).stdout).toContain('updated  package.json: added "type": "module", @types/node\n');
+  expect(JSON.parse(read('package.json'))).toEqual({
+    ...mine,
+    type: 'module',
+    devDependencies: { ...mine.devDependencies, '@types/node': expect.stringMatching(/^\^\d/) },
+  });
+  expect(read('package.json')).toMatch(/^\{\n\t"version": "1.0.0",\n\t"name"/);
+  expect((await init('.')).stdout).toContain('kept     package.json\n');
+});
+
+test('a CommonJS project stays one, and is told the fix', async () => {
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }');
   expect((await init('.')).stdout).toContain('npm pkg set type=module');
-  expect(read('package.json')).toBe('{ "type": "commonjs" }');
+  expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'commonjs' });
+});
+
+test('a clone of konverge does not come to depend on itself', async () => {
+  writeFileSync(join(folder, 'package.json'), '{ "name": "konverge", "type": "module" }');
+  await init('.');
+  expect(read('package.json')).toBe('{ "name": "konverge", "type": "module" }');
+});
+
+test.each(['{ "name": ', '[]', '{ "dependencies": 1 }'])(
+  'the package.json %s is refused before any write',
+  async (text) => {
+    writeFileSync(join(folder, 'package.json'), text);
+    expect(await init('.')).toMatchObject({ code: 3, stderr: expect.stringContaining('is not a valid package.json') });
+    expect(readdirSync(folder)).toEqual(['package.json']);
+    expect(read('package.json')).toBe(text);
+  },
+);
+
+test.each([
+  ['file:packs/k.tgz', 'file:../first/packs/k.tgz'],
+  ['../k.tgz', 'file:../k.tgz'],
+  ['file:~/k.tgz', 'file:~/k.tgz'],
+  ['git+ssh://git@git.example/konverge.git#v1', 'git+ssh://git@git.example/konverge.git#v1'],
+  ['^0.2.0', '^0.2.0'],
+  [undefined, 'file:../first/node_modules/.pnpm/k/node_modules/konverge'],
+])('a package that was installed as %s is recorded as %s', (konverge, recorded) => {
+  mkdirSync(join(folder, 'first'));
+  writeFileSync(join(folder, 'first/package.json'), JSON.stringify({ dependencies: { konverge } }));
+  const installed = join(folder, 'first/node_modules/.pnpm/k/node_modules/konverge');
+  expect(originOf(installed, join(folder, 'second'))).toBe(recorded);
 });
 
 test.each([[[]], [['a', 'b']], [['--force', '.']]])('%j is refused', async (args) => {

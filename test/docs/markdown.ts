@@ -67,5 +67,5 @@ export function commandsIn(text: string): readonly string[] {
         .replace(/\s+# .*$/, '')
         .trim(),
     )
-    .filter((line) => /^(npx konverge|npx tsx|npm|node --import tsx) /.test(line));
+    .filter((line) => /^(npx|npm|node --import tsx) /.test(line));
 }

@@ -11,6 +11,5 @@ const manifest = z
 
 it('brings the types of what it imports: who installs it compiles our sources', () => {
   const types = Object.keys(manifest.devDependencies).filter((name) => name.startsWith('@types/'));
-  // Node's own are the user's choice, as Node is.
-  expect(types).toEqual(['@types/node']);
+  expect(types).toEqual([]);
 });

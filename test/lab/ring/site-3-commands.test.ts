@@ -9,10 +9,11 @@ import { changed, inventoryFile, site } from './site.ts';
 
 const playbooks = [...new Set(shown.map(({ command }) => command))].filter(isOurs);
 
-/** The host names of the example inventory are the lab's with a prefix. */
+/** The docs use the host names of the starter. */
 const forLab = (command: string): string =>
   command
-    .replaceAll('k8s-', '')
+    .replaceAll(/\bcp(?=\d)/g, 'mn0')
+    .replaceAll(/\bworker(?=\d)/g, 'wn0')
     .replace(anyPlaybook, (start) =>
       command.includes('--inventory') ? start : `${start} --inventory ${inventoryFile}`,
     );

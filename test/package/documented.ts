@@ -1,0 +1,48 @@
+import { commandsIn, pages, textOf } from '../docs/markdown.ts';
+
+/** Commands for a clone and its lab, and installations, which the test performs with real paths. */
+const notForProjects = /^npm |test\/lab\//;
+
+/** The pages for users, each with its commands in order. */
+export const documented = pages()
+  .filter((page) => /^(README\.md$|starter\/|docs\/)/.test(page))
+  .map((page) => ({ page, commands: commandsIn(textOf(page)).filter((command) => !notForProjects.test(command)) }))
+  .filter(({ commands }) => commands.length > 0);
+
+/** The Kubespray inventory that the docs assume the user has; its addresses are example addresses too. */
+export const kubesprayFiles = new Map([
+  [
+    'inventory/mycluster/inventory.ini',
+    `[kube_control_plane]
+node1 ansible_host=192.0.2.31
+[etcd]
+node1
+[kube_node]
+node2 ansible_host=192.0.2.32
+node3 ansible_host=192.0.2.33
+`,
+  ],
+  ['inventory/mycluster/group_vars/all.yml', 'loadbalancer_apiserver: { address: 192.0.2.30, port: 8443 }\n'],
+]);
+
+/** Making a bundle downloads from the internet, so only its flags are parsed here. test/bundle covers the rest. */
+export const offline = (command: string): string =>
+  /konverge bundle .*--for /.test(command) ? `${command} --help` : command;
+
+/** Commands whose input comes from a run on real hosts or from the internet, and the error that they give without it. */
+const missingInput: readonly (readonly [RegExp, RegExp])[] = [
+  [/ --resume/, /no run of site on this inventory/],
+  [/ --plan /, /--plan plan\.json cannot be read/],
+  [/konverge restore /, /--from \S+ cannot be read/],
+  [/konverge bundle .*--verify/, /is no finished bundle/],
+  [/konverge mirror/, /no host of the inventory serves a bundle/],
+];
+
+const needsNoHosts =
+  /--(validate|list-\w+|show-vars|help|version)\b|konverge (init|secrets|releases|import-kubespray)\b|^npx (tsc|tsx --test)/;
+
+/** The error that the command must end with in a starter project; undefined when it must succeed. */
+export function expectedError(command: string): RegExp | undefined {
+  if (needsNoHosts.test(command)) return undefined;
+  return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? /still has addresses of the example/;
+}

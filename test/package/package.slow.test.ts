@@ -1,0 +1,218 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { textOf } from '../docs/markdown.ts';
+import { filesOf } from '../docs/pages.ts';
+import { root } from '../house/imports.ts';
+import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
+import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
+
+// The package as a user gets it. These tests need npm's registry or its cache, and no hosts.
+
+vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000, maxConcurrency: 3 });
+
+const top = realpathSync(mkdtempSync(join(tmpdir(), 'konverge-package-')));
+const clone = join(top, 'clone');
+const starter = join(top, 'starter');
+const pack = join(top, `konverge-${manifest.version}.tgz`);
+const playbooks = readdirSync(join(root, 'playbooks')).map((file) => file.replace(/\.ts$/, ''));
+const starterHosts = 'cp1\ncp2\ncp3\nworker1\nworker2\n';
+
+function emptyFolder(name: string): string {
+  mkdirSync(join(top, name));
+  return join(top, name);
+}
+
+function copyOfStarter(name: string): string {
+  copyProject(starter, join(top, name));
+  return join(top, name);
+}
+
+/** Runs a command in a project with a home folder of its own, and fails if it tries to connect to anything. */
+async function run(folder: string, command: string) {
+  const log = join(folder, 'connections.log');
+  // npx only finds the project's node_modules/.bin, and takes longer than most commands. Some tests below use the real one.
+  const ended = await shell(folder, command.replace(/^npx /, ''), {
+    PATH: `${folder}/node_modules/.bin:${userEnv['PATH']}`,
+    HOME: join(folder, '.home'),
+    XDG_CONFIG_HOME: join(folder, '.home/.config'),
+    NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, 'no-network.cjs'))}`,
+    CONNECTION_LOG: log,
+  });
+  expect(existsSync(log) ? readFileSync(log, 'utf8') : '', `connections of ${command}`).toBe('');
+  return ended;
+}
+
+const listsStarterHosts = (folder: string) => ({
+  code: 0,
+  stdout: starterHosts,
+  stderr: `inventory: ${folder}/hosts.ts\n`,
+});
+
+const ownPlaybook = (group: string): string => `import { main, play, playbook } from 'konverge';
+import { chrony } from 'konverge/roles/chrony';
+import type { inventory } from '../hosts.ts';
+await main(import.meta, playbook<typeof inventory>('own', ({ group }) => [
+  play('Configure NTP', group('${group}'), [chrony({ servers: ['192.0.2.1'] })]),
+], { description: 'Set the clocks.' }));
+`;
+
+beforeAll(async () => {
+  cloneInto(clone);
+  await succeed(clone, 'npm pack --ignore-scripts=false --pack-destination ..');
+  await succeed(emptyFolder('starter'), `npm install --ignore-scripts '${pack}' && npx konverge init .`);
+});
+afterAll(() => rmSync(top, { recursive: true }));
+
+describe.concurrent('installed from a pack with npm', () => {
+  it('prints its version', async () => {
+    expect(await succeed(starter, 'npx konverge --version')).toBe(`konverge ${manifest.version}\n`);
+  });
+
+  it('lists every playbook with a summary, and marks those that destroy data', async () => {
+    const { stdout } = await run(starter, 'npx konverge --help');
+    const listed = [...stdout.matchAll(/^ {2}([a-z-]+) {2,}(\S.*)$/gm)];
+    expect(listed.map(([, name]) => name)).toEqual(playbooks);
+    const destructive = listed.filter(([line]) => line.includes('DESTROYS DATA')).map(([, name]) => name);
+    expect(destructive).toEqual(['remove', 'reset', 'restore']);
+  });
+
+  it.each(playbooks)('%s --help describes the playbook', async (name) => {
+    const help = await run(starter, `npx konverge ${name} --help`);
+    const usage = new RegExp(`^Usage: npx konverge ${name}\\b.*\\n\\n\\S`);
+    expect(help).toEqual({ code: 0, stdout: expect.stringMatching(usage), stderr: '' });
+    expect(help.stdout).not.toMatch(/npx tsx|the state that the playbook describes/);
+    expect(help.stdout.includes('DESTROYS DATA')).toBe(['remove', 'reset', 'restore'].includes(name));
+  });
+
+  it('does nothing when a playbook is imported', async () => {
+    const imports = playbooks.map((name) => `await import("konverge/playbooks/${name}");`).join(' ');
+    const ended = await run(starter, `node --input-type=module --eval '${imports}' argument`);
+    expect(ended).toEqual({ code: 0, stdout: '', stderr: '' });
+  });
+
+  it.each(['nothing', '--check', '../hosts'])('refuses %s as the name of a playbook', async (name) => {
+    const ended = await run(starter, `npx konverge ${name}`);
+    expect(ended).toEqual({ code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) });
+  });
+
+  it("compiles and runs the user's playbooks, also from a subfolder", async () => {
+    const folder = copyOfStarter('own');
+    writeFiles(folder, [
+      ['playbooks/own.ts', ownPlaybook('workers')],
+      ['playbooks/wrong.ts', ownPlaybook('wrokers')],
+    ]);
+    const problems = (await shell(folder, 'npx tsc')).stdout.split('\n').filter((line) => /^\S.*error TS/.test(line));
+    expect(problems).toEqual([expect.stringMatching(/^playbooks\/wrong\.ts.*"wrokers"/)]);
+    expect((await run(folder, 'npx konverge own -h')).stdout).toContain(
+      'npx konverge own [options]\n\nSet the clocks.',
+    );
+    expect((await run(folder, 'cd group_vars && konverge own --list-hosts')).stdout).toBe('worker1\nworker2\n');
+    expect(await run(folder, 'npx tsx playbooks/site.ts --list-hosts')).toEqual(listsStarterHosts(folder));
+  });
+
+  it("lets a built-in playbook check the project's own, as status --drift does", async () => {
+    const folder = copyOfStarter('drift');
+    // Stubs: an inventory with one local host that nothing reads from, and a site playbook that reports one change.
+    const change = JSON.stringify({ type: 'resource', host: 'here', status: 'would-change' });
+    const hosts = `import { defineInventory, groupVars, z } from 'konverge';
+export const inventory = defineInventory({ vars: groupVars('none', z.strictObject({})), hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });`;
+    const look = `import { lookAtHosts, z } from 'konverge';
+await lookAtHosts(import.meta, { about: '', exitCodes: '', flags: z.strictObject({}),
+  look: async (eyes) => ({ text: JSON.stringify(await eyes.check('site.ts')), exitCode: 0 }) });`;
+    writeFiles(folder, [
+      ['hosts.ts', hosts],
+      ['none/all.yaml', '{}\n'],
+      ['playbooks/site.ts', `const line: string = '${change}';\nconsole.log(line);\n`],
+      ['playbooks/beside.ts', look],
+      ['packaged/node_modules/look/look.mjs', look],
+    ]);
+    for (const command of ['konverge beside', 'tsx packaged/node_modules/look/look.mjs']) {
+      expect((await run(folder, command)).stdout).toBe('{"changes":1,"hosts":["here"],"failed":[]}\n');
+    }
+  });
+
+  it('records the pack in a new project that it creates', async () => {
+    await run(starter, 'npx konverge init ../nested/second');
+    const written = JSON.parse(readFileSync(join(top, 'nested/second/package.json'), 'utf8'));
+    expect(written.dependencies).toEqual({ konverge: `file:../../konverge-${manifest.version}.tgz` });
+  });
+});
+
+describe.concurrent('documented commands in a starter project', () => {
+  it('are found', () => {
+    expect(documented.map(({ page }) => page)).toEqual(expect.arrayContaining(['README.md', 'starter/README.md']));
+    expect(documented.flatMap(({ commands }) => commands)).toContain('npx tsc');
+  });
+
+  it.each(documented)('$page', async ({ page, commands }) => {
+    const folder = copyOfStarter(page.replaceAll('/', '-'));
+    writeFiles(folder, [...kubesprayFiles, ...filesOf(textOf(page))]);
+    const failures = [];
+    for (const command of new Set(commands.map(offline))) {
+      const input = command.includes('secrets encrypt') ? ' <<< s3cret' : '';
+      const { code, stdout, stderr } = await run(folder, command + input);
+      const error = expectedError(command);
+      const isRight = error === undefined ? code === 0 : code === 3 && error.test(stderr);
+      if (!isRight) failures.push({ command, expected: error ?? 'exit 0', code, output: stderr + stdout });
+    }
+    expect(failures).toEqual([]);
+  });
+});
+
+describe.concurrent('other installations', () => {
+  it("a linked folder uses the project's inventory, not the clone's", async () => {
+    const folder = emptyFolder('linked');
+    await succeed(folder, `npm install --ignore-scripts '${clone}' && npx konverge init .`);
+    const commands = [
+      'npx konverge site',
+      'npx konverge verify',
+      'npx konverge reset --whole-cluster',
+      `'${clone}/node_modules/.bin/tsx' node_modules/konverge/playbooks/reset.ts`,
+    ];
+    for (const command of commands) {
+      expect(await run(folder, `${command} --list-hosts`)).toEqual(listsStarterHosts(folder));
+    }
+    await run(folder, 'npx konverge secrets keygen >> .age-recipients');
+    const encrypted = await run(folder, 'npx konverge secrets encrypt <<< s3cret');
+    expect(encrypted).toMatchObject({ code: 0, stdout: expect.stringContaining('BEGIN AGE ENCRYPTED FILE') });
+  });
+
+  it('pnpm runs the playbooks and the compiler', async () => {
+    const tools = emptyFolder('tools');
+    await succeed(tools, 'npm install --ignore-scripts pnpm@10');
+    const env = { PATH: `${tools}/node_modules/.bin:${userEnv['PATH']}` };
+    const folder = emptyFolder('pnpm');
+    const printed = await succeed(folder, `pnpm add '${pack}' && pnpm exec konverge init .`, env);
+    expect(printed).toContain('  pnpm install\n  npx konverge site --validate\n');
+    await succeed(folder, 'pnpm install --no-frozen-lockfile && npx konverge site --validate && npx tsc', env);
+    expect(await run(folder, 'npx konverge verify --list-hosts')).toEqual(listsStarterHosts(folder));
+  });
+
+  it('an update keeps the project, and runs without the sources', async () => {
+    const folder = emptyFolder('updated');
+    const next = emptyFolder('next');
+    await succeed(next, `tar -xzf '${pack}' && cd package && npm pkg set version=0.999.0`);
+    await succeed(next, 'tar -czf next.tgz package');
+    await succeed(
+      folder,
+      `cp -a '${starter}/.' . && echo mine > README.md && npm install --ignore-scripts ../next/next.tgz`,
+    );
+    await succeed(folder, "find node_modules/konverge -name '*.ts' -delete");
+    expect((await run(folder, 'npx konverge --version')).stdout).toBe('konverge 0.999.0\n');
+    expect((await run(folder, 'npx konverge init .')).stdout).not.toMatch(/written|updated/);
+    expect(readFileSync(join(folder, 'README.md'), 'utf8')).toBe('mine\n');
+    expect(await run(folder, 'npx konverge site --validate')).toMatchObject({ code: 0 });
+  });
+});
+
+// Last and alone: npx may build the clone again, which the linked project runs from.
+it('npx konverge in a clone uses its inventory', async () => {
+  const ended = await shell(clone, 'npx konverge verify --list-hosts', { npm_config_cache: join(top, 'cache') });
+  expect(ended).toEqual({
+    code: 0,
+    stdout: expect.stringMatching(/^k8s-mn01\n/),
+    stderr: `inventory: ${clone}/hosts.ts\n`,
+  });
+});

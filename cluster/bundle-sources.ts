@@ -30,10 +30,12 @@ export function bundleSources(
   const own = hosts.flatMap(({ vars }) => (bundleOf(vars) === undefined ? [mirrorOf(vars)] : []));
   const { upstream, ...others } = named;
   const mirrors = [...own, { ...upstream, packageMirror: { rocky: rockyLinux, ...here } }, ...Object.values(others)];
+  const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
   return {
     override: `mirror=${served}`,
     pathOf: (url) => (url.startsWith(`${served}/`) ? url.slice(served.length + 1) : undefined),
     urlsOf(path) {
+      if (keyUrls.length > 0 && /^kubernetes\/.*\.key$/.test(path)) return keyUrls;
       const [folder = ''] = path.split('/', 1);
       const bases = mirrors.flatMap((mirror) => folders[folder]?.(mirror) ?? []).flatMap((base) => base ?? []);
       return unique(bases).map((base) => `${base}${path.slice(folder.length)}`);

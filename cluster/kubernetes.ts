@@ -1,6 +1,6 @@
 import { badInput } from '../lib/index.ts';
 import { minorOf } from '../releases/index.ts';
-import { mirrorOf } from './mirrors.ts';
+import { bundleOf, mirrorOf } from './mirrors.ts';
 import type { ClusterVars } from './schema.ts';
 
 /** The signed package repository of one Kubernetes minor version, in both packagings. */
@@ -20,11 +20,15 @@ interface Key {
 }
 
 /** The packages' repositories: layout of https://kubernetes.io/blog/2023/08/15/pkgs-k8s-io-introduction/ */
-export function packageRepositories(vars: Pick<ClusterVars, 'versions' | 'mirror'>): PackageRepositories {
+export function packageRepositories(
+  vars: Pick<ClusterVars, 'versions' | 'mirror' | 'kubernetesKeyUrl'>,
+): PackageRepositories {
   const base = `${mirrorOf(vars).kubernetesPackages}/v${minorOf(vars.versions.kubernetes)}`;
+  // A bundle has the key at the usual path, wherever it was fetched from.
+  const keyUrl = bundleOf(vars) === undefined ? vars.kubernetesKeyUrl : undefined;
   return {
-    deb: { uri: `${base}/deb/`, suite: '/', components: [], key: { url: `${base}/deb/Release.key` } },
-    rpm: { baseurl: `${base}/rpm/`, key: { url: `${base}/rpm/repodata/repomd.xml.key` } },
+    deb: { uri: `${base}/deb/`, suite: '/', components: [], key: { url: keyUrl ?? `${base}/deb/Release.key` } },
+    rpm: { baseurl: `${base}/rpm/`, key: { url: keyUrl ?? `${base}/rpm/repodata/repomd.xml.key` } },
   };
 }
 

@@ -23,7 +23,7 @@ import { kernelModules, kernelSettings, networkManager } from '../roles/sysctl/i
 import { verifySettings } from '../roles/verify/index.ts';
 import { calico } from './schema/calico.ts';
 import { cluster } from './schema/cluster.ts';
-import { checksums, mirror } from './schema/mirror.ts';
+import { checksums, kubernetesKeyUrl, mirror } from './schema/mirror.ts';
 import { network } from './schema/network.ts';
 import { authorities, proxy } from './schema/outside.ts';
 import { versions } from './schema/versions.ts';
@@ -37,6 +37,7 @@ export const clusterVars = z.strictObject({
   cluster,
   versions,
   mirror,
+  kubernetesKeyUrl,
   checksums,
   proxy,
   authorities,

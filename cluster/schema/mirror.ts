@@ -34,6 +34,17 @@ export const mirror = z
   .default('upstream')
   .describe('upstream, aliyun, the address of a bundle (docs/bundle.md), or a map of addresses of your own');
 
+export const kubernetesKeyUrl = fields
+  .pattern(
+    /^(?:https?|file):\/\/\S+$/,
+    'is not an http, https or file URL',
+    'https://pkgs.k8s.io/core:/stable:/v1.36/deb/Release.key',
+  )
+  .optional()
+  .describe(
+    "URL of the key that signs the Kubernetes packages; default: the repository's own (docs/repository-keys.md)",
+  );
+
 export const checksums = z
   .record(
     fields.pattern(/^[a-z-]+-\d+\.\d+\.\d+$/, 'is not an artifact with its version', 'containerd-1.6.33'),

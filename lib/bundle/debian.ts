@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { badInput, commandFailed } from '../errors.ts';
 import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
+import { expiredKeyFix } from '../resources/packages/key-expiry.ts';
 import { sh } from '../sh.ts';
 import { type DebianArchive, packageLists, printedFiles, releaseFolder, sourcesText } from './debian-index.ts';
 import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './gathering.ts';
@@ -107,6 +108,12 @@ function privateApt({ folder, unfinished }: Store, arch: string, archives: reado
 async function run(config: string, args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await shell(sh`APT_CONFIG=${config} apt-get ${args}`);
   if (code === 0) return stdout;
+  if (/EXPKEYSIG|Expired on/.test(stderr)) {
+    throw commandFailed('the key of a repository has expired, and no source has an extended copy', {
+      said: stderr,
+      mend: expiredKeyFix,
+    });
+  }
   throw commandFailed('apt cannot choose the packages of the bundle', {
     ran: `apt-get ${args.join(' ')}`,
     said: stderr,

@@ -2,6 +2,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RepositoryKey } from '../resources/needs.ts';
 import type { Gathering } from './gathering.ts';
+import { renewKey } from './key-renewal.ts';
 import { wantedAt } from './sources.ts';
 
 /** Where a repository lies in the bundle, and the file with the keys that it is trusted by. */
@@ -33,6 +34,7 @@ async function keyFile({ store, sources }: Gathering, name: string, key: Reposit
   else {
     const wanted = wantedAt([key.url], sources);
     await store.fetch({ ...wanted, sha256: key.sha256 });
+    if (key.sha256 === undefined) await renewKey(store, wanted);
     copyFileSync(join(store.folder, wanted.path), at);
   }
   return at;

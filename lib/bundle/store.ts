@@ -56,7 +56,7 @@ export function storeIn(folder: string, { told, patience = 15 }: StoreOptions): 
       if (path.split('/').includes('..')) throw commandFailed(`${path} would lie outside of the bundle`);
       const file = join(folder, path);
       const found = existsSync(file) ? await sumOf(file) : undefined;
-      if (found === undefined || found !== (sha256 ?? before.get(path) ?? found)) {
+      if (found === undefined || found !== (sha256 ?? kept.get(path) ?? before.get(path) ?? found)) {
         const part = join(unfinished, path.replaceAll('/', '_'));
         const failures = await download(part, { path, sha256, urls }, patience);
         for (const each of failures) told(`${path}: ${each}; the next source had it`);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { bundleHosts } from '../../cluster/bundle-host.ts';
 import { bundleSources } from '../../cluster/bundle-sources.ts';
+import { packageRepositories } from '../../cluster/kubernetes.ts';
 import type { ClusterVars } from '../../cluster/schema.ts';
 import { settingsOf } from '../../cluster/settings/index.ts';
 import { needsOf } from '../../lib/engine/needs.ts';
@@ -36,6 +37,20 @@ describe('hosts that install from a bundle', () => {
     const { all } = clusterOf({ hosts, groups, folder }, ['etcd']);
     expect(() => bundleHosts(all)).toThrow('no host of the inventory serves a bundle');
   });
+});
+
+it('kubernetesKeyUrl is where hosts get the key, or where their bundle gets it', async () => {
+  const url = 'https://example.org/Release.key';
+  const direct = (await withVars(`kubernetesKeyUrl: ${url}\n`)).hosts;
+  const bundled = (await withVars(`kubernetesKeyUrl: ${url}\nmirror: http://192.168.10.100:5080\n`)).hosts;
+  const keysOf = (hosts: typeof direct) =>
+    hosts.slice(0, 1).flatMap(({ vars }) => Object.values(packageRepositories(vars)).map(({ key }) => key.url));
+  expect(keysOf(direct)).toEqual([url, url]);
+  const paths = keysOf(bundled).map((each) => each.replace('http://192.168.10.100:5080/', ''));
+  const { urlsOf } = bundleSources(bundled, {});
+  expect(paths.map(urlsOf)).toEqual([[url], [url]]);
+  expect(urlsOf('kubernetes/v1.29/deb/InRelease')).not.toContain(url);
+  await expect(withVars('kubernetesKeyUrl: Release.key\n')).rejects.toMatchObject({ code: 'BadInput' });
 });
 
 describe('what is needed of whom', () => {

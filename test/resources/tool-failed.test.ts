@@ -36,6 +36,10 @@ test.each([
     'dpkg: error processing package kubelet (--configure):',
     "a package's own script failed: correct what it reports (kubelet)",
   ],
+  [
+    'W: Failed to fetch http://m.test/InRelease  The following signatures were invalid: EXPKEYSIG 234654DA9A296436',
+    "a repository's key has expired",
+  ],
   ['The following packages have unmet dependencies:', 'wish for versions that fit together'],
   ['E: Failed to fetch http://m.test/x  Could not connect to m.test:80', 'check that the host reaches its package'],
   [

@@ -2,8 +2,10 @@ import { badInput, refused } from '../../errors.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
+import { isDue } from './key-expiry.ts';
+import { type ExpiryState, expiryMark, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
 import { findManager, managerOf, type PackageManager } from './package-manager.ts';
-import { configureRepository } from './repo-apply.ts';
+import { configureRepository, reimportKey } from './repo-apply.ts';
 import { type Layout, layoutOf } from './repo-definition.ts';
 import { checkKey, keyChange } from './repo-key.ts';
 import { rivalry } from './repo-rivals.ts';
@@ -19,13 +21,16 @@ export interface PackageRepoState {
   readonly key: Buffer | undefined;
   /** files of others that describe the same repository otherwise, and what apt says of that; empty = none */
   readonly rivals: string;
+  readonly expiry?: ExpiryState;
 }
 
 /**
  * The host's package manager knows this repository, trusts it by this key alone, and has its metadata. The definition
  * takes effect only after the repository was read and its signature found good, so a bad one never breaks the host's
  * other repositories. Metadata is fetched again only when something here changed or when there is none.
- * @throws Refused on a host whose package manager is not described, and where a file of others describes it otherwise
+ * A key that expires within 30 days is replaced as soon as its URL has an extended copy with the same fingerprint.
+ * @throws Refused when the host's package manager is not described, another file defines the repository differently, the
+ * renewed key has another fingerprint, or the key has expired and was not extended
  */
 export function packageRepo(name: string, options: PackageRepoOptions): Resource<PackageRepoState> {
   checkOptions(name, options);
@@ -37,16 +42,34 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
       mend: `describe the repository under \`${manager === 'apt' ? 'deb' : 'rpm'}\``,
     });
   };
+  const renewal = ({ manager, key, expiry }: PackageRepoState): Renewal =>
+    planRenewal(name, fitting(manager), key, expiry);
+  const probe = repoProbe(layouts);
   return {
     kind: 'packageRepo',
     id: name,
-    probe: repoProbe(layouts),
-    diff: (state) => differences(state, fitting(state.manager)),
-    refuse: (state) => rivalry(`package repository ${name}`, state.rivals),
-    apply: (host, { manager }) => configureRepository(host, name, fitting(manager)),
+    probe,
+    diff: (state) => {
+      const planned = renewal(state);
+      return [...differences(state, fitting(state.manager), planned), ...planned.staleImports.values()];
+    },
+    refuse: (state) => rivalry(`package repository ${name}`, state.rivals) ?? renewal(state).refusal,
+    async apply(host, state) {
+      const [layout, planned] = [fitting(state.manager), renewal(state)];
+      if (differences(state, layout, planned).length > 0) {
+        await configureRepository(host, name, layout, planned.checkedKey);
+      }
+      if (!hasExpiringImport(state)) return;
+      // A key that the host downloaded just now is known only by reading it back.
+      const after = probe.parse((await host.run(probe.script, { what: 'read the keys of rpm' })).stdout);
+      await reimportKey(host, layout, [...renewal(after).staleImports.keys()]);
+    },
     needs: { repository: options },
   };
 }
+
+const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
+  expiry !== undefined && [...expiry.imported.values()].some((keys) => isDue(keys, expiry.now));
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
@@ -60,7 +83,7 @@ function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   for (const each of [deb, rpm]) if (each !== undefined) checkKey(name, each.key);
 }
 
-function differences(state: PackageRepoState, layout: Layout): readonly Change[] {
+function differences(state: PackageRepoState, layout: Layout, renewal: Renewal): readonly Change[] {
   const before = state.definition?.toString();
   const after = layout.definition(layout.keyPath);
   const changes: Change[] = [];
@@ -72,7 +95,7 @@ function differences(state: PackageRepoState, layout: Layout): readonly Change[]
       text: { before: before ?? '', after },
     });
   }
-  changes.push(...keyChange(layout.key, state.key));
+  changes.push(...keyChange(layout.key, state.key), ...renewal.changes);
   if (changes.length === 0 && !state.fetched) changes.push({ path: 'metadata', from: 'never fetched', to: 'current' });
   return changes;
 }
@@ -89,22 +112,24 @@ const repoProbe = ({ apt, dnf }: Layouts): Probe<PackageRepoState> => ({
 emit() { if [ -f "$1" ]; then wc -c <"$1"; cat "$1"; else echo absent; fi; }
 look() { definition=$1 key=$2; shift 2; for each; do [ -s "$each" ] && fetched=yes; done; }
 rivals() { :; }
+expiry() { :; }
 fetched=no definition= key=
 case $manager in
 apt) ${lookAt(apt)} ;;
 dnf) ${lookAt(dnf)} ;;
 esac
-echo "$fetched"; emit "$definition"; emit "$key"; rivals; exit 0`,
+echo "$fetched"; emit "$definition"; emit "$key"; rivals; expiry; exit 0`,
   ),
   parse(out) {
     const cursor = reader(out);
-    return {
+    const state = {
       manager: managerOf(cursor.line()),
       fetched: cursor.line() === 'yes',
       definition: cursor.blob(),
       key: cursor.blob(),
-      rivals: cursor.rest(),
     };
+    const [rivals = '', expiry] = cursor.rest().split(expiryMark);
+    return { ...state, rivals, ...(expiry === undefined ? {} : { expiry: parseExpiry(expiry) }) };
   },
 });
 
@@ -114,6 +139,8 @@ const lookAt = (layout: Layout | undefined): Script =>
     : sh`
 look ${layout.path} ${layout.keyPath} ${layout.metadata}
 rivals() { ${layout.rivals}
+}
+expiry() { ${expiryScript(layout)}
 }`;
 
 interface Reader {

@@ -3,7 +3,8 @@ import type { Writer } from '../contract.ts';
 import { makeFolders } from '../files/labels.ts';
 import { runStaged, type Stages } from '../staged-run.ts';
 import { defineRefresh } from './apt.ts';
-import { toolsOf } from './package-tools.ts';
+import { expiredKeyFix } from './key-expiry.ts';
+import { runTools, toolsOf } from './package-tools.ts';
 import type { Layout } from './repo-definition.ts';
 import { keyText, type RepositoryKey } from './repo-key.ts';
 import { mendOfOutdated, outdatedSignature } from './tool-failed.ts';
@@ -13,7 +14,12 @@ import { mendOfOutdated, outdatedSignature } from './tool-failed.ts';
  * do key and definition go to their places, the definition last: where it stands, metadata has been fetched.
  * @throws CommandFailed; the host's own repositories are then as they were
  */
-export async function configureRepository(host: Writer, name: string, layout: Layout): Promise<void> {
+export async function configureRepository(
+  host: Writer,
+  name: string,
+  layout: Layout,
+  checkedKey?: string,
+): Promise<void> {
   const box = `/var/lib/konverge/repo-${name}`;
   const script = lines(
     sh`
@@ -21,7 +27,7 @@ box=${box}
 rm -rf "$box"; (umask 022; mkdir -p "$box") || exit 70
 trap 'rm -rf "$box"' EXIT
 trap 'exit 143' HUP INT TERM`,
-    fetchKey(layout.key),
+    fetchKey(checkedKey === undefined ? layout.key : { text: checkedKey }),
     layout.manager === 'apt' ? tryApt(box, name, layout) : tryDnf(box, name, layout),
     place(layout),
   );
@@ -57,12 +63,14 @@ const tryApt = (box: string, name: string, layout: Layout): Script =>
     sh`
 printf %s ${layout.definition(`${box}/key.asc`)} >"$box/"${name}.sources && mv "$box/key" "$box/key.asc" || exit 70
 chmod 644 "$box"/*
-refresh -o Dir::Etc::sourcelist=${`${box}/${name}.sources`} -o Dir::Etc::sourceparts=/dev/null -o APT::Get::List-Cleanup=0 || case $said in *${outdatedSignature}*) exit 77 ;; *) exit 75 ;; esac
+refresh -o Dir::Etc::sourcelist=${`${box}/${name}.sources`} -o Dir::Etc::sourceparts=/dev/null -o APT::Get::List-Cleanup=0 || case $said in *${outdatedSignature}*) exit 77 ;; *EXPKEYSIG* | *'Expired on'*) exit 78 ;; *) exit 75 ;; esac
 mv "$box/key.asc" "$box/key"`,
   );
 
 const tryDnf = (box: string, name: string, layout: Layout): Script => sh`
 printf %s ${layout.definition(`${box}/key`)} >"$box/"${name}.repo || exit 70
+# dnf keeps its own copy of the key for repo_gpgcheck, and never updates it.
+rm -rf /var/cache/dnf/${name}-????????????????/pubring /var/cache/libdnf5/${name}-????????????????/pubring
 tool 'dnf makecache' dnf -y --setopt=exit_on_lock=True --refresh --setopt=reposdir="$box" --repo=${name} makecache >&2 || exit 75`;
 
 /** By way of a temp name in the target folder, where new files get that folder's SELinux label. */
@@ -72,6 +80,18 @@ place() {
 }
 printf %s ${layout.definition(layout.keyPath)} >"$box/definition"
 place "$box/key" ${layout.keyPath} && place "$box/definition" ${layout.path} || exit 76`;
+
+/**
+ * Replaces rpm's copies of the key with the key file: `rpm --import` alone does not update a key that rpm already has.
+ * If the run is killed between the two commands, dnf imports the file at the next installation.
+ */
+export async function reimportKey(host: Writer, { keyPath }: Layout, stale: readonly string[]): Promise<void> {
+  if (stale.length === 0) return;
+  const script = sh`
+tool 'rpm --erase' rpm --erase --allmatches ${stale} || fail
+tool 'rpm --import' rpm --import ${keyPath} || fail`;
+  await runTools(host, script, { what: `rpm --import ${keyPath}` });
+}
 
 function stagesOf(name: string, layout: Layout): Stages {
   const from = 'url' in layout.key ? layout.key.url : 'the given text';
@@ -117,6 +137,11 @@ const unread = (name: string, { manager }: Layout): Stages => ({
   77: {
     message: `repository ${name} is signed in a way that this host's apt no longer accepts; nothing was configured`,
     mend: mendOfOutdated,
+    touched: false,
+  },
+  78: {
+    message: `repository ${name}: its key has expired; nothing was configured`,
+    mend: expiredKeyFix,
     touched: false,
   },
 });

@@ -54,6 +54,10 @@ const mends: readonly (readonly [RegExp, string])[] = [
   ],
   [new RegExp(outdatedSignature), mendOfOutdated],
   [
+    /EXPKEYSIG|Expired on \d{4}-/,
+    "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the key of Kubernetes)",
+  ],
+  [
     /Failed to fetch|Cannot download|Could not resolve|Failed to download|Cannot prepare internal mirrorlist/,
     'check that the host reaches its package repositories (name server, proxy, firewall), then run again',
   ],

@@ -1,0 +1,177 @@
+import { type KonvergeError, refused } from '../../errors.ts';
+import { lines, type Script, sh } from '../../sh.ts';
+import type { Change } from '../contract.ts';
+import {
+  describeExpiry,
+  expiredKeyFix,
+  expiryOf,
+  fingerprintsOf,
+  isDue,
+  isExtension,
+  renewalPeriod,
+  unknownFingerprints,
+} from './key-expiry.ts';
+import { armored, type PublicKey, readKeys } from './openpgp.ts';
+import type { Layout } from './repo-definition.ts';
+import { keyChange } from './repo-key.ts';
+
+/** What a host reports about the expiry of a repository's key. */
+export interface ExpiryState {
+  /** the host's clock, which is the one that apt and rpm use; seconds since the epoch */
+  readonly now: number;
+  /** what the key's URL returned, or the error of curl or wget; empty = not fetched */
+  readonly offered: Buffer;
+  /** false for rpm before 4.18, which accepts expired keys (https://github.com/rpm-software-management/rpm/issues/1598) */
+  readonly enforced: boolean;
+  /** the keys in rpm's database, by package name */
+  readonly imported: ReadonlyMap<string, readonly PublicKey[]>;
+}
+
+/**
+ * Exits 0 when a key or subkey in the armored file expires before `limit`. This only spares a valid key the download;
+ * openpgp.ts reads the dates that decide.
+ */
+const expiresBefore = `
+function number(at, size,  n) { for (n = 0; size-- > 0; at++) n = n * 256 + b[at]; return n }
+function sized(at) {
+  if (b[at] < 192) { start = at + 1; return b[at] }
+  if (b[at] == 255) { start = at + 5; return number(at + 1, 4) }
+  start = at + 2; return (b[at] - 192) * 256 + b[at + 1] + 192
+}
+function signature(at,  size, last, len, made, life) {
+  size = b[at] == 6 ? 4 : 2; last = at + 4 + size + number(at + 4, size)
+  for (at += 4 + size; at < last && at < count; at = start + len) {
+    len = sized(at)
+    if (b[start] % 128 == 2) made = number(start + 1, 4)
+    if (b[start] % 128 == 9) life = number(start + 1, 4)
+  }
+  if (life && made >= newest) { newest = made; ends[key] = created + life }
+}
+/^-----BEGIN/ { inside = 1; bits = held = 0; next }
+/^-----END/ { inside = 0 }
+inside && !/^=|:/ {
+  for (i = 1; i <= length($0); i++) {
+    digit = index("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/", substr($0, i, 1))
+    if (!digit) continue
+    held = held * 64 + digit - 1; bits += 6
+    if (bits >= 8) { bits -= 8; unit = bits == 4 ? 16 : bits == 2 ? 4 : 1; b[count++] = int(held / unit); held %= unit }
+  }
+}
+END {
+  for (p = 0; p < count && b[p] >= 128; p = body + total) {
+    if (b[p] >= 192) { tag = b[p] % 64; total = sized(p + 1); body = start }
+    else { tag = int(b[p] / 4) % 16; width = b[p] % 4 == 2 ? 4 : b[p] % 4 + 1; total = number(p + 1, width); body = p + 1 + width }
+    if (tag == 6 || tag == 14) { key++; newest = 0; created = number(body + 1, 4) }
+    if (tag == 2 && b[body] >= 4) signature(body)
+  }
+  for (key in ends) if (ends[key] < limit + 0) exit 0
+  exit 1
+}`;
+
+export const expiryMark = '\n# key expiry\n';
+
+/** A key that is given as text or pinned by its sha256 changes only with the vars. */
+const renewalUrl = ({ key }: Layout): string | undefined =>
+  'url' in key && key.sha256 === undefined ? key.url : undefined;
+
+/** Downloads the key only when the installed one is about to expire, so that `--check` knows whether there is a newer one. */
+export function expiryScript(layout: Layout): Script {
+  const url = renewalUrl(layout);
+  const download = sh`
+if awk -v limit="$((now + ${renewalPeriod}))" ${expiresBefore} ${layout.keyPath} 2>/dev/null; then
+  if command -v curl >/dev/null; then curl -fsSL --connect-timeout 5 --max-time 20 ${url ?? ''}
+  else wget -q -T 10 -t 1 -O - ${url ?? ''} || echo "wget failed (exit $?)"; fi 2>&1 | head -c 1000000 | base64 | tr -d '\n'
+fi`;
+  const rpm = sh`rpm --version; rpm -q gpg-pubkey --qf '# %{NAME}-%{VERSION}-%{RELEASE}\n%{DESCRIPTION}\n'`;
+  return lines(
+    sh`now=$(date +%s); printf '%s%s\n' ${expiryMark} "$now"`,
+    url === undefined ? sh`:` : download,
+    sh`echo`,
+    layout.manager === 'dnf' ? rpm : sh`:`,
+  );
+}
+
+/** Parses what follows `expiryMark`. */
+export function parseExpiry(text: string): ExpiryState {
+  const [head = '', ...packages] = text.split(/^# (?=gpg-pubkey-)/m);
+  const [now = '', offered = '', rpmVersion = ''] = head.split('\n');
+  return {
+    now: Number(now),
+    offered: Buffer.from(offered, 'base64'),
+    enforced: !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion),
+    imported: new Map(packages.map((each) => [each.slice(0, each.indexOf('\n')), readKeys(Buffer.from(each))])),
+  };
+}
+
+/** What a run does about the expiry of a repository's key. */
+export interface Renewal {
+  /** of the key file */
+  readonly changes: readonly Change[];
+  /** the downloaded key, armored, when its fingerprint was checked: install this one rather than download it again */
+  readonly checkedKey?: string;
+  /** rpm's copies of the key that are about to expire and older than the key file, by package name */
+  readonly staleImports: ReadonlyMap<string, Change>;
+  readonly refusal?: KonvergeError;
+}
+
+const nothing: Renewal = { changes: [], staleImports: new Map() };
+
+export function planRenewal(name: string, layout: Layout, file: Buffer | undefined, state?: ExpiryState): Renewal {
+  if (file === undefined || state === undefined) return nothing;
+  const { now } = state;
+  const installed = readKeys(file);
+  const offered = isDue(installed, now) ? readKeys(state.offered) : [];
+  const unknown = unknownFingerprints(installed, offered);
+  if (unknown.length > 0) return { ...nothing, refusal: otherFingerprint(name, layout, installed, unknown, now) };
+  const extended = isExtension(installed, offered, now);
+  const current = extended ? offered : installed;
+  const replaced = keyChange(layout.key, file).length > 0;
+  if (expiryOf(current) <= now && state.enforced && !replaced) {
+    return { ...nothing, refusal: notExtended(name, layout, installed, state) };
+  }
+  const change = (path: string, from: readonly PublicKey[]): Change => ({
+    path,
+    from: describeExpiry(from, now),
+    to: describeExpiry(current, now),
+  });
+  const stale = [...state.imported].filter(([, keys]) => {
+    const same = current.filter(({ fingerprint }) => fingerprintsOf(keys).includes(fingerprint));
+    return isDue(keys, now) && isExtension(keys, same, now);
+  });
+  return {
+    changes: extended ? [change('key', installed)] : [],
+    ...(offered.length > 0 ? { checkedKey: armored(extended ? state.offered : file) } : {}),
+    staleImports: new Map(stale.map(([id, keys]) => [id, change(`rpm ${id}`, keys)])),
+  };
+}
+
+function otherFingerprint(
+  name: string,
+  layout: Layout,
+  installed: readonly PublicKey[],
+  unknown: readonly string[],
+  now: number,
+): KonvergeError {
+  return refused(
+    `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has another fingerprint; the installed key was kept`,
+    {
+      said: `installed: ${fingerprintsOf(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
+      mend: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
+    },
+  );
+}
+
+function notExtended(name: string, layout: Layout, installed: readonly PublicKey[], state: ExpiryState): KonvergeError {
+  const expired = `repository ${name}: its key ${fingerprintsOf(installed).join(', ')} ${describeExpiry(installed, state.now)}`;
+  const url = renewalUrl(layout);
+  if (url === undefined) {
+    return refused(expired, { mend: "get the extended key from the publisher, and update the key's text or sha256" });
+  }
+  if (readKeys(state.offered).length > 0) {
+    return refused(`${expired}, and the copy at ${url} has expired too`, { mend: expiredKeyFix });
+  }
+  return refused(`${expired}, and ${url} did not return a key`, {
+    said: state.offered.toString('utf8', 0, 300).trim(),
+    mend: `open ${url} from the host with curl -v, or ${expiredKeyFix}`,
+  });
+}

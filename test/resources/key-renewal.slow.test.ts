@@ -49,13 +49,13 @@ const options = (key: { url: string; sha256?: string } = { url: url() }) => ({
 const repo = () => packageRepo('kubernetes', { ...options(), rpm: { ...options().rpm, repoGpgcheck: true } });
 const keyPaths = { apt: '/etc/apt/keyrings/kubernetes.asc', dnf: '/etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes' };
 
-/** A host that was configured earlier and holds this key. */
+/** A host that was configured earlier and holds this key. It has no gpg-agent, which dnf would start and leave running. */
 async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<Sandbox> {
   const box = await sandbox();
   await box.inside(
     manager === 'apt'
       ? sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /usr/bin/gpg`
-      : sh`: >/var/lib/dpkg/status; rm -rf /etc/yum.repos.d /var/cache/dnf; mkdir -p /etc/yum.repos.d /etc/dnf; echo '[main]' >/etc/dnf/dnf.conf`,
+      : sh`: >/var/lib/dpkg/status; rm -rf /etc/yum.repos.d /var/cache/dnf /usr/bin/gpg-agent; mkdir -p /etc/yum.repos.d /etc/dnf; echo '[main]' >/etc/dnf/dnf.conf`,
   );
   await publish(keys.expiring);
   await converge('dash', repo(), box);
@@ -161,10 +161,10 @@ cat >/usr/bin/systemctl <<'END'
 # Stub: kubelet.service exists and is enabled.
 printf 'Id=kubelet.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n'
 END`);
-    const node = { ...host('node', '127.0.0.1'), ssh: {}, become: false, local: true };
+    const node = { ...host('node', '127.0.0.1'), ssh: {}, become: { method: 'none' as const }, local: true };
     const world = worldOf([node], async () => ({ host: node, facts: factsOf(node), session: sessionOn('dash', box) }));
     const newer = { url: `file://${folder}/newer.key` };
-    const run = (check = false) => world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check });
+    const run = (dry = false) => world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
     await writeFile(join(folder, 'newer.key'), keys.other);
     await expect(run()).rejects.toThrow('has another fingerprint');
     await writeFile(join(folder, 'newer.key'), keys.extended);

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { describeExpiry, isDue, isExtension } from '../../lib/resources/packages/key-expiry.ts';
 import { expiryMark, expiryScript, parseExpiry } from '../../lib/resources/packages/key-renewal.ts';

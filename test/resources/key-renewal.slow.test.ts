@@ -164,7 +164,8 @@ END`);
     const node = { ...host('node', '127.0.0.1'), ssh: {}, become: { method: 'none' as const }, local: true };
     const world = worldOf([node], async () => ({ host: node, facts: factsOf(node), session: sessionOn('dash', box) }));
     const newer = { url: `file://${folder}/newer.key` };
-    const run = (dry = false) => world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
+    const run = (dry = false) =>
+      world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
     await writeFile(join(folder, 'newer.key'), keys.other);
     await expect(run()).rejects.toThrow('has another fingerprint');
     await writeFile(join(folder, 'newer.key'), keys.extended);

@@ -29,9 +29,10 @@ node3 ansible_host=192.0.2.33
 export const offline = (command: string): string =>
   /konverge bundle .*--for /.test(command) ? `${command} --help` : command;
 
-/** Commands whose input comes from a run on real hosts or from the internet, and the error that they give without it. */
+/** Commands that need a terminal, an earlier run on real hosts or a bundle, and the error that they give without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/ --resume/, /no run of site on this inventory/],
+  [/ --step/, /--step asks before each role/],
   [/ --plan /, /--plan plan\.json cannot be read/],
   [/konverge restore /, /--from \S+ cannot be read/],
   [/konverge bundle .*--verify/, /is no finished bundle/],

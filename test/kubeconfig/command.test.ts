@@ -122,9 +122,9 @@ test('with the first node down, kubectl authenticates to a stub API server with 
   expect(code).toBe(0);
   expect(read(folder, 'real')).toContain('# mine\nusers:\n- name: me\n');
   const args = ['--kubeconfig', join(folder, 'real'), 'get', '--raw', '/'];
-  expect((await promisify(execFile)('kubectl', args, { env: { PATH: process.env['PATH'] } })).stdout).toBe(
-    'authenticated',
-  );
+  expect(
+    (await promisify(execFile)('kubectl', args, { env: { PATH: process.env['PATH'], HOME: folder } })).stdout,
+  ).toBe('authenticated');
 });
 
 test('git ignores the file in an existing repository, and a tracked file is refused', async () => {

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     // The type tests in test/types are checked by `npm run types`.
     include: ['test/**/*.test.ts'],
-    exclude: ['test/lab/**', 'test/bench/**', 'node_modules'],
+    exclude: ['test/lab/**', 'test/bench/**', 'test/compat/projects/**', 'node_modules'],
     globalSetup: ['test/machine.ts', 'test/built.ts'],
     // Half of the files take less time than to start a worker: files share workers and what they have loaded.
     isolate: false,

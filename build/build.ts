@@ -100,10 +100,25 @@ function door(folder: string, names: readonly string[]): void {
   writeFileSync(path, `import { load } from '${loader}';\nexport const { ${list} } = await load('${folder}');\n`);
 }
 
+/** The deprecated entry points are separate modules, so that each prints its note only when it is imported. */
+async function deprecatedEntries(): Promise<void> {
+  await build({
+    entryPoints: ['lib/compat/entries/*.ts'],
+    absWorkingDir: root,
+    outdir: join(dist, 'compat'),
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    platform: 'node',
+    target: 'node20',
+  });
+}
+
 async function make(): Promise<void> {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(join(dist, 'roles'), { recursive: true });
   compile('build/load.ts', 'load.js');
+  await deprecatedEntries();
   await bundle();
   const file = join(dist, 'built.cjs');
   const built = runBuilt(new Script(readFileSync(file, 'latin1')), file);

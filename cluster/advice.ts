@@ -1,3 +1,4 @@
+import { pluginName } from '../lib/compat/calico-enabled.ts';
 import type { HostView, Problem } from '../lib/index.ts';
 import { servesBundle } from './bundle-host.ts';
 import type { ClusterVars } from './schema.ts';
@@ -45,9 +46,11 @@ const table: readonly Advice[] = [
   },
   {
     path: ['calico', 'typhaReplicas'],
-    hint: ({ network, calico: { variant, typhaReplicas } }, hosts) =>
+    hint: ({ network, calico: { enabled, variant, typhaReplicas } }, hosts) =>
       when(
-        network.plugin === 'calico' && variant === 'typha' && typhaReplicas < typhas(hosts),
+        pluginName({ network, calico: { enabled } }) === 'calico' &&
+          variant === 'typha' &&
+          typhaReplicas < typhas(hosts),
         `${typhaReplicas} Typha for ${hosts} hosts: where one fails, the others are overrun`,
       ),
     mend: 'take 3, and one more for each 200 hosts',

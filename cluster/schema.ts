@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { type PluginChoice, pluginName } from '../lib/compat/calico-enabled.ts';
 import { fields } from '../lib/index.ts';
 import { kubeadmSettings } from '../lib/kubernetes/index.ts';
 import { backupSettings } from '../roles/backup/index.ts';
@@ -83,7 +84,7 @@ export const saysOfKubelets = ({ vars: { kubeadm } }: Configured): boolean =>
   Object.keys({ ...kubeadm.kubelet, ...kubeadm.kubeletExtraArgs }).length > 0;
 export const certifiesKubelets = ({ vars }: Configured): boolean => vars.kubeadm.kubelet['serverTLSBootstrap'] === true;
 
-type Networked = { readonly vars: Pick<ClusterVars, 'network'> };
+type Networked = { readonly vars: PluginChoice };
 
 /** For conditions of steps: which network plugin a host's cluster has. */
-export const hasNetwork = ({ vars }: Networked): boolean => vars.network.plugin !== 'none';
+export const hasNetwork = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';

@@ -31,9 +31,10 @@ export { main } from './command/main.ts';
 export { withFlags } from './command/own-flags.ts';
 export { printMain } from './command/print-main.ts';
 export { secretsMain } from './command/secrets/main.ts';
+export { badInput } from './compat/faults.ts';
+export { mountPoint } from './compat/mount-point.ts';
 export {
   asKonvergeError,
-  badInput,
   type Details,
   type Fault,
   isOfTheHost,

@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import { wanted } from '../downloads.ts';
 import type { ClusterVars } from '../schema.ts';
@@ -9,7 +10,7 @@ export const checksums: ClusterCheck = (hosts) =>
   hosts.flatMap(({ name: host, vars }) => {
     const files = wanted(vars).map((name) => unknown(name, checksumKey(name, vars), vars, 'a release'));
     const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
-    const calico = vars.network.plugin === 'calico' ? [unknown('calico', manifest, vars, 'a manifest')] : [];
+    const calico = pluginName(vars) === 'calico' ? [unknown('calico', manifest, vars, 'a manifest')] : [];
     return [...files, ...calico].flatMap((problem) => (problem === undefined ? [] : [{ ...problem, host }]));
   });
 

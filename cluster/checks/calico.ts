@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import { calicoSettings } from '../../roles/calico/index.ts';
 import { isNode } from '../etcd.ts';
@@ -10,7 +11,7 @@ const { typhaReplicas: defaultTyphaReplicas } = calicoSettings.parse({});
 export const calico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = hosts[0]?.vars;
-  if (vars === undefined || vars.network.plugin !== 'calico') return [];
+  if (vars === undefined || pluginName(vars) !== 'calico') return [];
   const { variant, typhaReplicas } = vars.calico;
   const problems: Problem[] = [];
   if (variant === 'typha' && typhaReplicas > Math.max(hosts.length, defaultTyphaReplicas)) {

@@ -1,16 +1,23 @@
+import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
 import type { Problem } from '../../lib/index.ts';
 import { ownFlags } from '../own-flags.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 /** No flag and no field that is given freely overrules what the rest of the cluster was told. */
 export const freeFlags: ClusterCheck = (hosts) =>
-  hosts.flatMap(({ name: host, vars: { kubeadm } }) =>
+  hosts.flatMap(({ name: host, vars }) =>
     [...ownFlags].flatMap(([name, table]) =>
       Object.entries(table).flatMap(([flag, { why, mend, unless }]): readonly Problem[] => {
         const way = flag.split('.');
-        const value = valueAt(kubeadm[name], way);
+        const value = valueAt(vars.kubeadm[name], way);
         if (value === undefined || unless?.(value) === true) return [];
-        return [{ path: ['kubeadm', name, ...way], host, message: why, mend }];
+        const path = ['kubeadm', name, ...way];
+        const note = toleratedFlag(`${name}.${flag}`, value, vars);
+        return [
+          note === undefined
+            ? { path, host, message: why, mend }
+            : { path, host, message: note, mend, severity: 'note' },
+        ];
       }),
     ),
   );

@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   buildkitMisfit,
@@ -14,13 +15,13 @@ import type { ClusterCheck } from './cluster-host.ts';
 export const releases: ClusterCheck = (hosts) =>
   hosts.flatMap(({ name: host, vars }) => misfits(vars).map((problem) => ({ ...problem, host })));
 
-function misfits({ versions, cluster, network, buildkit }: ClusterVars): readonly Problem[] {
+function misfits({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
   return [
     ...kubernetesMisfit(versions),
     ...containerdMisfit(versions),
     ...crictlMisfit(versions),
     ...(cluster.etcd === 'external' ? etcdMisfit(versions) : []),
-    ...(network.plugin === 'calico' ? calicoMisfit(versions) : []),
+    ...(pluginName({ network, calico }) === 'calico' ? calicoMisfit(versions) : []),
     ...(buildkit.enabled ? buildkitMisfit(versions) : []),
   ].map(({ of, message, mend, note }) => ({
     path: ['versions', of],

@@ -1,3 +1,4 @@
+import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Step } from '../../lib/index.ts';
 import { calico } from './calico.ts';
 import { manifest } from './manifest.ts';
@@ -8,14 +9,10 @@ const none = { name: 'none', ports: () => [], ready: () => ({}) } as const satis
 /** What `network.plugin` can be. */
 export const plugins = [calico, manifest, none] as const;
 
-interface Named {
-  readonly network: { readonly plugin: string };
-}
-
-export const networkPlugin = ({ network }: Named): NetworkPlugin =>
-  plugins.find(({ name }) => name === network.plugin) ?? none;
+export const networkPlugin = (vars: PluginChoice): NetworkPlugin =>
+  plugins.find(({ name }) => name === pluginName(vars)) ?? none;
 
 /** Installs the plugin that a host's vars name. */
-export const networkSteps: readonly Step<NetworkVars & Named>[] = plugins.flatMap((plugin: NetworkPlugin) =>
+export const networkSteps: readonly Step<NetworkVars & PluginChoice>[] = plugins.flatMap((plugin: NetworkPlugin) =>
   plugin.install === undefined ? [] : [plugin.install.when(({ vars }) => networkPlugin(vars) === plugin)],
 );

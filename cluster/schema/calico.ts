@@ -1,10 +1,11 @@
 import type { z } from 'zod';
+import { calicoEnabled } from '../../lib/compat/calico-enabled.ts';
 import { fields } from '../../lib/index.ts';
 import { calicoSettings } from '../../roles/calico/index.ts';
 
 export const calico = calicoSettings
   .extend({
-    enabled: fields.movedTo('network.plugin: none'),
+    enabled: calicoEnabled,
     timeout: fields.seconds.default(600).describe('seconds until Calico runs on every host'),
   })
   .prefault({});

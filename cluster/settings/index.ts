@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostSet, HostView } from '../../lib/index.ts';
 import { externalEtcd, isExternal } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
@@ -59,7 +60,7 @@ function verifyOf({ vars }: Host, etcd: HostSet<ClusterVars>) {
     ...vars.verify,
     ...endpointOf(vars),
     version: vars.versions.kubernetes,
-    network: vars.network.plugin !== 'none',
+    network: pluginName(vars) !== 'none',
     ...(external === undefined ? {} : { externalEtcd: external }),
   };
 }

@@ -1,3 +1,4 @@
+import { guardedSeen, refuseOlderApply } from '../compat/apply-form.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, Outcome, Seen } from '../resources/contract.ts';
@@ -16,6 +17,7 @@ export async function ensureAll(bench: Bench, resources: readonly AnyResource[])
   bench.pause();
   const seen: Seen = { changed: (resource) => bench.changed.has(resource) };
   const states = await statesOf(bench, resources);
+  for (const [i, resource] of resources.entries()) refuseOlderApply(resource, { state: states[i] });
   for (const [i, resource] of resources.entries()) refuseOn(bench, resource, states[i]);
   const outcomes: Outcome<unknown>[] = [];
   for (const [i, resource] of resources.entries()) {
@@ -101,7 +103,7 @@ async function applyOnce(
 ): Promise<Applied> {
   const writer = writerFor(bench, again);
   try {
-    const out = await resource.apply(writer, state, seen);
+    const out = await resource.apply(writer, state, guardedSeen(resource, seen, state));
     const states = writer.states() ?? (await probeAgain(bench, again));
     const outcome = resource.gate === true ? unchanged : ({ status: 'changed', out } as const);
     return { outcome, states, said: writer.said() };

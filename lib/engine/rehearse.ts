@@ -1,3 +1,4 @@
+import { refuseOlderApply } from '../compat/apply-form.ts';
 import { asKonvergeError, badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, PreparedStep, Reach, Step } from '../play/role.ts';
@@ -105,6 +106,7 @@ function ensureInto(
     const by = callerOf(ensure);
     return underWay.track({ kind: 'ensure', host: host.name, by }, async () => {
       refuseTwins(wished);
+      for (const resource of wished) refuseOlderApply(resource);
       resources.push(...wished);
       // As a real one it takes its time, so that a missing await shows.
       await ownTurn();

@@ -1,3 +1,4 @@
+import { type InventoryInput, missingFolder } from '../compat/inventory.ts';
 import { badInput } from '../errors.ts';
 import { didYouMean } from '../suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory } from './types.ts';
@@ -8,7 +9,7 @@ export const staying = <H extends Pick<HostView, 'state'>>(hosts: readonly H[]):
 
 /** The loaded inventory by the names that a playbook uses; a group of `optional` that is not there is empty. */
 export function clusterOf<G extends string, V>(
-  inventory: Inventory<G, V>,
+  inventory: InventoryInput<G, V>,
   optional: readonly NoInfer<G>[] = [],
 ): Cluster<G, V> {
   const hosts = staying(inventory.hosts);
@@ -20,7 +21,7 @@ export function clusterOf<G extends string, V>(
     },
     all: hostSet(hosts),
     leaving: hostSet(inventory.hosts.filter(({ state }) => state === 'leaving')),
-    folder: inventory.folder,
+    folder: inventory.folder ?? missingFolder(),
   };
 }
 
@@ -37,7 +38,7 @@ export function hostSet<V>(hosts: readonly HostView<V>[]): HostSet<V> {
   };
 }
 
-function membersOf<G extends string>({ groups }: Inventory<G>, name: G): readonly string[] {
+function membersOf<G extends string>({ groups }: Pick<Inventory<G>, 'groups'>, name: G): readonly string[] {
   const members = groups.get(name);
   if (members !== undefined) return members;
   const near = didYouMean(name, groups.keys());

@@ -1,3 +1,4 @@
+import { missingFix } from '../compat/faults.ts';
 import type { LoadedHost } from './load-host.ts';
 import type { LocatedNote, LocatedProblem } from './located-problem.ts';
 import type { Places } from './places.ts';
@@ -15,7 +16,7 @@ export function crossCheck<V>(
   for (const each of vars.check(loaded.map(({ host }) => host))) {
     const { path, message, host } = each;
     const located = { origin: placeOf(each, loaded, places), path, message, ...(host === undefined ? {} : { host }) };
-    if (each.severity === undefined) problems.push({ ...located, mend: each.mend });
+    if (each.severity === undefined) problems.push({ ...located, mend: each.mend ?? missingFix() });
     else notes.push(each.mend === undefined ? located : { ...located, mend: each.mend });
   }
   return { problems, notes };

@@ -78,15 +78,15 @@ export interface VarsSource<V> {
 }
 
 /** A problem with the place it can be mended at: `path` is the vars path, [] = the inventory itself. */
-export type Problem = {
+export interface Problem {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly host?: string;
-} & (
-  | { readonly severity?: 'note'; readonly mend: string }
-  /** worth telling the operator, but no reason to stop: there may be nothing to mend */
-  | { readonly severity: 'note'; readonly mend?: string }
-);
+  /** `note`: worth telling the operator, but no reason to stop */
+  readonly severity?: 'note';
+  /** the fix, in the imperative mood; leaving it out is deprecated except in a note */
+  readonly mend?: string;
+}
 
 /** What `defineInventory` returns and hosts.ts exports as `inventory`. */
 export interface InventoryDefinition<G extends string = string, V = unknown> {

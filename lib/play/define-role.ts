@@ -1,4 +1,5 @@
 import type { ZodType, z } from 'zod';
+import { asFault } from '../compat/faults.ts';
 import { badInput, type Fault, type KonvergeError, type Place } from '../errors.ts';
 import type { LocatedProblem } from '../inventory/located-problem.ts';
 import { schemaProblems } from '../inventory/schema-problem.ts';
@@ -60,7 +61,7 @@ function prepare<S extends ZodType>(
     throw refusal(found.map(named), { host: host.name, role: name });
   }
   const vars = parsed.data;
-  const faults = definition.refuse?.(vars, host, inventory) ?? [];
+  const faults = (definition.refuse?.(vars, host, inventory) ?? []).map((fault) => asFault(name, fault));
   if (faults.length > 0) throw refusal(faults, { host: host.name, role: name });
   return { vars, run: (context: Context) => definition.run(context, vars) };
 }

@@ -50,8 +50,8 @@ export interface RoleDefinition<S extends ZodType> {
   /** `import.meta.dirname`: where templates/ is looked up. Only needed with templates. */
   readonly dir?: string;
   readonly vars: S;
-  /** What is wrong with these vars beyond their schema; said before the first connection. */
-  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Fault[];
+  /** What is wrong with these vars beyond their schema; reported before the first connection. Strings are deprecated. */
+  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly (Fault | string)[];
   readonly run: (context: Context, vars: Output<S>) => Promise<void>;
 }
 

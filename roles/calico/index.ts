@@ -1,3 +1,4 @@
+import { withVariant } from '../../lib/compat/calico.ts';
 import { defineRole } from '../../lib/index.ts';
 import { installCalico } from './install.ts';
 import { typhaReplicasFor } from './typha.ts';
@@ -10,7 +11,7 @@ import { calicoVars, defaultTyphaReplicas } from './vars.ts';
  */
 export const calico = defineRole({
   name: 'calico',
-  vars: calicoVars,
+  vars: calicoVars.overwrite(withVariant),
   refuse: ({ source, variant, encapsulation, mode, typhaReplicas }, _host, inventory) => [
     ...source.urls
       .filter((url) => /\/(master|main|blob)\//.test(url))

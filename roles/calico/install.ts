@@ -1,5 +1,7 @@
+import { waitIfLegacy } from '../../lib/compat/calico.ts';
 import { type Context, download } from '../../lib/index.ts';
 import { apiOf, applyFromOne, ownFolder } from '../../lib/kubernetes/index.ts';
+import { calicoWorkloads } from './network.ts';
 import { calicoObjects } from './objects.ts';
 import { poolsOf } from './pools.ts';
 import type { CalicoVars } from './vars.ts';
@@ -18,7 +20,9 @@ export async function installCalico(context: Context, vars: CalicoVars): Promise
     sha256: vars.source.sha256,
     objects: (documents) => calicoObjects(documents, vars),
   });
-  if (done) await comparePools(context, vars);
+  if (!done) return;
+  await waitIfLegacy(context, vars, calicoWorkloads(vars), apiOf(context.host, vars));
+  await comparePools(context, vars);
 }
 
 async function comparePools(context: Context, vars: CalicoVars): Promise<void> {

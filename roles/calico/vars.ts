@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { legacyCalicoVars } from '../../lib/compat/calico.ts';
 import { fields } from '../../lib/index.ts';
 import { clusterShape } from '../../lib/kubernetes/index.ts';
 
@@ -37,6 +38,7 @@ export const calicoVars = calicoSettings.extend({
   nodeGroups: z.array(z.string()).optional().describe('the groups whose hosts are nodes; default: every host is one'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
+  ...legacyCalicoVars,
 });
 
 export type CalicoVars = z.output<typeof calicoVars>;

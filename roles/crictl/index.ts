@@ -7,14 +7,14 @@ export const crictl = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
   vars: crictlVars,
-  async run({ facts, ensure, template }, { source, timeout }) {
+  async run({ facts, ensure, template }, { source, timeout, socket = criSocket }) {
     await ensure(
       archive('/usr/local/bin', {
         name: 'crictl',
         ...sourceFor(facts, 'crictl', source),
         members: { crictl: 'crictl' },
       }),
-      file('/etc/crictl.yaml', { content: template('crictl.yaml.ejs', { socket: criSocket, timeout }) }),
+      file('/etc/crictl.yaml', { content: template('crictl.yaml.ejs', { socket, timeout }) }),
     );
   },
 });

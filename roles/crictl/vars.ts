@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { legacyCrictlVars } from '../../lib/compat/runtime-vars.ts';
 import { artifact } from '../../lib/index.ts';
 
 export const crictlSettings = z.strictObject({
@@ -7,4 +8,5 @@ export const crictlSettings = z.strictObject({
 
 export const crictlVars = crictlSettings.extend({
   source: artifact.describe('crictl-vVERSION-linux-ARCH.tar.gz of a release'),
+  ...legacyCrictlVars,
 });

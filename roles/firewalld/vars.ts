@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { legacyFirewalldVars } from '../../lib/compat/ports.ts';
 import { fields } from '../../lib/index.ts';
 import { portSchema } from '../../lib/kubernetes/index.ts';
 
@@ -18,6 +19,7 @@ export const firewalldVars = firewalldSettings.extend({
     .optional()
     .describe('the network of the hosts: what only they ask of each other is open to it; needed for `rules`'),
   podSubnet: fields.network.optional().describe('traffic from these addresses is let through; needed for `rules`'),
+  ...legacyFirewalldVars,
 });
 
 export type FirewallVars = z.output<typeof firewalldVars>;

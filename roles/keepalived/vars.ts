@@ -34,7 +34,7 @@ export const keepalivedVars = keepalivedSettings.extend({
     .array(z.strictObject({ name: z.string(), address: fields.address, priority }))
     .min(1)
     .describe('every host that may hold the address, this one included; priorities differ'),
-  livenessUrl: z.url().describe('answers with 200 while haproxy lives'),
+  livenessUrl: z.url().default('http://127.0.0.1:8404/alive').describe('answers with 200 while haproxy lives'),
 });
 
 export type KeepalivedVars = z.output<typeof keepalivedVars>;

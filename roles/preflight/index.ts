@@ -1,3 +1,4 @@
+import { withPreflightPorts } from '../../lib/compat/ports.ts';
 import { defineRole } from '../../lib/index.ts';
 import { refuse } from './complaint.ts';
 import { identityComplaints, namesakes, type Other } from './identity.ts';
@@ -13,7 +14,7 @@ import { witness } from './witness.ts';
 /** Changes nothing. Refuses a host that would harm a cluster or fail in it, with everything that is wrong at once. */
 export const preflight = defineRole({
   name: 'preflight',
-  vars: preflightVars,
+  vars: preflightVars.overwrite(withPreflightPorts),
   async run(context, vars) {
     const { host, facts, note } = context;
     const asked = vars.controlPlane ? vars.vip : undefined;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { legacyPreflightVars } from '../../lib/compat/ports.ts';
 import { fields } from '../../lib/index.ts';
 import { portSchema } from '../../lib/kubernetes/index.ts';
 
@@ -38,4 +39,5 @@ export const preflightVars = preflightSettings.extend({
   serviceSubnet: z.string().describe('CIDR; the same'),
   vip: fields.address.optional().describe('must be free, or held by a host of the inventory'),
   vipInterface: z.string().optional().describe("where keepalived puts it; default: where the host's address is"),
+  ...legacyPreflightVars,
 });

@@ -62,7 +62,6 @@ export const flagMistakes: readonly Mistake[] = [
   flag('etcdExtraArgs', 'listen-client-urls', 'https://0.0.0.0:2379', oneEach, 'leave it out'),
   flag('etcdExtraArgs', 'listen-metrics-urls', 'http://0.0.0.0:9', "kubeadm's probes ask port 2381", 'keep port 2381'),
   flag('kubeletExtraArgs', 'node-ip', '10.0.0.1', 'it is the address of the host', 'write address in hosts.ts'),
-  flag('kubeletExtraArgs', 'pod-infra-container-image', 'pause:1', 'versions.pause says it', 'write versions.pause'),
   flag(
     'kubeletExtraArgs',
     'container-runtime-endpoint',

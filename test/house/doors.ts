@@ -56,6 +56,8 @@ export function offence(file: string, target: string): string | undefined {
   const from = roomOf(file);
   if (target.startsWith('node:') || !/\.(ts|json)$/.test(target)) return packageOffence(from, target);
   const to = roomOf(target);
+  // Deprecated forms hook into every layer; the cycle check still applies to them.
+  if (from === 'lib/compat' || to === 'lib/compat') return undefined;
   if (from === to) return from === 'roles' ? roleOffence(file, target) : undefined;
   if (!(below[from] ?? []).includes(to)) return `${from} never imports ${to}`;
   const isOutside = !from.startsWith('lib') || from === 'lib/kubernetes';

@@ -15,9 +15,9 @@ const camelCase = (role: string): string => role.replaceAll(/-(\w)/g, (_, letter
 /** The names in a schema that is a map of settings, whatever is wrapped around it. */
 function namesIn(schema: ZodType): readonly string[] {
   const { properties } = z
-    .looseObject({ properties: z.record(z.string(), z.unknown()).optional() })
+    .looseObject({ properties: z.record(z.string(), z.looseObject({ deprecated: z.boolean().optional() })).optional() })
     .parse(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
-  return Object.keys(properties ?? {});
+  return Object.entries(properties ?? {}).flatMap(([name, { deprecated }]) => (deprecated === true ? [] : [name]));
 }
 
 const vars: Readonly<Record<string, ZodType>> = clusterVars.shape;

@@ -5,6 +5,7 @@ interface Shape {
   readonly type?: string | readonly string[] | undefined;
   readonly format?: string | undefined;
   readonly description?: string | undefined;
+  readonly deprecated?: boolean | undefined;
   readonly default?: unknown;
   readonly const?: unknown;
   readonly enum?: readonly unknown[] | undefined;
@@ -28,6 +29,7 @@ const shape: ZodType<Shape> = z.looseObject({
   type: z.union([z.string(), z.array(z.string())]).optional(),
   format: z.string().optional(),
   description: z.string().optional(),
+  deprecated: z.boolean().optional(),
   default: z.unknown().optional(),
   const: z.unknown().optional(),
   enum: z.array(z.unknown()).optional(),
@@ -64,7 +66,7 @@ export function varsTable(schema: ZodType): string {
 
 /** The vars below `path`, each followed by its own parts: fields, `[]` of a list, `*` for the keys of a map. */
 function rowsOf(path: string, of: Shape): readonly Row[] {
-  const fields = Object.entries(of.properties ?? {});
+  const fields = Object.entries(of.properties ?? {}).filter(([, field]) => field.deprecated !== true);
   const taken = new Set<string>();
   return fields.flatMap(([key, field], at) => {
     if (taken.has(key)) return [];

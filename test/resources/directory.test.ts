@@ -78,7 +78,7 @@ describe.each(shells)('directory, under %s', (shell) => {
 it.each(['/', '/etc', '/etc/', '/usr', '/usr/local/bin', '/var', '/var/lib', '/home', '/tmp', '/opt', '/root'])(
   'never one of the system: %s',
   (path) => {
-    expect(() => directory(path)).toThrow("is the system's");
+    expect(() => directory(path, { owner: 'root' })).toThrow("is the system's");
     expect(() => directory(path, { mode: 0o700 })).toThrow("is the system's");
   },
 );

@@ -9,7 +9,7 @@ export type WriteFlags = (flags: Readonly<Record<string, string>>) => unknown;
 export function nodeRegistration(settings: ClusterSettings, machine: Machine, write: WriteFlags): KubeadmDocument {
   return {
     name: machine.name,
-    criSocket,
+    criSocket: settings.criSocket ?? criSocket,
     kubeletExtraArgs: write(kubeletFlags(settings, machine)),
     // Absent and null mean "kubeadm's own taints", [] means "none": say only what is meant.
     ...(settings.taints === undefined ? {} : { taints: settings.taints }),

@@ -108,7 +108,7 @@ ${beforeInit ? authoritiesKept : sh`remove_tree ${keptPki}`}
 : >${resetMark}
 [ ! -d ${manifests} ] || find ${manifests} -mindepth 1 -maxdepth 1 ${notOwn} -exec mv -f {} ${aside}/ ';'
 log=$(mktemp /run/konverge-reset.XXXXXX)
-kubeadm reset --force --cri-socket ${criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
+kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
   tail -n 40 "$log" >&2
   rm -f "$log"
   exit 1

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../index.ts';
 import { etcdData } from '../paths.ts';
 
@@ -104,7 +105,9 @@ export const clusterShape = {
       external: externalEtcdSchema
         .optional()
         .describe('an etcd that runs by itself; the other fields then mean nothing'),
+      ...legacyEtcdVars,
     })
+    .overwrite(withEtcdImage)
     .prefault({})
     .describe('the etcd member that runs beside each API server, or where else etcd is'),
   dns: image.describe('where CoreDNS comes from, when not from imageRepository'),
@@ -118,6 +121,7 @@ export const clusterShape = {
     .default('controlPlane')
     .describe('group of the inventory that holds the control planes'),
   timeout,
+  ...legacyKubeadmVars,
 };
 
 const clusterSchema = z.strictObject(clusterShape);

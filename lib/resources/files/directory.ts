@@ -1,3 +1,4 @@
+import { systemDirectory } from '../../compat/system-directory.ts';
 import { badInput } from '../../errors.ts';
 import { sh } from '../../sh.ts';
 import { systemFolders } from '../../system-folders.ts';
@@ -15,17 +16,18 @@ export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonl
  * A directory with this mode (default 0755) and owner (default root:root), not its contents; missing parents are made,
  * 0755. A symlink that leads to a directory is that directory: data folders are often moved to another disk this way.
  * Anything else at the path is refused, and so is a link to a folder of the system.
- * @throws BadInput for a folder of the system (`/etc`, `/var/lib`): others rely on its owner and mode
+ * @throws BadInput for a mode or owner on a folder of the system (`/etc`, `/var/lib`): others rely on its owner and mode
  */
 export function directory(path: string, options: OwnershipOptions = {}): Resource<DirectoryState> {
   const at = absolutePath('directory', path);
-  if (systemFolders.has(at)) {
+  const isSystem = systemFolders.has(at);
+  if (isSystem && Object.values(options).some((value) => value !== undefined)) {
     throw badInput(`directory ${path}: this folder is the system's, and so are its owner and mode`, {
       mend: 'name a folder below it',
     });
   }
   const wish = ownership(options, 0o755);
-  return {
+  const resource: Resource<DirectoryState> = {
     kind: 'directory',
     id: path,
     probe: {
@@ -54,6 +56,7 @@ ${own(wish, sh`"$p/."`)} || exit 74`;
       await runStaged(host, script, stagesOf(at), { what: `make directory ${at}` });
     },
   };
+  return isSystem ? systemDirectory(at, resource) : resource;
 }
 
 const stagesOf = (path: string): Stages => ({

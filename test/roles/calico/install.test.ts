@@ -26,9 +26,10 @@ interface Scene {
   readonly text?: string;
   readonly pools?: string;
   readonly check?: boolean;
+  readonly vars?: Partial<Parameters<typeof calico>[0]>;
 }
 
-async function run(on: string, { hosts, text: found = text, pools = '', check = false }: Scene) {
+async function run(on: string, { hosts, text: found = text, pools = '', check = false, vars }: Scene) {
   const made = world({
     hosts: inventory,
     answer(name, script) {
@@ -39,7 +40,7 @@ async function run(on: string, { hosts, text: found = text, pools = '', check = 
       return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? found : 'no';
     },
   });
-  return made.run(calico(given), on, { check });
+  return made.run(calico({ ...given, ...vars }), on, { check });
 }
 
 const up = { mn01: hostSays.controlPlane, mn02: hostSays.controlPlane, mn03: hostSays.controlPlane };
@@ -59,6 +60,15 @@ test('definitions first, then the rest', async () => {
   expect(done.deeds[1]?.changes).toHaveLength(definitions.length);
   expect(done.deeds[3]?.changes).toHaveLength(kinds.length - definitions.length);
   expect(done.notes).toEqual([]);
+});
+
+test('with the deprecated kubernetesVersion it waits for the rollout', async () => {
+  const vars = { kubernetesVersion: '1.29.6' };
+  const typha = (await run('mn01', { hosts: up, vars })).said();
+  expect(typha.at(-1)).toMatch(/gate .*calico-node.*calico-typha.*coredns/);
+  const source = { ...given.source, urls: ['https://example.com/v3.28.0/calico.yaml'] };
+  const plain = (await run('mn01', { hosts: up, vars: { ...vars, source } })).said();
+  expect(plain.at(-1)).toMatch(/gate .*calico-node, \S*coredns/);
 });
 
 test('the others keep the manifest; the first healthy one acts', async () => {

@@ -1,0 +1,36 @@
+import { z } from 'zod';
+import type { Context } from '../index.ts';
+import { type ApiServer, rolledOut } from '../kubernetes/index.ts';
+import { deprecatedVar } from './deprecation.ts';
+
+const what = 'giving kubernetesVersion or timeout to role calico';
+const fix = 'delete them, set variant, and add the role networkReady after it to wait for the network';
+
+/** `kubernetesVersion` was required while the role waited for the rollout, so it identifies callers that rely on the wait. */
+export const legacyCalicoVars = {
+  kubernetesVersion: deprecatedVar(z.string(), what, fix).optional(),
+  timeout: deprecatedVar(z.int().positive(), what, fix).optional(),
+};
+
+type LegacyVars = z.output<z.ZodObject<typeof legacyCalicoVars>>;
+
+const isLegacy = (vars: LegacyVars): boolean => vars.kubernetesVersion !== undefined || vars.timeout !== undefined;
+
+/** These callers have no `variant`: the file name of the manifest says whether it has Typha. */
+export function withVariant<T extends LegacyVars & { readonly source: { readonly urls: readonly string[] } }>(
+  vars: T,
+): T {
+  const isPlain = isLegacy(vars) && !vars.source.urls.some((url) => /typha[^/]*$/.test(url));
+  return isPlain ? { ...vars, variant: 'plain' } : vars;
+}
+
+export async function waitIfLegacy(
+  { ensure }: Context,
+  vars: LegacyVars,
+  workloads: readonly string[],
+  api: ApiServer,
+): Promise<void> {
+  if (!isLegacy(vars)) return;
+  const mend = 'run `kubectl -n kube-system get pods -o wide`, then `describe` and `logs` for pods that are not Ready';
+  await ensure(rolledOut({ namespace: 'kube-system', workloads, seconds: vars.timeout ?? 600, mend }, api));
+}

@@ -1,0 +1,20 @@
+import type { ZodType } from 'zod';
+
+const printed = new Set<string>();
+
+/** Prints a deprecation note to stderr, once per process. Node's `--no-deprecation` and `--throw-deprecation` apply. */
+export function deprecated(what: string, fix: string): void {
+  const text = `konverge: ${what} is deprecated: ${fix}`;
+  if (printed.has(text)) return;
+  printed.add(text);
+  process.emitWarning(text, 'DeprecationWarning');
+}
+
+/** A var that prints a deprecation note when it is given. The generated var tables leave it out. */
+export const deprecatedVar = <S extends ZodType>(schema: S, what: string, fix: string): S =>
+  schema
+    .overwrite((value) => {
+      deprecated(what, fix);
+      return value;
+    })
+    .meta({ deprecated: true, description: `deprecated: ${fix}` });

@@ -1,0 +1,175 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
+import { hasNetwork } from '../../cluster/index.ts';
+import { networkPlugin } from '../../cluster/network/index.ts';
+import { deprecated } from '../../lib/compat/deprecation.ts';
+import type { Bench } from '../../lib/engine/bench.ts';
+import { ensureAll } from '../../lib/engine/ensure.ts';
+import { type AnyResource, badInput, clusterOf, defineRole, directory, sh } from '../../lib/index.ts';
+import { clusterShape, initConfig } from '../../lib/kubernetes/index.ts';
+import { contentOf, host, planOf, titles } from '../../lib/testing/index.ts';
+import { crictl } from '../../roles/crictl/index.ts';
+import { firewalld } from '../../roles/firewalld/index.ts';
+import { preflight } from '../../roles/preflight/index.ts';
+import { baseVars, failureOf, load } from '../inventory/base-vars.ts';
+import { nothingChanged, probeOn } from '../resources/harness.ts';
+import { shellSession } from '../run/shell-session.ts';
+
+const subnets = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' };
+const withVars = (text: string) => load({ files: { 'all.yaml': baseVars.replace(/^calico:\n.*\n/m, '') + text } });
+
+test('a note is printed once, with the new form', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  deprecated('a()', 'call b()');
+  deprecated('a()', 'call b()');
+  expect(warn.mock.calls).toEqual([['konverge: a() is deprecated: call b()', 'DeprecationWarning']]);
+});
+
+test.each([
+  ['', 'calico', true],
+  ['calico: { enabled: true }\n', 'calico', true],
+  ['calico: { enabled: false }\n', 'none', false],
+  ['calico: { enabled: true }\nnetwork: { plugin: none }\n', 'none', true],
+])('%j selects the plugin %s', async (text, plugin, enabled) => {
+  const { hosts } = await withVars(text);
+  const found = hosts.map((each) => [networkPlugin(each.vars).name, hasNetwork(each), each.vars.calico.enabled]);
+  expect(found[0]).toEqual([plugin, plugin !== 'none', enabled]);
+});
+
+test('a string from refuse is the message', () => {
+  const role = defineRole({ name: 'logs', vars: z.object({}), refuse: () => ['0 is no limit'], run: async () => {} });
+  expect(() => role({}).prepare(host('a', '10.0.0.1', 'web'), [])).toThrow('0 is no limit');
+});
+
+test('arguments that were optional still are', () => {
+  expect(badInput('wrong')).toMatchObject({ code: 'BadInput', message: 'wrong' });
+  expect(clusterOf({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
+});
+
+describe('role vars', () => {
+  async function opened(vars: Parameters<typeof firewalld>[0]) {
+    const xml = contentOf(await planOf(firewalld(vars)), '/etc/firewalld/services/konverge.xml');
+    return [...xml.matchAll(/(?:port port|value)="([^"]+)"/g)].map(([, what = '']) => what).toSorted();
+  }
+  const ofWorker = ['10250', '10256', '179', '30000-32767', '30000-32767', '5473', '9098', 'ipencap'];
+
+  test("firewalld opens the cluster's ports", async () => {
+    expect(await opened({ mode: 'rules', podSubnet: subnets.podSubnet })).toEqual(ofWorker);
+    expect(await opened({ mode: 'rules', ...subnets, controlPlane: true, timeServer: true })).toEqual(
+      [...ofWorker, '6443', '8443', '10257', '10259', 'vrrp', '2379', '2380', '123'].toSorted(),
+    );
+    expect(await opened({ mode: 'rules', ...subnets, calico: 'vxlan', typha: false, nodePorts: false })).toEqual([
+      '10250',
+      '10256',
+      '4789',
+    ]);
+    expect(await opened({ mode: 'rules', ...subnets, node: false, etcd: true })).toEqual(['2379', '2380']);
+  });
+
+  test('firewalld trusts the subnets without nodeNetwork, and uses policies with it', async () => {
+    const older = titles(await planOf(firewalld({ mode: 'rules', ...subnets })));
+    expect(older).toContain('command firewalld lets the cluster through');
+    const plan = await planOf(firewalld({ mode: 'rules', ...subnets, nodeNetwork: '10.0.0.0/24' }));
+    expect(contentOf(plan, '/etc/firewalld/services/konverge-hosts.xml')).toContain('port="10250"');
+  });
+
+  test("preflight checks the cluster's ports", () => {
+    const { ports } = preflight.schema.parse({ ...subnets, controlPlane: true, loadBalancerPort: 9443 });
+    expect(ports.map(({ what }) => what)).toEqual(expect.arrayContaining(['9443/tcp', '6443/tcp', '2379/tcp']));
+    expect(preflight.schema.parse(subnets).ports).toEqual([]);
+  });
+
+  test('crictl uses socket', async () => {
+    const source = { amd64: { urls: ['https://example.com/crictl.tar.gz'], sha256: 'a'.repeat(64) } };
+    const plan = await planOf(crictl({ source, socket: 'unix:///run/other.sock' }));
+    expect(contentOf(plan, '/etc/crictl.yaml')).toContain('unix:///run/other.sock');
+  });
+
+  test("kubeadm's configuration has criSocket and the image of etcd", () => {
+    const older = {
+      criSocket: 'unix:///run/other.sock',
+      etcd: { imageRepository: 'example.com/x', imageTag: '3.5.9-0' },
+    };
+    const settings = z
+      .strictObject(clusterShape)
+      .parse({ version: '1.29.6', endpoint: '10.0.0.9', ...subnets, ...older });
+    const machine = host('a', '10.0.0.1', 'controlPlane');
+    const config = JSON.stringify(initConfig({ settings, machine, controlPlanes: [machine] }));
+    for (const value of ['unix:///run/other.sock', 'example.com/x', '3.5.9-0']) expect(config).toContain(value);
+  });
+});
+
+describe('apply(host, changes, state)', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'apply-'));
+  const marker = join(folder, 'applied');
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  function run(apply: AnyResource['apply'], state: unknown = { gid: 1 }) {
+    rmSync(marker, { force: true });
+    const resource: AnyResource = {
+      kind: 'group',
+      id: 'ops',
+      probe: { script: sh`true`, parse: () => state },
+      diff: () => (existsSync(marker) ? [] : [{ path: 'gid' }]),
+      apply,
+    };
+    const session = shellSession();
+    const bench: Bench = {
+      session,
+      check: false,
+      ask: (scripts) => session.run(scripts, { repeatable: true }),
+      beforeApply: () => Promise.resolve(),
+      afterApply: () => undefined,
+      changed: new Set(),
+      pause: () => undefined,
+      allow: () => undefined,
+      report: () => undefined,
+      live: () => undefined,
+    };
+    return ensureAll(bench, [resource]).then(
+      () => 'applied',
+      (error: Error) => `${existsSync(marker) ? 'too late' : 'stopped'}: ${error.message}`,
+    );
+  }
+
+  test.each<AnyResource['apply']>([
+    (writer, _changes, _state) => writer.run(sh`touch ${marker}`),
+    (writer, changes) => writer.run(sh`echo ${String(changes)} >${marker}`),
+    (writer, _, found) => writer.run(sh`echo ${String(Reflect.get(found, 'gid'))} >${marker}`),
+  ])('is stopped before it runs a command: %#', async (apply) => {
+    expect(await run(apply)).toMatch(/^stopped: .*has become apply\(host, state, seen\)/);
+  });
+
+  test('the current form runs, also when its state is a list of changes', async () => {
+    expect(await run((writer, _state, _seen) => writer.run(sh`touch ${marker}`))).toBe('applied');
+    expect(await run((writer, changes) => writer.run(sh`echo ${String(changes)} >${marker}`), ['a'])).toBe('applied');
+  });
+});
+
+describe('values that do no harm', () => {
+  test.each([
+    ['kubelet: { clusterDNS: [172.16.0.10] }', 'already sets this value'],
+    ['kubeProxy: { clusterCIDR: 10.244.0.0/16 }', 'already sets this value'],
+    ['etcdExtraArgs: { data-dir: /var/lib/etcd }', 'already sets this value'],
+    ['kubeProxy: { metricsBindAddress: 0.0.0.0 }', 'names no port'],
+    ['controllerManagerExtraArgs: { cluster-name: other }', 'overrides cluster.name'],
+    ["controllerManagerExtraArgs: { node-cidr-mask-size-ipv4: '25' }", 'is ignored when'],
+    ["kubeletExtraArgs: { pod-infra-container-image: 'pause:1' }", 'before Kubernetes 1.35'],
+  ])('%s is accepted with a note', async (text, note) => {
+    expect((await withVars(`kubeadm: { ${text} }\n`)).notes.join('\n')).toContain(note);
+  });
+
+  test('another value stays refused', async () => {
+    expect(await failureOf(withVars('kubeadm: { kubelet: { clusterDNS: [172.16.0.11] } }\n'))).toContain('clusterDNS');
+  });
+
+  test('a system directory keeps its owner and mode', async () => {
+    const tmp = directory('/tmp');
+    expect(tmp.diff(await probeOn('dash', tmp), nothingChanged)).toEqual([]);
+    expect(tmp.diff({ type: 'absent' }, nothingChanged)).toHaveLength(1);
+  });
+});

@@ -1,0 +1,11 @@
+import { defineRole } from 'konverge';
+import { z } from 'zod';
+import { group } from '../../resources/group.ts';
+
+export const operators = defineRole({
+  name: 'operators',
+  vars: z.strictObject({ gid: z.int().min(1000).default(2000) }),
+  async run({ ensure }, { gid }) {
+    await ensure(group('operators', { gid }));
+  },
+});

@@ -1,0 +1,2 @@
+journal:
+  maxUse: 500M

@@ -1,0 +1,28 @@
+#!/usr/bin/env -S node --import tsx
+import { type Eyes, type Look, lookAtHosts, painter, z } from 'konverge';
+import { type ClusterVars, metricsOf, statusOf, statusText } from 'konverge/cluster';
+
+const flags = z.strictObject({
+  drift: z.boolean().default(false).describe('also count what site.ts --check would change'),
+  prom: z.boolean().default(false).describe('as text for Prometheus'),
+});
+
+/** How the cluster is. Reads only, and works while hosts or the API are down: docs/status.md. */
+export const statusLook = {
+  about: 'How the cluster is, in one table. Reads only; what does not answer is told too.',
+  flags,
+  optional: ['etcd'],
+  exitCodes: `  0 all is well   2 something is wrong   3 bad input, nothing was contacted
+  4 a host did not answer   5 warnings alone`,
+  async look(eyes: Eyes<ClusterVars>, { drift, prom }: z.output<typeof flags>) {
+    const status = await statusOf(eyes, { drift });
+    const text = prom
+      ? metricsOf(status)
+      : eyes.json
+        ? JSON.stringify(status)
+        : statusText(status, painter(process.stdout));
+    return { text, exitCode: status.exitCode };
+  },
+} satisfies Look<typeof flags, ClusterVars>;
+
+await lookAtHosts(import.meta, statusLook);

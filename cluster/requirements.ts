@@ -45,7 +45,7 @@ export const kubeletSysctls: Readonly<Record<string, number>> = {
 };
 
 function ofKubelet({ kubeadm }: ClusterVars, cluster: ClusterVars): Requirements {
-  const setting =
+  const setting: unknown =
     kubeadm.kubeletExtraArgs['protect-kernel-defaults'] ??
     kubeadm.kubelet['protectKernelDefaults'] ??
     cluster.kubeadm.kubelet['protectKernelDefaults'];

@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import {
   asKonvergeError,
   type Drift,
@@ -121,7 +122,7 @@ async function testDataPlane(eyes: Eyes<ClusterVars>, speaker: ClusterHost, look
     nodes: eyes.hosts.filter((host) => isNode(host) && reached(looks, host.name)).map(({ name }) => name),
     read: <T>(host: string, probe: Probe<T>) => eyes.read(host, probe),
   };
-  const settings = { dataPlane: speaker.vars.verify.dataPlane, network: speaker.vars.network.plugin !== 'none' };
+  const settings = { dataPlane: speaker.vars.verify.dataPlane, network: pluginName(speaker.vars) !== 'none' };
   const first = await checkDataPlane(access, settings);
   return first.problems.length === 0 ? first : checkDataPlane(access, settings);
 }

@@ -5,14 +5,10 @@ import type { AnyResource, Seen } from '../resources/contract.ts';
 // playbooks run without a type check. It is recognised by its parameter names, or by what it reads from its third argument.
 
 function olderForm({ kind, id }: AnyResource): KonvergeError {
-  return new KonvergeError(
-    'BadInput',
-    `${kind} ${id}: apply(host, changes, state) has become apply(host, state, seen)`,
-    {
-      mend: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
-      place: { resource: `${kind} ${id}` },
-    },
-  );
+  return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, seen)', {
+    mend: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
+    place: { resource: `${kind} ${id}` },
+  });
 }
 
 /** The second and third parameter names, without the digits that a compiler appends; '' for a destructured one. */

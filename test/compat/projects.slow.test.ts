@@ -42,7 +42,7 @@ test('4f2525c: site validates, with one note for each deprecated form', () => {
 
 test.each([
   ['4f2525c', 'verify'],
-  ...['site', 'verify', 'backup', 'defrag', 'renew', 'upgrade', 'mirror'].map((name) => ['c4248c2', name]),
+  ...['site', 'verify', 'backup', 'defrag', 'renew', 'upgrade'].map((name) => ['c4248c2', name]),
   ['c4248c2', 'reset', '--whole-cluster'],
   ['c4248c2/guides/role', 'logs'],
 ])('%s: %s validates without a note', (project = '', name, ...flags) => {

@@ -13,6 +13,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/etcdctl': 'etcd-client',
   '/usr/bin/gpg': 'gnupg',
   '/usr/bin/jq': 'jq',
+  '/usr/bin/kubectl': 'kubernetes-client',
   '/usr/bin/openssl': 'openssl',
   '/usr/bin/python3': 'python3',
   '/usr/bin/rpmbuild': 'rpm',

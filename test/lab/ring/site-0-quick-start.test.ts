@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { hostNames } from '../layout.ts';
+import type * as QuickStart from '../quick-start.ts';
 import { env, lab, on } from './site.ts';
 
 /** The README's quick start, from the packed package to a workload. KONVERGE_LAB_SOURCE installs from a git URL instead. */
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-quick-start-'));
 const project = join(folder, 'my-cluster');
-let steps: typeof import('../quick-start.ts');
+let steps: typeof QuickStart;
 
 function konverge(...args: readonly string[]): string {
   const { status, stdout, stderr } = spawnSync('npx', ['konverge', ...args], {

@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
 import { anyPlaybook, isOurs, running, shown } from '../../docs/commands.ts';
 import { onTerminal } from '../../secrets/terminal.ts';
 import { changed, inventoryFile, site } from './site.ts';
@@ -9,14 +11,19 @@ import { changed, inventoryFile, site } from './site.ts';
 
 const playbooks = [...new Set(shown.map(({ command }) => command))].filter(isOurs);
 
-/** The docs use the host names of the starter. */
+const home = mkdtempSync(join(tmpdir(), 'konverge-home-'));
+afterAll(() => rmSync(home, { recursive: true }));
+
+/** The docs use the starter's host names and the user's home folder. In a clone, npx would install the clone for each command. */
 const forLab = (command: string): string =>
   command
     .replaceAll(/\bcp(?=\d)/g, 'mn0')
     .replaceAll(/\bworker(?=\d)/g, 'wn0')
+    .replaceAll(' ~/', ` ${home}/`)
     .replace(anyPlaybook, (start) =>
       command.includes('--inventory') ? start : `${start} --inventory ${inventoryFile}`,
-    );
+    )
+    .replace('npx konverge', 'node dist/program.js');
 
 /** What comes out where that is not 0. */
 const codes: readonly (readonly [RegExp, readonly number[]])[] = [
@@ -72,7 +79,7 @@ describe('commands of the documentation', () => {
   });
 
   it('leave files where they say, and a lab that a run sets right again', () => {
-    for (const file of ['run.html', 'run.xml', 'plan.json']) {
+    for (const file of ['run.html', 'run.xml', 'plan.json', 'test/lab/kubeconfig', join(home, '.kube/config')]) {
       expect(existsSync(file)).toBe(true);
       rmSync(file);
     }

@@ -16,6 +16,7 @@ export default defineConfig({
     // A test that starts programs is slow where others work on the same processors.
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 20_000 } },
     // Much of the time is waiting for processes: two workers more than cores, not one fewer.
     maxWorkers: availableParallelism() + 2,
     coverage: {

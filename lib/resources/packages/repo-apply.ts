@@ -1,6 +1,7 @@
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
 import { makeFolders } from '../files/labels.ts';
+import { removal } from '../files/removal.ts';
 import { runStaged, type Stages } from '../staged-run.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix } from './key-expiry.ts';
@@ -67,10 +68,10 @@ refresh -o Dir::Etc::sourcelist=${`${box}/${name}.sources`} -o Dir::Etc::sourcep
 mv "$box/key.asc" "$box/key"`,
   );
 
-const tryDnf = (box: string, name: string, layout: Layout): Script => sh`
+const tryDnf = (box: string, name: string, layout: Layout): Script => sh`${removal}
 printf %s ${layout.definition(`${box}/key`)} >"$box/"${name}.repo || exit 70
 # dnf keeps its own copy of the key for repo_gpgcheck, and never updates it.
-rm -rf /var/cache/dnf/${name}-????????????????/pubring /var/cache/libdnf5/${name}-????????????????/pubring
+remove_tree /var/cache/dnf/${name}-????????????????/pubring /var/cache/libdnf5/${name}-????????????????/pubring || exit 70
 tool 'dnf makecache' dnf -y --setopt=exit_on_lock=True --refresh --setopt=reposdir="$box" --repo=${name} makecache >&2 || exit 75`;
 
 /** By way of a temp name in the target folder, where new files get that folder's SELinux label. */

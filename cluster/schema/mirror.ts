@@ -41,9 +41,7 @@ export const kubernetesKeyUrl = fields
     'https://pkgs.k8s.io/core:/stable:/v1.36/deb/Release.key',
   )
   .optional()
-  .describe(
-    "URL of the key that signs the Kubernetes packages; default: the repository's own (docs/repository-keys.md)",
-  );
+  .describe("URL of the key that signs the Kubernetes packages; default: the repository's own");
 
 export const checksums = z
   .record(

@@ -40,7 +40,7 @@ for i in 1 2; do
   ip -n p$i link set lo up; ip -n p$i addr add 10.244.$i.2/32 dev eth0; ip -n p$i link set eth0 up
   ip -n p$i route add default via 10.244.$i.1 dev eth0 onlink
 done
-ip netns exec p1 dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --pid-file= --log-facility=/dev/null \\
+ip netns exec p1 dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --pid-file= --log-facility=/run/dnsmasq.log \\
   --host-record=kubernetes.default.svc.cluster.local,10.96.0.1
 { serve p1 http 9153; for i in 1 2 3; do serve n$i https 10250; done; } | head -n 4 >/dev/null
 echo ready

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
@@ -99,7 +99,8 @@ it('killed at seven moments and run again, it has the same lock as one that nobo
   let before = asked.length;
   // A part of it is there, and the next run goes on from that.
   served['/github/tool'] = { body: tool, stallAt: 1_000_000 };
-  await run(home, args, () => existsSync(join(broken, '.unfinished/github_tool')) && asks('/github/tool')());
+  const partialSize = () => statSync(join(broken, '.unfinished/github_tool'), { throwIfNoEntry: false })?.size ?? 0;
+  await run(home, args, () => partialSize() > 0);
   served['/github/tool'] = { body: tool };
   for (const path of ['/deb/InRelease', '/deb/Packages', '/deb/one', `/${baseOs}/repodata`, `/${baseOs}/noarch`]) {
     before = asked.length;

@@ -98,11 +98,12 @@ it('shows each failure with its mend, and a lane a host with a bar a role', asyn
 it('opens and closes a diff by keyboard, and shows where one is', async () => {
   const { page } = await shown(await written('keys', richRun()), 390, 'dark');
   await page.keyboard.press('Tab');
-  const isFocused = (): Promise<unknown> => page.evaluate("document.activeElement?.matches('summary') === true");
+  const isFocused = (): Promise<unknown> =>
+    page.evaluate("document.activeElement?.matches('details:has(.diff) > summary') === true");
   for (let tabs = 0; tabs < 10 && (await isFocused()) !== true; tabs++) await page.keyboard.press('Tab');
   expect(await isFocused()).toBe(true);
   expect(await page.evaluate("getComputedStyle(document.activeElement).outlineStyle !== 'none'")).toBe(true);
-  const diff = page.locator('details').first().locator('.diff');
+  const diff = page.locator('details:has(.diff)').first().locator('.diff');
   const states: boolean[] = [await diff.isVisible()];
   for (const key of ['Enter', 'Enter', 'Space', 'Space']) {
     await page.keyboard.press(key);

@@ -92,7 +92,7 @@ const workload = [
 export function callWorkload(project: string): string {
   kubectl(project, ['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items: workload }));
   kubectl(project, ['wait', '--for=condition=Ready', '--timeout=180s', 'pod/web', 'pod/client']);
-  // kube-proxy learns of the endpoint a moment after the pod is Ready.
-  const request = 'for _ in $(seq 30); do wget -q -T 3 -O - http://web 2>/tmp/error && exit; sleep 1; done';
+  // kube-proxy learns of the endpoint a moment after the pod is Ready. Debian's busybox crashes on `wget -T`.
+  const request = 'for _ in $(seq 30); do timeout 3 wget -q -O - http://web 2>/tmp/error && exit; sleep 1; done';
   return kubectl(project, ['exec', 'client', '--', 'sh', '-c', `${request}; cat /tmp/error >&2; exit 1`]);
 }

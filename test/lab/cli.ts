@@ -1,6 +1,6 @@
 import { $ } from 'zx/core';
-import { prune, say } from './artefact.ts';
-import { current } from './artefacts.ts';
+import { build, prune, say } from './artefact.ts';
+import { current, needed } from './artefacts.ts';
 import * as containers from './containers.ts';
 import { ensureLoginKey, sshArguments } from './identity.ts';
 import {
@@ -38,6 +38,8 @@ export async function up(names: readonly HostName[]): Promise<void> {
   await writePodmanSettings();
   raiseInotifyLimit();
   await ensureLoginKey();
+  // Most recipes use one core, or wait for downloads.
+  await Promise.all(needed.map(build));
   await ensureNetwork();
   await upMirror();
   say(`the mirror answers on 127.0.0.1:${mirror.publishedPort} (inside the lab: ${mirror.url})`);

@@ -95,8 +95,11 @@ async function run(words: readonly string[]): Promise<void> {
   if (command === 'down') return locked(down);
   if (command === 'prune') return locked(pruneCache);
   if (command === 'status') return status();
+  if (command === 'reset' && first !== undefined) {
+    await writePodmanSettings();
+    return locked(() => containers.resetHosts(names));
+  }
   const each = {
-    reset: (name: HostName) => locked(() => containers.resetHost(name)),
     stop: (name: HostName) => locked(() => containers.stopHost(name)),
     start: (name: HostName) => locked(() => containers.upHost(name)),
     snapshot: keepSnapshot,

@@ -107,10 +107,13 @@ export async function stopHost(name: HostName): Promise<void> {
   await podman`podman stop ${containerOf(name)}`;
 }
 
-export async function resetHost(name: HostName): Promise<void> {
-  await removeHost(name);
-  await upHost(name);
-  say(`${name} is bare`);
+/** Removes all of them first: what is left of a cluster keeps both cores busy while it looks for its members. */
+export async function resetHosts(names: readonly HostName[]): Promise<void> {
+  for (const name of names) await removeHost(name);
+  for (const name of names) {
+    await upHost(name);
+    say(`${name} is bare`);
+  }
 }
 
 export function parseHostNames(

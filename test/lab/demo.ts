@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { say } from './artefact.ts';
 import { up } from './cli.ts';
-import { resetHost } from './containers.ts';
+import { resetHosts } from './containers.ts';
 import { cacheDir, hostNames } from './layout.ts';
 import { locked } from './lock.ts';
 
@@ -11,7 +11,7 @@ import { locked } from './lock.ts';
 
 await locked(async () => {
   await up(hostNames);
-  for (const name of hostNames) await resetHost(name);
+  await resetHosts(hostNames);
 });
 
 // Imported only now: the overrides are read from the lock file that `up` writes.

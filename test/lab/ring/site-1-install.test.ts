@@ -1,13 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { at, hostNames, kubernetes, network } from '../layout.ts';
+import { hostNames, kubernetes, network } from '../layout.ts';
 import { movedBetween, snapshots } from '../snapshot.ts';
-import { changed, lab, on, playbook, type SiteRun } from './site.ts';
+import { changed, lab, on, playbook, type SiteRun, site } from './site.ts';
 
 /** From five bare hosts to a cluster, and then nothing more: in this order, each test where the one before ended. */
-
-// One patch behind: site-1-upgrade.test.ts goes on from there.
-const site = (...words: readonly string[]): SiteRun =>
-  playbook('playbooks/site.ts', ...at(kubernetes.before), ...words);
 
 const kubectl = (words: string): string => on('mn02', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
 
@@ -43,7 +39,7 @@ describe('on bare hosts', () => {
   it('five nodes are Ready, three of them control planes', () => {
     const nodes = kubectl('get nodes --no-headers').split('\n');
     expect(nodes).toHaveLength(5);
-    for (const node of nodes) expect(node.split(/ +/)).toMatchObject({ 1: 'Ready', 4: `v${kubernetes.before}` });
+    for (const node of nodes) expect(node.split(/ +/)).toMatchObject({ 1: 'Ready', 4: `v${kubernetes.own}` });
     expect(nodes.filter((node) => /control-plane/.test(node))).toHaveLength(3);
   });
 
@@ -64,7 +60,7 @@ describe('on bare hosts', () => {
   });
 
   it('verify.ts agrees', () => {
-    expect(playbook('playbooks/verify.ts', ...at(kubernetes.before))).toMatchObject({ code: 0, failures: [] });
+    expect(playbook('playbooks/verify.ts')).toMatchObject({ code: 0, failures: [] });
   });
 });
 

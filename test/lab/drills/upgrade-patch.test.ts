@@ -1,12 +1,18 @@
-import { expect, it } from 'vitest';
-import { at, kubernetes } from '../layout.ts';
+import { beforeAll, expect, it } from 'vitest';
+import { at, hostNames, kubernetes } from '../layout.ts';
+import { allAt, asked, beginAsking, beginWorkload, served, versions } from '../ring/bystanders.ts';
+import { changed, lab, on, playbook, site } from '../ring/site.ts';
 import { compareSnapshots, takeSnapshot } from '../snapshot.ts';
-import { allAt, asked, beginAsking, beginWorkload, served, versions } from './bystanders.ts';
-import { changed, on, playbook, site } from './site.ts';
 
 /** The cluster comes to the next patch while it is used. */
 
 const upgrade = (...words: readonly string[]) => playbook('playbooks/upgrade.ts', ...words);
+
+beforeAll(() => {
+  lab('reset', ...hostNames);
+  const { code, stderr } = site(...at(kubernetes.before));
+  if (code !== 0) throw new Error(`site failed: ${stderr}`);
+});
 
 it('site.ts refuses, and says what to type', () => {
   const run = site();

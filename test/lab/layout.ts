@@ -131,6 +131,9 @@ export const at = (version: string): readonly string[] => ['-e', `versions.kuber
 /** An image that does nothing, for pods that only have to be there. */
 export const pauseImage = `${mirror.registry}/pause:3.10`;
 
+/** An image with a shell, a web server and a web client. */
+export const busyboxImage = `${mirror.registry}/busybox:stable`;
+
 export const cacheDir = process.env['KONVERGE_LAB_CACHE'] ?? join(homedir(), '.cache', 'konverge-lab');
 export const stateDir = join(cacheDir, 'state');
 export const keyPath = join(stateDir, 'id_ed25519');

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { pathOf } from './artefact.ts';
 import { kubernetes as programs } from './artefacts.ts';
-import { hosts, keyPath, knownHostsPath, kubernetes, mirror, network, users } from './layout.ts';
+import { busyboxImage, hosts, keyPath, knownHostsPath, kubernetes, network, users } from './layout.ts';
 import { overrides } from './overrides.ts';
 
 /** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the end-to-end test. */
@@ -69,7 +69,7 @@ const pod = (name: string, nodeName: string, script: string): object => ({
     containers: [
       {
         name,
-        image: `${mirror.registry}/busybox:stable`,
+        image: busyboxImage,
         command: ['sh', '-c', script],
         env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
       },

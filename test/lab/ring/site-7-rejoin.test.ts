@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { busyboxImage } from '../layout.ts';
 import { kubectl, nodes, remove, until } from './leaving.ts';
 import { on, site } from './site.ts';
 
@@ -20,14 +21,11 @@ describe('a worker leaves and comes back', () => {
   });
 
   it('its pods are reached from other hosts', async () => {
-    const image = kubectl(
-      "-n kube-system get deployment coredns -o 'jsonpath={.spec.template.spec.containers[0].image}'",
-    );
     const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
-    kubectl(`run listener --image=${image} --overrides='${spec}'`);
+    kubectl(`run listener --image=${busyboxImage} --overrides='${spec}' --command -- httpd -f -p 8080 -h /etc`);
     await until('a pod of wn02 answers mn01', 60, () => {
       const address = kubectl("get pod listener -o 'jsonpath={.status.podIP}'");
-      return on('mn01', `curl -s --max-time 2 http://${address}:8080/health`) !== '';
+      return on('mn01', `curl -s --max-time 2 http://${address}:8080/hostname`) === 'listener';
     });
     expect(kubectl("get pod listener -o 'jsonpath={.spec.nodeName}'")).toBe('wn02');
     kubectl('delete pod listener --now');

@@ -6,8 +6,7 @@ import { statusNow } from './status.ts';
 // What is asked of a cluster day by day: is it well, and is there a backup?
 
 it('backup.ts leaves a backup on this machine and nothing on the host; status.ts knows of it', () => {
-  // A backup's time is in whole seconds.
-  const startedAt = Math.floor(Date.now() / 1000) * 1000;
+  const startedAt = Date.now();
   const run = playbook('playbooks/backup.ts');
   expect(run.failures).toEqual([]);
   expect(run.code).toBe(0);
@@ -20,7 +19,7 @@ it('backup.ts leaves a backup on this machine and nothing on the host; status.ts
   ]);
   expect(status.vip.holders).toHaveLength(1);
   const { file = '', at = '' } = status.backup ?? {};
-  expect(Date.parse(at)).toBeGreaterThanOrEqual(startedAt);
+  expect(Date.parse(at)).toBeGreaterThan(startedAt);
   expect(statSync(file).mode & 0o777).toBe(0o600);
   for (const name of ['mn01', 'mn02', 'mn03'] as const) {
     expect(on(name, 'ls /var/lib/konverge/backup 2>/dev/null || :')).toBe('');

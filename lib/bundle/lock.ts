@@ -3,6 +3,7 @@ import { createReadStream, existsSync, readFileSync, renameSync, writeFileSync }
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { badInput } from '../errors.ts';
+import { refuseNewerBundle } from './metadata.ts';
 
 /** path in the bundle → sha256 */
 export type Lock = ReadonlyMap<string, string>;
@@ -31,8 +32,9 @@ export async function sumOf(file: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** What is not as the lock says, a line each; [] = every byte is. @throws BadInput when there is no lock */
+/** What is not as the lock says, a line each; [] = every byte is. @throws BadInput when there is no lock, or the format is newer */
 export async function damagesOf(folder: string): Promise<readonly string[]> {
+  refuseNewerBundle(folder);
   if (!existsSync(join(folder, lockName))) {
     throw badInput(`${folder} is no finished bundle: it has no ${lockName}`, {
       mend: 'make it with the same command without --verify; it goes on where it was',

@@ -1,8 +1,11 @@
+import { join } from 'node:path';
 import type { Needs } from '../resources/needs.ts';
+import { bundleMetadataName } from '../stored-format.ts';
 import { gatheredIn } from './gathered.ts';
 import { fetchAll } from './gathering.ts';
 import { fetchImage } from './images.ts';
-import { writeLock } from './lock.ts';
+import { sumOf, writeLock } from './lock.ts';
+import { writeMetadata } from './metadata.ts';
 import { packagesOf, type System } from './packages.ts';
 import { type Sources, wantedAt } from './sources.ts';
 import { type Store, tidy } from './store.ts';
@@ -28,6 +31,9 @@ export async function makeBundle(store: Store, wishes: readonly Wish[], sources:
   }
   const archs = [...new Set(wishes.map(({ system }) => system.arch))];
   for (const ref of [...refs].toSorted()) await fetchImage(store, { ref, names: sources.namesOf(ref), archs });
+  const metadata = join(store.unfinished, bundleMetadataName);
+  writeMetadata(metadata);
+  store.put(bundleMetadataName, metadata, await sumOf(metadata));
   writeLock(store.folder, store.lock());
   tidy(store);
 }

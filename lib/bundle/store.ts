@@ -5,6 +5,7 @@ import { fetchScript } from '../resources/files/fetch.ts';
 import { lines, type Script, sh } from '../sh.ts';
 import { shell } from './local-shell.ts';
 import { type Lock, lockName, parseLock, sumOf } from './lock.ts';
+import { refuseNewerBundle } from './metadata.ts';
 
 /** A file of a bundle, and who may have it. */
 export interface Wanted {
@@ -38,7 +39,9 @@ interface StoreOptions {
   readonly patience?: number;
 }
 
+/** @throws BadInput when the folder holds a bundle in a newer format */
 export function storeIn(folder: string, { told, patience = 15 }: StoreOptions): Store {
+  refuseNewerBundle(folder);
   const unfinished = join(folder, '.unfinished');
   mkdirSync(unfinished, { recursive: true });
   const before = lockBefore(folder);

@@ -9,12 +9,13 @@ const isInstalled = house.includes('/node_modules/');
 
 /**
  * A fingerprint of the code that a run is made of: `program`, what it imports by a path, what that imports, and so on, and
- * all that is in the folders of the roles (templates). Two runs of unchanged files have the same. Packages are not looked
- * into: their files do not change under their version. That is not so of konverge where it is no package but a clone.
+ * all that is in the folders of the roles (templates). Two runs of unchanged files have the same. Other packages are not
+ * read. konverge itself is, because two commits can have one version: its sources in a clone, its build when installed.
  */
 export function codeOf(program: string, roleFolders: Iterable<string>): string {
   const found = new Map<string, string>();
   follow(program, found);
+  if (isInstalled) addFile(join(house, 'dist/built.cjs'), found);
   for (const folder of new Set(roleFolders)) addFolder(folder, found);
   const hash = createHash('sha256');
   for (const [path, digest] of [...found].toSorted(([a], [b]) => (a < b ? -1 : 1))) hash.update(`${path}\0${digest}\n`);
@@ -55,10 +56,12 @@ function pathsIn(source: string): readonly string[] {
 
 function addFolder(folder: string, found: Map<string, string>): void {
   const files = filesOf(folder).filter((each) => !each.includes('/node_modules/') && !found.has(each));
-  for (const file of files) {
-    const content = contentOf(file);
-    if (content !== undefined) found.set(file, digestOf(content));
-  }
+  for (const file of files) addFile(file, found);
+}
+
+function addFile(file: string, found: Map<string, string>): void {
+  const content = contentOf(file);
+  if (content !== undefined) found.set(file, digestOf(content));
 }
 
 function filesOf(folder: string): readonly string[] {

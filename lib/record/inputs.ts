@@ -1,13 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { z } from 'zod';
 import type { PreparedStepOn } from '../engine/prepare.ts';
 import type { HostView } from '../inventory/types.ts';
+import { version } from '../version.ts';
 import { fingerprint } from './fingerprint.ts';
-
-/** konverge's own version. */
-export const version = z
-  .object({ version: z.string() })
-  .parse(JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))).version;
 
 /** What all roles of a run have in common. */
 export interface Surroundings {

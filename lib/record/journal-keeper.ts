@@ -2,8 +2,10 @@ import type { PreparedPlay } from '../engine/prepare.ts';
 import { asKonvergeError } from '../errors.ts';
 import type { RunEvent } from '../report/events.ts';
 import { tell } from '../report/index.ts';
+import { formatVersions } from '../stored-format.ts';
+import { version } from '../version.ts';
 import { newSalt } from './fingerprint.ts';
-import { inputsWith, type Surroundings, version } from './inputs.ts';
+import { inputsWith, type Surroundings } from './inputs.ts';
 import { type Done, type Journal, journalFolder, newJournal, type PastRun } from './journal.ts';
 import { numbered, type Rest } from './resume.ts';
 import type { TypedSelection } from './selection.ts';
@@ -76,7 +78,8 @@ function begin(options: KeeperOptions, salt: string, hosts: readonly string[]): 
   const { playbook, inventoryFile: inventory, selection, flags, resumed } = options;
   const plan = flags.plan === undefined ? {} : { plan: flags.plan };
   const at = new Date().toISOString();
-  const header = { v: 1, type: 'run', playbook, inventory, selection, at, version, hosts, ...plan, salt } as const;
+  const v = formatVersions.journal;
+  const header = { v, type: 'run', playbook, inventory, selection, at, version, hosts, ...plan, salt } as const;
   return newJournal(journalFolder(inventory), header, resumed?.carried ?? []);
 }
 

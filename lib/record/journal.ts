@@ -10,6 +10,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
+import { badInput } from '../errors.ts';
+import { newerFormat } from '../stored-format.ts';
 import { selectionSchema } from './selection.ts';
 
 const headerSchema = z.object({
@@ -81,16 +83,21 @@ export function newJournal(folder: string, header: JournalHeader, carried: reado
   };
 }
 
-/** The last run of this playbook on this inventory; undefined = there is no journal of one. */
+/** The last run of this playbook on this inventory; undefined = there is no journal of one. @throws BadInput for a newer format */
 export function lastRun(folder: string, playbook: string, inventory: string): PastRun | undefined {
   for (const name of files(folder).toReversed()) {
-    const run = parseRun(readFileSync(join(folder, name), 'utf8'));
+    const path = join(folder, name);
+    const text = readFileSync(path, 'utf8');
+    // It may be of this playbook, and then an older journal no longer tells what is done.
+    const newer = newerFormat('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
+    if (newer !== undefined) throw badInput(newer.message, { mend: `${newer.mend}, or run without --resume` });
+    const run = parseRun(text);
     if (run?.playbook === playbook && run.inventory === inventory) return run;
   }
   return undefined;
 }
 
-/** A line that was torn by a crash, or is of another version, counts for nothing. */
+/** Ignores a line that a crash truncated, or whose type is unknown. */
 function parseRun(text: string): PastRun | undefined {
   const lines = text.split('\n').flatMap((line) => {
     try {

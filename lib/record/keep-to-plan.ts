@@ -19,8 +19,8 @@ export async function runPlanned(run: Run, plays: readonly PreparedPlay[], plan:
     run.fail(host, play, error);
   };
   await runPlays({ ...run, check: true, say, lost, fail, changed: new WeakSet(), skip: () => undefined }, plays);
-  const drift = [...driftOf(plan.changes, plannedIn(events))].filter(([host]) => !lost.has(host));
+  const drift = [...driftOf(plan, plannedIn(events))].filter(([host]) => !lost.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   if (lost.size > 0 || drift.length > 0) return;
-  await runPlays({ ...run, allow: planGuard(plan.changes) }, plays);
+  await runPlays({ ...run, allow: planGuard(plan) }, plays);
 }

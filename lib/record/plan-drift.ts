@@ -1,15 +1,24 @@
 import type { ResourceChange } from '../engine/context.ts';
-import { type KonvergeError, refused } from '../errors.ts';
-import type { Planned } from './plan-file.ts';
+import { type Details, type KonvergeError, refused } from '../errors.ts';
+import { versionChange } from '../stored-format.ts';
+import type { Plan, Planned } from './plan-file.ts';
 
-const mend = 'look at what changed there, then make a new plan: --check --out FILE';
+type Expected = Pick<Plan, 'changes' | 'konverge'>;
+
+/** After an update the cause may be konverge and not the host, so the message names both versions. */
+function refusal({ konverge }: Expected, message: string, details: Pick<Details, 'place'> = {}): KonvergeError {
+  const updated = versionChange('the plan', konverge);
+  const mend = `${updated === undefined ? 'look at what changed there, then make a new plan' : 'make a new plan with this version'}: --check --out FILE`;
+  return refused(updated === undefined ? message : `${message}; ${updated}`, { ...details, mend, touched: false });
+}
 
 /** How the hosts differ from the plan, by host: what is planned against what a check finds now. */
-export function driftOf(planned: readonly Planned[], now: readonly Planned[]): ReadonlyMap<string, KonvergeError> {
+export function driftOf(plan: Expected, now: readonly Planned[]): ReadonlyMap<string, KonvergeError> {
+  const planned = plan.changes;
   const drift = new Map<string, KonvergeError>();
   const tell = (of: Planned, message: string): void => {
     const place = { host: of.host, role: of.role, resource: nameOf(of) };
-    if (!drift.has(of.host)) drift.set(of.host, refused(message, { place, mend, touched: false }));
+    if (!drift.has(of.host)) drift.set(of.host, refusal(plan, message, { place }));
   };
   for (const was of planned) {
     const is = now.find((each) => keyOf(each) === keyOf(was));
@@ -30,11 +39,11 @@ export function driftOf(planned: readonly Planned[], now: readonly Planned[]): R
  * Lets through what is planned, once for each time it is planned. By resource, not by value: some values exist only when
  * their turn comes (join data). @throws Refused
  */
-export function planGuard(planned: readonly Planned[]): (change: ResourceChange) => void {
-  const left = planned.map(keyOf);
+export function planGuard(plan: Expected): (change: ResourceChange) => void {
+  const left = plan.changes.map(keyOf);
   return (change) => {
     const at = left.indexOf(keyOf(change));
-    if (at < 0) throw refused(`${nameOf(change)} is not in the plan, and would be changed`, { mend, touched: false });
+    if (at < 0) throw refusal(plan, `${nameOf(change)} is not in the plan, and would be changed`);
     left.splice(at, 1);
   };
 }

@@ -6,6 +6,8 @@ import { badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import { own } from '../own.ts';
 import type { RunEvent } from '../report/events.ts';
+import { formatVersions, newerFormat, versionChange } from '../stored-format.ts';
+import { version } from '../version.ts';
 import { fingerprint, newSalt } from './fingerprint.ts';
 import { selectionSchema, type TypedSelection } from './selection.ts';
 
@@ -25,6 +27,8 @@ export type Planned = z.infer<typeof plannedSchema>;
 
 const planSchema = z.object({
   konvergePlan: z.literal(1),
+  /** the version that wrote it; 0.1.0 did not record one */
+  konverge: z.string().optional(),
   playbook: z.string(),
   made: z.string(),
   selection: selectionSchema,
@@ -80,7 +84,8 @@ export function writePlan(path: string, origin: PlanOrigin, changes: readonly Pl
   const { playbook, selection, hosts } = origin;
   const vars = Object.fromEntries(hosts.map((host) => [host.name, fingerprint(salt, host.vars)]));
   const plan: Plan = {
-    konvergePlan: 1,
+    konvergePlan: formatVersions.plan,
+    konverge: version,
     playbook,
     made: new Date().toISOString(),
     selection,
@@ -95,9 +100,13 @@ export function writePlan(path: string, origin: PlanOrigin, changes: readonly Pl
   }
 }
 
-/** @throws BadInput when it is no plan, of another playbook, or the vars are others now */
+/** @throws BadInput when it is not a plan, has a newer format, or is for another playbook */
 export function readPlan(path: string, playbook: string): Plan {
-  const plan = planSchema.safeParse(parse(path));
+  const { text, json } = parse(path);
+  const newer = newerFormat('plan', `--plan ${path}`, text);
+  if (newer !== undefined)
+    throw badInput(newer.message, { mend: `${newer.mend}, or make a new plan: --check --out FILE` });
+  const plan = planSchema.safeParse(json);
   if (!plan.success) {
     throw badInput(`--plan ${path} is no plan that this version can read`, { mend: `make one: --check --out ${path}` });
   }
@@ -109,9 +118,10 @@ export function readPlan(path: string, playbook: string): Plan {
   return plan.data;
 }
 
-function parse(path: string): unknown {
+function parse(path: string): { readonly text: string; readonly json: unknown } {
   try {
-    return JSON.parse(readFileSync(path, 'utf8'));
+    const text = readFileSync(path, 'utf8');
+    return { text, json: JSON.parse(text) };
   } catch (error) {
     const why = error instanceof SyntaxError ? 'is no JSON' : 'cannot be read';
     throw badInput(`--plan ${path} ${why}`, { cause: error, mend: 'make one with --check --out FILE' });
@@ -119,11 +129,16 @@ function parse(path: string): unknown {
 }
 
 /** The plan speaks of these hosts with these vars. @throws BadInput naming the hosts */
-export function refuseOtherVars({ salt, vars }: Plan, hosts: readonly HostView[]): void {
+export function refuseOtherVars({ salt, vars, konverge }: Plan, hosts: readonly HostView[]): void {
   const other = hosts.filter((host) => own(vars, host.name) !== fingerprint(salt, host.vars)).map((host) => host.name);
   const gone = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
   if (other.length + gone.length === 0) return;
-  throw badInput(`the vars of ${[...other, ...gone].join(', ')} are not those that the plan was made with`, {
-    mend: 'give the same -e as then, or make a new plan with --check --out FILE',
+  const message = `the vars of ${[...other, ...gone].join(', ')} are not those that the plan was made with`;
+  const updated = versionChange('the plan', konverge);
+  if (updated === undefined) {
+    throw badInput(message, { mend: 'give the same -e as then, or make a new plan with --check --out FILE' });
+  }
+  throw badInput(`${updated}: ${message} (they include defaults, which an update can change)`, {
+    mend: 'make a new plan with this version: --check --out FILE',
   });
 }

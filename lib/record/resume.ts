@@ -1,5 +1,7 @@
 import type { PreparedPlay, PreparedStepOn } from '../engine/prepare.ts';
 import { badInput } from '../errors.ts';
+import { versionChange } from '../stored-format.ts';
+import { version } from '../version.ts';
 import { inputsWith, type Surroundings } from './inputs.ts';
 import type { Done, PastRun } from './journal.ts';
 
@@ -46,7 +48,7 @@ export function restOf(plays: readonly PreparedPlay[], run: PastRun, surrounding
         const inputs = inputsOf(step);
         const key = { host: host.name, play: play.title, role: step.role, nth };
         const before = run.done.find((done) => isSame(done, key));
-        const isOther = before !== undefined && before.inputs !== inputs;
+        const isOther = before !== undefined && (run.version !== version || before.inputs !== inputs);
         if (isOther && !altered.has(host.name)) altered.set(host.name, step.role);
         if (before === undefined || altered.has(host.name)) return true;
         carried.push({ ...key, inputs });
@@ -63,10 +65,16 @@ export function restOf(plays: readonly PreparedPlay[], run: PastRun, surrounding
 }
 
 /** What `--resume` tells of each host that the last run got somewhere with. */
-export function restNotes({ carried, altered }: Omit<Rest, 'plays'>): readonly { host: string; text: string }[] {
+export function restNotes({
+  carried,
+  altered,
+  run,
+}: Omit<Rest, 'plays'> & { readonly run: PastRun }): readonly { host: string; text: string }[] {
+  const updated = versionChange('the last run', run.version);
   const counts = new Map([...altered.keys()].map((host) => [host, 0]));
   for (const { host } of carried) counts.set(host, (counts.get(host) ?? 0) + 1);
   return [...counts].map(([host, count]) => {
+    if (updated !== undefined) return { host, text: `${updated}: every role runs again` };
     const role = altered.get(host);
     const other =
       role === undefined ? '' : `; ${role} is given other vars, hosts or code now: it runs again, and all after it`;

@@ -1,4 +1,5 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
+import { formatVersions, version } from '../../lib/internal.ts';
 import type { ApiServer } from '../../lib/kubernetes/index.ts';
 import { defineKubectl, etcdAccess, withEtcdPrograms } from '../../lib/kubernetes/index.ts';
 import type { BackupVars } from './vars.ts';
@@ -19,7 +20,8 @@ type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
 export function archiveScript({ externalEtcd, versions, cluster }: Settings, api: ApiServer, folder: string): Script {
   const { endpoints, flags } = etcdAccess(externalEtcd);
   const about = JSON.stringify({
-    schema: 1,
+    schema: formatVersions.backup,
+    konverge: version,
     cluster,
     versions,
     etcd: externalEtcd === undefined ? 'stacked' : 'external',

@@ -1,5 +1,6 @@
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { apiOf, apiReady, defineKubectl, healthyControlPlane } from '../../lib/kubernetes/index.ts';
+import { refuseNewerBackup } from './format.ts';
 import { noted, ownRestore, restoreMark } from './mark.ts';
 import { oldData, stagedData } from './stage.ts';
 import { stopped, unparked } from './stop.ts';
@@ -23,6 +24,7 @@ const isMember = ({ host }: Context, { members }: RestoreVars): boolean =>
 
 const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async stage(context, vars) {
+    await refuseNewerBackup(vars.from);
     const id = await noted(context, vars);
     if (isMember(context, vars)) await context.ensure(stagedData(context.host, vars, id));
   },

@@ -87,6 +87,7 @@ it('killed at seven moments and run again, it has the same lock as one that nobo
     expect.stringMatching(/^images\/manifests\/.*$/),
     expect.stringMatching(/^images\/manifests\/.*$/),
     'key.asc',
+    'konverge-bundle.json',
     `${kubernetes}/noarch/kubelet-1.36.4-150500.1.1.noarch.rpm`,
     ...['policy-1.0', 'rocky-release-9.7', 'socat-1.8', 'socat-selinux-1.8'].map(
       (name) => `${baseOs}/noarch/${name}-1.noarch.rpm`,

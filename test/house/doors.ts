@@ -60,6 +60,7 @@ export function offence(file: string, target: string): string | undefined {
   if (from === 'lib/compat' || to === 'lib/compat') return undefined;
   if (from === to) return from === 'roles' ? roleOffence(file, target) : undefined;
   if (!(below[from] ?? []).includes(to)) return `${from} never imports ${to}`;
+  if (from === 'roles' && target === 'lib/internal.ts') return undefined;
   const isOutside = !from.startsWith('lib') || from === 'lib/kubernetes';
   const throughDoor =
     !isOutside || target === 'hosts.ts' || target === `${to}/index.ts` || /^roles\/[^/]+\/index\.ts$/.test(target);
@@ -85,7 +86,7 @@ function roleOffence(file: string, target: string): string | undefined {
 function roomOf(file: string): string {
   const [top = '', room = ''] = file.split('/');
   if (top !== 'lib') return top;
-  if (file === 'lib/index.ts') return 'lib';
+  if (file === 'lib/index.ts' || file === 'lib/internal.ts') return 'lib';
   return dirname(file) === 'lib' ? 'lib/core' : `lib/${room}`;
 }
 

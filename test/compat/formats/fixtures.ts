@@ -1,0 +1,10 @@
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+
+/** A file that a release wrote: test/fixtures/formats/README.md. */
+export const fixture = (path: string): string => resolve(import.meta.dirname, '../../fixtures/formats', path);
+
+export const testIdentity = (): string => readFileSync(fixture('4f2525c/test-identity.txt'), 'utf8');
+
+export const plainBackup = fixture('c4248c2/lab-2026-12-26T010844Z.tgz');
+export const encryptedBackup = fixture('c4248c2/lab-2026-12-26T010845Z.tgz.age');

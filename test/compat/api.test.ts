@@ -1,0 +1,41 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { root } from '../../api/entry-points.ts';
+import { exportItems } from '../../api/exports.ts';
+import { flagItems } from '../../api/flags.ts';
+import { breakingChanges, reportOf } from '../../api/items.ts';
+import { schemaItems, varItems } from '../../api/vars.ts';
+
+test('nothing in api/report.tsv is removed or newly required', { timeout: 300_000 }, async () => {
+  const report = readFileSync(join(root, 'api/report.tsv'), 'utf8');
+  expect(report).toMatch(/^export konverge defineRole\t/m);
+  const items = [...exportItems({ signatures: false }), ...varItems(), ...(await flagItems())];
+  expect(breakingChanges(report, items), 'keep the old form as a deprecated alias: api/README.md').toEqual([]);
+});
+
+describe('what counts as a breaking change', () => {
+  const itemsOf = (shape: z.ZodRawShape) => schemaItems('role r', z.toJSONSchema(z.object(shape), { io: 'input' }));
+  const vars = { name: z.string(), port: z.int().default(1), mode: z.enum(['a', 'b']) };
+  const report = reportOf(itemsOf(vars));
+
+  test.each([
+    ['an optional var', { ...vars, extra: z.string().optional() }],
+    ['an optional map with a required key', { ...vars, extra: z.object({ key: z.string() }).optional() }],
+    ['another value', { ...vars, mode: z.enum(['a', 'b', 'c']) }],
+    ['another form of a var', { ...vars, name: z.union([z.string(), z.object({ first: z.string() })]) }],
+    ['a default for a required var', { ...vars, name: z.string().default('') }],
+  ])('%s is an addition', (_, shape) => {
+    expect(breakingChanges(report, itemsOf(shape))).toEqual([]);
+  });
+
+  test.each([
+    ['removed: role r.port', { name: vars.name, mode: vars.mode }],
+    ['removed: role r.mode=b', { ...vars, mode: z.enum(['a']) }],
+    ['newly required: role r.port', { ...vars, port: z.int() }],
+    ['newly required: role r.extra', { ...vars, extra: z.string() }],
+  ])('%s', (change, shape) => {
+    expect(breakingChanges(report, itemsOf(shape))).toEqual([change]);
+  });
+});

@@ -7,11 +7,16 @@ const blockSize = 512;
 
 /** Reads the start of a backup on the controller. @throws BadInput when its format is newer than this konverge reads */
 export async function refuseNewerBackup(file: string): Promise<void> {
-  const tar = pipeline(Readable.from(await readSealed(file)), createGunzip(), () => undefined);
-  // A damaged archive is reported where it is unpacked and verified in full: see stage.ts.
-  const about = await tarEntry(tar, 'about.json').catch(() => undefined);
+  // A damaged archive or a missing identity is reported where the backup is unpacked and verified in full: see stage.ts.
+  const about = await readAbout(file).catch(() => undefined);
   const newer = newerFormat('backup', `the backup ${file}`, about ?? '');
   if (newer !== undefined) throw badInput(newer.message, { mend: newer.mend });
+}
+
+/** konverge writes about.json first, so the size of the snapshot does not matter. */
+async function readAbout(file: string): Promise<string | undefined> {
+  const tar = pipeline(Readable.from(await readSealed(file)), createGunzip(), () => undefined);
+  return tarEntry(tar, 'about.json');
 }
 
 /** The text of a small file in a tar stream, which is read no further. A header has the name at 0 and the octal size at 124: tar(5). */

@@ -8,7 +8,7 @@ interface Advice {
   readonly path: readonly string[];
   /** what will come of it; undefined = it is well */
   readonly hint: (vars: ClusterVars, hosts: number) => string | undefined;
-  readonly mend: string;
+  readonly fix: string;
 }
 
 const when = (odd: boolean, hint: string): string | undefined => (odd ? hint : undefined);
@@ -24,25 +24,25 @@ const table: readonly Advice[] = [
     path: ['haproxy', 'idleTimeout'],
     hint: ({ haproxy: { idleTimeout } }) =>
       when(idleTimeout < 600, `kubectl exec, logs and watches end after ${idleTimeout} s of silence`),
-    mend: 'leave it out: three hours',
+    fix: 'leave it out: three hours',
   },
   {
     path: ['haproxy', 'maxConnections'],
     hint: ({ haproxy: { maxConnections } }, hosts) =>
       when(maxConnections < Math.max(1000, hosts * connectionsOfHost), `${maxConnections} are few for ${hosts} hosts`),
-    mend: 'leave it out: 10000',
+    fix: 'leave it out: 10000',
   },
   {
     path: ['haproxy', 'interval'],
     hint: ({ haproxy: { interval, fall } }) =>
       when(interval * fall > 60, `a dead API server is sent requests for ${interval * fall} s`),
-    mend: 'leave it out: 5 s, and two failures',
+    fix: 'leave it out: 5 s, and two failures',
   },
   {
     path: ['keepalived', 'interval'],
     hint: ({ keepalived: { interval, fall } }) =>
       when(interval * fall > 60, `the API has no address for ${interval * fall} s when a haproxy dies`),
-    mend: 'leave it out: 3 s, and three failures',
+    fix: 'leave it out: 3 s, and three failures',
   },
   {
     path: ['calico', 'typhaReplicas'],
@@ -53,18 +53,18 @@ const table: readonly Advice[] = [
           typhaReplicas < typhas(hosts),
         `${typhaReplicas} Typha for ${hosts} hosts: where one fails, the others are overrun`,
       ),
-    mend: 'take 3, and one more for each 200 hosts',
+    fix: 'take 3, and one more for each 200 hosts',
   },
   {
     path: ['containerd', 'openFiles'],
     hint: ({ containerd: { openFiles } }) => when(openFiles < 65_536, `${openFiles} are few for databases and proxies`),
-    mend: 'leave it out: 1048576',
+    fix: 'leave it out: 1048576',
   },
   {
     path: ['preflight', 'clockSkew'],
     hint: ({ preflight: { clockSkew } }) =>
       when(clockSkew > 60, 'certificates and tokens are refused between clocks that differ so much'),
-    mend: 'leave it out: 5 s',
+    fix: 'leave it out: 5 s',
   },
   {
     path: ['kubeadm', 'kubelet', 'readOnlyPort'],
@@ -73,7 +73,7 @@ const table: readonly Advice[] = [
         Number(kubelet['readOnlyPort'] ?? 0) !== 0,
         'whoever reaches it reads, without a name, what runs on the host',
       ),
-    mend: 'leave it out: 10250 answers the same to whoever may ask',
+    fix: 'leave it out: 10250 answers the same to whoever may ask',
   },
   {
     path: ['kubeadm', 'apiServerExtraArgs', 'enable-admission-plugins'],
@@ -82,7 +82,7 @@ const table: readonly Advice[] = [
         flags['enable-admission-plugins']?.split(',').includes('NodeRestriction') === false,
         'without NodeRestriction a kubelet may change other Nodes',
       ),
-    mend: 'add NodeRestriction to the list',
+    fix: 'add NodeRestriction to the list',
   },
 ];
 
@@ -90,22 +90,22 @@ const table: readonly Advice[] = [
 export function adviceFor(hosts: readonly HostView<ClusterVars>[]): readonly Problem[] {
   return hosts.flatMap((one) => {
     const { name: host, vars, groups, state } = one;
-    const odd = table.flatMap(({ path, hint, mend }) => {
+    const odd = table.flatMap(({ path, hint, fix }) => {
       const message = hint(vars, hosts.length);
-      return message === undefined ? [] : [{ path, message, mend }];
+      return message === undefined ? [] : [{ path, message, fix }];
     });
     const trusting = Object.entries(vars.containerd.registries).flatMap(([registry, { skipVerify }]) => {
       const path = ['containerd', 'registries', registry, 'skipVerify'];
       const message = 'whoever stands between can give the host images of his own';
-      const mend = "put the mirror's CA among those that the host trusts";
-      return skipVerify ? [{ path, message, mend }] : [];
+      const fix = "put the mirror's CA among those that the host trusts";
+      return skipVerify ? [{ path, message, fix }] : [];
     });
     const isIdle = !groups.some((each) => ['controlPlane', 'workers', 'etcd'].includes(each)) && !servesBundle(one);
     const none = state === undefined && isIdle;
     const idle = {
       path: [],
       message: 'is prepared, and joins no cluster',
-      mend: 'put it into controlPlane or workers',
+      fix: 'put it into controlPlane or workers',
     };
     return [...odd, ...trusting, ...(none ? [idle] : [])].map((each) => ({ ...each, host, severity: 'note' as const }));
   });

@@ -25,7 +25,7 @@ export function bundleHosts({ hosts }: HostSet<ClusterVars>): HostSet<ClusterVar
   if (found.length > 0) return hostSet(found);
   const [example] = hosts;
   throw badInput('no host of the inventory serves a bundle', {
-    mend: `write its address into group_vars/all.yaml, such as  mirror: http://${example?.address}:${usualPort}`,
+    fix: `write its address into group_vars/all.yaml, such as  mirror: http://${example?.address}:${usualPort}`,
   });
 }
 

@@ -37,6 +37,6 @@ export function pauseImage(vars: Pick<ClusterVars, 'versions' | 'mirror'>): stri
   const tag = vars.versions.pause;
   if (tag !== undefined) return `${mirrorOf(vars).imageRepository}/pause:${tag}`;
   throw badInput(`the pause image of Kubernetes ${vars.versions.kubernetes} is not known`, {
-    mend: 'set versions.pause',
+    fix: 'set versions.pause',
   });
 }

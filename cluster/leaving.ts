@@ -5,6 +5,6 @@ import type { ClusterVars } from './schema.ts';
 export function leavingHosts({ hosts }: HostSet<ClusterVars>): { name: string; address: string; groups: string[] }[] {
   if (hosts.length > 0) return hosts.map(({ name, address, groups }) => ({ name, address, groups: [...groups] }));
   throw badInput('no host is leaving', {
-    mend: "mark it in hosts.ts, `wn02: { address: …, state: 'leaving' }`, and run again",
+    fix: "mark it in hosts.ts, `wn02: { address: …, state: 'leaving' }`, and run again",
   });
 }

@@ -4,7 +4,7 @@ import type { ClusterVars } from './schema.ts';
 /** A flag or field that something here relies on: why it is no operator's to say, and what to do instead. */
 export interface Own {
   readonly why: string;
-  readonly mend: string;
+  readonly fix: string;
   /** values under which all goes on as it is */
   readonly unless?: (value: unknown) => boolean;
 }
@@ -13,8 +13,8 @@ type ExtraVar = Extract<keyof ClusterVars['kubeadm'], `${string}ExtraArgs` | 'ku
 type Table = Readonly<Record<string, Own>>;
 
 const leaveOut = 'leave it out';
-const saidBy = (name: string): Own => ({ why: `${name} says it`, mend: `write ${name} instead` });
-const fixed = (why: string): Own => ({ why, mend: leaveOut });
+const saidBy = (name: string): Own => ({ why: `${name} says it`, fix: `write ${name} instead` });
+const fixed = (why: string): Own => ({ why, fix: leaveOut });
 const only = (own: Own, ...values: readonly string[]): Own => ({
   ...own,
   unless: (value) => values.includes(String(value)),
@@ -22,19 +22,19 @@ const only = (own: Own, ...values: readonly string[]): Own => ({
 /** A list that may say more than these words, and not less. */
 const atLeast = (why: string, ...words: readonly string[]): Own => ({
   why,
-  mend: `name ${words.join(' and ')} too`,
+  fix: `name ${words.join(' and ')} too`,
   unless: (value) => words.every((word) => String(value).split(',').includes(word)),
 });
 /** A list in which this word has no place. */
 const without = (why: string, word: string): Own => ({
   why,
-  mend: `take ${word} out of it`,
+  fix: `take ${word} out of it`,
   unless: (value) => !String(value).split(',').includes(word),
 });
 /** An address may be chosen, the port is in the table of ports. */
 const atPort = (port: number, why: string): Own => ({
   why: `${why} port ${port}`,
-  mend: `keep port ${port}`,
+  fix: `keep port ${port}`,
   unless: (value) =>
     String(value)
       .split(',')
@@ -56,14 +56,14 @@ const apiServer: Table = {
   ...all(certificates, 'client-ca-file', 'tls-private-key-file', 'kubelet-client-certificate', 'kubelet-client-key'),
   ...all(certificates, 'service-account-key-file', 'service-account-signing-key-file', 'requestheader-client-ca-file'),
   ...all(certificates, 'proxy-client-cert-file', 'proxy-client-key-file'),
-  'tls-cert-file': { ...certificates, mend: 'more names for it: cluster.certSANs' },
+  'tls-cert-file': { ...certificates, fix: 'more names for it: cluster.certSANs' },
   'enable-bootstrap-token-auth': only(fixed('hosts join by such a token'), 'true'),
   'allow-privileged': only(fixed('kube-proxy and the network plugin are privileged'), 'true'),
   'disable-admission-plugins': without('pods would have no token, and kube-proxy is one of them', 'ServiceAccount'),
   'authorization-mode': atLeast('kubelets and everything in kube-system have their rights by them', 'Node', 'RBAC'),
   'anonymous-auth': {
     why: 'haproxy asks /readyz without a name: it would take every API server for down',
-    mend: 'leave it out; who may ask what without a name is for RBAC (system:public-info-viewer) to say',
+    fix: 'leave it out; who may ask what without a name is for RBAC (system:public-info-viewer) to say',
     unless: (value) => value !== 'false',
   },
 };
@@ -106,7 +106,7 @@ const etcd: Table = {
 const runtime = only(fixed('containerd is what runs here, at its own socket'), criSocket);
 const dns: Own = {
   ...saidBy('cluster.serviceSubnet'),
-  mend: 'leave it out: it is the tenth address of cluster.serviceSubnet',
+  fix: 'leave it out: it is the tenth address of cluster.serviceSubnet',
   // A cache on every node (NodeLocal DNSCache) has a link-local address.
   unless: (value) => [value].flat().every((each) => String(each).startsWith('169.254.')),
 };
@@ -118,15 +118,15 @@ const kubeletAddress = only(fixed('API servers ask it at the address of the host
 const asksApi = 'who may ask the kubelet is for the API server to say';
 
 const kubeletFlags: Table = {
-  'node-ip': { why: 'it is the address of the host', mend: 'write address in hosts.ts' },
-  'hostname-override': { why: 'it is the name of the host', mend: 'name the host so in hosts.ts' },
+  'node-ip': { why: 'it is the address of the host', fix: 'write address in hosts.ts' },
+  'hostname-override': { why: 'it is the name of the host', fix: 'name the host so in hosts.ts' },
   ...all(saidBy('versions.pause'), 'pod-infra-container-image'),
   ...all(saidBy('cluster.dnsDomain'), 'cluster-domain'),
   'container-runtime': only(runtime, 'remote'),
   'container-runtime-endpoint': runtime,
   ...all(credentials, 'config', 'kubeconfig', 'bootstrap-kubeconfig'),
   ...all(certificates, 'client-ca-file', 'cert-dir'),
-  'root-dir': { why: '/var/lib/kubelet is looked at, and emptied by a reset', mend: 'mount a disk there' },
+  'root-dir': { why: '/var/lib/kubelet is looked at, and emptied by a reset', fix: 'mount a disk there' },
   'cluster-dns': dns,
   'cgroup-driver': systemd,
   address: kubeletAddress,
@@ -166,7 +166,7 @@ const kubeProxyFields: Table = {
   ...all(saidBy('cluster.podSubnet'), 'clusterCIDR'),
   'clientConnection.kubeconfig': credentials,
   hostnameOverride: identity,
-  mode: only({ why: 'kube-proxy does not know it', mend: 'write iptables, ipvs or nftables' }, ...proxyModes),
+  mode: only({ why: 'kube-proxy does not know it', fix: 'write iptables, ipvs or nftables' }, ...proxyModes),
   healthzBindAddress: atPort(10_256, 'load balancers, firewall and preflight know'),
   metricsBindAddress: atPort(10_249, 'preflight keeps free'),
 };

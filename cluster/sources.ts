@@ -106,5 +106,5 @@ export function calicoManifest(vars: SourceVars & { readonly calico: Calico }): 
 }
 
 function unknownChecksum(key: string) {
-  return badInput(`no sha256 is known for ${key}`, { mend: `add it to checksums as '${key}'` });
+  return badInput(`no sha256 is known for ${key}`, { fix: `add it to checksums as '${key}'` });
 }

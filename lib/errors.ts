@@ -1,3 +1,4 @@
+import { type OptionalFix, withBothFixNames } from './compat/mend.ts';
 import { redact } from './secret.ts';
 
 /** Where a failure happened, as far as it is known; each level of the engine adds what it knows. */
@@ -10,7 +11,7 @@ export interface Place {
   readonly at?: string;
 }
 
-export interface Details {
+export interface Details extends OptionalFix {
   readonly place?: Place;
   /** a short name for `ran`, such as `kubeadm init`; text output shows it in place of a script */
   readonly command?: string;
@@ -18,8 +19,6 @@ export interface Details {
   readonly ran?: string;
   /** what it printed */
   readonly said?: string;
-  /** what the operator can do about it, imperative mood */
-  readonly mend?: string;
   /** whether anything on the host may have changed; undefined = not known */
   readonly touched?: boolean;
   readonly cause?: unknown;
@@ -29,7 +28,7 @@ export interface Details {
 export interface Fault {
   readonly message: string;
   /** imperative mood */
-  readonly mend: string;
+  readonly fix: string;
 }
 
 /** Every failure that is expected to happen in the field. It prints without a stack unless `--verbose`. */
@@ -41,7 +40,7 @@ export class KonvergeError extends Error {
     super(redact(message), details.cause === undefined ? undefined : { cause: details.cause });
     this.name = code;
     this.code = code;
-    this.details = details;
+    this.details = withBothFixNames(details);
   }
 
   /** The same failure with more known about its place; what is known already is kept. */
@@ -51,14 +50,14 @@ export class KonvergeError extends Error {
 
   /** The same failure with these details. */
   with(details: Details): KonvergeError {
-    const copy = new KonvergeError(this.code, this.message, { ...this.details, ...details });
+    const copy = new KonvergeError(this.code, this.message, { ...this.details, ...withBothFixNames(details) });
     if (this.stack !== undefined) copy.stack = this.stack;
     return copy;
   }
 }
 
 /** Flags, vars, inventory: nothing was contacted, and who wrote it is told what to write instead. Exit code 3. */
-export const badInput = (message: string, details: Details & Pick<Fault, 'mend'>): KonvergeError =>
+export const badInput = (message: string, details: Details & Pick<Fault, 'fix'>): KonvergeError =>
   new KonvergeError('BadInput', message, { touched: false, ...details });
 
 /** The host cannot be reached or does not let us in. Exit code 4. */

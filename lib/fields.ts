@@ -121,7 +121,7 @@ export const absolutePath = pattern(/^\/[\w./-]+$/, 'is no absolute path', '/dat
 export const ownFolder = absolutePath.superRefine((value, context) => {
   const message = whyNotOwn(value);
   if (message === undefined) return;
-  context.addIssue({ code: 'custom', message, params: { mend: 'name a folder of its own, such as /data/etcd' } });
+  context.addIssue({ code: 'custom', message, params: { fix: 'name a folder of its own, such as /data/etcd' } });
 });
 
 /** Of a user of the host: useradd(8). */
@@ -175,5 +175,5 @@ export const movedTo = (instead: string) =>
   z
     .unknown()
     .optional()
-    .refine((value) => value === undefined, { error: 'is said otherwise now', params: { mend: `write ${instead}` } })
+    .refine((value) => value === undefined, { error: 'is said otherwise now', params: { fix: `write ${instead}` } })
     .describe(`gone: write ${instead}`);

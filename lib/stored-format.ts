@@ -30,7 +30,7 @@ export function newerFormat(format: Format, subject: string, json: string): Faul
   const name = typeof writer === 'string' ? `konverge ${writer}` : 'a newer konverge';
   return {
     message: `${subject} was written by ${name} in ${format} format ${found}; konverge ${version} reads formats up to ${formatVersions[format]}`,
-    mend: typeof writer === 'string' ? `update konverge to ${writer} or later` : 'update konverge',
+    fix: typeof writer === 'string' ? `update konverge to ${writer} or later` : 'update konverge',
   };
 }
 

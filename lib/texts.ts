@@ -7,14 +7,14 @@ import { z } from 'zod';
 export function text(
   example: string,
   problem: (value: string) => string | undefined,
-  mend: (value: string) => string | undefined = () => undefined,
+  fix: (value: string) => string | undefined = () => undefined,
 ) {
   return z
     .string()
     .superRefine((value, context) => {
       const message = problem(value);
       if (message === undefined) return;
-      context.addIssue({ code: 'custom', message, params: { mend: mend(value), repeats: true } });
+      context.addIssue({ code: 'custom', message, params: { fix: fix(value), repeats: true } });
     })
     .meta({ examples: [example] });
 }

@@ -42,7 +42,7 @@ export function yamlValue(document: Document): unknown {
     return value;
   } catch (cause) {
     const why = cause instanceof Error ? (cause.message.split('\n', 1)[0] ?? '') : String(cause);
-    throw badInput(`its aliases (*name) cannot be followed: ${why}`, { cause, mend: 'write out what they stand for' });
+    throw badInput(`its aliases (*name) cannot be followed: ${why}`, { cause, fix: 'write out what they stand for' });
   }
 }
 

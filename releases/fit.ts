@@ -6,7 +6,7 @@ import type { ReleaseSet } from './minor.ts';
 export interface Misfit {
   readonly of: keyof ReleaseSet;
   readonly message: string;
-  readonly mend: string;
+  readonly fix: string;
   /** it works perhaps, and nobody has tested it */
   readonly note?: true;
 }
@@ -39,7 +39,7 @@ export function containerdMisfit({ kubernetes, containerd }: Pick<ReleaseSet, 'k
       {
         of: 'containerd',
         message: `${containerd} was not tested with ${kind}`,
-        mend: suggested(minor.set.containerd),
+        fix: suggested(minor.set.containerd),
         note: true,
       },
     ];
@@ -49,7 +49,7 @@ export function containerdMisfit({ kubernetes, containerd }: Pick<ReleaseSet, 'k
     {
       of: 'containerd',
       message: `${containerd} is too old for ${kind}, which needs ${wants}`,
-      mend: suggested(minor.set.containerd),
+      fix: suggested(minor.set.containerd),
     },
   ];
 }
@@ -66,7 +66,7 @@ export function etcdMisfit({ kubernetes, etcd }: Pick<ReleaseSet, 'kubernetes' |
     {
       of: 'etcd',
       message: `${etcd} is too old: kubeadm ${kubernetes} wants ${least} or later`,
-      mend: suggested(minor.set.etcd),
+      fix: suggested(minor.set.etcd),
     },
   ];
 }
@@ -82,7 +82,7 @@ export function calicoMisfit({ kubernetes, calico }: Pick<ReleaseSet, 'kubernete
   const message = `Calico ${calico} is tested with Kubernetes 1.${low} to 1.${high}, this is 1.${minor}`;
   const better = knownMinor(kubernetes)?.set.calico;
   return [
-    { of: 'calico', message, mend: better === undefined ? 'look for one that is' : suggested(better), note: true },
+    { of: 'calico', message, fix: better === undefined ? 'look for one that is' : suggested(better), note: true },
   ];
 }
 
@@ -90,7 +90,7 @@ export function calicoMisfit({ kubernetes, calico }: Pick<ReleaseSet, 'kubernete
 export function buildkitMisfit({ buildkit }: Pick<ReleaseSet, 'buildkit'>): Misfit[] {
   if (compareVersions(buildkit, safeBuildkit) >= 0) return [];
   const message = `${buildkit} has the holes CVE-2026-33747 and CVE-2026-33748`;
-  return [{ of: 'buildkit', message, mend: `take ${safeBuildkit} or later`, note: true }];
+  return [{ of: 'buildkit', message, fix: `take ${safeBuildkit} or later`, note: true }];
 }
 
 /** crictl speaks to older runtimes, and a kubelet's newer one may know what it does not. */
@@ -101,7 +101,7 @@ export function crictlMisfit({ kubernetes, crictl }: Pick<ReleaseSet, 'kubernete
     {
       of: 'crictl',
       message: `${crictl} is old for Kubernetes ${minorOf(kubernetes)}`,
-      mend: 'take one of its minor version',
+      fix: 'take one of its minor version',
       note: true,
     },
   ];
@@ -113,8 +113,8 @@ export function kubernetesMisfit({ kubernetes }: Pick<ReleaseSet, 'kubernetes'>)
   const oldest = knownMinors()[0]?.[0] ?? '';
   if (compareVersions(kubernetes, oldest) < 0) {
     const message = `Kubernetes ${minorOf(kubernetes)} is too old: konverge has ${oldest} and later`;
-    return [{ of: 'kubernetes', message, mend: 'see npx konverge releases' }];
+    return [{ of: 'kubernetes', message, fix: 'see npx konverge releases' }];
   }
   const message = `Kubernetes ${minorOf(kubernetes)} is not in this release's catalogue: nothing is known of what fits it`;
-  return [{ of: 'kubernetes', message, mend: 'see npx konverge releases', note: true }];
+  return [{ of: 'kubernetes', message, fix: 'see npx konverge releases', note: true }];
 }

@@ -15,7 +15,7 @@ describe('a secret', () => {
     ['JSON', () => JSON.stringify({ hidden })],
     ['inspect', () => inspect({ hidden }, { depth: 9, showHidden: true })],
     ['its keys', () => Object.values(hidden).join()],
-    ['an error message', () => badInput(`bad ${value}`, { mend: 'x' }).message],
+    ['an error message', () => badInput(`bad ${value}`, { fix: 'x' }).message],
   ])('does not show in %s', (_, show) => {
     expect(show()).not.toContain(value);
     expect(show()).not.toBe('');

@@ -22,7 +22,7 @@ export const pause: ClusterCheck = (hosts) =>
       path: ['versions', 'kubernetes'],
       host: name,
       message: `the pause image of ${vars.versions.kubernetes} is not known here`,
-      mend: "add versions.pause: the tag that 'kubeadm config images list' prints",
+      fix: "add versions.pause: the tag that 'kubeadm config images list' prints",
     }));
 
 function unknown(
@@ -36,7 +36,7 @@ function unknown(
   if (wrong === undefined) return undefined;
   const shape = what === 'a release' ? '{ amd64: …, arm64: … }' : '…';
   const path = sum === undefined ? ['versions', version] : ['checksums', key];
-  return { path, message: wrong, mend: `write under checksums: ${key}: ${shape}` };
+  return { path, message: wrong, fix: `write under checksums: ${key}: ${shape}` };
 }
 
 function misfit(sum: string | object, what: 'a release' | 'a manifest'): string | undefined {

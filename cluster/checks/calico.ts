@@ -18,12 +18,12 @@ export const calico: ClusterCheck = (all) => {
     problems.push({
       path: ['calico', 'typhaReplicas'],
       message: `${typhaReplicas} replicas need a host each, as they listen on port 5473 of it, and there are ${hosts.length}`,
-      mend: `take ${hosts.length} at most, or calico.variant: plain`,
+      fix: `take ${hosts.length} at most, or calico.variant: plain`,
     });
   }
   if (variant === 'plain' && hosts.length > plainLimit) {
     const message = `${hosts.length} hosts are many for Calico without Typha`;
-    problems.push({ path: ['calico', 'variant'], message, mend: 'consider typha', severity: 'note' });
+    problems.push({ path: ['calico', 'variant'], message, fix: 'consider typha', severity: 'note' });
   }
   return problems;
 };

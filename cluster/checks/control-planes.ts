@@ -15,13 +15,13 @@ export const members: ClusterCheck = (hosts) => {
     path: [],
     host: name,
     message: 'is in controlPlane and in workers',
-    mend: 'keep one; control planes that run pods too: kubeadm.taintControlPlanes: false',
+    fix: 'keep one; control planes that run pods too: kubeadm.taintControlPlanes: false',
   }));
   if (count === 0)
-    problems.push({ path: [], message: 'there is no control plane', mend: 'fill the group controlPlane' });
+    problems.push({ path: [], message: 'there is no control plane', fix: 'fill the group controlPlane' });
   if (count > 0 && count % 2 === 0 && hosts[0]?.vars.cluster.etcd === 'stacked') {
     const message = `${count} control planes make ${count} etcd members, which survive no more losses than ${count - 1}`;
-    problems.push({ path: [], message, mend: `take ${count - 1} or ${count + 1}`, ...forNow(hosts) });
+    problems.push({ path: [], message, fix: `take ${count - 1} or ${count + 1}`, ...forNow(hosts) });
   }
   return problems;
 };
@@ -32,7 +32,7 @@ export const schedulable: ClusterCheck = (hosts) => {
   const takesPods = hosts.some(isWorker) || controlPlanes.some(({ vars }) => !vars.kubeadm.taintControlPlanes);
   if (takesPods || controlPlanes.length === 0) return [];
   const message = 'there are no workers and the control-plane nodes are tainted, so your pods will stay Pending';
-  return [{ path: ['kubeadm', 'taintControlPlanes'], message, mend: 'write false, or add workers', severity: 'note' }];
+  return [{ path: ['kubeadm', 'taintControlPlanes'], message, fix: 'write false, or add workers', severity: 'note' }];
 };
 
 /** haproxy shares its hosts with the control plane, so its port must be free there and no NodePort. */
@@ -41,8 +41,8 @@ export const endpoint: ClusterCheck = (hosts) => {
   if (vars === undefined) return [];
   const { port, name } = vars.cluster.endpoint;
   const problems: Problem[] = [];
-  const tell = (message: string, mend: string): number =>
-    problems.push({ path: ['cluster', 'endpoint', 'port'], message, mend });
+  const tell = (message: string, fix: string): number =>
+    problems.push({ path: ['cluster', 'endpoint', 'port'], message, fix });
   const owner = ownerOf(port, hosts);
   const free = [8443, 9443, 7443].find((each) => ownerOf(each, hosts) === undefined) ?? 10443;
   if (owner === 'NodePorts') {
@@ -50,7 +50,7 @@ export const endpoint: ClusterCheck = (hosts) => {
   } else if (owner !== undefined) tell(`${port} is taken by ${owner}`, `take a free port, such as ${free}`);
   if (hosts.some((host) => host.name === name)) {
     const message = `'${name}' is the name of a host`;
-    problems.push({ path: ['cluster', 'endpoint', 'name'], message, mend: 'the VIP needs a name of its own' });
+    problems.push({ path: ['cluster', 'endpoint', 'name'], message, fix: 'the VIP needs a name of its own' });
   }
   return problems;
 };

@@ -21,20 +21,20 @@ function external(
   const count = members.length;
   const problems: Problem[] = [];
   if (count === 0) {
-    const mend = 'name 1, 3 or 5 hosts there, control planes or others; or take stacked';
-    problems.push({ path: at, message: 'external, but there is no host in the group etcd', mend });
+    const fix = 'name 1, 3 or 5 hosts there, control planes or others; or take stacked';
+    problems.push({ path: at, message: 'external, but there is no host in the group etcd', fix });
   } else if (count % 2 === 0) {
     const message = `${count} hosts in etcd survive no more losses than ${count - 1}`;
-    problems.push({ path: [], message, mend: `take ${count - 1} or ${count + 1}`, ...forNow(hosts) });
+    problems.push({ path: [], message, fix: `take ${count - 1} or ${count + 1}`, ...forNow(hosts) });
   }
   if (Object.keys(vars.kubeadm.etcdExtraArgs).length > 0) {
     const message = 'these are of a stacked etcd, and this one is external';
-    problems.push({ path: ['kubeadm', 'etcdExtraArgs'], message, mend: 'write them under etcd.extraArgs' });
+    problems.push({ path: ['kubeadm', 'etcdExtraArgs'], message, fix: 'write them under etcd.extraArgs' });
   }
   const [major = 0, minor = 0] = vars.versions.etcd.split('.').map(Number);
   if (major < 3 || (major === 3 && minor < 4)) {
     const message = `${vars.versions.etcd} takes no member that only learns at first`;
-    problems.push({ path: ['versions', 'etcd'], message, mend: 'take 3.4 or later' });
+    problems.push({ path: ['versions', 'etcd'], message, fix: 'take 3.4 or later' });
   }
   return problems;
 }
@@ -47,7 +47,7 @@ function stacked(members: readonly ClusterHost[], hosts: readonly ClusterHost[])
       path: [],
       host: name,
       message: 'is in etcd and in no other group, but cluster.etcd is stacked: nothing would run on it',
-      mend: 'for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
+      fix: 'for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
     }));
   }
   if (members.length === 0) return [];

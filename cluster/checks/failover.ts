@@ -19,8 +19,8 @@ function equal(ranked: readonly Ranked[]): readonly Problem[] {
     const twin = ranked.slice(0, index).find((each) => each.priority === priority);
     if (twin === undefined) return [];
     const message = `${host.name} has the priority ${priority}, and so has ${twin.host.name}`;
-    const mend = 'give each control plane its own, or none at all: 100, 99, 98 … is the default';
-    return [{ path: ['keepalived', 'priority'], host: host.name, message, mend }];
+    const fix = 'give each control plane its own, or none at all: 100, 99, 98 … is the default';
+    return [{ path: ['keepalived', 'priority'], host: host.name, message, fix }];
   });
 }
 
@@ -34,8 +34,8 @@ function weights(ranked: readonly Ranked[]): readonly Problem[] {
     const { weight } = host.vars.keepalived;
     if (Math.abs(weight) > high - low) return [];
     const message = `${weight} is too weak to move the VIP: priorities go from ${low} to ${high}`;
-    const mend = `its size must be above ${high - low}; -60 with priorities 100, 99, 98 is right`;
-    return [{ path: ['keepalived', 'weight'], host: host.name, message, mend }];
+    const fix = `its size must be above ${high - low}; -60 with priorities 100, 99, 98 is right`;
+    return [{ path: ['keepalived', 'weight'], host: host.name, message, fix }];
   });
 }
 
@@ -47,6 +47,6 @@ function oneGroup([first, ...others]: readonly ClusterHost[]): readonly Problem[
       path: ['keepalived', 'virtualRouterId'],
       host: name,
       message: `${vars.keepalived.virtualRouterId} differs from ${first?.name}'s ${id}: both would take the VIP`,
-      mend: 'set it once, in all.yaml or control-plane.yaml',
+      fix: 'set it once, in all.yaml or control-plane.yaml',
     }));
 }

@@ -1,3 +1,4 @@
+import { withBothFixNames } from '../../lib/compat/mend.ts';
 import { adviceFor } from '../advice.ts';
 import { checksums, pause } from './artifacts.ts';
 import { calico } from './calico.ts';
@@ -33,4 +34,4 @@ const checks: readonly ClusterCheck[] = [
 ];
 
 /** Everything about a cluster that can be known to be wrong from its vars alone. */
-export const checkCluster: ClusterCheck = (hosts) => checks.flatMap((check) => check(hosts));
+export const checkCluster: ClusterCheck = (hosts) => checks.flatMap((check) => check(hosts)).map(withBothFixNames);

@@ -34,7 +34,7 @@ export const hostAddresses: ClusterCheck = (hosts) => {
     // It is one mistake, however many hosts have it: addresses from outside the cluster, as a rule.
     const [alone, many] = [`${first.address} ${fault}`, `${others.length + 1} hosts have an address that ${fault}`];
     const message = others.length === 0 ? alone : `${many}: ${namesOf([first, ...others])}`;
-    return [{ path: [], message, mend: insideAddress, ...(others.length === 0 ? { host: first.name } : {}) }];
+    return [{ path: [], message, fix: insideAddress, ...(others.length === 0 ? { host: first.name } : {}) }];
   });
 };
 
@@ -63,7 +63,7 @@ export const virtualAddress: ClusterCheck = (hosts) => {
   if (cluster === undefined || vip === undefined || network === undefined) return [];
   const text = cluster.endpoint.vip;
   const tell = (message: string): readonly Problem[] => [
-    { path: ['cluster', 'endpoint', 'vip'], message, mend: `take a free address of ${cluster.nodeNetwork}` },
+    { path: ['cluster', 'endpoint', 'vip'], message, fix: `take a free address of ${cluster.nodeNetwork}` },
   ];
   if (!contains(network, vip)) return tell(`${text} is outside cluster.nodeNetwork ${cluster.nodeNetwork}`);
   if (isReservedIn(network, vip)) return tell(`${text} is the network's own or its broadcast address`);
@@ -76,7 +76,7 @@ function overlapping(cluster: ClusterVars['cluster'], own: NetworkKey, other: Ne
   const b = parseCidr(cluster[other]);
   if (a === undefined || b === undefined || !overlap(a, b)) return [];
   const message = `${cluster[own]} overlaps with ${other} ${cluster[other]}`;
-  return [{ path: ['cluster', own], message, mend: 'choose networks that share no address' }];
+  return [{ path: ['cluster', own], message, fix: 'choose networks that share no address' }];
 }
 
 function special(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Problem[] {
@@ -84,8 +84,8 @@ function special(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Pro
   const known = unusable.map(parseCidr).filter((each): each is Cidr => each !== undefined);
   const hit = own === undefined ? undefined : known.find((each) => overlap(own, each));
   if (hit === undefined) return [];
-  const mend = 'take a private network: 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16 hold them';
-  return [{ path: ['cluster', key], message: `${cluster[key]} touches ${hit.text}, which is reserved`, mend }];
+  const fix = 'take a private network: 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16 hold them';
+  return [{ path: ['cluster', key], message: `${cluster[key]} touches ${hit.text}, which is reserved`, fix }];
 }
 
 /** kube-controller-manager gives each node a part of it, a /24 unless told otherwise; kubeadm allows 16 bits between the masks. */
@@ -96,20 +96,20 @@ function podSize({ cluster, kubeadm }: ClusterVars, hosts: number): readonly Pro
   const { [flag]: said = '24', 'allocate-node-cidrs': allocated } = kubeadm.controllerManagerExtraArgs;
   const each = /^\d{1,2}$/.test(said) ? Number(said) : 0;
   if (each < 8 || each > 30) {
-    const mend = 'take 8 to 30: 24 gives a node 256 addresses';
+    const fix = 'take 8 to 30: 24 gives a node 256 addresses';
     return [
-      { path: ['kubeadm', 'controllerManagerExtraArgs', flag], message: `'${said}' is no size of a network`, mend },
+      { path: ['kubeadm', 'controllerManagerExtraArgs', flag], message: `'${said}' is no size of a network`, fix },
     ];
   }
   const prefix = parseCidr(text)?.prefix ?? 16;
   const nodes = prefix > each ? 0 : 2 ** (each - prefix);
   if (nodes < hosts && allocated !== 'false') {
     const message = `${text} has room for ${nodes} nodes with a /${each} each, and there are ${hosts}`;
-    return [{ path, message, mend: `take a /${each - Math.ceil(Math.log2(hosts))} or larger` }];
+    return [{ path, message, fix: `take a /${each - Math.ceil(Math.log2(hosts))} or larger` }];
   }
   const largest = each - 16;
   if (prefix >= largest) return [];
-  return [{ path, message: `${text} is more than kubeadm takes`, mend: `take a /${largest} or smaller` }];
+  return [{ path, message: `${text} is more than kubeadm takes`, fix: `take a /${largest} or smaller` }];
 }
 
 /** kube-apiserver refuses more than 20 bits, and the cluster's DNS has the tenth address. */
@@ -117,5 +117,5 @@ function serviceSize(text: string): readonly Problem[] {
   const prefix = parseCidr(text)?.prefix ?? 16;
   if (prefix >= 12 && prefix <= 28) return [];
   const message = `${text} is too ${prefix < 12 ? 'large' : 'small'} for services`;
-  return [{ path: ['cluster', 'serviceSubnet'], message, mend: 'take a mask from /12 to /28' }];
+  return [{ path: ['cluster', 'serviceSubnet'], message, fix: 'take a mask from /12 to /28' }];
 }

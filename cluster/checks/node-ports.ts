@@ -12,8 +12,8 @@ function judge(host: ClusterHost): readonly Problem[] {
   const range = nodePortsOf(host.vars);
   const [low, high] = limitsOf(range);
   if (!/^\d+-\d+$/.test(range) || low > high || ![low, high].every((each) => port.safeParse(each).success)) {
-    const mend = "write the first and the last port: '30000-32767'";
-    return [{ path, message: `'${range}' is no range of ports`, mend }];
+    const fix = "write the first and the last port: '30000-32767'";
+    return [{ path, message: `'${range}' is no range of ports`, fix }];
   }
   const holds = (what: string): boolean => {
     const [first, last] = limitsOf(what);
@@ -25,7 +25,7 @@ function judge(host: ClusterHost): readonly Problem[] {
   if (others.length === 0) return [];
   const names = others.map(({ what, owner }) => `${what} of ${owner ?? 'the network plugin'}`);
   const message = `${range} holds ${[...new Set(names)].join(', ')}`;
-  return [{ path, message, mend: 'take a range without them, such as 30000-32767' }];
+  return [{ path, message, fix: 'take a range without them, such as 30000-32767' }];
 }
 
 /** `30000-32767/tcp`; what is no port lies nowhere. */

@@ -7,16 +7,14 @@ import type { ClusterCheck } from './cluster-host.ts';
 export const freeFlags: ClusterCheck = (hosts) =>
   hosts.flatMap(({ name: host, vars }) =>
     [...ownFlags].flatMap(([name, table]) =>
-      Object.entries(table).flatMap(([flag, { why, mend, unless }]): readonly Problem[] => {
+      Object.entries(table).flatMap(([flag, { why, fix, unless }]): readonly Problem[] => {
         const way = flag.split('.');
         const value = valueAt(vars.kubeadm[name], way);
         if (value === undefined || unless?.(value) === true) return [];
         const path = ['kubeadm', name, ...way];
         const note = toleratedFlag(`${name}.${flag}`, value, vars);
         return [
-          note === undefined
-            ? { path, host, message: why, mend }
-            : { path, host, message: note, mend, severity: 'note' },
+          note === undefined ? { path, host, message: why, fix } : { path, host, message: note, fix, severity: 'note' },
         ];
       }),
     ),

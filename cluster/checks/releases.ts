@@ -23,10 +23,10 @@ function misfits({ versions, cluster, network, calico, buildkit }: ClusterVars):
     ...(cluster.etcd === 'external' ? etcdMisfit(versions) : []),
     ...(pluginName({ network, calico }) === 'calico' ? calicoMisfit(versions) : []),
     ...(buildkit.enabled ? buildkitMisfit(versions) : []),
-  ].map(({ of, message, mend, note }) => ({
+  ].map(({ of, message, fix, note }) => ({
     path: ['versions', of],
     message,
-    mend,
+    fix,
     ...(note === true ? { severity: 'note' as const } : {}),
   }));
 }

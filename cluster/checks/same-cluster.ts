@@ -11,7 +11,7 @@ export const sameCluster: ClusterCheck = (hosts) => {
         path: ['cluster', key],
         host: name,
         message: `differs from the one of ${first.name}, but a cluster has only one`,
-        mend: 'set it in all.yaml alone',
+        fix: 'set it in all.yaml alone',
       })),
   );
   return differing;

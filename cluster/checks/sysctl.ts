@@ -16,7 +16,7 @@ function contradicted(host: ClusterHost, controlPlane: ClusterHost | undefined):
   const differing = (key: string, value: number, message: string): readonly Problem[] => {
     const set = kernelSetting(host.vars, key);
     if (set === undefined || sameSysctl(key, set.value, String(value))) return [];
-    return [{ path: ['sysctl', set.name], host: host.name, message, mend: `write ${value}` }];
+    return [{ path: ['sysctl', set.name], host: host.name, message, fix: `write ${value}` }];
   };
   const overwritten = Object.entries(kubeletSysctls)
     .filter(([key]) => !sysctls.some((required) => required.key === key))
@@ -38,7 +38,7 @@ function conntrack({ name, vars }: ClusterHost): readonly Problem[] {
       path: ['sysctl', set.name],
       host: name,
       message: 'kube-proxy would set another one: kubeadm.kubeProxy.conntrack.maxPerCore',
-      mend: 'leave one of the two out',
+      fix: 'leave one of the two out',
     },
   ];
 }

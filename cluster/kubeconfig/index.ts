@@ -63,7 +63,7 @@ export function kubeconfigHint({
 
 function targetOf({ output, merge }: Flags, folder: string): string {
   if (output !== undefined && merge !== undefined) {
-    throw badInput('--output and --merge cannot be used together', { mend: 'give one of them' });
+    throw badInput('--output and --merge cannot be used together', { fix: 'give one of them' });
   }
   const typed = output ?? merge;
   // The shell leaves the tilde of --merge=~/.kube/config unexpanded.
@@ -74,7 +74,7 @@ async function fetchKubeconfig(eyes: Eyes<ClusterVars>, given: Flags): Promise<A
   const file = targetOf(given, eyes.folder);
   const nodes = eyes.hosts.filter(isControlPlane);
   const cluster = nodes[0]?.vars.cluster;
-  if (cluster === undefined) throw badInput('no control-plane node is selected', { mend: 'leave out --limit' });
+  if (cluster === undefined) throw badInput('no control-plane node is selected', { fix: 'leave out --limit' });
   const name = given.name ?? cluster.name;
   const read = () => {
     const local = readLocal(file);
@@ -128,7 +128,7 @@ async function firstUsable(eyes: Eyes<ClusterVars>, nodes: readonly { readonly n
       }
     } catch (error) {
       if (!(error instanceof KonvergeError) || !isOfTheHost(error)) throw error;
-      const fix = error.details.mend ?? 'check that you can log in to it with ssh';
+      const fix = error.details.fix ?? 'check that you can log in to it with ssh';
       skipped.push({ host, reachable: false, problem: error.message, fix });
     }
   }
@@ -149,7 +149,7 @@ function accessOf(
   const certified = firstCertified(credentials.serving, names);
   if (certified === undefined) {
     throw refused(`the API server's certificate is valid for none of ${[...new Set(names)].join(', ')}`, {
-      mend: 'npx konverge site issues one with the names in the vars',
+      fix: 'npx konverge site issues one with the names in the vars',
     });
   }
   const { authority, certificate, key } = credentials;

@@ -16,7 +16,7 @@ const reasonOf = (error: unknown): string => (error instanceof Error ? error.mes
 
 /** @throws BadInput if it is not a readable regular file, or if git tracks it */
 export function readLocal(file: string): LocalFile {
-  const mend = 'name another file with --output FILE or --merge FILE';
+  const fix = 'name another file with --output FILE or --merge FILE';
   let local: LocalFile;
   try {
     const stats = statSync(file, { throwIfNoEntry: false });
@@ -24,11 +24,11 @@ export function readLocal(file: string): LocalFile {
     if (!stats.isFile()) throw new Error('it is not a regular file');
     local = { path: realpathSync(file), text: readFileSync(file, 'utf8'), mode: stats.mode & 0o777 };
   } catch (error) {
-    throw badInput(`${file} cannot be read: ${reasonOf(error)}`, { mend });
+    throw badInput(`${file} cannot be read: ${reasonOf(error)}`, { fix });
   }
   if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
   throw badInput(`git tracks ${local.path}, so the administrator's key would be committed`, {
-    mend: `untrack it with git rm --cached, or ${mend}`,
+    fix: `untrack it with git rm --cached, or ${fix}`,
   });
 }
 
@@ -72,7 +72,7 @@ export async function writeLocal(path: string, text: string | undefined, rule: I
     await writeSealed(path, Readable.from([Buffer.from(text)]), []);
   } catch (error) {
     throw badInput(`${path} cannot be written: ${reasonOf(error)}`, {
-      mend: 'make its directory writable, or name another file with --output FILE',
+      fix: 'make its directory writable, or name another file with --output FILE',
     });
   }
 }

@@ -43,7 +43,7 @@ export interface Kubeconfig {
 /** Errors give a position and never quote the text, which holds credentials. @throws BadInput */
 export function parseKubeconfig(file: string, text: string): Kubeconfig {
   const invalid = (why: string): KonvergeError =>
-    badInput(`${file} is not a kubeconfig: ${why}`, { mend: 'correct the file, or name another one' });
+    badInput(`${file} is not a kubeconfig: ${why}`, { fix: 'correct the file, or name another one' });
   // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
   const document = parseDocument(text, { version: '1.1', logLevel: 'error' });
   const [error] = document.errors;
@@ -67,7 +67,7 @@ export function refuseOtherEntries({ file, content }: Kubeconfig, name: string):
     const other = content[`${kind}s`].find((entry) => entry.name !== entryName(kind, name));
     if (other === undefined) continue;
     throw badInput(`${file} also holds the ${kind} '${other.name}'`, {
-      mend: 'add this cluster to the file with --merge FILE, or write another file with --output FILE',
+      fix: 'add this cluster to the file with --merge FILE, or write another file with --output FILE',
     });
   }
 }
@@ -90,7 +90,7 @@ export function refuseCollisions({ file, content }: Kubeconfig, { name, authorit
   if (kind === undefined) return;
   const entry = entryName(kind, name);
   throw badInput(`${file} already has a different ${kind} named '${entry}'`, {
-    mend: `choose other names with --name NAME; or, if that entry is obsolete: kubectl --kubeconfig FILE config delete-${kind} ${entry}`,
+    fix: `choose other names with --name NAME; or, if that entry is obsolete: kubectl --kubeconfig FILE config delete-${kind} ${entry}`,
   });
 }
 
@@ -137,7 +137,7 @@ function setEntry(
   const list = document.get(key);
   if (!isSeq(list) || isAnchored(list.items[index])) {
     throw badInput(`${file}: the ${kind} '${name}' cannot be updated because of a YAML anchor or alias`, {
-      mend: 'write the entry without anchors and aliases, or choose other names with --name NAME',
+      fix: 'write the entry without anchors and aliases, or choose other names with --name NAME',
     });
   }
   if (index === -1) return list.add(document.createNode({ name, [kind]: fields }));

@@ -25,7 +25,7 @@ function textOf(file: string): string {
   } catch (cause) {
     throw badInput(`network.manifest.file: ${file} cannot be read`, {
       cause,
-      mend: 'give its path from the folder in which konverge is started',
+      fix: 'give its path from the folder in which konverge is started',
     });
   }
 }

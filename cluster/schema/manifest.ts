@@ -18,6 +18,6 @@ export const manifest = z
       (file === undefined) !== (url === undefined) && (url === undefined || sha256 !== undefined),
     {
       error: 'names no manifest, or two',
-      params: { mend: 'give file, or url with its sha256' },
+      params: { fix: 'give file, or url with its sha256' },
     },
   );

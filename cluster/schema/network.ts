@@ -14,6 +14,6 @@ export const network = z
   })
   .refine(({ plugin, manifest: given }) => plugin !== 'manifest' || given !== undefined, {
     error: 'plugin is manifest, and there is none',
-    params: { mend: 'give network.manifest: its file, or its url and sha256' },
+    params: { fix: 'give network.manifest: its file, or its url and sha256' },
   })
   .prefault({});

@@ -22,7 +22,7 @@ export const authorities = z
   .superRefine((text, context) => {
     const wrong = problemOf(text);
     if (wrong !== undefined)
-      context.addIssue({ code: 'custom', message: wrong, params: { mend: 'give the certificate itself, as PEM' } });
+      context.addIssue({ code: 'custom', message: wrong, params: { fix: 'give the certificate itself, as PEM' } });
   })
   .optional()
   .describe('certificates (PEM) of authorities of your own, which mirrors, registries or the proxy are signed by');

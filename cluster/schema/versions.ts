@@ -31,8 +31,8 @@ export const versions = said
       const found = given[name] ?? set?.[name];
       if (found !== undefined) return found;
       const message = `is missing, and nothing is known of what goes with Kubernetes ${kubernetes}`;
-      const mend = 'set it, or choose a Kubernetes version that `npx konverge releases` lists';
-      context.addIssue({ code: 'custom', path: [name], message, params: { mend } });
+      const fix = 'set it, or choose a Kubernetes version that `npx konverge releases` lists';
+      context.addIssue({ code: 'custom', path: [name], message, params: { fix } });
       return '';
     };
     return {

@@ -41,7 +41,7 @@ const strangerFindings = ({ known }: Sight, { nodes }: ClusterAnswer): readonly 
     .filter(({ name }) => !known.has(name))
     .map(({ name, ready }) =>
       say('warning', 'node', `Node ${name} is ${ready ? 'Ready' : 'there'}, and no host that the cluster is to have`, {
-        mend: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the machine may be on or off",
+        fix: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the machine may be on or off",
       }),
     );
 
@@ -85,7 +85,7 @@ function requestFindings({ pending, now }: ClusterAnswer): readonly Finding[] {
     .filter(({ since }) => now.getTime() - since.getTime() > patienceMs)
     .map(({ name, signer }) =>
       say('warning', 'certificate', `nobody has answered the request ${name} for a certificate (${signer})`, {
-        mend: `kubectl describe csr ${name}`,
+        fix: `kubectl describe csr ${name}`,
       }),
     );
 }

@@ -34,7 +34,7 @@ function vipFindings({ hosts, looks }: Sight, { vars }: HostView<ClusterVars>): 
     holders.length === 0
       ? `no control plane that answers holds the VIP ${vip}`
       : `the VIP ${vip} is on ${holders.join(' and ')} at once`;
-  return [say('error', 'vip', message, { mend: 'journalctl -u keepalived on the control planes' })];
+  return [say('error', 'vip', message, { fix: 'journalctl -u keepalived on the control planes' })];
 }
 
 function dataPlaneFindings({ dataPlane }: Sight): readonly Finding[] {
@@ -43,7 +43,7 @@ function dataPlaneFindings({ dataPlane }: Sight): readonly Finding[] {
     return [say('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
   const { problems, skipped } = dataPlane.said;
   return [
-    ...problems.map(({ message, fix }) => say('error', 'pod', message, { mend: fix })),
+    ...problems.map(({ message, fix }) => say('error', 'pod', message, { fix: fix })),
     ...skipped.map((text) => say('note', 'pod', `skipped ${text}`)),
   ];
 }
@@ -59,7 +59,7 @@ function memberFindings({ hosts, etcd }: Sight, most: number): readonly Finding[
   const late = said.statuses.filter((status) => lagOf(said, status) > most);
   return [
     ...etcdFindings(said, members).map((message) =>
-      say('error', 'etcd', message, message.includes('NOSPACE') ? { mend: 'npx konverge defrag' } : {}),
+      say('error', 'etcd', message, message.includes('NOSPACE') ? { fix: 'npx konverge defrag' } : {}),
     ),
     ...late.map((status) => {
       const member = said.members.find(({ id }) => id === status.id);
@@ -73,19 +73,19 @@ function backupFindings({ backup, at }: Sight, hours: number): readonly Finding[
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.at.getTime()) / 3_600_000;
   if (hours === 0 || age <= hours) return [];
   const message = backup === undefined ? 'there is no backup' : `the last backup is ${Math.floor(age)} hours old`;
-  return [say('warning', 'backup', message, { mend: 'npx konverge backup' })];
+  return [say('warning', 'backup', message, { fix: 'npx konverge backup' })];
 }
 
 function driftFindings({ drift }: Sight): readonly Finding[] {
   if (drift === undefined) return [];
   const { changes, hosts, failed } = drift;
-  const mend = 'npx konverge site --check --diff';
+  const fix = 'npx konverge site --check --diff';
   return [
     ...(changes === 0
       ? []
-      : [say('warning', 'drift', `npx konverge site would change ${changes} things on ${hosts.join(', ')}`, { mend })]),
+      : [say('warning', 'drift', `npx konverge site would change ${changes} things on ${hosts.join(', ')}`, { fix })]),
     ...failed.map((host) =>
-      say('error', 'drift', `npx konverge site --check did not come to its end: ${host}`, { mend }),
+      say('error', 'drift', `npx konverge site --check did not come to its end: ${host}`, { fix }),
     ),
   ];
 }

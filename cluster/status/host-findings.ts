@@ -12,8 +12,8 @@ export function hostFindings(sight: Sight, host: ClusterHost): readonly Finding[
   if (answer === undefined) return [];
   if ('error' in answer) {
     const { message, details } = answer.error;
-    const mend = details.mend === undefined ? {} : { mend: details.mend };
-    return [say('error', 'host', `it does not answer: ${message}`, mend)].map((each) => placed(each, host));
+    const fix = details.fix === undefined ? {} : { fix: details.fix };
+    return [say('error', 'host', `it does not answer: ${message}`, fix)].map((each) => placed(each, host));
   }
   const { said } = answer;
   return [
@@ -26,7 +26,7 @@ export function hostFindings(sight: Sight, host: ClusterHost): readonly Finding[
       .filter(([, state]) => !state.startsWith('UP'))
       .map(([name, state]) => say('warning', 'vip', `haproxy sends nobody to the API server of ${name} (${state})`)),
     ...said.unfinished.map((work) =>
-      say('warning', 'work', `${work} was begun and has not ended`, { mend: 'run the same again: it goes on' }),
+      say('warning', 'work', `${work} was begun and has not ended`, { fix: 'run the same again: it goes on' }),
     ),
   ].map((each) => placed(each, host));
 }
@@ -39,11 +39,11 @@ const placed = (finding: Finding, { name }: ClusterHost): Finding => ({
 
 function nodeFindings({ kubelet, endpointMs, api }: HostLook, { vars }: ClusterHost): readonly Finding[] {
   const { vip, port, name = vip } = vars.cluster.endpoint;
-  const logs = { mend: 'look at `crictl ps -a` and at the logs of kube-apiserver and etcd' };
+  const logs = { fix: 'look at `crictl ps -a` and at the logs of kube-apiserver and etcd' };
   return [
     ...(kubelet === 'active'
       ? []
-      : [say('error', 'node', 'the kubelet does not run', { mend: 'journalctl -u kubelet' })]),
+      : [say('error', 'node', 'the kubelet does not run', { fix: 'journalctl -u kubelet' })]),
     ...(endpointMs === undefined ? [say('error', 'api', `the API does not answer at ${name}:${port}`)] : []),
     ...(api?.ready === false ? [say('error', 'api', 'its API server is not ready', logs)] : []),
   ];
@@ -71,13 +71,13 @@ function backupFindings(
   at: Date,
 ): readonly Finding[] {
   if (vars.backup.schedule === undefined || !groups.includes('controlPlane')) return [];
-  const mend = 'journalctl -u konverge-backup; systemctl list-timers';
-  if (backupFailed) return [say('warning', 'backup', 'its own last backup failed', { mend })];
+  const fix = 'journalctl -u konverge-backup; systemctl list-timers';
+  if (backupFailed) return [say('warning', 'backup', 'its own last backup failed', { fix })];
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.getTime()) / 3_600_000;
   if (vars.status.backupHours === 0 || age <= vars.status.backupHours) return [];
   const message =
     backup === undefined ? 'it has made no backup itself' : `its own last backup is ${Math.floor(age)} hours old`;
-  return [say('warning', 'backup', message, { mend })];
+  return [say('warning', 'backup', message, { fix })];
 }
 
 function memberFindings({ etcd }: HostLook, host: ClusterHost): readonly Finding[] {
@@ -88,7 +88,7 @@ function memberFindings({ etcd }: HostLook, host: ClusterHost): readonly Finding
     ...(full > host.vars.status.etcdFull
       ? [
           say('warning', 'etcd', `its data fill ${full} % of the quota of etcd`, {
-            mend: 'npx konverge defrag; if that frees little, give more: kubeadm.etcdExtraArgs.quota-backend-bytes',
+            fix: 'npx konverge defrag; if that frees little, give more: kubeadm.etcdExtraArgs.quota-backend-bytes',
           }),
         ]
       : []),

@@ -98,11 +98,12 @@ export type Finding = z.output<typeof finding>;
 
 type Severity = Finding['severity'];
 type Area = Finding['area'];
-type More = Pick<Finding, 'host' | 'mend'>;
+type More = Pick<Finding, 'host'> & { readonly fix?: string };
 
-export const say = (severity: Severity, area: Area, message: string, more: More = {}): Finding => ({
+export const say = (severity: Severity, area: Area, message: string, { fix, ...more }: More = {}): Finding => ({
   severity,
   area,
   message,
   ...more,
+  ...(fix === undefined ? {} : { mend: fix }),
 });

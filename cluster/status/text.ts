@@ -28,9 +28,9 @@ function summary(findings: readonly Finding[]): string {
   return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || 'all is well';
 }
 
-function findingLines({ severity, message, mend }: Finding, paint: Paint): readonly string[] {
+function findingLines({ severity, message, mend: fix }: Finding, paint: Paint): readonly string[] {
   const [mark, style] = marks[severity];
-  return [`${paint(style, mark)} ${message}`, ...(mend === undefined ? [] : [paint('dim', `    ${mend}`)])];
+  return [`${paint(style, mark)} ${message}`, ...(fix === undefined ? [] : [paint('dim', `    ${fix}`)])];
 }
 
 const headings = ['host', 'node', 'kubelet', 'API server', 'etcd', 'endpoint', 'clock', 'certificates'];

@@ -28,7 +28,7 @@ export async function debianPackages({ arch, archives }: DebianSystem, gathering
   const { store, needs } = gathering;
   if (!(await hasProgram('apt-get'))) {
     throw badInput('packages of Debian are chosen by apt, which this machine lacks', {
-      mend: 'make the bundle on Debian, or in a container of it',
+      fix: 'make the bundle on Debian, or in a container of it',
     });
   }
   const declared = needs.flatMap(({ repository }) => repository?.deb ?? []);
@@ -111,12 +111,12 @@ async function run(config: string, args: readonly string[]): Promise<string> {
   if (/EXPKEYSIG|Expired on/.test(stderr)) {
     throw commandFailed('the key of a repository has expired, and no source has an extended copy', {
       said: stderr,
-      mend: expiredKeyFix,
+      fix: expiredKeyFix,
     });
   }
   throw commandFailed('apt cannot choose the packages of the bundle', {
     ran: `apt-get ${args.join(' ')}`,
     said: stderr,
-    mend: 'a signature that is not good: install debian-archive-keyring of today on this machine. A package that is not there: see its name and version in group_vars',
+    fix: 'a signature that is not good: install debian-archive-keyring of today on this machine. A package that is not there: see its name and version in group_vars',
   });
 }

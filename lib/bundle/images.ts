@@ -24,7 +24,7 @@ export interface ImageWish {
 export async function fetchImage(store: Store, wish: ImageWish): Promise<void> {
   if (await isComplete(store, wish)) return;
   if (!(await hasProgram('skopeo'))) {
-    throw badInput('images are fetched by skopeo, which this machine lacks', { mend: 'apt-get install skopeo' });
+    throw badInput('images are fetched by skopeo, which this machine lacks', { fix: 'apt-get install skopeo' });
   }
   const failures: string[] = [];
   for (const name of wish.names) {
@@ -37,7 +37,7 @@ export async function fetchImage(store: Store, wish: ImageWish): Promise<void> {
   }
   throw commandFailed(`${wish.ref}: no source gave it`, {
     said: failures.join('\n'),
-    mend: 'see the name and tag; a registry without TLS must be named insecure in /etc/containers/registries.conf, one that wants a password needs skopeo login',
+    fix: 'see the name and tag; a registry without TLS must be named insecure in /etc/containers/registries.conf, one that wants a password needs skopeo login',
   });
 }
 

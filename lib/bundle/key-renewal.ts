@@ -36,7 +36,7 @@ export async function renewKey(store: Store, { path, urls }: Wanted): Promise<vo
     if (unknown.length > 0) {
       throw refused(`${current}, and the key at ${url} has another fingerprint; the bundle's key was kept`, {
         said: `in the bundle: ${fingerprintsOf(kept).join(', ')}\noffered:       ${unknown.join(', ')}`,
-        mend: `check the offered fingerprint with the publisher. If it is theirs, make the bundle in a new folder; otherwise correct the key's URL`,
+        fix: `check the offered fingerprint with the publisher. If it is theirs, make the bundle in a new folder; otherwise correct the key's URL`,
       });
     }
     if (isExtension(kept, offered, now)) {

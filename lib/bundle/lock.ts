@@ -37,7 +37,7 @@ export async function damagesOf(folder: string): Promise<readonly string[]> {
   refuseNewerBundle(folder);
   if (!existsSync(join(folder, lockName))) {
     throw badInput(`${folder} is no finished bundle: it has no ${lockName}`, {
-      mend: 'make it with the same command without --verify; it goes on where it was',
+      fix: 'make it with the same command without --verify; it goes on where it was',
     });
   }
   const damages: string[] = [];

@@ -14,5 +14,5 @@ export function writeMetadata(file: string): void {
 export function refuseNewerBundle(folder: string): void {
   const metadata = contentOf(join(folder, bundleMetadataName))?.toString('utf8') ?? '';
   const newer = newerFormat('bundle', `the bundle in ${folder}`, metadata);
-  if (newer !== undefined) throw badInput(newer.message, { mend: newer.mend });
+  if (newer !== undefined) throw badInput(newer.message, { fix: newer.fix });
 }

@@ -22,7 +22,7 @@ export async function fetchKey({ store, sources }: Gathering, { path, fingerprin
   rmSync(file);
   throw commandFailed(`${path} is not the key ${fingerprint}`, {
     said: found.join('\n'),
-    mend: 'see who answers there: the first of its sources had another file',
+    fix: 'see who answers there: the first of its sources had another file',
   });
 }
 
@@ -39,7 +39,7 @@ gpg --batch --quiet --no-autostart --homedir ${home} --verify ${join(store.folde
   if (code === 0) return;
   throw commandFailed(`${path}: its signature is not good`, {
     said: stderr,
-    mend: 'run the same command again: who has it may have changed it meanwhile',
+    fix: 'run the same command again: who has it may have changed it meanwhile',
   });
 }
 
@@ -58,6 +58,6 @@ xargs -d '\n' -a ${join(home, 'packages')} rpmkeys --dbpath ${home} --define '_p
   const refused = stdout.split('\n').filter((line) => line.endsWith('NOT OK'));
   throw commandFailed('packages are not signed by the key of their repository: hosts would refuse them', {
     said: [...refused, stderr].join('\n'),
-    mend: 'who has that repository has another one than its maker: delete its folder in the bundle, name another mirror, and run again',
+    fix: 'who has that repository has another one than its maker: delete its folder in the bundle, name another mirror, and run again',
   });
 }

@@ -44,7 +44,7 @@ export async function rpmPackages(system: RpmSystem, gathering: Gathering): Prom
   const { store, needs } = gathering;
   if (!(await hasProgram('dnf')) || !(await hasProgram('rpmkeys'))) {
     throw badInput('packages of Rocky Linux are chosen by dnf and checked by rpm, and this machine lacks them', {
-      mend: 'apt-get install dnf rpm',
+      fix: 'apt-get install dnf rpm',
     });
   }
   const signedBy = await fetchKey(gathering, system.key);
@@ -111,7 +111,7 @@ async function chosenOf(
     throw commandFailed('dnf cannot choose the packages of the bundle', {
       ran: `dnf install ${names.join(' ')}`,
       said: stderr,
-      mend: 'a package that is not there: see its name and version in group_vars',
+      fix: 'a package that is not there: see its name and version in group_vars',
     });
   }
   const folders = new Map(repositories.map(({ path }) => [idOf(path), path]));

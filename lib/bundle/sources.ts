@@ -18,6 +18,6 @@ export function wantedAt(urls: readonly string[], { pathOf, urlsOf }: Sources): 
   const path = urls.map(pathOf).find((each) => each !== undefined);
   if (path !== undefined) return { path, urls: urlsOf(path) };
   throw badInput(`${urls.join(', ')}: hosts would ask there, whatever mirror they have`, {
-    mend: 'keep that file beside the inventory, and name it in the vars instead of its address',
+    fix: 'keep that file beside the inventory, and name it in the vars instead of its address',
   });
 }

@@ -101,7 +101,7 @@ async function download(part: string, { path, sha256, urls }: Wanted, patience: 
   if (code === 0) return stderr.split('\n').filter((line) => line !== '');
   throw commandFailed(`${path}: no source gave it`, {
     said: stderr,
-    mend: 'what is complete stays: run the same command again when the sources are well',
+    fix: 'what is complete stays: run the same command again when the sources are well',
   });
 }
 

@@ -54,7 +54,7 @@ async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: As
   if (!pass && !becomePass) return hosts;
   if (!asker.isThere()) {
     throw badInput(`${pass ? '--ask-pass' : '--ask-become-pass'} asks on a terminal, and standard input is none`, {
-      mend: `run it on a terminal, or give the password in hosts.ts: ${pass ? 'ssh' : 'become'}.password`,
+      fix: `run it on a terminal, or give the password in hosts.ts: ${pass ? 'ssh' : 'become'}.password`,
     });
   }
   const login = pass ? await answerTo('SSH password: ', asker) : undefined;
@@ -75,7 +75,7 @@ async function becomePassword(login: Secret<string> | undefined, asker: Asker): 
 async function answerTo(question: string, { ask }: Asker): Promise<Secret<string>> {
   const answer = await ask(question);
   if (reveal(answer) !== '') return answer;
-  throw badInput('no password was typed', { mend: 'run it again, or without --ask-pass and --ask-become-pass' });
+  throw badInput('no password was typed', { fix: 'run it again, or without --ask-pass and --ask-become-pass' });
 }
 
 const tries = 3;

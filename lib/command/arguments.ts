@@ -56,10 +56,10 @@ export function parseArguments<const S extends FlagSpecs>(args: readonly string[
 }
 
 /** The one word of a command that takes one. @throws BadInput with `missing` when there is none, and when there are more */
-export function onlyWord(words: readonly string[], missing: string, mend: string): string {
+export function onlyWord(words: readonly string[], missing: string, fix: string): string {
   const [word, ...more] = words;
   if (word !== undefined && more.length === 0) return word;
-  throw badInput(word === undefined ? missing : `unexpected argument '${more.join(' ')}'`, { mend });
+  throw badInput(word === undefined ? missing : `unexpected argument '${more.join(' ')}'`, { fix });
 }
 
 /** @throws BadInput for a flag that is unknown, lacks its value, or has one where it takes none */
@@ -68,19 +68,19 @@ function refuseMisuse({ name, rawName, value, inlineValue = false }: Token, spec
   if (spec === undefined) throw unknownFlag(name, rawName, specs);
   if (spec.type === 'boolean') {
     // What was given is not repeated: after --ask-pass it is a password.
-    if (value !== undefined) throw badInput(`${rawName} takes no value`, { mend: `type ${rawName} alone` });
+    if (value !== undefined) throw badInput(`${rawName} takes no value`, { fix: `type ${rawName} alone` });
     return;
   }
-  const mend = `type for example ${spec.example}`;
-  if (value === undefined) throw badInput(`${rawName} needs a value`, { mend });
+  const fix = `type for example ${spec.example}`;
+  if (value === undefined) throw badInput(`${rawName} needs a value`, { fix });
   if (value.trim() === '') {
     throw badInput(`${rawName} is empty: a variable of the shell that is not set?`, {
-      mend: `${mend}, or leave it out`,
+      fix: `${fix}, or leave it out`,
     });
   }
   if (!inlineValue && value.startsWith('-')) {
     throw badInput(`${rawName} needs a value, and '${value}' looks like a flag`, {
-      mend: `${mend}; a value that begins with a dash: --${name}=${value}`,
+      fix: `${fix}; a value that begins with a dash: --${name}=${value}`,
     });
   }
 }
@@ -88,14 +88,14 @@ function refuseMisuse({ name, rawName, value, inlineValue = false }: Token, spec
 function unknownFlag(name: string, rawName: string, specs: FlagSpecs): Error {
   const near = rawName.startsWith('--') ? closest(name, Object.keys(specs)) : undefined;
   return badInput(`unknown option '${rawName}'`, {
-    mend: own(ansible, name) ?? (near === undefined ? 'see --help' : `did you mean --${near}?`),
+    fix: own(ansible, name) ?? (near === undefined ? 'see --help' : `did you mean --${near}?`),
   });
 }
 
 const isOnce = (spec: FlagSpec | undefined): boolean => spec?.type === 'string' && spec.once === true;
 
 const givenTwice = (rawName: string): Error =>
-  badInput(`${rawName} is given twice, and only one can count`, { mend: `type ${rawName} once` });
+  badInput(`${rawName} is given twice, and only one can count`, { fix: `type ${rawName} once` });
 
 /** Flags of ansible-playbook that are called otherwise here, or stand elsewhere. */
 const ansible: Readonly<Record<string, string>> = {

@@ -64,8 +64,8 @@ export const bundleCommand =
   async (args, program) => {
     const { values, positionals } = parseArguments(args, bundleFlags);
     if (values.help === true) return print(bundleHelp);
-    const mend = 'type for example npx konverge bundle /srv/bundle --for debian12/amd64';
-    const dir = onlyWord(positionals, 'in which folder?', mend);
+    const fix = 'type for example npx konverge bundle /srv/bundle --for debian12/amd64';
+    const dir = onlyWord(positionals, 'in which folder?', fix);
     const folder = resolve(dir);
     if (values.verify === true) return verified(folder);
     const systems = systemsOf(values.for ?? []);
@@ -88,12 +88,12 @@ export const bundleCommand =
 
 /** @throws BadInput: nobody can guess what hosts run that may not be reachable from here */
 function systemsOf(names: readonly string[]) {
-  const mend = 'type for example --for debian12/amd64; npx konverge facts tells what hosts run';
-  if (names.length === 0) throw badInput('for which systems?', { mend });
+  const fix = 'type for example --for debian12/amd64; npx konverge facts tells what hosts run';
+  if (names.length === 0) throw badInput('for which systems?', { fix });
   return names.map((name) => {
     const system = systemOf(name);
     if (system !== undefined) return system;
-    throw badInput(`--for ${name}: bundles are made for ${systemNames.join(', ')}, and the same with /arm64`, { mend });
+    throw badInput(`--for ${name}: bundles are made for ${systemNames.join(', ')}, and the same with /arm64`, { fix });
   });
 }
 

@@ -24,5 +24,5 @@ export async function sure({ name, what }: Sure, given: unknown, terminal: Termi
     given ?? (terminal && (await question(terminal, `${what}.\nType ${name} to go on, anything else to stop: `)));
   if (typeof typed === 'string' && typed.trim() === name) return;
   const why = typed === undefined ? 'nobody has agreed to that' : `what was typed is not '${name}'`;
-  throw badInput(`${what}: ${why}`, { mend: `if that is what you want: --yes ${name}` });
+  throw badInput(`${what}: ${why}`, { fix: `if that is what you want: --yes ${name}` });
 }

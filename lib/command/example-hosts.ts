@@ -17,6 +17,6 @@ export function refuseExamples(hosts: readonly Pick<HostView, 'name' | 'address'
   const named = left.slice(0, 5).map(({ name, address }) => `${name} ${address}`);
   const more = left.length > named.length ? ` and ${left.length - named.length} more` : '';
   throw badInput(`the inventory still has addresses of the example: ${named.join(', ')}${more}`, {
-    mend: 'write names and addresses of your machines into hosts.ts, their network and a free address in it (vip) into group_vars/all.yaml',
+    fix: 'write names and addresses of your machines into hosts.ts, their network and a free address in it (vip) into group_vars/all.yaml',
   });
 }

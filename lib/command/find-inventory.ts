@@ -11,7 +11,7 @@ export function findInventory(given: string | undefined, playbookFile: string): 
     const file = resolve(given);
     if (existsSync(file)) return file;
     throw badInput(`there is no inventory ${given}`, {
-      mend: 'type --inventory path/to/hosts.ts, or an Ansible inventory',
+      fix: 'type --inventory path/to/hosts.ts, or an Ansible inventory',
     });
   }
   const start = homeOf(playbookFile);
@@ -20,7 +20,7 @@ export function findInventory(given: string | undefined, playbookFile: string): 
     if (existsSync(file)) return file;
     if (folder === dirname(folder)) break;
   }
-  throw badInput(`no hosts.ts in or above ${start}`, { mend: 'write one, or type --inventory FILE' });
+  throw badInput(`no hosts.ts in or above ${start}`, { fix: 'write one, or type --inventory FILE' });
 }
 
 /** A module is ours; every other file is taken for an Ansible inventory. */
@@ -34,15 +34,15 @@ export async function importInventory<G extends string, V>(file: string): Promis
     const why = error instanceof Error ? error.message : String(error);
     // Without "type": "module" it is a CommonJS module, and those load no ES module that waits for something.
     const isCommon = /top-level await/i.test(why);
-    const mend = isCommon
+    const fix = isCommon
       ? `write { "type": "module" } into ${join(dirname(file), 'package.json')}`
       : 'correct it there; --verbose shows the line';
-    throw badInput(`${file} cannot be loaded: ${why}`, { cause: error, mend });
+    throw badInput(`${file} cannot be loaded: ${why}`, { cause: error, fix });
   });
   const inventory: unknown = typeof module === 'object' && module !== null && 'inventory' in module && module.inventory;
   if (isDefinition<G, V>(inventory)) return inventory;
   throw badInput(`${file} does not export an inventory`, {
-    mend: 'export const inventory = defineInventory({ vars, hosts, groups })',
+    fix: 'export const inventory = defineInventory({ vars, hosts, groups })',
   });
 }
 

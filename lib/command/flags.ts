@@ -111,7 +111,7 @@ export function parseFlags(args: readonly string[], own: FlagSpecs = {}): Flags 
 function refuseWords(positionals: readonly string[]): void {
   if (positionals.length === 0) return;
   throw badInput(`unexpected argument '${positionals.join(' ')}'`, {
-    mend: 'a list is one word: --tags chrony,haproxy',
+    fix: 'a list is one word: --tags chrony,haproxy',
   });
 }
 
@@ -123,5 +123,5 @@ function words(flag: string, given: readonly string[] | undefined): readonly str
     .map((word) => word.trim())
     .filter((word) => word !== '');
   if (found.length > 0) return found;
-  throw badInput(`${flag} '${given.join(' ')}' names no tag`, { mend: `type for example ${flag} chrony,haproxy` });
+  throw badInput(`${flag} '${given.join(' ')}' names no tag`, { fix: `type for example ${flag} chrony,haproxy` });
 }

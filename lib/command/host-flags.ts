@@ -21,7 +21,7 @@ export function parseForks(given: string | undefined): number {
   if (given === undefined) return defaultForks;
   const count = Number(given);
   if (Number.isInteger(count) && count > 0) return count;
-  throw badInput(`--forks '${given}' is not a whole number above 0`, { mend: 'type for example --forks 20' });
+  throw badInput(`--forks '${given}' is not a whole number above 0`, { fix: 'type for example --forks 20' });
 }
 
 interface Asking {
@@ -33,6 +33,6 @@ interface Asking {
 export function refuseTypedPassword(positionals: readonly string[], asking: Asking): void {
   if (positionals.length === 0 || !(asking['ask-pass'] || asking['ask-become-pass'])) return;
   throw badInput('a password is asked for, not given on the command line, where all users of this machine see it', {
-    mend: 'type -k and -K alone',
+    fix: 'type -k and -K alone',
   });
 }

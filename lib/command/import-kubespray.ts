@@ -43,8 +43,8 @@ export const importCommand =
   async (args, program) => {
     const { values, positionals } = parseArguments(args, importFlags);
     if (values.help === true) return print(importHelp);
-    const mend = 'type for example npx konverge import-kubespray inventory/mycluster --into inventory/prod';
-    const dir = onlyWord(positionals, 'which inventory?', mend);
+    const fix = 'type for example npx konverge import-kubespray inventory/mycluster --into inventory/prod';
+    const dir = onlyWord(positionals, 'which inventory?', fix);
     const base = findInventory(undefined, program);
     const own = await importInventory(base);
     const found = survey(inventoryIn(dir), { wanted: Object.keys(own.groups), optional });
@@ -62,11 +62,11 @@ const names = ['inventory.ini', 'hosts.yaml', 'hosts.yml', 'hosts.ini', 'invento
 /** The inventory file that is meant. @throws BadInput */
 function inventoryIn(given: string): string {
   const path = resolve(given);
-  if (!existsSync(path)) throw badInput(`there is no ${given}`, { mend: 'name the folder with inventory.ini in it' });
+  if (!existsSync(path)) throw badInput(`there is no ${given}`, { fix: 'name the folder with inventory.ini in it' });
   if (!statSync(path).isDirectory()) return path;
   const name = names.find((each) => existsSync(join(path, each)));
   if (name !== undefined) return join(path, name);
-  throw badInput(`${given} holds none of ${names.join(', ')}`, { mend: 'name the inventory file itself' });
+  throw badInput(`${given} holds none of ${names.join(', ')}`, { fix: 'name the inventory file itself' });
 }
 
 /** Whether konverge takes what was written. @throws BadInput with all that it refuses */
@@ -79,7 +79,7 @@ async function tryOut(file: string): Promise<number> {
   } catch (thrown) {
     if (!(thrown instanceof KonvergeError)) throw thrown;
     throw badInput(`${shown} is written, and refused as it stands.\n${thrown.message}`, {
-      mend: [thrown.details.mend, `correct it there, then: ${next} --list-hosts`].filter(Boolean).join('; '),
+      fix: [thrown.details.fix, `correct it there, then: ${next} --list-hosts`].filter(Boolean).join('; '),
     });
   }
 }

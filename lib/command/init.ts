@@ -30,8 +30,8 @@ export const initRepository = (meta: ImportMeta): Promise<void> => runAsProgram(
 export const initCommand: Command = async (args) => {
   const { values, positionals } = parseArguments(args, initFlags);
   if (values.help === true) return print(initHelp);
-  const mend = 'type for example npx konverge init my-cluster, or . for the folder you are in';
-  const folder = resolve(onlyWord(positionals, 'in which folder?', mend));
+  const fix = 'type for example npx konverge init my-cluster, or . for the folder you are in';
+  const folder = resolve(onlyWord(positionals, 'in which folder?', fix));
   const manifest = projectManifest(folder, packageRoot);
   const files = new Map([
     ...starterFiles(),

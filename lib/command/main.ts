@@ -61,7 +61,7 @@ async function act<G extends string, V>(
   const selected = selectPlays(plays, { ...selection, hosts });
   if (selected.length === 0) {
     throw badInput('nothing is selected: no role of this playbook has these tags on these hosts', {
-      mend: 'see --list-tasks, without --tags and --limit',
+      fix: 'see --list-tasks, without --tags and --limit',
     });
   }
   const chosen = withWork(startingAt(selected, selection.startAt));
@@ -125,7 +125,7 @@ function checkTags<V>(selection: TypedSelection, plays: readonly Play<V>[]): voi
     if (known.includes(tag)) continue;
     const near = closest(tag, known);
     throw badInput(`unknown tag '${tag}'`, {
-      mend: `${near === undefined ? '' : `did you mean '${near}'? `}known tags: ${known.join(', ')}`,
+      fix: `${near === undefined ? '' : `did you mean '${near}'? `}known tags: ${known.join(', ')}`,
     });
   }
 }

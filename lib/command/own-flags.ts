@@ -71,7 +71,7 @@ export function parsedFlags<S extends z.ZodObject>(flags: S, typed: Typed): z.ou
   const name = String(issue?.path[0]);
   const spec = specs[name];
   throw badInput(own[name] === undefined ? `--${name} is needed` : `--${name}: ${issue?.message}`, {
-    mend: spec?.type === 'string' ? `type for example ${spec.example}` : 'see --help',
+    fix: spec?.type === 'string' ? `type for example ${spec.example}` : 'see --help',
   });
 }
 

@@ -8,5 +8,5 @@ export const printMain = (meta: ImportMeta, description: string, text: () => str
     const { values, positionals } = parseArguments(args, { help: { type: 'boolean', short: 'h' } });
     if (values.help === true) return print(`Usage: ${typedAs(file)}\n\n${description}`);
     if (positionals.length === 0) return print(text());
-    throw badInput(`unexpected argument '${positionals[0]}'`, { mend: `run ${typedAs(file)} without arguments` });
+    throw badInput(`unexpected argument '${positionals[0]}'`, { fix: `run ${typedAs(file)} without arguments` });
   });

@@ -82,7 +82,7 @@ function parseManifest(text: string, path: string): Manifest {
     const why = error instanceof z.ZodError ? z.prettifyError(error) : String(error);
     throw badInput(`${path} is not a valid package.json: ${why}`, {
       cause: error,
-      mend: 'correct it and run init again',
+      fix: 'correct it and run init again',
     });
   }
 }

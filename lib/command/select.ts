@@ -64,6 +64,6 @@ export function limited<G extends string, V>(
   if (selection.hosts !== undefined) return new Set(selection.hosts);
   const [first] = selection.problems;
   throw badInput(`--limit: ${selection.problems.map((problem) => problem.message).join('; ')}`, {
-    mend: first?.mend ?? 'see --list-hosts',
+    fix: first?.fix ?? 'see --list-hosts',
   });
 }

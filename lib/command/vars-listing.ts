@@ -11,7 +11,7 @@ export async function varsListing(name: string, inventory: LoadedInventory): Pro
   if (host === undefined) {
     const names = inventory.hosts.map((each) => each.name);
     throw badInput(`--show-vars: there is no host '${name}'`, {
-      mend: didYouMean(name, names) ?? `hosts: ${names.join(', ')}`,
+      fix: didYouMean(name, names) ?? `hosts: ${names.join(', ')}`,
     });
   }
   return `${await wayText(host)}\n\n${columns(inventory.showVars(name) ?? [])}`;
@@ -23,7 +23,7 @@ async function wayText(host: Host): Promise<string> {
     return columns((await wayTo(host)).map((part) => ({ ...part, value: redact(JSON.stringify(part.value)) })));
   } catch (thrown) {
     const { message, details } = asKonvergeError(thrown);
-    return `# how it is reached cannot be said: ${message}; ${details.mend ?? ''}`;
+    return `# how it is reached cannot be said: ${message}; ${details.fix ?? ''}`;
   }
 }
 

@@ -6,7 +6,7 @@ import type { AnyResource, Seen } from '../resources/contract.ts';
 
 function olderForm({ kind, id }: AnyResource): KonvergeError {
   return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, seen)', {
-    mend: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
+    fix: 'write apply(host, state), and call diff(state, seen) in it if it needs the changes; see node_modules/konverge/docs/compatibility.md',
     place: { resource: `${kind} ${id}` },
   });
 }

@@ -31,6 +31,6 @@ export async function waitIfLegacy(
   api: ApiServer,
 ): Promise<void> {
   if (!isLegacy(vars)) return;
-  const mend = 'run `kubectl -n kube-system get pods -o wide`, then `describe` and `logs` for pods that are not Ready';
-  await ensure(rolledOut({ namespace: 'kube-system', workloads, seconds: vars.timeout ?? 600, mend }, api));
+  const fix = 'run `kubectl -n kube-system get pods -o wide`, then `describe` and `logs` for pods that are not Ready';
+  await ensure(rolledOut({ namespace: 'kube-system', workloads, seconds: vars.timeout ?? 600, fix }, api));
 }

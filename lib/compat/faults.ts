@@ -1,21 +1,25 @@
 import { type Details, type Fault, KonvergeError } from '../errors.ts';
 import { deprecated } from './deprecation.ts';
+import { type RequiredFix, readFix } from './mend.ts';
 
-/** The public `badInput`: invalid flags, vars or inventory; exit code 3. Leaving out `mend` is deprecated. */
+/** What a role's `refuse` may return for one problem. */
+export type Refusal = ({ readonly message: string } & RequiredFix) | string;
+
+/** The public `badInput`: invalid flags, vars or inventory; exit code 3. Leaving out `fix` is deprecated. */
 export function badInput(message: string, details: Details = {}): KonvergeError {
-  if (details.mend === undefined) deprecated('badInput() without a fix', 'write badInput(message, { mend })');
+  if (readFix(details) === undefined) deprecated('badInput() without a fix', 'write badInput(message, { fix })');
   return new KonvergeError('BadInput', message, { touched: false, ...details });
 }
 
 /** A role's `refuse` may return plain strings. */
-export function asFault(role: string, fault: Fault | string): Fault {
-  if (typeof fault !== 'string') return fault;
-  deprecated(`a string from refuse() of role ${role}`, 'return { message, mend }');
-  return { message: fault, mend: `correct the vars of role ${role}` };
+export function asFault(role: string, fault: Refusal): Fault {
+  if (typeof fault !== 'string') return { message: fault.message, fix: readFix(fault) };
+  deprecated(`a string from refuse() of role ${role}`, 'return { message, fix }');
+  return { message: fault, fix: `correct the vars of role ${role}` };
 }
 
 /** The fix for a problem whose check gave none. */
 export function missingFix(): string {
-  deprecated('a Problem without a fix', 'return { path, message, mend } from the check');
+  deprecated('a Problem without a fix', 'return { path, message, fix } from the check');
   return 'correct this value';
 }

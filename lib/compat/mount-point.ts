@@ -116,7 +116,7 @@ async function mount(
   const paths = new Set(changes.map(({ path }) => path));
   if (paths.has('mounted') && state.mounted !== undefined) {
     throw commandFailed(`${desired.target} is a mount point of ${state.mounted.source} (${state.mounted.fstype})`, {
-      mend: `unmount it by hand when nothing of it is needed (umount ${desired.target}), then run again`,
+      fix: `unmount it by hand when nothing of it is needed (umount ${desired.target}), then run again`,
       touched: false,
     });
   }

@@ -41,18 +41,18 @@ export function lockRefusal(host: string, file: string, said: string): KonvergeE
     return refused(`${host}: another run works on this host: ${holder === '' ? 'it did not give its name' : holder}`, {
       place,
       said: holder,
-      mend: `wait until that run has ended, or stop it; who holds the lock on the host: fuser ${file}`,
+      fix: `wait until that run has ended, or stop it; who holds the lock on the host: fuser ${file}`,
     });
   }
   if (verdict === 'missing') {
     return refused(`${host}: there is no flock, so two runs could work on this host at once`, {
       place,
-      mend: 'install util-linux on the host',
+      fix: 'install util-linux on the host',
     });
   }
   return refused(`${host}: the lock file ${file} cannot be written`, {
     place,
     said: rest.join('\n').trim(),
-    mend: 'see that its file system is there, has space and is writable, and that the user becomes root (become)',
+    fix: 'see that its file system is there, has space and is writable, and that the user becomes root (become)',
   });
 }

@@ -117,7 +117,7 @@ export class HostSession implements Session {
       const timer = setTimeout(() => {
         const message = `${this.host}: no end within ${timeoutMs / 1000} s`;
         controller.abort(
-          timedOut(message, { place, mend: 'see what it waits for; a slow host: its `patience` in hosts.ts' }),
+          timedOut(message, { place, fix: 'see what it waits for; a slow host: its `patience` in hosts.ts' }),
         );
       }, timeoutMs);
       this.#task = { controller, settled: mine.catch(() => undefined) };

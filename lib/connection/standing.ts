@@ -66,7 +66,7 @@ function givenUp(host: string, patienceMs: number, cause: unknown): KonvergeErro
   return connectionLost(`${host}: lost, and not back within ${patienceMs / 1000} s: ${why}`, {
     place: { host },
     cause,
-    mend: last?.details.mend ?? 'see that the host is up, then run again: what was done is not done twice',
+    fix: last?.details.fix ?? 'see that the host is up, then run again: what was done is not done twice',
   });
 }
 

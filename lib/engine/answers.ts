@@ -33,7 +33,7 @@ export function parse<State>(probe: Probe<State>, result: CommandResult | undefi
   throw probeFailed(`its state could not be read (exit ${result.code})`, {
     ran: probe.script.text,
     said,
-    mend: scriptFix(result.code, said),
+    fix: scriptFix(result.code, said),
   });
 }
 
@@ -43,7 +43,7 @@ const notUnderstood =
     probeFailed(`its state could not be read: nobody here understands the answer (${length} bytes)`, {
       cause,
       ran: text,
-      mend: 'run the command on the host and see what it prints: an alias, a wrapper or a broken program may be in between',
+      fix: 'run the command on the host and see what it prints: an alias, a wrapper or a broken program may be in between',
     });
 
 /** stderr first: there it says why. */
@@ -61,6 +61,6 @@ export function expectCode(result: CommandResult, ok: readonly number[], what: s
     command: what,
     ran,
     said,
-    mend: scriptFix(result.code, said),
+    fix: scriptFix(result.code, said),
   });
 }

@@ -137,7 +137,7 @@ function notConverged(resource: AnyResource, left: readonly Change[], said: stri
     : `it was changed and is still not as wished: ${still.join('; ')}`;
   return didNotConverge(message, {
     ...(said === '' ? {} : { said }),
-    mend: isCommand
+    fix: isCommand
       ? '`unless` must exit 0 once `run` has done its work: see what it said, and try both by hand'
       : 'something else on the host changes it back, or the host cannot do it; see what it said',
     place: { resource: nameOf(resource) },

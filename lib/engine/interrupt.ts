@@ -9,7 +9,7 @@ interface Way {
 
 /** What each host is left with that was still to do something. */
 export const stoppedOnRequest = ({ check, plan }: Way): KonvergeError =>
-  interrupted('stopped on request', { mend: mendOf(check, plan) });
+  interrupted('stopped on request', { fix: mendOf(check, plan) });
 
 function mendOf(check: boolean, plan: string | undefined): string {
   if (check) return 'the same command begins again; --check has changed nothing';
@@ -45,7 +45,7 @@ export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) =
     // A session that cannot be interrupted is closed with the others when the run ends.
     void Promise.allSettled(fleet.opened().map((session) => session.interrupt()))
       .then(() => sleep(graceMs))
-      .then(() => abandon.abort(interrupted('stopped on request', { mend: 'the same command goes on from here' })));
+      .then(() => abandon.abort(interrupted('stopped on request', { fix: 'the same command goes on from here' })));
   };
   const hangUp = (): void => {
     if (count === 0) signal();

@@ -112,9 +112,9 @@ async function prepareStep(
 function located(error: KonvergeError, vars: readonly ShownVar[] = []): KonvergeError {
   const { role = '' } = error.details.place ?? {};
   const blamed = error.code === 'BadInput' ? blamedVar(vars, role, error.message) : undefined;
-  const { mend = 'correct what the role or the playbook does there' } = error.details;
-  if (blamed === undefined) return withOrigin(error.with({ mend }));
-  return error.at({ at: blamed.origin }).with({ mend: `correct ${blamed.path} there: ${mend}` });
+  const { fix = 'correct what the role or the playbook does there' } = error.details;
+  if (blamed === undefined) return withOrigin(error.with({ fix }));
+  return error.at({ at: blamed.origin }).with({ fix: `correct ${blamed.path} there: ${fix}` });
 }
 
 function throwAll(problems: readonly Problem[]): void {
@@ -123,7 +123,7 @@ function throwAll(problems: readonly Problem[]): void {
   if (problems.length === 1) throw inWords(first);
   const texts = problems.map((each) => failureText(inWords(each)));
   throw badInput(`${problems.length} problems, nothing was contacted:\n${texts.join('\n')}`, {
-    mend: 'correct them and run again',
+    fix: 'correct them and run again',
   });
 }
 

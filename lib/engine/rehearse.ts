@@ -127,7 +127,7 @@ async function inTime(rehearsed: Promise<void>, seconds = 10): Promise<void> {
 
 const endless = (seconds: number): Error =>
   badInput(`the role had not ended after ${seconds} s, and nothing on a host was waited for`, {
-    mend: 'a role waits for nothing but ensure, read and on: see what it awaits, and its loops',
+    fix: 'a role waits for nothing but ensure, read and on: see what it awaits, and its loops',
   });
 
 /** Facts of an ordinary machine of this family. */

@@ -22,5 +22,5 @@ export function twinGuard(): (resources: readonly AnyResource[]) => void {
 
 const unlike = (name: string): Error =>
   badInput(`${name} is wished twice in this role, with different content`, {
-    mend: 'wish it once: each run would write both, one after the other',
+    fix: 'wish it once: each run would write both, one after the other',
   });

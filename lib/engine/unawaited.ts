@@ -45,6 +45,6 @@ function unawaited({ kind, by }: What, when: string): KonvergeError {
   const at = by?.();
   return new KonvergeError('Unexpected', `an await is missing: ${when} while an earlier ${kind} was still under way`, {
     ...(at === undefined ? {} : { place: { at } }),
-    mend: `write \`await\` before this ${kind}; what is to be done together goes into one ensure`,
+    fix: `write \`await\` before this ${kind}; what is to be done together goes into one ensure`,
   });
 }

@@ -29,7 +29,7 @@ export function asWritten(tree: VarTree, schema: unknown): Written<VarTree> {
       origin: node.origin,
       path,
       message,
-      mend: 'write it in quotes where text is meant; or a smaller one',
+      fix: 'write it in quotes where text is meant; or a smaller one',
     });
     return node;
   };

@@ -17,8 +17,8 @@ export function definitionProblems(
   { file, of }: Places,
 ): readonly LocatedProblem[] {
   const problems: LocatedProblem[] = [];
-  const tell = (origin: Origin, message: string, mend: string): void => {
-    problems.push({ origin, path: [], message, mend });
+  const tell = (origin: Origin, message: string, fix: string): void => {
+    problems.push({ origin, path: [], message, fix });
   };
   const names = Object.keys(hosts);
   if (names.length === 0) tell(file, 'there are no hosts', 'name one at least, with its address');
@@ -43,7 +43,7 @@ export function definitionProblems(
     if (!isState(state)) tell(of(name), `${name}: there is no state '${state}'`, "write 'leaving', or leave it out");
   }
   for (const [group, members] of Object.entries(groups)) {
-    for (const problem of groupProblems(group, members, names)) tell(of(group), problem.message, problem.mend);
+    for (const problem of groupProblems(group, members, names)) tell(of(group), problem.message, problem.fix);
   }
   return problems;
 }
@@ -56,18 +56,17 @@ const noName = (address: string, more: number): readonly [string, string] => [
 
 function groupProblems(group: string, members: readonly string[], hosts: readonly string[]): readonly Fault[] {
   const told: Fault[] = [];
-  if (group === 'all') told.push({ message: "'all' is every host and cannot be defined", mend: 'leave it out' });
-  else if (!groupName.test(group))
-    told.push({ message: `'${group}' is no group name`, mend: 'use letters and digits' });
-  if (hosts.includes(group)) told.push({ message: `'${group}' is a host and a group`, mend: 'rename one of them' });
+  if (group === 'all') told.push({ message: "'all' is every host and cannot be defined", fix: 'leave it out' });
+  else if (!groupName.test(group)) told.push({ message: `'${group}' is no group name`, fix: 'use letters and digits' });
+  if (hosts.includes(group)) told.push({ message: `'${group}' is a host and a group`, fix: 'rename one of them' });
   for (const [index, member] of members.entries()) {
     if (!hosts.includes(member)) {
       told.push({
         message: `group ${group}: no host is named '${member}'`,
-        mend: didYouMean(member, hosts) ?? 'name it under hosts, or take it out here',
+        fix: didYouMean(member, hosts) ?? 'name it under hosts, or take it out here',
       });
     } else if (members.indexOf(member) !== index) {
-      told.push({ message: `group ${group} names ${member} twice`, mend: 'name it once' });
+      told.push({ message: `group ${group} names ${member} twice`, fix: 'name it once' });
     }
   }
   return told;

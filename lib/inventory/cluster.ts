@@ -43,6 +43,6 @@ function membersOf<G extends string>({ groups }: Pick<Inventory<G>, 'groups'>, n
   if (members !== undefined) return members;
   const near = didYouMean(name, groups.keys());
   throw badInput(`the inventory has no group '${name}'`, {
-    mend: near ?? `its groups are ${[...groups.keys()].join(', ')}`,
+    fix: near ?? `its groups are ${[...groups.keys()].join(', ')}`,
   });
 }

@@ -1,4 +1,5 @@
 import { missingFix } from '../compat/faults.ts';
+import { readFix } from '../compat/mend.ts';
 import type { LoadedHost } from './load-host.ts';
 import type { LocatedNote, LocatedProblem } from './located-problem.ts';
 import type { Places } from './places.ts';
@@ -15,9 +16,10 @@ export function crossCheck<V>(
   const notes: LocatedNote[] = [];
   for (const each of vars.check(loaded.map(({ host }) => host))) {
     const { path, message, host } = each;
+    const fix = readFix(each);
     const located = { origin: placeOf(each, loaded, places), path, message, ...(host === undefined ? {} : { host }) };
-    if (each.severity === undefined) problems.push({ ...located, mend: each.mend ?? missingFix() });
-    else notes.push(each.mend === undefined ? located : { ...located, mend: each.mend });
+    if (each.severity === undefined) problems.push({ ...located, fix: fix ?? missingFix() });
+    else notes.push(fix === undefined ? located : { ...located, fix });
   }
   return { problems, notes };
 }

@@ -12,7 +12,7 @@ export function envValue(
   const value = own(env, name);
   if (value !== undefined && value !== '') return { kind: 'leaf', origin, value, env: name };
   const message = `the environment variable ${name} is ${value === undefined ? 'not set' : 'empty'}`;
-  problems.push({ origin, path, message, mend: `export ${name}=… before the run, or remove the line` });
+  problems.push({ origin, path, message, fix: `export ${name}=… before the run, or remove the line` });
   // The problem is told already: a stand-in keeps the schema from telling it again as something else.
   return { kind: 'leaf', origin, value: undefined, env: name };
 }

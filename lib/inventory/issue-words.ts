@@ -8,7 +8,7 @@ type Issue = core.$ZodIssue;
 export interface Words {
   readonly message: string;
   /** undefined = nothing better than what the schema asks for anyway */
-  readonly mend?: string | undefined;
+  readonly fix?: string | undefined;
 }
 
 /** Whether a value would have been right there. */
@@ -50,9 +50,9 @@ function withValue(node: VarTree | undefined, said: string): string {
 
 /** A rule of a schema's own has its own words, which may repeat the value. */
 function ofRule(issue: core.$ZodIssueCustom, node: VarTree | undefined): Words {
-  const { mend: said, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
-  const mend = typeof said === 'string' ? said : undefined;
-  if (repeats !== true || node?.kind !== 'leaf' || !isHidden(node)) return { message: issue.message, mend };
+  const { mend, fix: said = mend, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
+  const fix = typeof said === 'string' ? said : undefined;
+  if (repeats !== true || node?.kind !== 'leaf' || !isHidden(node)) return { message: issue.message, fix };
   return { message: issue.message.replaceAll(`'${String(node.value)}'`, valueText(node)) };
 }
 
@@ -61,9 +61,9 @@ function wrongType(expected: string, node: VarTree | undefined, fits: Fits): Wor
   const wanted = own(nouns, expected) ?? expected;
   if (node.kind !== 'leaf') return { message: `is a ${node.kind} where ${wanted} is wanted` };
   if (node.value === null) {
-    return { message: 'has no value', mend: fits(undefined) ? 'give it one, or remove the line' : undefined };
+    return { message: 'has no value', fix: fits(undefined) ? 'give it one, or remove the line' : undefined };
   }
-  return { message: `is ${kindOf(node.value)} where ${wanted} is wanted`, mend: retype(expected, node, fits) };
+  return { message: `is ${kindOf(node.value)} where ${wanted} is wanted`, fix: retype(expected, node, fits) };
 }
 
 const nouns: Readonly<Record<string, string>> = {
@@ -96,7 +96,7 @@ function notOneOf(values: readonly unknown[], node: VarTree | undefined): Words 
   const known = values.map(String);
   const message = `${node?.kind === 'leaf' ? valueText(node) : 'this'} is not one of ${known.join(', ')}`;
   if (node?.kind !== 'leaf' || isHidden(node)) return { message };
-  return { message, mend: didYouMean(String(node.value), known) };
+  return { message, fix: didYouMean(String(node.value), known) };
 }
 
 /** All that would have been right. */
@@ -104,7 +104,7 @@ function ofUnion(issue: core.$ZodIssueInvalidUnion, node: VarTree | undefined, f
   if (node === undefined) return { message: 'is missing' };
   const branches = issue.errors.flatMap((branch) => branch.map((each) => wordsOf(each, node, fits)));
   const messages = [...new Set(branches.map(({ message }) => message))];
-  return { message: messages.join('; or '), mend: branches.find(({ mend }) => mend !== undefined)?.mend };
+  return { message: messages.join('; or '), fix: branches.find(({ fix }) => fix !== undefined)?.fix };
 }
 
 function valueText(leaf: LeafTree): string {

@@ -91,7 +91,7 @@ function withWayOut(
   const theirs = read?.entries.get(name);
   if (source === undefined || theirs === undefined || originAt(theirs, problem.path.slice(1)) !== problem.origin)
     return problem;
-  return { ...problem, mend: [problem.mend, source.outOfTheWay(name)].filter(Boolean).join('; ') };
+  return { ...problem, fix: [problem.fix, source.outOfTheWay(name)].filter(Boolean).join('; ') };
 }
 
 /** undefined when there is nothing at `path`. */

@@ -6,7 +6,7 @@ export interface LocatedNote {
   readonly origin: Origin;
   readonly path: VarPath;
   readonly message: string;
-  readonly mend?: string;
+  readonly fix?: string;
   readonly host?: string;
 }
 
@@ -34,17 +34,17 @@ export function problemTexts(problems: readonly LocatedNote[], all: number): rea
 }
 
 function problemLines(problems: readonly Folded[], all: number): readonly string[] {
-  return problems.map(({ origin, path, message, mend, hosts }) => {
+  return problems.map(({ origin, path, message, fix, hosts }) => {
     const where = path.length === 0 ? '' : `${path.join('.')}: `;
     const line = `  ${originText(origin)}  ${where}${message}${hostsText(hosts, all)}`;
-    return mend === undefined ? line : `${line}\n      fix: ${mend}`;
+    return fix === undefined ? line : `${line}\n      fix: ${fix}`;
   });
 }
 
 function fold(problems: readonly LocatedNote[]): readonly Folded[] {
   const byText = new Map<string, Folded>();
   for (const problem of problems) {
-    const key = JSON.stringify([originText(problem.origin), problem.path, problem.message, problem.mend]);
+    const key = JSON.stringify([originText(problem.origin), problem.path, problem.message, problem.fix]);
     const before = byText.get(key);
     const own = problem.host === undefined ? [] : [problem.host];
     byText.set(key, { ...problem, hosts: [...new Set([...(before?.hosts ?? []), ...own])] });

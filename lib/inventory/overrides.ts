@@ -33,7 +33,7 @@ async function parseOne(text: string, env: Environment, open: Opener): Promise<M
   const assignment = /^((?:[^="]|"[^"]*")+)=([\s\S]*)$/.exec(text);
   const path = (assignment?.[1] ?? '').match(/"[^"]*"|[^."]+/g)?.map((key) => key.replaceAll('"', '')) ?? [];
   if (assignment?.[2] === undefined || path.length === 0 || path.length > longestPath) {
-    throw badInput(`-e ${text}: not a var`, { mend: "write -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
+    throw badInput(`-e ${text}: not a var`, { fix: "write -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
   }
   if (/^\s*(?:[[{][^]*)?!env\s/.test(assignment[2])) {
     const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, assignment[2]);
@@ -81,6 +81,6 @@ async function contentOf(path: string): Promise<Buffer> {
     return await readFile(path);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw badInput(`-e @${path} cannot be read: ${why}`, { cause: error, mend: 'type for example -e @vars.yaml' });
+    throw badInput(`-e @${path} cannot be read: ${why}`, { cause: error, fix: 'type for example -e @vars.yaml' });
   }
 }

@@ -32,25 +32,25 @@ export function schemaProblems(
     if (node === undefined && meant.has(path.join('.'))) return [];
     // Of a map of free names it may be the name that is wrong.
     const at = issue.code === 'invalid_key' ? [...path.slice(0, -1), nameItself] : path;
-    const { message, mend } = wordsOf(issue, node, (value) => fitsAt(schema, at, value));
-    return [problem(path, { message, mend: mend ?? requestAt(schema, at) })];
+    const { message, fix } = wordsOf(issue, node, (value) => fitsAt(schema, at, value));
+    return [problem(path, { message, fix: fix ?? requestAt(schema, at) })];
   });
 
-  function problem(path: VarPath, { message, mend }: Fault): LocatedProblem {
-    return { origin: originAt(tree, path), path, message, host, mend };
+  function problem(path: VarPath, { message, fix }: Fault): LocatedProblem {
+    return { origin: originAt(tree, path), path, message, host, fix };
   }
 }
 
 /** What a schema that wants no secret is told of one. */
 export const noSecret = {
   message: 'is encrypted, but this var is no secret: it would be shown in diffs and logs',
-  mend: 'write it in plain text',
+  fix: 'write it in plain text',
 };
 
 /** What a secret on the command line is told. */
-export const typedSecret = (path: VarPath): Required<Pick<LocatedProblem, 'message' | 'mend'>> => ({
+export const typedSecret = (path: VarPath): Required<Pick<LocatedProblem, 'message' | 'fix'>> => ({
   message: 'is a secret, and on the command line all users of this machine can read it',
-  mend: `write it to a file, -e @FILE, or take it from the environment: -e '${path.join('.')}=!env NAME' (node_modules/konverge/docs/secrets.md)`,
+  fix: `write it to a file, -e @FILE, or take it from the environment: -e '${path.join('.')}=!env NAME' (node_modules/konverge/docs/secrets.md)`,
 });
 
 /** Where on the way to `path` an encrypted value stands. */
@@ -87,5 +87,5 @@ function unknownKey(key: string, path: VarPath, schema: unknown): Fault {
   const near = didYouMean(key, known);
   const elsewhere = pathsOf(schema, key).map((at) => at.join('.'));
   const moved = elsewhere.length === 0 ? undefined : `there is ${elsewhere.slice(0, 3).join(', ')}`;
-  return { message: 'no such var', mend: near ?? moved ?? `known here: ${known.join(', ')}` };
+  return { message: 'no such var', fix: near ?? moved ?? `known here: ${known.join(', ')}` };
 }

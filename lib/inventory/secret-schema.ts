@@ -19,21 +19,21 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
       const text = isSecret(given) ? reveal(given) : given;
       const wrong = problemOf(text, limits);
       if (typeof text === 'string' && wrong === undefined) return isSecret<string>(given) ? given : secret(text);
-      context.addIssue({ code: 'custom', message: wrong?.message ?? '', params: { mend: wrong?.mend ?? '' } });
+      context.addIssue({ code: 'custom', message: wrong?.message ?? '', params: { fix: wrong?.fix ?? '' } });
       return z.NEVER;
     })
     .meta({ type: 'string' });
 }
 
 function problemOf(text: unknown, { min = 1, max = Infinity }: SecretLimits): Fault | undefined {
-  const mend = 'write text, encrypted or from the environment: node_modules/konverge/docs/secrets.md';
-  if (text === undefined) return { message: 'is missing', mend };
-  if (typeof text === 'number') return { message: 'is a number where text is wanted', mend: 'write it in quotes' };
-  if (typeof text !== 'string') return { message: 'must be text', mend };
+  const fix = 'write text, encrypted or from the environment: node_modules/konverge/docs/secrets.md';
+  if (text === undefined) return { message: 'is missing', fix };
+  if (typeof text === 'number') return { message: 'is a number where text is wanted', fix: 'write it in quotes' };
+  if (typeof text !== 'string') return { message: 'must be text', fix };
   if (text.length > max) {
-    return { message: `is ${text.length} characters long, at most ${max} are allowed`, mend: 'take a shorter one' };
+    return { message: `is ${text.length} characters long, at most ${max} are allowed`, fix: 'take a shorter one' };
   }
   if (text.length < min)
-    return { message: `is ${text.length} characters long, at least ${min} are wanted`, mend: 'take a longer one' };
+    return { message: `is ${text.length} characters long, at least ${min} are wanted`, fix: 'take a longer one' };
   return undefined;
 }

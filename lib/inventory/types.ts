@@ -1,4 +1,5 @@
 import type { ZodType } from 'zod';
+import type { OptionalFix } from '../compat/mend.ts';
 import type { Secret } from '../secret.ts';
 import type { LocatedNote } from './located-problem.ts';
 import type { Places } from './places.ts';
@@ -78,14 +79,12 @@ export interface VarsSource<V> {
 }
 
 /** A problem with the place it can be mended at: `path` is the vars path, [] = the inventory itself. */
-export interface Problem {
+export interface Problem extends OptionalFix {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly host?: string;
   /** `note`: worth telling the operator, but no reason to stop */
   readonly severity?: 'note';
-  /** the fix, in the imperative mood; leaving it out is deprecated except in a note */
-  readonly mend?: string;
 }
 
 /** What `defineInventory` returns and hosts.ts exports as `inventory`. */

@@ -36,6 +36,6 @@ async function unlockLeaf(leaf: LeafTree, path: VarPath, { open, problems }: Unl
   if (armored === undefined) return leaf;
   const opened = await open(Buffer.from(armored), 'value');
   if (opened.text !== undefined) return { ...rest, value: opened.text };
-  problems.push({ origin: leaf.origin, path, message: opened.problem, mend: opened.mend });
+  problems.push({ origin: leaf.origin, path, message: opened.problem, fix: opened.fix });
   return rest;
 }

@@ -15,7 +15,7 @@ export interface VarsFileContext {
 export async function readVarsFile(bytes: Buffer, { file, env, open }: VarsFileContext): Promise<VarsText> {
   const encrypted = isAgeFile(bytes);
   const plain = encrypted ? await open(bytes, 'file') : { text: bytes.toString('utf8') };
-  if (plain.text === undefined) return problemOf(file, plain.problem, plain.mend);
+  if (plain.text === undefined) return problemOf(file, plain.problem, plain.fix);
   if (!encrypted && file.endsWith('.age')) {
     return problemOf(file, 'is not encrypted, whatever its name says', 'take .age off its name, and encrypt it');
   }
@@ -26,7 +26,7 @@ export async function readVarsFile(bytes: Buffer, { file, env, open }: VarsFileC
   return { tree, problems: [...read.problems, ...problems] };
 }
 
-const problemOf = (file: string, message: string, mend: string): VarsText => ({
+const problemOf = (file: string, message: string, fix: string): VarsText => ({
   tree: undefined,
-  problems: [{ origin: { file }, path: [], message, mend }],
+  problems: [{ origin: { file }, path: [], message, fix }],
 });

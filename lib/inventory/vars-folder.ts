@@ -63,18 +63,18 @@ function yamlFiles(folder: string, display: (path: string) => string, problems: 
     return files.map((entry) => entry.name).toSorted();
   } catch (error) {
     const message = `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
-    const mend = 'groupVars() takes a folder relative to the inventory file';
-    problems.push({ origin: { file: display(folder) }, path: [], message, mend });
+    const fix = 'groupVars() takes a folder relative to the inventory file';
+    problems.push({ origin: { file: display(folder) }, path: [], message, fix });
     return [];
   }
 }
 
 function strayFile(file: string, stem: string, known: readonly string[]): LocatedProblem {
   const names = known.map((name) => `${name}.yaml`).join(', ');
-  const mend = [didYouMean(stem, known), `files of this inventory's groups: ${names}`].filter(Boolean).join(' ');
-  return { origin: { file }, path: [], message: 'belongs to no group, so its vars would reach no host', mend };
+  const fix = [didYouMean(stem, known), `files of this inventory's groups: ${names}`].filter(Boolean).join(' ');
+  return { origin: { file }, path: [], message: 'belongs to no group, so its vars would reach no host', fix };
 }
 
 function twoFiles(file: string, twin: string): LocatedProblem {
-  return { origin: { file }, path: [], message: `stands for the same group as ${twin}`, mend: 'keep one of them' };
+  return { origin: { file }, path: [], message: `stands for the same group as ${twin}`, fix: 'keep one of them' };
 }

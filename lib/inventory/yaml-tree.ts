@@ -57,7 +57,7 @@ export function readVars(text: string, file: string, env: Environment, options: 
   // A file of comments alone is a null scalar in YAML.
   if (tree.kind === 'leaf' && tree.value === null)
     return { tree: { kind: 'map', origin: top, entries: new Map() }, problems };
-  const noMap = { origin: top, path: [], message: 'must be a map of vars', mend: 'write each var as name: value' };
+  const noMap = { origin: top, path: [], message: 'must be a map of vars', fix: 'write each var as name: value' };
   return { tree: undefined, problems: [...problems, noMap] };
 }
 
@@ -85,14 +85,14 @@ function readTree(text: string, top: Origin, env: Environment, options: ReadingO
   const reading: Reading = { file: top.file, env, encrypted, lines, problems: [], notes, aliases: newAliases() };
   for (const { code, message, pos } of [...document.errors, ...document.warnings]) {
     const told = encrypted ? `is no YAML (${code})` : message;
-    reading.problems.push({ origin: placeOf(reading, pos[0]), path: [], message: told, mend: syntaxMend(code) });
+    reading.problems.push({ origin: placeOf(reading, pos[0]), path: [], message: told, fix: syntaxMend(code) });
   }
   // A broken text would only add problems that are not there.
   if (document.errors.length > 0) return { tree: undefined, problems: reading.problems };
   const tree = nodeTree(document.contents, top, [], reading);
   if (!reading.aliases.tooMany) return { tree, problems: reading.problems };
   const message = 'its aliases (*name) stand for far more than the text itself';
-  return { tree: undefined, problems: [{ origin: top, path: [], message, mend: 'write out what they stand for' }] };
+  return { tree: undefined, problems: [{ origin: top, path: [], message, fix: 'write out what they stand for' }] };
 }
 
 function nodeTree(node: unknown, origin: Origin, path: VarPath, reading: Reading): VarTree {
@@ -120,7 +120,7 @@ function scalarTree(node: Scalar, origin: Origin, path: VarPath, reading: Readin
 function aliasTree(node: Alias, origin: Origin, path: VarPath, reading: Reading): VarTree {
   const found = reading.aliases.follow(node, (target) => nodeTree(target, origin, path, reading));
   if (typeof found !== 'string') return found;
-  reading.problems.push({ origin, path, message: found, mend: 'write out what it is to stand for' });
+  reading.problems.push({ origin, path, message: found, fix: 'write out what it is to stand for' });
   return { kind: 'leaf', origin, value: undefined };
 }
 
@@ -138,10 +138,10 @@ function mapTree(node: YAMLMap, origin: Origin, path: VarPath, reading: Reading)
 function addOwn(own: Map<string, VarTree>, pair: Pair, at: Origin, path: VarPath, reading: Reading) {
   const key = keyText(pair.key);
   if (key === undefined) {
-    const mend = isMap(pair.key)
+    const fix = isMap(pair.key)
       ? 'there is no Jinja here: write the value; braces that are meant, in quotes'
       : 'write a word, in quotes where it begins with a sign';
-    reading.problems.push({ origin: at, path, message: 'a key must be plain text', mend });
+    reading.problems.push({ origin: at, path, message: 'a key must be plain text', fix });
     return;
   }
   const first = own.get(key);
@@ -150,7 +150,7 @@ function addOwn(own: Map<string, VarTree>, pair: Pair, at: Origin, path: VarPath
     return;
   }
   const twice = `is given twice, first at ${originText(first.origin)}`;
-  const told = { origin: at, path: [...path, key], mend: 'keep the one you mean' };
+  const told = { origin: at, path: [...path, key], fix: 'keep the one you mean' };
   if (reading.notes === undefined) {
     reading.problems.push({ ...told, message: `${twice}; one of the two would be lost silently` });
     return;
@@ -170,7 +170,7 @@ function addMerged(into: Map<string, VarTree>, tree: VarTree, at: Origin, path: 
         origin: at,
         path,
         message: '<< takes a map',
-        mend: 'write <<: *name, of a map that has &name',
+        fix: 'write <<: *name, of a map that has &name',
       });
     }
   }

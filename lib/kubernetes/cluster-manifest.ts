@@ -52,7 +52,7 @@ export async function applyFromOne(context: Context, vars: Whereabouts, wish: Cl
   const actor = healthy ?? (context.check ? initCandidate(context, vars) : undefined);
   if (actor === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
-      mend: `${wish.name} is installed into a running cluster: look at the plays before this one`,
+      fix: `${wish.name} is installed into a running cluster: look at the plays before this one`,
     });
   }
   if (actor !== context.host.name) return false;

@@ -17,7 +17,7 @@ export function controlPlanesOf(inventory: readonly HostView[], group: string): 
 export const onlyIn = (group: string, { name, groups }: HostView): readonly Fault[] =>
   groups.includes(group)
     ? []
-    : [{ message: `${name} is not in the group ${group}`, mend: `run this role on hosts of ${group} alone` }];
+    : [{ message: `${name} is not in the group ${group}`, fix: `run this role on hosts of ${group} alone` }];
 
 export function apiOf(host: Pick<HostView, 'address'>, { apiPort }: Pick<Whereabouts, 'apiPort'>): ApiServer {
   return { address: host.address, port: apiPort };

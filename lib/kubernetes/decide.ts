@@ -36,7 +36,7 @@ export type JoinStep =
 
 export type Decision =
   | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }
-  | { readonly refuse: string; readonly mend: string };
+  | { readonly refuse: string; readonly fix: string };
 
 const done: Decision = { steps: [], why: 'joined' };
 
@@ -59,26 +59,26 @@ function refusal(w: Witnesses, member: EtcdMember | undefined): Decision | undef
   if (member !== undefined && member.peerUrls.length > 0 && !member.peerUrls.includes(peerUrlOf(w.address))) {
     return {
       refuse: `etcd knows ${w.name} at ${member.peerUrls.join(', ')}, the inventory at ${w.address}`,
-      mend: 'give the host its old address in the inventory, or remove that etcd member and the host first',
+      fix: 'give the host its old address in the inventory, or remove that etcd member and the host first',
     };
   }
   if (w.abandoned) return undefined;
   if (w.sameCluster === false) {
     return {
       refuse: `${w.name} belongs to another cluster: its CA is not this cluster’s`,
-      mend: 'if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      fix: 'if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
   if (w.files !== 'all' && member?.healthy === true) {
     return {
       refuse: `etcd on ${w.name} is a healthy member, but kubeadm’s files there are not complete`,
-      mend: 'put the missing files back (`kubeadm init phase control-plane|etcd|kubeconfig`), or run `kubeadm reset` there',
+      fix: 'put the missing files back (`kubeadm init phase control-plane|etcd|kubeconfig`), or run `kubeadm reset` there',
     };
   }
   if (w.role === 'control-plane' && w.files === 'none' && w.etcdData && member === undefined) {
     return {
       refuse: `${w.name} holds etcd data that is no member of this cluster`,
-      mend: 'save or move away what is in its etcd data directory, then run again',
+      fix: 'save or move away what is in its etcd data directory, then run again',
     };
   }
   return undefined;

@@ -37,7 +37,7 @@ export function endpointOpen(settings: ClusterSettings): Resource<unknown> {
     until: sh`${knock(endpoint)}
 [ "$state" != silent ] || { echo "$said"; exit 1; }`,
     seconds: 60,
-    mend: `${endpoint} must be answered by the load balancer before the cluster exists: look at keepalived and haproxy on the control planes (is the VIP on exactly one of them?), and at what is between them and this host`,
+    fix: `${endpoint} must be answered by the load balancer before the cluster exists: look at keepalived and haproxy on the control planes (is the VIP on exactly one of them?), and at what is between them and this host`,
   });
 }
 
@@ -46,6 +46,6 @@ export function endpointReady(settings: ClusterSettings): Resource<unknown> {
   return gate(`the API is ready at ${endpointOf(settings)}`, {
     until: sh`timeout ${patiently(15)} kubectl --kubeconfig ${adminConf} --request-timeout=${patiently(10)}s get --raw /readyz >/dev/null`,
     seconds: 120,
-    mend: 'the API server answers by itself, but not through the load balancer: look at the health of haproxy’s backends',
+    fix: 'the API server answers by itself, but not through the load balancer: look at the health of haproxy’s backends',
   });
 }

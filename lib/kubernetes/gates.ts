@@ -12,7 +12,7 @@ export function apiReady(name: string, server: ApiServer): Resource<unknown> {
   return gate(`the API server of ${name} is ready`, {
     until: readyz(server),
     seconds: 180,
-    mend: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in node_modules/konverge/roles/kubeadm-join/README.md`,
+    fix: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
 }
 
@@ -34,7 +34,7 @@ fi
 leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort -u)
 [ "$(printf '%s\n' "$leaders" | grep -c .)" -eq 1 ] || { echo "no agreement on a leader: $leaders"; exit 1; }`,
     seconds: 180,
-    mend: `look at \`${log}\`; a run that is started again goes on from here`,
+    fix: `look at \`${log}\`; a run that is started again goes on from here`,
   });
 }
 
@@ -45,7 +45,7 @@ export function nodeRegistered(host: HostView): Resource<unknown> {
   -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
     seconds: 120,
-    mend: `look at \`journalctl -u kubelet\` on ${host.name}, and at --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
+    fix: `look at \`journalctl -u kubelet\` on ${host.name}, and at --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
   });
 }
 
@@ -56,6 +56,6 @@ export function nodeNotReady(name: string, via: Via): Resource<unknown> {
 node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*) echo "it still reports as Ready: $node"; exit 1 ;; esac`,
     seconds: 120,
-    mend: `the host is bare, yet a kubelet reports as ${name}: find the other machine of that name, or delete the Node`,
+    fix: `the host is bare, yet a kubelet reports as ${name}: find the other machine of that name, or delete the Node`,
   });
 }

@@ -1,3 +1,4 @@
+import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { gate, type Resource, type Script, sh } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { readRows, rowsOf, sharingProbe } from './listing.ts';
@@ -29,7 +30,7 @@ for name in ${names}; do
 done
 [ -z "$left" ] || { echo "not established yet:$left"; exit 1; }`,
     seconds: 60,
-    mend: 'look at `kubectl describe crd` of the one that is named',
+    fix: 'look at `kubectl describe crd` of the one that is named',
   });
 }
 
@@ -48,13 +49,12 @@ for name in ${names}; do
   case $served in *'"name":"'"\${name%%.*}"'"'*) ;; *) exit 1 ;; esac
 done`;
 
-interface Rollout {
+type Rollout = RequiredFix & {
   readonly namespace: string;
   /** `daemonset/calico-node`; at least one */
   readonly workloads: readonly string[];
   readonly seconds: number;
-  readonly mend: string;
-}
+};
 
 /** A daemonset and a deployment count in fields of their own: of each two one is there. */
 const counts = [
@@ -67,7 +67,9 @@ const counts = [
 ].join(',');
 
 /** Waits until the controller of each workload has seen its latest version and every pod of it is up to date and available. */
-export function rolledOut({ namespace, workloads, seconds, mend }: Rollout, api: ApiServer): Resource<unknown> {
+export function rolledOut(rollout: Rollout, api: ApiServer): Resource<unknown> {
+  const { namespace, workloads, seconds } = rollout;
+  const fix = readFix(rollout);
   const titles = workloads.map((what) =>
     what.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
   );
@@ -88,7 +90,7 @@ code=0
 for title in ${titles}; do printf '%s\n' "$rows" | done_with "$title" || code=1; done
 exit $code`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
-  return sharingProbe(listing, gate(id, { until, seconds, mend }));
+  return sharingProbe(listing, gate(id, { until, seconds, fix }));
 }
 
 /** Waits until every Node that is registered is Ready, which it becomes by its network. */
@@ -98,6 +100,6 @@ export function nodesReady(seconds: number, api: ApiServer): Resource<unknown> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
   const until = sh`${readRows(listing)}
 ! printf '%s\n' "$rows" | grep -v ': Ready=True '`;
-  const mend = 'look at `kubectl describe node` of one of them, and at the pods of the network plugin';
-  return sharingProbe(listing, gate('every Node is Ready', { until, seconds, mend }));
+  const fix = 'look at `kubectl describe node` of one of them, and at the pods of the network plugin';
+  return sharingProbe(listing, gate('every Node is Ready', { until, seconds, fix }));
 }

@@ -31,6 +31,6 @@ export type Artifact = z.output<typeof artifact>;
 export function sourceFor(facts: Facts, name: string, { [facts.arch]: found }: Artifact): z.output<typeof source> {
   if (found !== undefined) return found;
   throw refused(`${name}: no file is known for ${facts.arch}`, {
-    mend: `add the sha256 of the ${facts.arch} file to checksums in group_vars`,
+    fix: `add the sha256 of the ${facts.arch} file to checksums in group_vars`,
   });
 }

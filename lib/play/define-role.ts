@@ -54,9 +54,9 @@ function prepare<S extends ZodType>(
   const { name } = definition;
   if (!parsed.success) {
     const found = schemaProblems(parsed.error.issues, treeOf(input, { file: name }), definition.vars, host.name);
-    const named = ({ path, message, mend }: LocatedProblem): Fault => ({
+    const named = ({ path, message, fix }: LocatedProblem): Fault => ({
       message: `vars of role ${name}: ${[path.join('.'), message].filter(Boolean).join(': ')}`,
-      mend,
+      fix,
     });
     throw refusal(found.map(named), { host: host.name, role: name });
   }
@@ -70,5 +70,5 @@ function prepare<S extends ZodType>(
 const refusal = (faults: readonly Fault[], place: Place): KonvergeError =>
   badInput(faults.map(({ message }) => message).join('\n'), {
     place,
-    mend: [...new Set(faults.map(({ mend }) => mend))].join('\n'),
+    fix: [...new Set(faults.map(({ fix }) => fix))].join('\n'),
   });

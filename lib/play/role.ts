@@ -1,5 +1,5 @@
 import type { input as Input, output as Output, ZodType } from 'zod';
-import type { Fault } from '../errors.ts';
+import type { Refusal } from '../compat/faults.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { AnyResource, Outcomes, Probe } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
@@ -51,7 +51,7 @@ export interface RoleDefinition<S extends ZodType> {
   readonly dir?: string;
   readonly vars: S;
   /** What is wrong with these vars beyond their schema; reported before the first connection. Strings are deprecated. */
-  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly (Fault | string)[];
+  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Refusal[];
   readonly run: (context: Context, vars: Output<S>) => Promise<void>;
 }
 

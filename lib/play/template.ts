@@ -36,7 +36,7 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
     return template(data);
   } catch (error) {
     throw badInput(`template ${name}: ${whatHappened(error)}`, {
-      mend: `fix ${path} or the vars it uses`,
+      fix: `fix ${path} or the vars it uses`,
       cause: error,
     });
   }
@@ -50,7 +50,7 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
     // The lines that follow advertise a lint program.
     const [why = ''] = (error instanceof Error ? error.message : String(error)).split('\n', 1);
     throw badInput(`template ${name} does not compile: ${why.replace(` in ${path} while compiling ejs`, '')}`, {
-      mend: `see the <% … %> of ${path}: each holds a piece of JavaScript, and each bracket is closed`,
+      fix: `see the <% … %> of ${path}: each holds a piece of JavaScript, and each bracket is closed`,
       cause: error,
     });
   }
@@ -60,7 +60,7 @@ function readTemplate(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw badInput(`template ${path} cannot be read`, { cause: error, mend: 'templates live in ROLE/templates/' });
+    throw badInput(`template ${path} cannot be read`, { cause: error, fix: 'templates live in ROLE/templates/' });
   }
 }
 

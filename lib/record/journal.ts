@@ -90,7 +90,7 @@ export function lastRun(folder: string, playbook: string, inventory: string): Pa
     const text = readFileSync(path, 'utf8');
     // It may be of this playbook, and then an older journal no longer tells what is done.
     const newer = newerFormat('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
-    if (newer !== undefined) throw badInput(newer.message, { mend: `${newer.mend}, or run without --resume` });
+    if (newer !== undefined) throw badInput(newer.message, { fix: `${newer.fix}, or run without --resume` });
     const run = parseRun(text);
     if (run?.playbook === playbook && run.inventory === inventory) return run;
   }

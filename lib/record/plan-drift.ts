@@ -8,8 +8,8 @@ type Expected = Pick<Plan, 'changes' | 'konverge'>;
 /** After an update the cause may be konverge and not the host, so the message names both versions. */
 function refusal({ konverge }: Expected, message: string, details: Pick<Details, 'place'> = {}): KonvergeError {
   const updated = versionChange('the plan', konverge);
-  const mend = `${updated === undefined ? 'look at what changed there, then make a new plan' : 'make a new plan with this version'}: --check --out FILE`;
-  return refused(updated === undefined ? message : `${message}; ${updated}`, { ...details, mend, touched: false });
+  const fix = `${updated === undefined ? 'look at what changed there, then make a new plan' : 'make a new plan with this version'}: --check --out FILE`;
+  return refused(updated === undefined ? message : `${message}; ${updated}`, { ...details, fix, touched: false });
 }
 
 /** How the hosts differ from the plan, by host: what is planned against what a check finds now. */

@@ -74,7 +74,7 @@ function unwritable(path: string, cause: unknown): Error {
   const why = cause instanceof Error ? cause.message : String(cause);
   return badInput(`--out ${path} cannot be written: ${why}`, {
     cause,
-    mend: 'name a file in a folder that you may write to: --check --out plan.json',
+    fix: 'name a file in a folder that you may write to: --check --out plan.json',
   });
 }
 
@@ -105,14 +105,14 @@ export function readPlan(path: string, playbook: string): Plan {
   const { text, json } = parse(path);
   const newer = newerFormat('plan', `--plan ${path}`, text);
   if (newer !== undefined)
-    throw badInput(newer.message, { mend: `${newer.mend}, or make a new plan: --check --out FILE` });
+    throw badInput(newer.message, { fix: `${newer.fix}, or make a new plan: --check --out FILE` });
   const plan = planSchema.safeParse(json);
   if (!plan.success) {
-    throw badInput(`--plan ${path} is no plan that this version can read`, { mend: `make one: --check --out ${path}` });
+    throw badInput(`--plan ${path} is no plan that this version can read`, { fix: `make one: --check --out ${path}` });
   }
   if (plan.data.playbook !== playbook) {
     throw badInput(`--plan ${path} was made for the playbook '${plan.data.playbook}', this is '${playbook}'`, {
-      mend: `run npx konverge ${plan.data.playbook}, or make a plan with this one`,
+      fix: `run npx konverge ${plan.data.playbook}, or make a plan with this one`,
     });
   }
   return plan.data;
@@ -124,7 +124,7 @@ function parse(path: string): { readonly text: string; readonly json: unknown } 
     return { text, json: JSON.parse(text) };
   } catch (error) {
     const why = error instanceof SyntaxError ? 'is no JSON' : 'cannot be read';
-    throw badInput(`--plan ${path} ${why}`, { cause: error, mend: 'make one with --check --out FILE' });
+    throw badInput(`--plan ${path} ${why}`, { cause: error, fix: 'make one with --check --out FILE' });
   }
 }
 
@@ -136,9 +136,9 @@ export function refuseOtherVars({ salt, vars, konverge }: Plan, hosts: readonly 
   const message = `the vars of ${[...other, ...gone].join(', ')} are not those that the plan was made with`;
   const updated = versionChange('the plan', konverge);
   if (updated === undefined) {
-    throw badInput(message, { mend: 'give the same -e as then, or make a new plan with --check --out FILE' });
+    throw badInput(message, { fix: 'give the same -e as then, or make a new plan with --check --out FILE' });
   }
   throw badInput(`${updated}: ${message} (they include defaults, which an update can change)`, {
-    mend: 'make a new plan with this version: --check --out FILE',
+    fix: 'make a new plan with this version: --check --out FILE',
   });
 }

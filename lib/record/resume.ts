@@ -9,19 +9,19 @@ import type { Done, PastRun } from './journal.ts';
 export function unfinished(run: PastRun | undefined, playbook: string): PastRun {
   if (run === undefined) {
     throw badInput(`--resume: no run of ${playbook} on this inventory is known here`, {
-      mend: 'run it without --resume: what is as wished is left alone anyway',
+      fix: 'run it without --resume: what is as wished is left alone anyway',
     });
   }
   if (run.completed !== undefined) {
     throw badInput(`--resume: the last run of ${playbook} did all it was to do, at ${run.completed}`, {
-      mend: 'run it without --resume',
+      fix: 'run it without --resume',
     });
   }
   if (run.plan !== undefined) {
     throw badInput(
       `--resume: the last run of ${playbook} applied the plan ${run.plan}, and only a plan may go on there`,
       {
-        mend: 'make one of what is left (--check --out FILE), and apply that; or run it without --resume',
+        fix: 'make one of what is left (--check --out FILE), and apply that; or run it without --resume',
       },
     );
   }

@@ -21,7 +21,7 @@ export function startingAt<V>(plays: readonly Play<V>[], role: string | undefine
     const roles = [...new Set(plays.flatMap((play) => play.steps.map((step) => step.role)))];
     const near = didYouMean(role, roles);
     throw badInput(`--start-at: no role '${role}' is selected`, {
-      mend: `${near === undefined ? '' : `${near} `}roles in order: ${roles.join(', ')}`,
+      fix: `${near === undefined ? '' : `${near} `}roles in order: ${roles.join(', ')}`,
     });
   }
   const steps = first.steps.slice(first.steps.findIndex((step) => step.role === role));
@@ -38,6 +38,6 @@ export function refuseSelection(flag: string, typed: TypedSelection): void {
   ];
   if (given.length === 0) return;
   throw badInput(`${flag} has a selection of its own, so ${given.join(' and ')} cannot be given`, {
-    mend: `type ${flag} without ${given.join(' and ')}`,
+    fix: `type ${flag} without ${given.join(' and ')}`,
   });
 }

@@ -18,7 +18,7 @@ const maxCommandLength = 160;
 /** One failure: where and why, then the command, its relevant output and the fix. No newline at the end. */
 export function failureText(error: KonvergeError, options: FailureOptions = {}): string {
   const { verbose = false, paint = noPaint, hosts } = options;
-  const { ran, said, mend, place } = error.details;
+  const { ran, said, fix, place } = error.details;
   // A message may list several problems, one per line.
   const [first = '', ...more] = linesOf(error.message);
   return [
@@ -27,7 +27,7 @@ export function failureText(error: KonvergeError, options: FailureOptions = {}):
     ...field('command', linesOf(commandLine(error.details, verbose ? 'below' : 'see --verbose')), paint),
     ...field('output', verbose ? linesOf(said) : relevantLines(linesOf(said)), paint),
     ...field('from', linesOf(place?.at), paint),
-    ...field('fix', linesOf(mend), paint),
+    ...field('fix', linesOf(fix), paint),
     ...(verbose && isScript(ran) ? field('script', linesOf(ran), paint) : []),
     ...(verbose ? reasons(error).map((line) => paint('dim', line)) : []),
   ].join('\n');

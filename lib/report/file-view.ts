@@ -21,7 +21,7 @@ export function fileView(path: string, document: Document): View {
     closeSync(openSync(part, 'w'));
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`cannot write '${path}': ${why}`, { cause, mend: 'name a file in a folder that exists' });
+    throw badInput(`cannot write '${path}': ${why}`, { cause, fix: 'name a file in a folder that exists' });
   }
   return {
     show: (event) => document.show(event),

@@ -23,7 +23,7 @@ export function jsonOf(event: RunEvent | ExecEvent): string {
 }
 
 function plainError({ code, message, details }: KonvergeError): object {
-  const { place, ran, said, mend, touched, cause } = details;
+  const { place, ran, said, fix, touched, cause } = details;
   const reason = cause instanceof Error ? cause.message : undefined;
-  return { code, message, place, ran, said, mend, touched, cause: reason };
+  return { code, message, place, ran, said, fix, mend: fix, touched, cause: reason };
 }

@@ -14,7 +14,7 @@ export function logView(path: string): View {
     closeSync(openSync(path, 'a', 0o600));
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`cannot write '${path}': ${why}`, { cause, mend: 'name a file in a folder that exists' });
+    throw badInput(`cannot write '${path}': ${why}`, { cause, fix: 'name a file in a folder that exists' });
   }
   return jsonView(
     outletTo({

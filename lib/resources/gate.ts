@@ -1,3 +1,4 @@
+import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { timedOut } from '../errors.ts';
 import { patiently } from '../patience.ts';
 import { redact } from '../secret.ts';
@@ -6,21 +7,20 @@ import { sideBySide } from '../side-by-side.ts';
 import type { Resource } from './contract.ts';
 import { type Answer, question } from './question.ts';
 
-export interface GateOptions {
+export type GateOptions = RequiredFix & {
   /** read-only; exit 0 = go on. What it prints last is shown when it never does. */
   readonly until: Script;
   /** how long to wait at most */
   readonly seconds: number;
   /** pause between two questions, seconds; default 1 */
   readonly every?: number;
-  /** what the operator can do when it does not come true */
-  readonly mend: string;
-}
+};
 
 const gaveUp = 64;
 
 /** `until` exits 0: waits for it, changes nothing. @throws TimedOut with what `until` said last */
-export function gate(id: string, { until, seconds, every = 1, mend }: GateOptions): Resource<Answer> {
+export function gate(id: string, options: GateOptions): Resource<Answer> {
+  const { until, seconds, every = 1 } = options;
   // /proc/uptime, not the date: a gate may wait for the very clock to be set.
   const script = sh`
 up() { read -r now _ </proc/uptime; now=\${now%%.*}; }
@@ -44,7 +44,7 @@ done`;
       if (result.code === 0) return;
       const said = redact(result.stderr.toString('utf8').trim());
       throw timedOut(`waited ${result.stdout.toString('utf8').trim()} s in vain for: ${id}`, {
-        mend: `${mend}; a slow host: its \`patience\` in hosts.ts`,
+        fix: `${readFix(options)}; a slow host: its \`patience\` in hosts.ts`,
         ran: until.text.trim(),
         touched: false,
         ...(said === '' ? {} : { said }),

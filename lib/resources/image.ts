@@ -49,7 +49,7 @@ export function imageName(ref: string): string {
   const [, path = '', tag, digest] =
     /^([a-z0-9][^\s@"]*?)(?::([\w][\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$/i.exec(ref) ?? [];
   if (path === '' || path.endsWith('/') || path.includes('//'))
-    throw badInput(`not the name of an image: '${ref}'`, { mend: 'write it as in registry.k8s.io/pause:3.9' });
+    throw badInput(`not the name of an image: '${ref}'`, { fix: 'write it as in registry.k8s.io/pause:3.9' });
   const [first = '', ...rest] = path.split('/');
   const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost');
   const full = hasRegistry ? path : `docker.io/${rest.length > 0 ? path : `library/${path}`}`;
@@ -101,12 +101,12 @@ done`;
 const stages = (names: readonly string[]): Stages => ({
   70: {
     message: `${names.join(', ')} cannot be pulled: containerd does not run on this host`,
-    mend: 'start containerd first (role containerd); journalctl -u containerd says why it does not',
+    fix: 'start containerd first (role containerd); journalctl -u containerd says why it does not',
     touched: false,
   },
   71: {
     message: `${names.join(', ')} cannot be pulled: the host has neither crictl nor ctr`,
-    mend: 'install one',
+    fix: 'install one',
     touched: false,
   },
   ...Object.fromEntries(names.map((name, i) => [notPulled + i, failed(name)])),
@@ -114,5 +114,5 @@ const stages = (names: readonly string[]): Stages => ({
 
 const failed = (name: string): Stage => ({
   message: `${name} cannot be pulled`,
-  mend: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
+  fix: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
 });

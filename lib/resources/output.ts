@@ -51,6 +51,6 @@ const notUnderstood = (id: string, run: Script, details: Details): KonvergeError
   commandFailed(`${id}: it was run, but nobody here understands what it printed`, {
     ...details,
     ran: run.text,
-    mend: 'run that on the host and see what it prints: another version, a wrapper or a warning may be the reason',
+    fix: 'run that on the host and see what it prints: another version, a wrapper or a warning may be the reason',
     touched: true,
   });

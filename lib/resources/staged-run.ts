@@ -8,7 +8,7 @@ import { explain } from './explain.ts';
 export interface Stage {
   readonly message: string;
   readonly ran?: string;
-  readonly mend?: string;
+  readonly fix?: string;
   /** default: not known */
   readonly touched?: boolean;
 }
@@ -31,11 +31,11 @@ export async function runStaged(
   const stage = stages[result.code];
   if (stage === undefined) return result;
   const said = redact(result.stderr.toString('utf8').trim());
-  const mend = stage.mend ?? explain(said);
+  const fix = stage.fix ?? explain(said);
   throw commandFailed(stage.message, {
     ...(said === '' ? {} : { said }),
     ...(stage.ran === undefined ? {} : { ran: stage.ran }),
-    ...(mend === undefined ? {} : { mend }),
+    ...(fix === undefined ? {} : { fix }),
     ...(stage.touched === undefined ? {} : { touched: stage.touched }),
   });
 }

@@ -34,7 +34,7 @@ function identitiesIn(text: string, from: string): readonly Secret<string>[] {
   if (keys.length > 0 && wrong < 0) return hidden;
   const where = wrong < 0 ? from : `${from}:${wrong + 1}`;
   throw badInput(`${where} holds no age identity`, {
-    mend: 'an identity is a line AGE-SECRET-KEY-1…; `npx konverge secrets keygen` makes one',
+    fix: 'an identity is a line AGE-SECRET-KEY-1…; `npx konverge secrets keygen` makes one',
   });
 }
 
@@ -45,16 +45,16 @@ function readPrivately(file: string, isNamed: boolean): string {
     const why = isNamed ? `there is no ${file}, which KONVERGE_AGE_IDENTITY_FILE names` : 'there is no age identity';
     const make = '`npx konverge secrets keygen` makes a new one';
     throw badInput(why, {
-      mend: `put yours into ${file} (mode 600) or export KONVERGE_AGE_IDENTITY; ${make}`,
+      fix: `put yours into ${file} (mode 600) or export KONVERGE_AGE_IDENTITY; ${make}`,
     });
   }
   if ((mode & 0o077) !== 0) {
     const shown = (mode & 0o777).toString(8).padStart(4, '0');
-    throw badInput(`others may read the age identity ${file} (mode ${shown})`, { mend: `chmod 600 ${file}` });
+    throw badInput(`others may read the age identity ${file} (mode ${shown})`, { fix: `chmod 600 ${file}` });
   }
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    throw badInput(`the age identity ${file} cannot be read`, { cause: error, mend: `ls -l ${file}` });
+    throw badInput(`the age identity ${file} cannot be read`, { cause: error, fix: `ls -l ${file}` });
   }
 }

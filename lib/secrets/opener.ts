@@ -6,7 +6,7 @@ import { type Environment, findIdentities } from './identity.ts';
 /** What an encrypted value or file holds, or why that cannot be told. */
 export type Opened =
   | { readonly text: Secret<string> }
-  | { readonly text?: undefined; readonly problem: string; readonly mend: string };
+  | { readonly text?: undefined; readonly problem: string; readonly fix: string };
 
 /** `value`: all of it is one secret. `file`: a text with secrets in it. */
 export type Opener = (age: Buffer, kind: 'value' | 'file') => Promise<Opened>;
@@ -19,7 +19,7 @@ export function openerFor(env: Environment): Opener {
       identities ??= findIdentities(env);
     } catch (thrown) {
       const { message, details } = asKonvergeError(thrown);
-      return { problem: `is encrypted, and ${message}`, mend: details.mend ?? '' };
+      return { problem: `is encrypted, and ${message}`, fix: details.fix ?? '' };
     }
     try {
       const text = (await decrypt(age, identities)).toString('utf8');
@@ -34,11 +34,11 @@ function whyNot(said: string): Opened {
   if (said.startsWith('no identity matched')) {
     return {
       problem: 'is encrypted for others: your age identity does not open it',
-      mend: 'ask one of its recipients to add your public key to .age-recipients and run `npx konverge secrets rekey`',
+      fix: 'ask one of its recipients to add your public key to .age-recipients and run `npx konverge secrets rekey`',
     };
   }
   return {
     problem: `cannot be decrypted: ${said}`,
-    mend: 'it is damaged, or only a part of it is there: encrypt it again with `npx konverge secrets encrypt`',
+    fix: 'it is damaged, or only a part of it is there: encrypt it again with `npx konverge secrets encrypt`',
   };
 }

@@ -13,7 +13,7 @@ export function putAgeValue(text: string, file: string, path: VarPath, armored: 
   const old = document.getIn(path, true);
   if (isMap(old) || isSeq(old)) {
     throw badInput(`${file}: ${name} is a ${isMap(old) ? 'map' : 'list'}`, {
-      mend: 'name one value in it: --key a.b.c',
+      fix: 'name one value in it: --key a.b.c',
     });
   }
   const candidates = document.hasIn(path)
@@ -22,7 +22,7 @@ export function putAgeValue(text: string, file: string, path: VarPath, armored: 
   const found = candidates.find((each) => each !== undefined && saysTheSame(document, each, path, armored));
   if (found !== undefined) return found;
   throw badInput(`${file}: ${name} cannot be written there by itself`, {
-    mend: 'run `npx konverge secrets encrypt` without --in, and paste what it prints',
+    fix: 'run `npx konverge secrets encrypt` without --in, and paste what it prints',
   });
 }
 

@@ -16,7 +16,7 @@ export async function findRecipients(given: readonly string[], root: string): Pr
   const found = named.length > 0 ? named : linesOf(file);
   if (found.length === 0) {
     throw badInput('there is nobody to encrypt for', {
-      mend: `type --recipient age1…, or write a public key a line into ${file}; \`keygen\` prints yours`,
+      fix: `type --recipient age1…, or write a public key a line into ${file}; \`keygen\` prints yours`,
     });
   }
   for (const { recipient, from } of found) {
@@ -38,11 +38,11 @@ function noRecipient(recipient: string, from: string): Error {
   // The wrong half of a key pair in a file that everybody reads: it is not to be repeated, and no longer to be used.
   if (/^AGE-SECRET-KEY/i.test(recipient)) {
     return badInput(`${from}: that is an identity, the secret half of a key`, {
-      mend: 'write its public key, age1…; make a new identity if others have seen this one',
+      fix: 'write its public key, age1…; make a new identity if others have seen this one',
     });
   }
-  const mend = recipient.startsWith('ssh-')
+  const fix = recipient.startsWith('ssh-')
     ? 'keys of SSH are not supported: use a public key of `keygen` or age-keygen, age1…'
     : 'a public key of age begins with age1';
-  return badInput(`${from}: '${recipient}' is no recipient`, { mend });
+  return badInput(`${from}: '${recipient}' is no recipient`, { fix });
 }

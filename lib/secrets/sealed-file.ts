@@ -40,7 +40,7 @@ function isSealed(file: string): boolean {
     readSync(handle, head);
     closeSync(handle);
   } catch (cause) {
-    throw badInput(`${file} cannot be read`, { cause, mend: `ls -l ${file}` });
+    throw badInput(`${file} cannot be read`, { cause, fix: `ls -l ${file}` });
   }
   return isAgeFile(head);
 }

@@ -12,7 +12,7 @@ export function parseVarsText(text: string, file: string): Document.Parsed {
   const [error] = document.errors;
   if (error === undefined) return document;
   const { line, col } = lineCounter.linePos(error.pos[0]);
-  throw badInput(`${file}:${line}:${col}  is no YAML: ${error.message}`, { mend: 'correct it there' });
+  throw badInput(`${file}:${line}:${col}  is no YAML: ${error.message}`, { fix: 'correct it there' });
 }
 
 /** The value of a `!age`, and where it stands in the text: `|` and its lines, or a quoted text. */

@@ -12,7 +12,7 @@ export interface PatternWorld {
 
 export interface PatternProblem {
   readonly message: string;
-  readonly mend?: string;
+  readonly fix?: string;
 }
 
 export type Selection =
@@ -42,7 +42,7 @@ export function selectHosts(pattern: string, world: PatternWorld): Selection {
       !sets['!'].some((set) => set.has(host)),
   );
   if (hosts.length > 0 || patternItems(pattern).length === 0) return { hosts };
-  return { problems: [{ message: `'${pattern}' selects no host`, mend: 'see --list-hosts for what there is' }] };
+  return { problems: [{ message: `'${pattern}' selects no host`, fix: 'see --list-hosts for what there is' }] };
 }
 
 /** An item whose `@file` has been read. */
@@ -80,7 +80,7 @@ function itemsOfFile(path: string, { readFile }: PatternWorld): readonly Pattern
 
 const twice = (path: string, { op, name }: PatternItem): PatternProblem => ({
   message: `'${op}${name}' in '${path}' has no meaning, as the file itself is given with & or !`,
-  mend: 'list plain names in such a file',
+  fix: 'list plain names in such a file',
 });
 
 function find(name: string, world: PatternWorld): Found {
@@ -94,7 +94,7 @@ function find(name: string, world: PatternWorld): Found {
   if (/[*?[]/.test(name)) return matching(name, globMatcher(name), world);
   const near = didYouMean(name, [...world.hosts, ...world.groups.keys(), 'all']);
   const message = `no host or group is named '${name}'`;
-  return { problem: near === undefined ? { message } : { message, mend: near } };
+  return { problem: near === undefined ? { message } : { message, fix: near } };
 }
 
 function exactly(name: string, world: PatternWorld): readonly string[] | undefined {

@@ -65,5 +65,5 @@ async function* fetched(host: Writer, size: number, sha256: string): AsyncGenera
     yield stdout;
   }
   if (hash.digest('hex') === sha256) return;
-  throw refused('the backup arrived with another sha256 than it has on the host', { mend: 'run again' });
+  throw refused('the backup arrived with another sha256 than it has on the host', { fix: 'run again' });
 }

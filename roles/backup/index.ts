@@ -19,7 +19,7 @@ async function run(context: Context, vars: BackupVars): Promise<void> {
   const speaker = await healthyControlPlane(context, vars);
   if (speaker === undefined && initCandidate(context, vars) === context.host.name) {
     throw refused('no control plane with a ready API server can be reached: there is nothing to take a backup from', {
-      mend: 'npx konverge status says what is wrong',
+      fix: 'npx konverge status says what is wrong',
     });
   }
   if (speaker?.host.name !== context.host.name) return;

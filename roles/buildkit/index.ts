@@ -11,13 +11,13 @@ export const buildkit = defineRole({
   vars: buildkitVars,
   refuse: ({ enabled, version, source }) => [
     ...(enabled && source === undefined
-      ? [{ message: 'buildkit is enabled and has no source', mend: 'give source, or leave enabled out' }]
+      ? [{ message: 'buildkit is enabled and has no source', fix: 'give source, or leave enabled out' }]
       : []),
     ...(enabled && isUnsafe(version)
       ? [
           {
             message: `buildkit ${version} lets a build break out of its container (CVE-2024-23651 and others)`,
-            mend: 'take 0.12.5 or later',
+            fix: 'take 0.12.5 or later',
           },
         ]
       : []),
@@ -39,7 +39,7 @@ export const buildkit = defineRole({
       gate('buildkitd has a worker', {
         until: sh`buildctl --addr ${address} debug workers`,
         seconds: 60,
-        mend: 'see journalctl -u buildkit; containerd must run',
+        fix: 'see journalctl -u buildkit; containerd must run',
       }),
     );
   },

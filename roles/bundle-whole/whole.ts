@@ -28,16 +28,16 @@ exit 0`,
     },
     refuse({ metadata, damaged }) {
       const newer = newerFormat('bundle', `the bundle in ${folder}`, metadata);
-      if (newer !== undefined) return refused(newer.message, { mend: newer.mend });
+      if (newer !== undefined) return refused(newer.message, { fix: newer.fix });
       if (damaged === undefined) {
         return refused(`there is no finished bundle in ${folder}`, {
-          mend: `make one with npx konverge bundle, and copy it there: scp -r bundle/. HOST:${folder}/`,
+          fix: `make one with npx konverge bundle, and copy it there: scp -r bundle/. HOST:${folder}/`,
         });
       }
       if (damaged.length === 0) return undefined;
       const more = damaged.length > shown ? ` and ${damaged.length - shown} more` : '';
       return refused(`the bundle in ${folder} is damaged: ${damaged.slice(0, shown).join(', ')}${more}`, {
-        mend: 'copy these files there again; npx konverge bundle DIR --verify tells whether the original is well',
+        fix: 'copy these files there again; npx konverge bundle DIR --verify tells whether the original is well',
       });
     },
   });

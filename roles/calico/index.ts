@@ -17,13 +17,13 @@ export const calico = defineRole({
       .filter((url) => /\/(master|main|blob)\//.test(url))
       .map((url) => ({
         message: `source.urls: ${url} moves or is a web page`,
-        mend: 'take the file of a release tag',
+        fix: 'take the file of a release tag',
       })),
     ...(encapsulation === 'vxlan' && mode === 'Never'
-      ? [{ message: 'mode Never is routing by BGP, which vxlan does without', mend: 'take Always or CrossSubnet' }]
+      ? [{ message: 'mode Never is routing by BGP, which vxlan does without', fix: 'take Always or CrossSubnet' }]
       : []),
     ...(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas)
-      ? [{ message: `typhaReplicas: ${typhaReplicas} need as many hosts`, mend: `take ${inventory.length} at most` }]
+      ? [{ message: `typhaReplicas: ${typhaReplicas} need as many hosts`, fix: `take ${inventory.length} at most` }]
       : []),
   ],
   run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: typhaReplicasFor(vars, context.inventory) }),

@@ -44,7 +44,7 @@ export function calicoObjects(documents: readonly unknown[], settings: ObjectSet
   const objects = documents.map((value) => objectSchema.parse(value));
   if (!objects.some(({ kind, metadata }) => kind === 'DaemonSet' && metadata.name === 'calico-node')) {
     throw badInput('the Calico manifest holds no DaemonSet calico-node', {
-      mend: 'source.urls must lead to calico.yaml or calico-typha.yaml itself, not to a web page about it',
+      fix: 'source.urls must lead to calico.yaml or calico-typha.yaml itself, not to a web page about it',
     });
   }
   return objects.map((object) => edited(object, settings));
@@ -91,7 +91,7 @@ function imageOf({ image }: Container, { imageRegistry, version }: ObjectSetting
   if (name === undefined) return image;
   if (tag === `v${version}`) return `${imageRegistry}/${name}:${tag}`;
   throw badInput(`the Calico manifest is not of version ${version}: it uses ${image}`, {
-    mend: 'take source.urls from the tag of the version, not from a branch',
+    fix: 'take source.urls from the tag of the version, not from a branch',
   });
 }
 

@@ -64,7 +64,7 @@ const synchronised = (seconds: number): ReturnType<typeof gate> =>
   gate('the clock is synchronised', {
     until: followsSource,
     seconds,
-    mend: 'chronyc -n sources on the host shows which servers answer; UDP port 123 to them must be open',
+    fix: 'chronyc -n sources on the host shows which servers answer; UDP port 123 to them must be open',
   });
 
 export { chronySettings, chronyVars } from './vars.ts';

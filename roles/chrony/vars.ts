@@ -15,7 +15,7 @@ export const chronySettings = z
   })
   .refine(({ servers, pools }) => servers.length + pools.length > 0, {
     error: 'names no time server',
-    params: { mend: 'give servers or pools: clocks that drift apart break tokens and certificates' },
+    params: { fix: 'give servers or pools: clocks that drift apart break tokens and certificates' },
   });
 
 export const chronyVars = chronySettings.safeExtend({

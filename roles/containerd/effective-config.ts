@@ -33,7 +33,7 @@ exit 0`,
       if (wrong.length === 0) return undefined;
       return refused(`containerd's effective configuration is not what Kubernetes needs: ${wrong.join('; ')}`, {
         ran: `${program} config dump`,
-        mend: `look at the extra TOML in the vars and at the files that ${config.id} imports`,
+        fix: `look at the extra TOML in the vars and at the files that ${config.id} imports`,
       });
     },
   });

@@ -27,33 +27,33 @@ const relied = (version: ConfigVersion): readonly (readonly [way: readonly strin
  */
 export function problemsOfExtra(extra: string, version: ConfigVersion): readonly Fault[] {
   const alone = parsed(extra);
-  if (typeof alone === 'string') return [{ message: `extra is no TOML: ${alone}`, mend: 'correct that line' }];
+  if (typeof alone === 'string') return [{ message: `extra is no TOML: ${alone}`, fix: 'correct that line' }];
   const first = extra.split('\n').find((row) => /^\s*[^\s#]/.test(row));
   if (first !== undefined && !/^\s*\[/.test(first)) {
     return Object.hasOwn(alone, 'disabled_plugins')
       ? [
           {
             message: 'extra turns plugins off, and the kubelet needs the CRI plugin',
-            mend: 'leave disabled_plugins out: the others do no harm',
+            fix: 'leave disabled_plugins out: the others do no harm',
           },
         ]
       : [
           {
             message: `extra: '${first.trim()}' would belong to the table before it, and have no effect`,
-            mend: 'begin with the [table] that it belongs to',
+            fix: 'begin with the [table] that it belongs to',
           },
         ];
   }
   const wrong = relied(version).filter(([way]) => has(alone, way));
   if (wrong.length > 0)
-    return wrong.map(([way, why]) => ({ message: `extra: ${way.slice(-2).join('.')} ${why}`, mend: 'leave it out' }));
+    return wrong.map(([way, why]) => ({ message: `extra: ${way.slice(-2).join('.')} ${why}`, fix: 'leave it out' }));
   // As it will stand there: behind the tables of the role, however theirs and these are spelt.
   const whole = parsed(`${ownTables(version)}\n${extra}`);
   if (typeof whole !== 'string') return [];
   return [
     {
       message: `extra and config.toml have a table in common: ${whole}`,
-      mend: 'leave out what is there already: TOML allows each table once',
+      fix: 'leave out what is there already: TOML allows each table once',
     },
   ];
 }

@@ -35,7 +35,7 @@ export const containerd = defineRole({
       ? [
           {
             message: `containerd ${version} is not known to this role`,
-            mend: 'take 1.6, 1.7 or 2.x: Kubernetes no longer supports older ones',
+            fix: 'take 1.6, 1.7 or 2.x: Kubernetes no longer supports older ones',
           },
         ]
       : []),
@@ -116,7 +116,7 @@ said=$(/usr/local/bin/ctr --connect-timeout 5s plugins ls) || exit
 echo "$said" | grep -E '^io\.containerd\.grpc\.v1 +cri ' || echo 'no CRI plugin'
 echo "$said" | grep -Eq '^io\.containerd\.grpc\.v1 +cri +.* ok *$'`,
   seconds: 60,
-  mend: 'see journalctl -u containerd for what the plugin says',
+  fix: 'see journalctl -u containerd for what the plugin says',
 });
 
 export { containerdSettings, containerdVars } from './vars.ts';

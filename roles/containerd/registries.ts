@@ -31,14 +31,14 @@ export function registryProblems(registries: Readonly<Record<string, RegistryVar
   if (half.length > 0)
     return half.map(([name]) => ({
       message: `registries: ${name} has a user or a password alone`,
-      mend: 'give both or neither',
+      fix: 'give both or neither',
     }));
   const server = registries['docker.io']?.server;
   if (server === undefined || !/^https?:\/\/docker\.io\/?$/.test(server)) return [];
   return [
     {
       message: 'registries: the server of docker.io is https://registry-1.docker.io',
-      mend: 'leave server out: that is taken',
+      fix: 'leave server out: that is taken',
     },
   ];
 }

@@ -51,7 +51,7 @@ function withRecorded({ recorded }: Look, config: string): string {
   const others = otherIdentity(recorded, wished);
   if (others.length > 0) {
     throw refused(`the vars say another cluster than this one: ${others.join('; ')}`, {
-      mend: 'write them as they were: these cannot be changed on a cluster that stands',
+      fix: 'write them as they were: these cannot be changed on a cluster that stands',
     });
   }
   return withSettings(recorded, wished);

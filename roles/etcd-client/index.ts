@@ -29,7 +29,7 @@ export const etcdClient = defineRole({
       : [
           {
             message: 'caFile, certFile and keyFile are not in one folder, which the API server is shown',
-            mend: 'put them into one',
+            fix: 'put them into one',
           },
         ],
   run,
@@ -81,7 +81,7 @@ async function findSigner(context: Context, { etcdGroup }: EtcdClientVars): Prom
   }
   if (context.check) return undefined;
   throw refused('no etcd host that has the CA of etcd can be reached', {
-    mend: 'look at the play before this one (etcd): one of its hosts is enough',
+    fix: 'look at the play before this one (etcd): one of its hosts is enough',
   });
 }
 

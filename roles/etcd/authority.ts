@@ -58,7 +58,7 @@ export interface AuthorityScene {
 export type AuthorityDecision =
   | { readonly act: 'keep' | 'make' }
   | { readonly act: 'copy'; readonly from: string }
-  | { readonly act: 'refuse'; readonly why: string; readonly mend: string };
+  | { readonly act: 'refuse'; readonly why: string; readonly fix: string };
 
 /** Where this host’s CA comes from. Pure. There is one CA, and every etcd host has all of it. */
 export function decideAuthority({ name, own, others, data, assumeNoCluster }: AuthorityScene): AuthorityDecision {
@@ -71,7 +71,7 @@ export function decideAuthority({ name, own, others, data, assumeNoCluster }: Au
     return {
       act: 'refuse',
       why: `${first.host} and ${stranger.host} have two different CAs for etcd`,
-      mend: `remove ${certFile} and its key from the host that is not part of the cluster`,
+      fix: `remove ${certFile} and its key from the host that is not part of the cluster`,
     };
   }
   if (own.pem !== undefined && own.signs) return { act: 'keep' };
@@ -92,14 +92,14 @@ function withoutHolder(
     return {
       act: 'refuse',
       why: `no reachable etcd host has the CA and its key, but ${names} cannot be reached and may`,
-      mend: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
+      fix: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
     };
   }
   if (known === undefined && !data) return { act: 'make' };
   return {
     act: 'refuse',
     why: known === undefined ? 'there is etcd data, but no CA' : `${known} has the CA, but nobody has its private key`,
-    mend: `put ${certFile} and ${keyFile} back on one etcd host, from a backup`,
+    fix: `put ${certFile} and ${keyFile} back on one etcd host, from a backup`,
   };
 }
 

@@ -25,7 +25,7 @@ export type MemberDecision =
       readonly via?: string;
       readonly refuse?: undefined;
     }
-  | { readonly refuse: string; readonly mend: string };
+  | { readonly refuse: string; readonly fix: string };
 
 /**
  * What is to be done about an etcd host. Pure, and the same for a first start, for growth and for a machine that was built
@@ -39,7 +39,7 @@ export function decideMember(scene: Scene): MemberDecision {
   if (first !== undefined && stranger !== undefined) {
     return {
       refuse: `${first.name} and ${stranger.name} are members of two different etcd clusters`,
-      mend: 'find out which one holds your data, stop etcd on the other host and move its data folder away',
+      fix: 'find out which one holds your data, stop etcd on the other host and move its data folder away',
     };
   }
   if (own.healthy) return { steps: [], why: 'it is a member' };
@@ -54,7 +54,7 @@ function alone({ own, others, assumeNoCluster }: Scene): MemberDecision {
   if (holder !== undefined) {
     return {
       refuse: `${holder.name} holds etcd data, but no member answers: a cluster was there and is down`,
-      mend: `bring it back first: \`systemctl status etcd\` and \`journalctl -u etcd\` on ${holder.name}`,
+      fix: `bring it back first: \`systemctl status etcd\` and \`journalctl -u etcd\` on ${holder.name}`,
     };
   }
   const silent = others.filter(({ name, witness }) => witness === undefined && !assumeNoCluster.includes(name));
@@ -62,7 +62,7 @@ function alone({ own, others, assumeNoCluster }: Scene): MemberDecision {
   const names = silent.map(({ name }) => name).join(', ');
   return {
     refuse: `no reachable etcd host has a cluster, but ${names} cannot be reached and may hold it`,
-    mend: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
+    fix: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
   };
 }
 
@@ -72,7 +72,7 @@ function beside({ name, address, own }: Scene, via: string, members: readonly Et
   if (member !== undefined && !member.peerUrls.includes(peerUrlOf(address))) {
     return {
       refuse: `etcd knows ${name} at ${member.peerUrls.join(', ')}, the inventory at ${address}`,
-      mend: 'give the host its old address in the inventory, or remove that member first (`etcdctl member remove`)',
+      fix: 'give the host its old address in the inventory, or remove that member first (`etcdctl member remove`)',
     };
   }
   if (own.data) return withData(name, via, member);
@@ -80,7 +80,7 @@ function beside({ name, address, own }: Scene, via: string, members: readonly Et
   if (learner !== undefined) {
     return {
       refuse: `${nameOf(learner)} still learns, and etcd takes one new member at a time`,
-      mend: 'run again once that host is back, or remove its member (`etcdctl member remove`)',
+      fix: 'run again once that host is back, or remove its member (`etcdctl member remove`)',
     };
   }
   if (member === undefined) return { steps: ['add', 'start', 'vote'], why: 'it is no member yet', via };
@@ -95,7 +95,7 @@ function withData(name: string, via: string, member: EtcdMember | undefined): Me
   if (member === undefined) {
     return {
       refuse: `${name} holds data of a member that the cluster does not list (any more)`,
-      mend: 'if it was removed on purpose: stop etcd there and move `member` in its data folder away, then run again',
+      fix: 'if it was removed on purpose: stop etcd there and move `member` in its data folder away, then run again',
     };
   }
   if (member.learner) return { steps: ['start', 'vote'], why: 'it still learns', via };

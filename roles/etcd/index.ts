@@ -23,16 +23,16 @@ export const etcd = defineRole({
     return [
       ...(major === 3 && minor >= 4
         ? []
-        : [{ message: `etcd ${version} has no member that learns first`, mend: 'take 3.4 or later' }]),
+        : [{ message: `etcd ${version} has no member that learns first`, fix: 'take 3.4 or later' }]),
       ...Object.keys(extraArgs)
         .filter((flag) => ownFlags.includes(flag))
-        .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, mend: 'leave it out' })),
+        .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, fix: 'leave it out' })),
       ...onlyIn(etcdGroup, host),
       ...assumeNoCluster
         .filter((name) => !names.includes(name))
         .map((name) => ({
           message: `assumeNoCluster: no etcd host ${name}`,
-          mend: `name hosts of ${etcdGroup} alone`,
+          fix: `name hosts of ${etcdGroup} alone`,
         })),
     ];
   },

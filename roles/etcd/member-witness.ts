@@ -77,12 +77,12 @@ fi`,
     refuse(found) {
       if (found === 'pod') {
         return refused('kubeadm runs a member of etcd here, beside the API server', {
-          mend: 'a cluster that stands keeps its topology: cluster.etcd: stacked. If it is given up: `kubeadm reset` on the host',
+          fix: 'a cluster that stands keeps its topology: cluster.etcd: stacked. If it is given up: `kubeadm reset` on the host',
         });
       }
       if (found !== 'data') return undefined;
       return refused(`${dataDir} holds etcd data that is not of this role’s making`, {
-        mend: `save or move away ${dataDir}/member, then run again. If you have restored it there for this very member: touch ${receipt}`,
+        fix: `save or move away ${dataDir}/member, then run again. If you have restored it there for this very member: touch ${receipt}`,
       });
     },
   });

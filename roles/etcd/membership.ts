@@ -48,6 +48,6 @@ export function memberReady({ name, address }: HostView): Resource<unknown> {
     until: sh`${ownEtcdctl(address)}
 e endpoint health`,
     seconds: 120,
-    mend: `look at \`journalctl -u etcd\` on ${name}: can it reach port 2380 of the other members, and they its own? A run that is started again goes on from here`,
+    fix: `look at \`journalctl -u etcd\` on ${name}: can it reach port 2380 of the other members, and they its own? A run that is started again goes on from here`,
   });
 }

@@ -53,7 +53,7 @@ async function trusted(context: Context, { assumeNoCluster }: EtcdVars, turn: Ce
   const decision = decideAuthority({ name: host.name, own, others: peers, data, assumeNoCluster });
   switch (decision.act) {
     case 'refuse':
-      throw refused(decision.why, { mend: decision.mend });
+      throw refused(decision.why, { fix: decision.fix });
     case 'keep':
       return kept(context, own.pem);
     case 'copy':

@@ -30,7 +30,7 @@ export async function runMember(context: Context, vars: EtcdVars, turn: MemberTu
   const others = turn.peers.map(({ name, state }) => ({ name, witness: state }));
   const scene = { ...host, own: turn.own, others, assumeNoCluster: vars.assumeNoCluster };
   const decision = afterFounding(decideMember(scene), turn.founder);
-  if (decision.refuse !== undefined) throw refused(decision.refuse, { mend: decision.mend });
+  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   const { steps } = decision;
   if (steps.length > 0) note(decision.why);
   const via = turn.peers.find(({ name }) => name === decision.via);
@@ -72,7 +72,7 @@ async function announce(
     const { allowed, sum } = removal(members, stale);
     if (!allowed) {
       throw refused(`etcd would lose its quorum: ${sum}`, {
-        mend: 'bring the other members back first (`systemctl status etcd`, `journalctl -u etcd` on them)',
+        fix: 'bring the other members back first (`systemctl status etcd`, `journalctl -u etcd` on them)',
       });
     }
     note(`etcd: ${sum}`);

@@ -34,7 +34,7 @@ export const etcdSettings = z
   })
   .refine(({ heartbeatInterval, electionTimeout }) => electionTimeout >= 5 * heartbeatInterval, {
     error: 'electionTimeout is less than five heartbeats',
-    params: { mend: 'take ten times heartbeatInterval' },
+    params: { fix: 'take ten times heartbeatInterval' },
   });
 
 export const etcdVars = etcdSettings.safeExtend({

@@ -16,7 +16,7 @@ export const firewalld = defineRole({
       ? [
           {
             message: 'firewalld: mode rules would keep hosts and pods from each other',
-            mend: 'give nodeNetwork and podSubnet too',
+            fix: 'give nodeNetwork and podSubnet too',
           },
         ]
       : [],

@@ -13,12 +13,12 @@ export const haproxy = defineRole({
         ? [
             {
               message: `haproxy cannot listen on ${backend.port} beside the API server that has it`,
-              mend: 'choose another port, such as 8443',
+              fix: 'choose another port, such as 8443',
             },
           ]
         : [],
     ),
-    ...(port === livenessPort ? [{ message: `port and livenessPort are both ${port}`, mend: 'take two' }] : []),
+    ...(port === livenessPort ? [{ message: `port and livenessPort are both ${port}`, fix: 'take two' }] : []),
   ],
   async run({ ensure, facts, template }, vars) {
     const settings = file('/etc/haproxy/haproxy.cfg', {

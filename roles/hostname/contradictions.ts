@@ -13,7 +13,7 @@ export const endpointUncontradicted = (endpoint: Entry): Resource<string> =>
       if (first === undefined) return undefined;
       return refused(
         `/etc/hosts says ${first} for ${endpoint.name}, the API's name; the vars say ${endpoint.address}`,
-        { mend: `remove that line of /etc/hosts, or correct cluster.endpoint` },
+        { fix: `remove that line of /etc/hosts, or correct cluster.endpoint` },
       );
     },
   });

@@ -37,7 +37,7 @@ function blockWith(entries: readonly Entry[]): { readonly entries: readonly Entr
   const odd = entries.find(({ name }) => isLoopbackName(name));
   if (odd !== undefined) {
     throw badInput(`${odd.name} is every machine's name for itself, and cannot be that of ${odd.address}`, {
-      mend: 'give it another name in the inventory, or in cluster.endpoint',
+      fix: 'give it another name in the inventory, or in cluster.endpoint',
     });
   }
   return { entries, content: entries.map(({ address, name }) => `${address} ${name}`).join('\n') };

@@ -11,7 +11,7 @@ export const keepalived = defineRole({
   refuse,
   async run({ ensure, facts, host, template, secretTemplate }, vars) {
     const place = placeOf(facts, { ...vars, address: host.address });
-    if ('wrong' in place) throw refused(place.wrong, { mend: place.mend });
+    if ('wrong' in place) throw refused(place.wrong, { fix: place.fix });
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
     const settings = file('/etc/keepalived/keepalived.conf', {

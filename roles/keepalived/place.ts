@@ -3,7 +3,7 @@ import { contains, type Facts, parseAddress, parseCidr } from '../../lib/index.t
 /** Where the virtual address goes on a host, or why it cannot. */
 export type Place =
   | { readonly device: string; readonly prefix: string }
-  | { readonly wrong: string; readonly mend: string };
+  | { readonly wrong: string; readonly fix: string };
 
 interface Wish {
   readonly address: string;
@@ -23,7 +23,7 @@ export function placeOf({ interfaces }: Pick<Facts, 'interfaces'>, { address, vi
     const there = interfaces.map(({ name, addresses }) => `${name} (${addresses.join(' ')})`).join(', ');
     return {
       wrong: `no interface ${wished ?? `with the address ${address}`}; there are: ${there}`,
-      mend: 'set keepalived.interface, or correct the address of the host in hosts.ts',
+      fix: 'set keepalived.interface, or correct the address of the host in hosts.ts',
     };
   }
   const own = found.addresses.find((each) => each.startsWith(`${address}/`));
@@ -31,7 +31,7 @@ export function placeOf({ interfaces }: Pick<Facts, 'interfaces'>, { address, vi
     const right = holder === undefined ? '' : `, ${holder.name} has`;
     return {
       wrong: `the interface ${found.name} has not the address ${address} of the host${right}`,
-      mend: 'leave keepalived.interface out: the one with the address of the host is taken',
+      fix: 'leave keepalived.interface out: the one with the address of the host is taken',
     };
   }
   const network = parseCidr(own);
@@ -40,7 +40,7 @@ export function placeOf({ interfaces }: Pick<Facts, 'interfaces'>, { address, vi
   if (network !== undefined && network.prefix < 32 && number !== undefined && !contains(network, number)) {
     return {
       wrong: `the virtual address ${vip} is outside the network of ${found.name}, ${own}`,
-      mend: 'take a free address of that network as cluster.endpoint.vip, or correct the prefix length of the interface',
+      fix: 'take a free address of that network as cluster.endpoint.vip, or correct the prefix length of the interface',
     };
   }
   return { device: found.name, prefix: own.split('/')[1] ?? '32' };

@@ -8,12 +8,12 @@ export function refuse({ members, vip, weight, authPass }: KeepalivedVars, host:
   return [
     ...(members.some(({ name }) => name === host.name)
       ? []
-      : [{ message: `${host.name} is not among the members`, mend: 'name every host that runs this role' }]),
+      : [{ message: `${host.name} is not among the members`, fix: 'name every host that runs this role' }]),
     ...(new Set(priorities).size === priorities.length
       ? []
-      : [{ message: `priorities are not all different: ${priorities.join(', ')}`, mend: 'give each member its own' }]),
+      : [{ message: `priorities are not all different: ${priorities.join(', ')}`, fix: 'give each member its own' }]),
     ...members.flatMap(({ name, address }) =>
-      address === vip ? [{ message: `the VIP ${vip} is the address of ${name}`, mend: 'take a free address' }] : [],
+      address === vip ? [{ message: `the VIP ${vip} is the address of ${name}`, fix: 'take a free address' }] : [],
     ),
     // `!` and `#` begin a comment in keepalived.conf, a blank ends the word: the password would be shorter than it seems.
     ...(authPass === undefined || /^[\w.+=@%/-]+$/.test(reveal(authPass))
@@ -21,14 +21,14 @@ export function refuse({ members, vip, weight, authPass }: KeepalivedVars, host:
       : [
           {
             message: 'authPass holds a sign that keepalived cuts it at',
-            mend: 'use letters, digits and . + = @ % / _ -',
+            fix: 'use letters, digits and . + = @ % / _ -',
           },
         ]),
     ...(members.length > 1 && -weight <= spread
       ? [
           {
             message: `weight ${weight} cannot cause a failover: priorities differ by ${spread}`,
-            mend: `take ${-spread - 1} or less`,
+            fix: `take ${-spread - 1} or less`,
           },
         ]
       : []),

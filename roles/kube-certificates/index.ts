@@ -73,7 +73,7 @@ function healthy(context: Context, vars: KubeCertificatesVars, { name }: Consume
     until: sh`${defineKubectl(api)}
 [ "$(k -n kube-system get pod ${pod} -o ${template})" = True ]`,
     seconds: 120,
-    mend: `look at \`kubectl -n kube-system describe pod ${pod}\``,
+    fix: `look at \`kubectl -n kube-system describe pod ${pod}\``,
   });
 }
 

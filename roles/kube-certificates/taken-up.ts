@@ -61,7 +61,7 @@ export function withNote(manifest: string, note: string): string {
   const document = parseDocument(manifest, { version: '1.1' });
   if (!isMap(document.contents)) {
     throw refused('its manifest below /etc/kubernetes/manifests holds no pod', {
-      mend: 'write it anew by `kubeadm init phase control-plane` or `kubeadm init phase etcd local`, then run this again',
+      fix: 'write it anew by `kubeadm init phase control-plane` or `kubeadm init phase etcd local`, then run this again',
     });
   }
   const notes = ['metadata', 'annotations'];

@@ -91,7 +91,7 @@ const refusalOf = (fields: readonly string[]): KonvergeError | undefined =>
     ? undefined
     : refused(`kubeadm knows no ${fields.join(', no ')}`, {
         ran: 'kubeadm config images list --config …',
-        mend: 'correct the name in group_vars, under kubeadm.kubelet or kubeadm.kubeProxy; each version has fields of its own',
+        fix: 'correct the name in group_vars, under kubeadm.kubelet or kubeadm.kubeProxy; each version has fields of its own',
       });
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '');
@@ -103,6 +103,6 @@ const cannotSay = ({ said }: KubeImagesState, what: string): Error =>
   new KonvergeError('CommandFailed', 'kubeadm does not say which images it wants', {
     ran: `${what} --config …`,
     said: said === '' ? 'there is no kubeadm on this host' : said,
-    mend: 'install kubeadm first (role kube-packages); what it says tells which var of the cluster it refuses',
+    fix: 'install kubeadm first (role kube-packages); what it says tells which var of the cluster it refuses',
     touched: false,
   });

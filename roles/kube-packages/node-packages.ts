@@ -44,6 +44,6 @@ function behindItsBack({ packages: found }: NodePackagesState, version: string):
   });
   if (moved === undefined) return undefined;
   return refused(`this node of a cluster has ${moved}, the vars say ${version}`, {
-    mend: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
+    fix: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
   });
 }

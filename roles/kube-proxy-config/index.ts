@@ -22,7 +22,7 @@ export const kubeProxyConfig = defineRole({
 const rollout = {
   namespace: 'kube-system',
   workloads: ['daemonset/kube-proxy'],
-  mend: 'kubectl -n kube-system logs daemonset/kube-proxy: a field of kubeadm.kubeProxy that this version does not know?',
+  fix: 'kubectl -n kube-system logs daemonset/kube-proxy: a field of kubeadm.kubeProxy that this version does not know?',
 };
 
 export { kubeProxyConfigVars } from './vars.ts';

@@ -21,7 +21,7 @@ export interface Scene {
 
 export type InitDecision =
   | { readonly act: 'nothing' | 'init' | 'reset-and-init' | 'resume' | 'wait'; readonly why: string }
-  | { readonly act: 'refuse'; readonly why: string; readonly mend: string };
+  | { readonly act: 'refuse'; readonly why: string; readonly fix: string };
 
 /**
  * Whether a cluster is started here. Pure. Only while etcd has never held a cluster (the host’s own member, or the external
@@ -45,7 +45,7 @@ function elsewhere({ name, own, others, assumeNoCluster, endpoint, registry }: S
     return {
       act: 'refuse',
       why: `no reachable control plane has a cluster, but ${names} cannot be reached and may hold it`,
-      mend: `bring ${names} back; if you know that there is no cluster on it, say so: kubeadm.assumeNoCluster: [${names}]`,
+      fix: `bring ${names} back; if you know that there is no cluster on it, say so: kubeadm.assumeNoCluster: [${names}]`,
     };
   }
   const stacked = registry === undefined;
@@ -54,7 +54,7 @@ function elsewhere({ name, own, others, assumeNoCluster, endpoint, registry }: S
   return {
     act: 'refuse',
     why: `${broken.name} ${stacked ? 'holds etcd data' : 'is a control plane'}, but no API server answers: a cluster was there and is down`,
-    mend: `bring the control plane of ${endpoint} back (kubelet and etcd on ${broken.name}), or reset the hosts yourself`,
+    fix: `bring the control plane of ${endpoint} back (kubelet and etcd on ${broken.name}), or reset the hosts yourself`,
   };
 }
 
@@ -74,7 +74,7 @@ function here(scene: Scene): InitDecision {
     return {
       act: 'refuse',
       why: `${name} is a control plane, but etcd holds no cluster`,
-      mend: 'restore the data of etcd; if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      fix: 'restore the data of etcd; if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
   if (!own.resetUnfinished && onlyAuthority(own.files)) {
@@ -82,7 +82,7 @@ function here(scene: Scene): InitDecision {
     return {
       act: 'refuse',
       why: `an API server answers at ${endpoint}, but no control plane of the inventory runs one`,
-      mend: 'is the virtual address already used by another cluster? give this one its own, or add the missing hosts',
+      fix: 'is the virtual address already used by another cluster? give this one its own, or add the missing hosts',
     };
   }
   return { act: 'reset-and-init', why: own.resetUnfinished ? 'a reset broke off here' : died };
@@ -100,12 +100,12 @@ function overData({ name, own, registry }: Scene): InitDecision {
     return {
       act: 'refuse',
       why: `${name} holds etcd data of a cluster that is not running`,
-      mend: 'restore that cluster, or save and remove its etcd data directory, then run again',
+      fix: 'restore that cluster, or save and remove its etcd data directory, then run again',
     };
   }
   return {
     act: 'refuse',
     why: 'etcd already holds a cluster (keys below /registry), but no control plane of the inventory has it',
-    mend: 'bring a control plane of that cluster back, with its /etc/kubernetes/pki; if the cluster is given up, take a snapshot and delete its keys on an etcd host (`etcdctl del --prefix /registry`, see node_modules/konverge/roles/etcd/README.md)',
+    fix: 'bring a control plane of that cluster back, with its /etc/kubernetes/pki; if the cluster is given up, take a snapshot and delete its keys on an etcd host (`etcdctl del --prefix /registry`, see node_modules/konverge/roles/etcd/README.md)',
   };
 }

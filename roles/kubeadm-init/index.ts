@@ -18,7 +18,7 @@ export const kubeadmInit = defineRole({
         .filter((name) => !names.includes(name))
         .map((name) => ({
           message: `assumeNoCluster: no control plane ${name}`,
-          mend: `name hosts of ${controlPlaneGroup} alone`,
+          fix: `name hosts of ${controlPlaneGroup} alone`,
         })),
     ];
   },

@@ -29,6 +29,6 @@ export async function askRegistry(
   const held = await context.read(registryKeys(etcd.external, prefix));
   if (held !== undefined || context.check) return held ?? false;
   throw refused('this control plane has nothing to show to the external etcd', {
-    mend: 'the role etcd-client gives it a certificate: run npx konverge site without --tags, or with --tags etcd-client',
+    fix: 'the role etcd-client gives it a certificate: run npx konverge site without --tags, or with --tags etcd-client',
   });
 }

@@ -32,7 +32,7 @@ export async function startCluster(context: Context, vars: KubeadmInitVars): Pro
     case 'nothing':
       return;
     case 'refuse':
-      throw refused(decision.why, { mend: decision.mend });
+      throw refused(decision.why, { fix: decision.fix });
     case 'wait':
       return waitForOwn(context, vars, decision.why);
     default:

@@ -44,7 +44,7 @@ export async function askCluster(
   const candidate = initCandidate(context, vars);
   if (!context.check || candidate === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
-      mend: 'a cluster is joined through any healthy control plane: look at the play before this one (kubeadm-init)',
+      fix: 'a cluster is joined through any healthy control plane: look at the play before this one (kubeadm-init)',
     });
   }
   const future = candidate === name ? undefined : await reachOf(context, candidate);

@@ -50,7 +50,7 @@ interface Way {
 }
 
 async function follow(context: Context, vars: KubeadmJoinVars, { role, own, side, decision }: Way): Promise<void> {
-  if (decision.refuse !== undefined) throw refused(decision.refuse, { mend: decision.mend });
+  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   if (decision.steps.length > 0) context.note(decision.why);
   for (const step of decision.steps) await takeStep(step, { context, vars, role, side });
   if (role === 'worker') {

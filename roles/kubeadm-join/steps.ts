@@ -64,7 +64,7 @@ async function removeMember({ context, vars, side }: Journey): Promise<void> {
   const { allowed, sum } = removal(members, member);
   if (!allowed) {
     throw refused(`etcd would lose its quorum: ${sum}`, {
-      mend: 'bring the other control planes’ etcd members back first (`crictl ps -a`, `crictl logs` on them)',
+      fix: 'bring the other control planes’ etcd members back first (`crictl ps -a`, `crictl logs` on them)',
     });
   }
   context.note(`etcd: ${sum}`);

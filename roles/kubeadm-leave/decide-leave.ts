@@ -29,7 +29,7 @@ export type LeaveStep = 'release-vip' | 'drain' | 'remove-member' | 'reset-host'
 
 export type LeaveDecision =
   | { readonly steps: readonly LeaveStep[]; readonly notes: readonly string[]; readonly refuse?: undefined }
-  | { readonly refuse: string; readonly mend: string };
+  | { readonly refuse: string; readonly fix: string };
 
 /**
  * From what host, Node and etcd say to the steps that take a host out. Pure. What a run that died has done already does not
@@ -41,20 +41,20 @@ export function decideLeave(w: LeaveWitnesses): LeaveDecision {
   if (own?.sameCluster === false) {
     return {
       refuse: `${name} belongs to another cluster: its CA is not this cluster’s`,
-      mend: 'it is not this cluster’s to reset: take it out of hosts.ts, and delete its Node by hand if there still is one',
+      fix: 'it is not this cluster’s to reset: take it out of hosts.ts, and delete its Node by hand if there still is one',
     };
   }
   if (own === undefined && (node?.ready === true || member?.healthy === true)) {
     return {
       refuse: `${name} cannot be reached, yet ${node?.ready === true ? 'its kubelet reports' : 'its etcd member is healthy'}: it runs`,
-      mend: 'restore SSH access to it (test with `npx konverge exec`), or switch it off; a machine that is off is removed without being asked',
+      fix: 'restore SSH access to it (test with `npx konverge exec`), or switch it off; a machine that is off is removed without being asked',
     };
   }
   const quorum = member === undefined ? undefined : removal(members ?? [], member);
   if (quorum?.allowed === false) {
     return {
       refuse: `etcd would lose its quorum without ${name}: ${quorum.sum}`,
-      mend: 'bring the other control planes’ etcd members back first, or remove those that are dead',
+      fix: 'bring the other control planes’ etcd members back first, or remove those that are dead',
     };
   }
   const notes = member === undefined || quorum === undefined ? [] : ofQuorum(nameOf(member), quorum);

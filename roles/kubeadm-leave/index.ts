@@ -15,14 +15,14 @@ export const kubeadmLeave = defineRole({
     return [
       ...outside.map(({ name }) => ({
         message: `${name} is a member of the external etcd, which is not taken apart here`,
-        mend: 'replace it there first (node_modules/konverge/roles/etcd/README.md)',
+        fix: 'replace it there first (node_modules/konverge/roles/etcd/README.md)',
       })),
       ...(schedulable || !leaving.some(({ groups }) => groups.includes('workers'))
         ? []
         : [
             {
               message: 'no worker would stay, and pods would have nowhere to go',
-              mend: 'to give up the cluster: npx konverge reset',
+              fix: 'to give up the cluster: npx konverge reset',
             },
           ]),
     ];

@@ -22,7 +22,7 @@ export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Pr
   const via = await healthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane that stays has a ready API server', {
-      mend: 'hosts are taken out of a cluster that works: run npx konverge site first; to give up the whole cluster, npx konverge reset',
+      fix: 'hosts are taken out of a cluster that works: run npx konverge site first; to give up the whole cluster, npx konverge reset',
     });
   }
   if (via.host.name !== context.host.name) return;
@@ -49,7 +49,7 @@ async function leave(context: Context, via: Reach, host: LeavingHost, vars: Kube
     node: isEcho ? { ...node, ready: false } : node,
     members: etcd?.members,
   });
-  if (decision.refuse !== undefined) throw refused(decision.refuse, { mend: decision.mend });
+  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   // Found now, or it would be found when the host is half out.
   if (decision.steps.includes('drain')) {
     await via.ensure(drainable(host.name, side, { evenAlone: vars.deleteAlone }));

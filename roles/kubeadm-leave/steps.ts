@@ -67,7 +67,7 @@ all=$(k get volumeattachments -o 'jsonpath={range .items[*]}{.spec.nodeName} {.m
 left=$(printf '%s\n' "$all" | grep ${`^${node} `}) || exit 0
 echo "$left"; exit 1`,
     seconds: vars.drainSeconds,
-    mend: `see \`kubectl get volumeattachments\` and the log of the storage driver on ${node}`,
+    fix: `see \`kubectl get volumeattachments\` and the log of the storage driver on ${node}`,
   });
 }
 
@@ -77,7 +77,7 @@ async function removeMember({ host, own, via, etcd, vars }: Farewell): Promise<v
   const heir = memberOf({ ...via.host, members });
   if (etcd === undefined || member === undefined || heir === undefined) {
     throw refused(`etcd on ${via.host.name} speaks for ${host.name}, but is no member itself`, {
-      mend: 'run npx konverge site first: it makes every control plane that stays a member',
+      fix: 'run npx konverge site first: it makes every control plane that stays a member',
     });
   }
   const etcdctl = podEtcdctl(viaOf(via, vars));

@@ -13,7 +13,7 @@ export const kubeadmReset = defineRole({
       const { node, api } = await witnessOf(context, settings);
       if (node !== undefined || api === 'ready') {
         throw refused(`${name} belongs to a cluster that lives`, {
-          mend: "to remove it, set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; to give up the whole cluster: --whole-cluster",
+          fix: "to remove it, set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; to give up the whole cluster: --whole-cluster",
         });
       }
     }

@@ -33,7 +33,7 @@ async function letIn(context: Context, vars: KubeletCertificateVars): Promise<vo
   const via = await healthyControlPlane(context, vars, host.name);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
-      mend: 'the kubelet asks the API for a new certificate: bring a control plane back first',
+      fix: 'the kubelet asks the API for a new certificate: bring a control plane back first',
     });
   }
   const [minted] = await via.ensure(bootstrapToken(host.name));

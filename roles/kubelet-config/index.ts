@@ -72,7 +72,7 @@ k -n kube-system get configmap kubelet-config -o 'jsonpath={.data.kubelet}'`,
 const healthy = gate('the kubelet is well', {
   until: kubeletWell,
   seconds: 60,
-  mend: 'journalctl -u kubelet: a field of kubeadm.kubelet that this version does not know?',
+  fix: 'journalctl -u kubelet: a field of kubeadm.kubelet that this version does not know?',
 });
 
 export { kubeletConfigVars } from './vars.ts';

@@ -25,7 +25,7 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
   const via = await healthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
-      mend: 'a kubelet is upgraded when every control plane has been: look at the play before this one',
+      fix: 'a kubelet is upgraded when every control plane has been: look at the play before this one',
     });
   }
   const api = apiOf(via.host, vars);
@@ -33,7 +33,7 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
   const older = components.filter((each) => each.name === 'kube-apiserver' && each.version !== vars.version);
   if (older.length > 0 && !check) {
     throw refused(`the API server of ${older.map((each) => each.host).join(', ')} is not at ${vars.version} yet`, {
-      mend: 'a kubelet must not be newer than any API server: run this without --limit, or with the control planes',
+      fix: 'a kubelet must not be newer than any API server: run this without --limit, or with the control planes',
     });
   }
   const before = nodes.find(({ name }) => name === host.name)?.version;

@@ -59,7 +59,7 @@ export const kubeletTookOver = (name: string): Resource<unknown> =>
 read -r up _ </proc/uptime
 [ $((\${up%%.*} - since / 1000000)) -ge 30 ] || { echo 'it has just started'; exit 1; }`,
     seconds: 120,
-    mend: `look at \`journalctl -u kubelet\` on ${name}: it starts again and again`,
+    fix: `look at \`journalctl -u kubelet\` on ${name}: it starts again and again`,
   });
 
 /** Waits until the Node is Ready with a kubelet of this version, and the pods of kube-system that belong to it are. Asked on a control plane. */
@@ -73,6 +73,6 @@ pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${tem
 waiting=$(printf '%s\n' "$pods" | grep -v -e '=True=' -e '=Succeeded$' -e '^$') && { echo "not Ready: $waiting"; exit 1; }
 exit 0`,
     seconds: 300,
-    mend: `look at \`journalctl -u kubelet\` on ${name}, and at \`kubectl -n kube-system describe pod\` of those that are named`,
+    fix: `look at \`journalctl -u kubelet\` on ${name}, and at \`kubectl -n kube-system describe pod\` of those that are named`,
   });
 }

@@ -14,7 +14,7 @@ export const mirror = defineRole({
   vars: mirrorVars,
   async run({ ensure, facts, template }, { folder, port }) {
     if (facts.os.family !== 'debian') {
-      throw refused('bundles hold a web server for Debian alone', { mend: 'let a host that runs Debian serve it' });
+      throw refused('bundles hold a web server for Debian alone', { fix: 'let a host that runs Debian serve it' });
     }
     const settings = file(config, {
       content: template('nginx.conf.ejs', { folder, port, manifests }),
@@ -30,7 +30,7 @@ export const mirror = defineRole({
       gate(`the bundle is served at port ${port}`, {
         until: sh`curl -fsS --noproxy '*' -o /dev/null ${`http://127.0.0.1:${port}/SHA256SUMS`}`,
         seconds: 20,
-        mend: `see journalctl -u konverge-mirror; nginx must be able to read it: chmod -R a+rX ${folder}`,
+        fix: `see journalctl -u konverge-mirror; nginx must be able to read it: chmod -R a+rX ${folder}`,
       }),
     );
   },

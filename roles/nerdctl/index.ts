@@ -8,7 +8,7 @@ export const nerdctl = defineRole({
   vars: nerdctlVars,
   refuse: ({ enabled, source }) =>
     enabled && source === undefined
-      ? [{ message: 'nerdctl is enabled and has no source', mend: 'give source, or enabled: false' }]
+      ? [{ message: 'nerdctl is enabled and has no source', fix: 'give source, or enabled: false' }]
       : [],
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;

@@ -12,11 +12,11 @@ export const networkManifest = defineRole({
   vars: networkManifestVars,
   refuse: ({ text, source }) => [
     ...((text === undefined) === (source === undefined)
-      ? [{ message: 'the manifest is given twice, or not at all', mend: 'give either text or source' }]
+      ? [{ message: 'the manifest is given twice, or not at all', fix: 'give either text or source' }]
       : []),
     ...(text === undefined || documentsOf(text).length > 0
       ? []
-      : [{ message: 'the manifest holds nothing', mend: 'see what its file holds' }]),
+      : [{ message: 'the manifest holds nothing', fix: 'see what its file holds' }]),
   ],
   async run(context, vars) {
     await applyFromOne(context, vars, { name: 'network', path, objects: objectsIn, ...kept(vars) });

@@ -12,6 +12,6 @@ export function objectsIn(documents: readonly unknown[]): readonly z.output<type
   const parsed = z.array(object).safeParse(documents);
   if (parsed.success) return parsed.data;
   throw badInput(`the network's manifest is none: ${z.prettifyError(parsed.error)}`, {
-    mend: 'each document needs apiVersion, kind and metadata.name',
+    fix: 'each document needs apiVersion, kind and metadata.name',
   });
 }

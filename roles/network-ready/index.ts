@@ -24,11 +24,11 @@ export const networkReady = defineRole({
     if (isFirst && context.inventory.length > 1) await context.ensure(dnsSpreadLater());
     if (speaker?.host.name !== context.host.name) return;
     const api = apiOf(context.host, vars);
-    const mend =
+    const fix =
       'look at `kubectl -n kube-system get pods -o wide` and at `describe` and `logs` of those that are not Ready';
     const { workloads, timeout: seconds } = vars;
     const rollout =
-      workloads.length === 0 ? [] : [rolledOut({ namespace: 'kube-system', workloads, seconds, mend }, api)];
+      workloads.length === 0 ? [] : [rolledOut({ namespace: 'kube-system', workloads, seconds, fix }, api)];
     await context.ensure(nodesReady(seconds, api), dnsSpread(api), ...rollout);
   },
 });

@@ -18,7 +18,7 @@ async function sendPodsAway(context: Context, vars: NodeDrainedVars): Promise<vo
   const via = await healthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
-      mend: 'a node is drained through any of them: bring one back first',
+      fix: 'a node is drained through any of them: bring one back first',
     });
   }
   const { seconds, evenAlone } = vars;

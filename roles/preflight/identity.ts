@@ -16,19 +16,19 @@ export function identityComplaints(host: HostView, facts: Facts, others: readonl
     if (facts.machineId === other.facts.machineId) {
       complaints.push({
         what: `its machine-id is that of ${other.name}`,
-        mend: 'rm /etc/machine-id; systemd-machine-id-setup; then reboot (on one of the two)',
+        fix: 'rm /etc/machine-id; systemd-machine-id-setup; then reboot (on one of the two)',
       });
     }
     if (mac !== undefined && hasAt(other, mac)) {
       complaints.push({
         what: `its MAC address ${mac} is that of ${other.name}`,
-        mend: 'give one of the two machines a new network card (in the hypervisor)',
+        fix: 'give one of the two machines a new network card (in the hypervisor)',
       });
     }
     if (sameProduct(facts, other.facts)) {
       complaints.push({
         what: `its product_uuid is that of ${other.name}`,
-        mend: 'give one of the two machines a UUID of its own (in the hypervisor, or with the tool of its maker)',
+        fix: 'give one of the two machines a UUID of its own (in the hypervisor, or with the tool of its maker)',
       });
     }
     return complaints;

@@ -18,13 +18,13 @@ export function machineComplaints(facts: Facts, seen: Witness, vars: PreflightVa
 
 function sizeComplaints(facts: Facts, seen: Witness, vars: PreflightVars): readonly Complaint[] {
   const { cpus, memory, disk } = vars.controlPlane ? vars.minimum : vars.workerMinimum;
-  const mend = `give the machine more, or lower preflight.${vars.controlPlane ? 'minimum' : 'workerMinimum'}`;
+  const fix = `give the machine more, or lower preflight.${vars.controlPlane ? 'minimum' : 'workerMinimum'}`;
   const complaints: Complaint[] = [];
-  if (facts.cpus < cpus) complaints.push({ what: `${facts.cpus} CPUs, ${cpus} are needed`, mend });
-  if (facts.memory < memory) complaints.push({ what: `${facts.memory} MiB of memory, ${memory} are needed`, mend });
+  if (facts.cpus < cpus) complaints.push({ what: `${facts.cpus} CPUs, ${cpus} are needed`, fix });
+  if (facts.memory < memory) complaints.push({ what: `${facts.memory} MiB of memory, ${memory} are needed`, fix });
   // A node has used it already, for just that: what is left is the kubelet's affair.
   for (const { path, mib } of seen.joined ? [] : seen.free) {
-    if (mib < disk) complaints.push({ what: `${mib} MiB are free for ${path}, ${disk} are needed`, mend });
+    if (mib < disk) complaints.push({ what: `${mib} MiB are free for ${path}, ${disk} are needed`, fix });
   }
   return complaints;
 }
@@ -36,19 +36,19 @@ function systemComplaints({ os, systemd }: Facts, { missing }: Witness): readonl
   const least = oldestRelease(os);
   const complaints: Complaint[] = [];
   if (os.major < least) {
-    complaints.push({ what: `${os.id} ${os.version} is too old`, mend: `take ${os.id} ${least} or newer` });
+    complaints.push({ what: `${os.id} ${os.version} is too old`, fix: `take ${os.id} ${least} or newer` });
   }
   if (systemd === undefined) {
-    complaints.push({ what: 'systemd does not run here', mend: 'boot with systemd: services are its units' });
+    complaints.push({ what: 'systemd does not run here', fix: 'boot with systemd: services are its units' });
   } else if (systemd < oldestSystemd && os.major >= least) {
     // Siblings of a system count their releases in a way of their own.
     complaints.push({
       what: `${os.id} ${os.version} has systemd ${systemd}, which is too old`,
-      mend: `take a release with systemd ${oldestSystemd} or later`,
+      fix: `take a release with systemd ${oldestSystemd} or later`,
     });
   }
   if (missing.length > 0) {
-    complaints.push({ what: `${missing.join(', ')} missing`, mend: 'install iproute2 (Debian) or iproute (RHEL)' });
+    complaints.push({ what: `${missing.join(', ')} missing`, fix: 'install iproute2 (Debian) or iproute (RHEL)' });
   }
   return complaints;
 }
@@ -59,7 +59,7 @@ function releaseComplaints({ arch }: Facts, { unknown }: PreflightVars): readonl
   return [
     {
       what: `no file for ${arch} is known of ${unknown[arch].join(', ')}`,
-      mend: `add the sha256 of the ${arch} file to checksums in group_vars`,
+      fix: `add the sha256 of the ${arch} file to checksums in group_vars`,
     },
   ];
 }
@@ -71,7 +71,7 @@ function clockComplaints({ clockSkew }: Facts, vars: PreflightVars): readonly Co
   return [
     {
       what: `the clock is ${how} the controller's`,
-      mend: 'set it once (date -u -s …, or the role chrony alone: --tags chrony), or correct the controller’s own clock',
+      fix: 'set it once (date -u -s …, or the role chrony alone: --tags chrony), or correct the controller’s own clock',
     },
   ];
 }

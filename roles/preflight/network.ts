@@ -30,13 +30,13 @@ function addressComplaints(
   if (has.includes(host.address)) {
     if (!controlPlane || vip === undefined) return [];
     const place = placeOf(facts, { address: host.address, vip, interface: vipInterface });
-    return 'wrong' in place ? [{ what: place.wrong, mend: place.mend }] : [];
+    return 'wrong' in place ? [{ what: place.wrong, fix: place.fix }] : [];
   }
   const others = has.filter((each) => !each.startsWith('127.') && !each.includes(':'));
   return [
     {
       what: `it has no address ${host.address}, but ${others.join(', ') || 'none at all'}`,
-      mend: 'correct its address in the inventory; how it is reached over SSH, where that differs, is ssh.host',
+      fix: 'correct its address in the inventory; how it is reached over SSH, where that differs, is ssh.host',
     },
   ];
 }
@@ -44,17 +44,17 @@ function addressComplaints(
 function overlapComplaints(name: string, subnet: string, { routes, dns }: Witness): readonly Complaint[] {
   const wished = parseCidr(subnet);
   if (wished === undefined) return [];
-  const mend = `choose another ${name}: what the host reaches there now would be lost`;
+  const fix = `choose another ${name}: what the host reaches there now would be lost`;
   const ofRoutes = routes.flatMap(({ to, via }) => {
     const route = parseCidr(to);
     // Half of the Internet through a VPN is not a network that somebody numbered.
     if (route === undefined || route.prefix < 4 || !overlap(wished, route)) return [];
-    return [{ what: `${name} ${subnet} overlaps with the route to ${to} (${via})`, mend }];
+    return [{ what: `${name} ${subnet} overlaps with the route to ${to} (${via})`, fix }];
   });
   const ofDns = dns.flatMap((server) => {
     const address = parseAddress(server);
     if (address === undefined || !contains(wished, address)) return [];
-    return [{ what: `${name} ${subnet} holds the name server ${server}`, mend }];
+    return [{ what: `${name} ${subnet} holds the name server ${server}`, fix }];
   });
   return [...ofRoutes, ...ofDns];
 }

@@ -10,7 +10,7 @@ export function nodeComplaints({ name }: HostView, { certificate }: Witness): re
   return [
     {
       what: `it is the Node ${node} of a cluster, and the inventory calls it ${name}`,
-      mend: `call it ${node} in the inventory, or take it out of that cluster first (kubectl drain, kubectl delete node, kubeadm reset)`,
+      fix: `call it ${node} in the inventory, or take it out of that cluster first (kubectl drain, kubectl delete node, kubeadm reset)`,
     },
   ];
 }
@@ -25,7 +25,7 @@ export function versionComplaints({ kubelet }: Witness, version: string | undefi
   return [
     {
       what: `this node of a cluster has Kubernetes ${kubelet}, the vars say ${version}`,
-      mend: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
+      fix: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
     },
   ];
 }

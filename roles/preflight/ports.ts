@@ -20,7 +20,7 @@ export function portComplaints(listeners: readonly Listener[], vars: PreflightVa
     return [
       {
         what: `port ${needed.what.split('/')[0]} is held by ${names}, ${owner} needs it`,
-        mend: `stop ${names} or move it to another port`,
+        fix: `stop ${names} or move it to another port`,
       },
     ];
   });

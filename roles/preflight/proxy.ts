@@ -22,7 +22,7 @@ export function proxyComplaints(
   return [
     {
       what: `https_proxy is set for root, and no_proxy does not hold ${through.slice(0, named).join(', ')}${more}`,
-      mend: `in /etc/environment, or wherever it is set, add the network of the hosts, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the API's name to no_proxy`,
+      fix: `in /etc/environment, or wherever it is set, add the network of the hosts, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the API's name to no_proxy`,
     },
   ];
 }

@@ -18,7 +18,7 @@ export async function vipComplaints(
   return [
     {
       what: `the virtual address ${vip} answers, and no host of the inventory has it`,
-      mend: 'choose an address that is free, or turn off what has it',
+      fix: 'choose an address that is free, or turn off what has it',
     },
   ];
 }

@@ -15,7 +15,7 @@ export function backupAt(file: string): { readonly from: string; readonly sha256
     }
     closeSync(handle);
   } catch (cause) {
-    throw badInput(`--from ${file} cannot be read`, { cause, mend: 'name a file that npx konverge backup has made' });
+    throw badInput(`--from ${file} cannot be read`, { cause, fix: 'name a file that npx konverge backup has made' });
   }
   return { from, sha256: hash.digest('hex') };
 }

@@ -10,7 +10,7 @@ export async function refuseNewerBackup(file: string): Promise<void> {
   // A damaged archive or a missing identity is reported where the backup is unpacked and verified in full: see stage.ts.
   const about = await readAbout(file).catch(() => undefined);
   const newer = newerFormat('backup', `the backup ${file}`, about ?? '');
-  if (newer !== undefined) throw badInput(newer.message, { mend: newer.mend });
+  if (newer !== undefined) throw badInput(newer.message, { fix: newer.fix });
 }
 
 /** konverge writes about.json first, so the size of the snapshot does not matter. */

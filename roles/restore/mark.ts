@@ -41,7 +41,7 @@ export async function noted(context: Context, vars: RestoreVars): Promise<string
   const earlier = notes.find((note) => note !== undefined);
   if (earlier !== undefined && earlier.sha256 !== vars.sha256) {
     throw refused('a restore from another backup was begun and has not ended', {
-      mend: `run it again with --from that backup (its sha256 is ${earlier.sha256}); then restore this one`,
+      fix: `run it again with --from that backup (its sha256 is ${earlier.sha256}); then restore this one`,
     });
   }
   const id = earlier?.id ?? vars.id;

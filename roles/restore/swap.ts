@@ -35,6 +35,6 @@ ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint he
   return gate(`etcd of ${host.name} is healthy`, {
     until: asked,
     seconds: 180,
-    mend: 'look at the logs of etcd on each of its hosts; the same command again goes on from here',
+    fix: 'look at the logs of etcd on each of its hosts; the same command again goes on from here',
   });
 }

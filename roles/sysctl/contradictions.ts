@@ -12,7 +12,7 @@ export function contradictions({ settings }: Pick<SysctlVars, 'settings'>): read
   return [
     {
       message: `${noIpv6} = 1 contradicts ${bridged} = 1`,
-      mend: 'leave one of them out (without IPv6 there is no ::1 either)',
+      fix: 'leave one of them out (without IPv6 there is no ::1 either)',
     },
   ];
 }

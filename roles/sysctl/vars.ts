@@ -9,7 +9,7 @@ const value = z.union([z.number(), z.string()]).superRefine((given, context) => 
   const odd = text.match(/[^\x20-\x7e]/)?.[0];
   const message = odd === undefined ? `'${text}' is empty or has blanks around it` : `'${text}' holds '${odd}'`;
   // sysctl takes 524288 and drops the rest without a word; every later comparison of the texts then fails.
-  context.addIssue({ code: 'custom', message, params: { mend: 'write a number, or words of plain ASCII' } });
+  context.addIssue({ code: 'custom', message, params: { fix: 'write a number, or words of plain ASCII' } });
 });
 
 export const kernelModules = z

@@ -58,7 +58,7 @@ export function clusterComplaints(
       : [
           {
             what: `not Ready: ${down.map(({ name }) => name).join(', ')}`,
-            mend: 'a control plane is upgraded while the others carry the cluster: see `kubectl describe node` and bring it back first',
+            fix: 'a control plane is upgraded while the others carry the cluster: see `kubectl describe node` and bring it back first',
           },
         ]),
     ...(strangers.length === 0
@@ -66,7 +66,7 @@ export function clusterComplaints(
       : [
           {
             what: `the API lists pods of a control plane on ${strangers.join(', ')}, and the inventory has none there`,
-            mend: "no kubelet, kube-proxy or CoreDNS is upgraded while they stay behind. One that is gone: `state: 'leaving'` in hosts.ts, and npx konverge remove; one that lives belongs into hosts.ts",
+            fix: "no kubelet, kube-proxy or CoreDNS is upgraded while they stay behind. One that is gone: `state: 'leaving'` in hosts.ts, and npx konverge remove; one that lives belongs into hosts.ts",
           },
         ]),
     ...flagComplaints(vars),
@@ -89,7 +89,7 @@ export function apiComplaints(
   return [
     {
       what: `somebody uses what ${version} no longer has: ${names}`,
-      mend: 'move these clients and objects to the API that follows (kubernetes.io: Deprecated API Migration Guide). What was asked for is counted since the API server started',
+      fix: 'move these clients and objects to the API that follows (kubernetes.io: Deprecated API Migration Guide). What was asked for is counted since the API server started',
     },
   ];
 }
@@ -108,7 +108,7 @@ export function storeComplaints(
   return [
     {
       what: `Kubernetes ${vars.version} brings etcd 3.6, which may bring back members that etcd ${old.version} had removed`,
-      mend: "come to etcd 3.5.26 or later first: by the newest patch of Kubernetes 1.33, or by kubeadm.etcdImage.imageTag: '3.5.26-0' and npx konverge site",
+      fix: "come to etcd 3.5.26 or later first: by the newest patch of Kubernetes 1.33, or by kubeadm.etcdImage.imageTag: '3.5.26-0' and npx konverge site",
     },
   ];
 }
@@ -126,7 +126,7 @@ function flagComplaints(vars: UpgradePreflightVars): readonly Complaint[] {
       : [
           {
             what: `${program} ${vars.version} would not start with ${gone.join(', ')}`,
-            mend: 'take them out of kubeadm’s extra arguments in group_vars, and out of ConfigMap kubeadm-config',
+            fix: 'take them out of kubeadm’s extra arguments in group_vars, and out of ConfigMap kubeadm-config',
           },
         ];
   });

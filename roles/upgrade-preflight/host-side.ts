@@ -62,7 +62,7 @@ export function hostComplaints(seen: HostSide, vars: UpgradePreflightVars): read
       : [
           {
             what: `${seen.free} MiB are free below /etc/kubernetes, where kubeadm copies the ${seen.etcd} MiB of etcd to`,
-            mend: `free ${seen.etcd + spare - seen.free} MiB: copies of earlier upgrades are in /etc/kubernetes/tmp`,
+            fix: `free ${seen.etcd + spare - seen.free} MiB: copies of earlier upgrades are in /etc/kubernetes/tmp`,
           },
         ]),
     ...(flags.length === 0
@@ -70,7 +70,7 @@ export function hostComplaints(seen: HostSide, vars: UpgradePreflightVars): read
       : [
           {
             what: `the kubelet of ${version} would not start with ${flags.join(', ')}`,
-            mend: 'take them out of kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
+            fix: 'take them out of kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
           },
         ]),
     ...(seen.cgroup2 || !atLeast(version, '1.35')
@@ -78,15 +78,15 @@ export function hostComplaints(seen: HostSide, vars: UpgradePreflightVars): read
       : [
           {
             what: `the kubelet of ${version} refuses hosts with cgroup v1`,
-            mend: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
+            fix: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
           },
         ]),
     ...(containerd.startsWith('1.') && atLeast(version, '1.36')
-      ? [{ what: `Kubernetes ${version} needs containerd 2`, mend: 'set versions.containerd to a release of 2.x' }]
+      ? [{ what: `Kubernetes ${version} needs containerd 2`, fix: 'set versions.containerd to a release of 2.x' }]
       : []),
     ...seen.expired.map((path) => ({
       what: `${path} has expired`,
-      mend: 'renew the certificates first: npx konverge renew',
+      fix: 'renew the certificates first: npx konverge renew',
     })),
   ];
 }

@@ -36,7 +36,7 @@ async function ofCluster(context: Context, vars: UpgradePreflightVars): Promise<
     return [
       {
         what: 'no control plane with a ready API server can be reached',
-        mend: 'an upgrade begins with a healthy cluster: npx konverge verify says what is wrong with it',
+        fix: 'an upgrade begins with a healthy cluster: npx konverge verify says what is wrong with it',
       },
     ];
   }
@@ -72,7 +72,7 @@ async function ofNode(
   return [
     {
       what: `the upgrade would end pods of ${host.name} that nothing makes anew: ${alone.join(', ')}`,
-      mend: 'delete them, or give them a Deployment; or set drain.evenAlone: true',
+      fix: 'delete them, or give them a Deployment; or set drain.evenAlone: true',
     },
   ];
 }
@@ -81,8 +81,8 @@ async function ofNode(
 async function ofEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Complaint[]> {
   const view = await context.read(etcdView(podEtcdctl(viaOf(context, vars))));
   const findings = etcdFindings(view, controlPlanesOf(context.inventory, vars.controlPlaneGroup));
-  const mend = 'an upgrade stops one member after the other: etcd must be whole before';
-  return [...findings.map((what) => ({ what, mend })), ...storeComplaints(view, vars)];
+  const fix = 'an upgrade stops one member after the other: etcd must be whole before';
+  return [...findings.map((what) => ({ what, fix })), ...storeComplaints(view, vars)];
 }
 
 export { upgradePreflightVars } from './vars.ts';

@@ -59,7 +59,7 @@ export async function verifyCluster(context: Context, vars: VerifyVars): Promise
   const { findings, notes, fixes = [], summary = [] } = seen;
   if (findings.length > 0 && !context.check) {
     throw refused(findings.join('\n'), {
-      mend: [...new Set(fixes), `the cluster was given ${seconds} s; each line names where to look`].join('\n'),
+      fix: [...new Set(fixes), `the cluster was given ${seconds} s; each line names where to look`].join('\n'),
     });
   }
   if (findings.length === 0 && context.host.groups.includes(vars.controlPlaneGroup)) {

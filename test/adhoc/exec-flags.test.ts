@@ -29,19 +29,19 @@ it.each([
   [['--forks', '-1', '--', 'x'], /'-1' looks like a flag/, /--forks 20/],
   [['--forks=-1', '--', 'x'], /--forks '-1'/, /--forks 20/],
   [['-k', 'hunter2', '--', 'x'], /^a password is asked for/, /-k and -K alone/],
-])('%j is refused with what to type', (args, message, mend) => {
+])('%j is refused with what to type', (args, message, fix) => {
   expect(() => parseExecFlags(args)).toThrow(
     expect.objectContaining({
       code: 'BadInput',
       message: expect.stringMatching(message),
-      details: expect.objectContaining({ mend: expect.stringMatching(mend) }),
+      details: expect.objectContaining({ fix: expect.stringMatching(fix) }),
     }),
   );
 });
 
 it('facts.ts takes no arguments but flags', () => {
   expect(() => parseFactsFlags(['w1', 'w2'])).toThrow(
-    expect.objectContaining({ details: expect.objectContaining({ mend: "type --limit 'w1,w2' to select hosts" }) }),
+    expect.objectContaining({ details: expect.objectContaining({ fix: "type --limit 'w1,w2' to select hosts" }) }),
   );
   expect(parseFactsFlags(['--json'])).toMatchObject({ json: true, limit: undefined, forks: 50 });
 });

@@ -71,7 +71,7 @@ test('an expired key fails the bundle until it is extended', { timeout: 120_000 
   const folder = await tempFolder();
   await expect(bundle(folder, keys.expired)).rejects.toMatchObject({
     message: 'the key of a repository has expired, and no source has an extended copy',
-    details: { mend: expect.stringContaining('kubernetesKeyUrl') },
+    details: { fix: expect.stringContaining('kubernetesKeyUrl') },
   });
   await bundle(folder, keys.extended);
   expect(keyIn(folder)).toBe(keys.extended);

@@ -43,7 +43,9 @@ async function files(): Promise<Record<string, Served>> {
 async function program(): Promise<string> {
   const outfile = join(await tempFolder(), 'small.mjs');
   const entryPoints = [join(import.meta.dirname, 'small.ts')];
-  await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' });
+  // The bundled code finds package.json relative to its source.
+  const define = { 'import.meta.url': JSON.stringify(new URL('../../lib/version.ts', import.meta.url)) };
+  await build({ entryPoints, outfile, define, bundle: true, platform: 'node', format: 'esm' });
   return outfile;
 }
 

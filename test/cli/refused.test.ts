@@ -90,10 +90,10 @@ describe('refused before any connection, exit 3, with file and line and how to m
     'an even number of etcd members',
     'Calico from a branch',
   ])('%s', async (name) => {
-    const [, given, said, mend] = named(name);
+    const [, given, said, fix] = named(name);
     const { code, stdout, stderr } = await site(given);
     expect(stderr).toContain(said);
-    expect(stderr).toContain(mend ?? 'fix: ');
+    expect(stderr).toContain(fix ?? 'fix: ');
     expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
   });
 
@@ -107,10 +107,10 @@ describe('refused before any connection, exit 3, with file and line and how to m
     [['--chek'], '--chek', 'did you mean --check?'],
     [['-e', 'firewall=rulez'], '-e firewall', "did you mean 'rules'?"],
     [['--forks', 'many'], '--forks', 'type for example --forks 20'],
-  ])('%j', async (args, said, mend) => {
+  ])('%j', async (args, said, fix) => {
     const { code, stdout, stderr } = await site({}, ...args);
     expect(stderr).toContain(said);
-    expect(stderr).toContain(mend);
+    expect(stderr).toContain(fix);
     expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
   });
 });

@@ -44,10 +44,10 @@ async function told(paths: readonly Path[], value: unknown): Promise<string> {
 const problem = / {2}group_vars\/all\.yaml:\d+:\d+ {2}(\S[^:\n]*): .+\n {6}fix: (\S.*)(?:\n|$)/g;
 
 /** The values that a mend proposes, where it names any. */
-function proposed(mend: string): readonly unknown[] {
-  const [, low, high] = /^write a whole number from (-?\d+) to (-?\d+)/.exec(mend) ?? [];
-  const [, limit] = /^write a whole number of (-?\d+) or (?:more|less)/.exec(mend) ?? [];
-  const [, example] = /^write text such as '?([^\s']+)/.exec(mend) ?? [];
+function proposed(fix: string): readonly unknown[] {
+  const [, low, high] = /^write a whole number from (-?\d+) to (-?\d+)/.exec(fix) ?? [];
+  const [, limit] = /^write a whole number of (-?\d+) or (?:more|less)/.exec(fix) ?? [];
+  const [, example] = /^write text such as '?([^\s']+)/.exec(fix) ?? [];
   const numbers = [low, high, limit].flatMap((each) => (each === undefined ? [] : [Number(each)]));
   return example === undefined ? numbers : [...numbers, example];
 }
@@ -59,12 +59,12 @@ test.each(odd)('%j is refused with its line and a mend, and what the mend propos
     const here = places.filter(({ length }) => length === depth);
     const text = await told(here, value);
     expect(text.replaceAll(problem, '')).toBe('');
-    for (const [, name = '', mend = ''] of text.matchAll(problem)) {
+    for (const [, name = '', fix = ''] of text.matchAll(problem)) {
       const path = here.find((each) => each.join('.') === name);
       if (path === undefined) continue;
       refused.add(name);
-      const unfit = proposed(mend).filter((each) => !fitsAt(clusterVars, path, each));
-      expect({ name, mend, unfit }).toEqual({ name, mend, unfit: [] });
+      const unfit = proposed(fix).filter((each) => !fitsAt(clusterVars, path, each));
+      expect({ name, fix, unfit }).toEqual({ name, fix, unfit: [] });
     }
   }
   expect(refused.size).toBeGreaterThan(places.length / 2);

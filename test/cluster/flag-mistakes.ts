@@ -1,13 +1,13 @@
 import { end, type Mistake, plus, vars } from './mistake.ts';
 
 /** `apiServerExtraArgs`, `secure-port`, a value in YAML, what is said, and how it is mended. */
-function flag(name: string, key: string, value: string, said: string, mend: string): Mistake {
+function flag(name: string, key: string, value: string, said: string, fix: string): Mistake {
   const text = `kubeadm:\n  ${name}:\n    ${key}: ${value}\n`;
   return [
     `${name} ${key} ${value}`,
     plus(text),
     `group_vars/all.yaml:${end + 2}:5  kubeadm.${name}.${key}: ${said}`,
-    `fix: ${mend}`,
+    `fix: ${fix}`,
   ];
 }
 

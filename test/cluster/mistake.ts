@@ -1,7 +1,7 @@
 import { baseVars, fiveHosts, type Given } from '../inventory/base-vars.ts';
 
 /** what is wrong · how it is written · what is said, first line · how it is to be mended, second line */
-export type Mistake = readonly [name: string, given: Given, said: string, mend?: string];
+export type Mistake = readonly [name: string, given: Given, said: string, fix?: string];
 
 /** The base with one text replaced by another; it must be there. `more` comes at its end. */
 export function vars(from: string, to: string, more = ''): Given {

@@ -13,17 +13,14 @@ test('the base has nothing wrong', async () => {
 
 describe('one mistake, one problem, with its place', () => {
   const mistakes = [...networkMistakes, ...varsMistakes, ...etcdMistakes, ...flagMistakes];
-  test.each(mistakes.map(([name, given, said, mend = '']) => ({ name, given, said, mend })))(
-    '$name',
-    async (mistake) => {
-      const { given, said, mend } = mistake;
-      const [first, second, ...more] = await problemsOf(given);
-      expect(first).toBe(said);
-      expect(second).toMatch(/^fix: ./);
-      expect(second).toContain(mend);
-      expect(more).toEqual([]);
-    },
-  );
+  test.each(mistakes.map(([name, given, said, fix = '']) => ({ name, given, said, fix })))('$name', async (mistake) => {
+    const { given, said, fix } = mistake;
+    const [first, second, ...more] = await problemsOf(given);
+    expect(first).toBe(said);
+    expect(second).toMatch(/^fix: ./);
+    expect(second).toContain(fix);
+    expect(more).toEqual([]);
+  });
 
   test('a password is never repeated', async () => {
     const message = await failureOf(load(vars('weight: -60', 'authPass: correct-horse')));

@@ -97,7 +97,7 @@ Host 127.0.0.1\n ProxyJump gate\nHost *\n UserKnownHostsFile ${knownHosts}\n`,
     await expect(connect(host.target({ jump: jump(), port, knownHosts }))).rejects.toMatchObject({
       code: 'Unreachable',
       message: expect.stringMatching(`n1: the bastion cannot reach 127.0.0.1 port ${port}`),
-      details: { mend: expect.stringContaining('AllowTcpForwarding') },
+      details: { fix: expect.stringContaining('AllowTcpForwarding') },
     });
     await expect.poll(logins).toBe(0);
   });

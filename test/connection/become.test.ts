@@ -50,12 +50,12 @@ describe.each([
     ],
     ['no password where one is wanted', users.asking, { method: 'auto' }, /wants a password/, /NOPASSWD/],
     ['a user that may not', users.plain, { method: 'auto', password: right }, /does not allow/, /sudoers/],
-  ] as const)('%s is refused with what to do, and never hangs', async (_, user, become, message, mend) => {
+  ] as const)('%s is refused with what to do, and never hangs', async (_, user, become, message, fix) => {
     const failed = connect(sshd.target({ user }, become), { becomeTimeoutMs: 8000 });
     await expect(failed).rejects.toMatchObject({
       code: 'BecomeFailed',
       message: expect.stringMatching(message),
-      details: { place: { host: 'n1' }, mend: expect.stringMatching(mend), touched: false },
+      details: { place: { host: 'n1' }, fix: expect.stringMatching(fix), touched: false },
     });
   });
 });
@@ -63,7 +63,7 @@ describe.each([
 describe('a login that gives no root shell', () => {
   it.each([
     ['a menu in place of a shell', 'ForceCommand echo only menus here; exit 1', { said: 'only menus here' }],
-    ['a server that opens no session', 'MaxSessions 0', { mend: expect.stringContaining('MaxSessions') }],
+    ['a server that opens no session', 'MaxSessions 0', { fix: expect.stringContaining('MaxSessions') }],
   ])('%s is a host that cannot be reached, with what it said', async (_, config, details) => {
     const own = await startSshd({ config });
     const error = asKonvergeError(await connect(own.target()).catch((thrown: unknown) => thrown));

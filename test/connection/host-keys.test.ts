@@ -45,7 +45,7 @@ describe('host keys', () => {
     await expect(attempt({ knownHosts: join(folder, 'absent') })).rejects.toMatchObject({
       code: 'Unreachable',
       message: `n1: the host key of ${name()} is not known: ssh-ed25519 ${fingerprint(Buffer.from(shown, 'base64'))}`,
-      details: { mend: expect.stringContaining(`ssh-keyscan -p ${sshd.port} 127.0.0.1 >>${folder}/absent`) },
+      details: { fix: expect.stringContaining(`ssh-keyscan -p ${sshd.port} 127.0.0.1 >>${folder}/absent`) },
     });
   });
 
@@ -55,7 +55,7 @@ describe('host keys', () => {
       await expect(attempt({ knownHosts: file, hostKeys })).rejects.toMatchObject({
         code: 'Unreachable',
         message: expect.stringContaining('THE HOST KEY HAS CHANGED'),
-        details: { mend: expect.stringContaining(`ssh-keygen -R '${name()}' -f ${file}`), touched: false },
+        details: { fix: expect.stringContaining(`ssh-keygen -R '${name()}' -f ${file}`), touched: false },
       });
     }
     expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(2);

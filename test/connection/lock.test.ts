@@ -32,7 +32,7 @@ describe('the lock of a host', () => {
     await expect(second.lock('bob')).rejects.toMatchObject({
       code: 'Refused',
       message: `n1: another run works on this host: ${holder}`,
-      details: { said: holder, mend: expect.stringContaining(`fuser ${folder}/lock`) },
+      details: { said: holder, fix: expect.stringContaining(`fuser ${folder}/lock`) },
     });
     const [own, fed] = await first.run([sh`ls -l /proc/self/fd; cat`, sh`ls -l /proc/self/fd`], {
       stdin: Buffer.alloc(40_000),
@@ -65,9 +65,9 @@ describe('the lock of a host', () => {
   it.each([
     ['missing\n', 'there is no flock', 'install util-linux on the host'],
     ['busy\n', 'it did not give its name', 'wait until that run has ended'],
-  ])('explains %j', (said, words, mend) => {
+  ])('explains %j', (said, words, fix) => {
     const refusal = lockRefusal('n1', '/run/lock', said);
     expect(refusal?.message).toContain(words);
-    expect(refusal?.details.mend).toContain(mend);
+    expect(refusal?.details.fix).toContain(fix);
   });
 });

@@ -99,7 +99,7 @@ describe('logging in', () => {
     await expect(attempt(target)).rejects.toMatchObject({
       code: 'Unreachable',
       message: expect.stringMatching(/locked is encrypted and no passphrase/),
-      details: { mend: `put it into the agent: ssh-add ${join(folder, 'locked')}` },
+      details: { fix: `put it into the agent: ssh-add ${join(folder, 'locked')}` },
     });
   });
 
@@ -121,10 +121,10 @@ describe('logging in', () => {
     await expect(attempt(sshd.target(ssh), { sshConfig })).rejects.toMatchObject({
       code: 'Unreachable',
       message: expect.stringMatching(/^n1: root is not let in \(tried: key .*stranger, password; left out: .*locked/),
-      details: { mend: expect.stringContaining('~root/.ssh/authorized_keys'), touched: false, place: { host: 'n1' } },
+      details: { fix: expect.stringContaining('~root/.ssh/authorized_keys'), touched: false, place: { host: 'n1' } },
     });
     const absent = attempt(sshd.target({ identity: join(folder, 'absent') }));
-    await expect(absent).rejects.toMatchObject({ details: { mend: expect.stringContaining('ssh.identity') } });
+    await expect(absent).rejects.toMatchObject({ details: { fix: expect.stringContaining('ssh.identity') } });
   });
 
   it('fails at once at a port where nobody listens', async () => {
@@ -132,7 +132,7 @@ describe('logging in', () => {
     await expect(attempt(sshd.target({ port }))).rejects.toMatchObject({
       code: 'Unreachable',
       message: `n1: 127.0.0.1 port ${port} refuses the connection`,
-      details: { mend: expect.stringContaining('sshd runs') },
+      details: { fix: expect.stringContaining('sshd runs') },
     });
   });
 

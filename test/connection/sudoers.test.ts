@@ -53,7 +53,7 @@ it('a wrong password there', async () => {
 it('requiretty is refused', async () => {
   await expect(connect(sshd.target({ user: onTerminal }))).rejects.toMatchObject({
     message: 'n1: sudo wants a terminal',
-    details: { mend: expect.stringContaining('requiretty') },
+    details: { fix: expect.stringContaining('requiretty') },
   });
 });
 
@@ -69,7 +69,7 @@ it.each([
   const failed = connect(without.target({ user: users.trusted }));
   await expect(failed).rejects.toMatchObject({
     message: expect.stringContaining(message),
-    details: { mend: expect.stringContaining('doas is not enough') },
+    details: { fix: expect.stringContaining('doas is not enough') },
   });
   await without.remove();
 });

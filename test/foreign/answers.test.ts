@@ -29,7 +29,7 @@ const all: readonly AnyResource[] = [
   resources.command('a', { run: sh`a`, unless: sh`b` }),
   resources.directory('/etc/a'),
   resources.download('/opt/a', source),
-  resources.gate('a', { until: sh`a`, seconds: 1, mend: 'b' }),
+  resources.gate('a', { until: sh`a`, seconds: 1, fix: 'b' }),
   resources.hostname('a'),
   resources.image('docker.io/library/a:1'),
   resources.kernelModule('overlay', { persist: 'a' }),

@@ -203,7 +203,7 @@ test('any encrypted text that is none is a problem with a mend', async () => {
     async (text, head) => {
       expect(await open(Buffer.from(head + text), 'value')).toMatchObject({
         problem: expect.any(String),
-        mend: expect.any(String),
+        fix: expect.any(String),
       });
     },
   );

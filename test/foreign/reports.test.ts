@@ -37,7 +37,7 @@ const runOf = (text: string): readonly RunEvent[] => [
     error: commandFailed(text, {
       ran: text,
       said: text,
-      mend: text,
+      fix: text,
       place: { resource: text },
       cause: new Error(text),
     }),

@@ -138,11 +138,11 @@ describe('problems', () => {
 
   test('the cross-check runs when every host is right, and points at vars and hosts', async () => {
     const { folder, definition } = small({ 'all.yaml': 'level: all\n', '/hosts.ts': 'a: 1\nb: 2\n' }, () => [
-      { path: [], message: 'whole', mend: 'all of it' },
-      { path: [], host: 'b', message: 'of b', mend: 'b' },
-      { path: ['level'], host: 'b', message: 'level of b', mend: 'less' },
-      { path: ['level'], message: 'level of all', mend: 'lower' },
-      { path: ['map', 'x'], message: 'written nowhere', mend: 'write it' },
+      { path: [], message: 'whole', fix: 'all of it' },
+      { path: [], host: 'b', message: 'of b', fix: 'b' },
+      { path: ['level'], host: 'b', message: 'level of b', fix: 'less' },
+      { path: ['level'], message: 'level of all', fix: 'lower' },
+      { path: ['map', 'x'], message: 'written nowhere', fix: 'write it' },
       { path: [], message: 'only a note', severity: 'note' },
     ]);
     expect(await failureOf(loadIn(folder, definition))).toBe(`5 problems in the inventory, nothing was contacted:
@@ -264,9 +264,9 @@ describe('the cluster that a playbook sees', () => {
   test('a group nobody has', async () => {
     const untyped = await loadIn<string, unknown>(folderWith({}), definition);
     const error = errorOf(() => clusterOf(untyped).group('onee'));
-    expect([error.message, error.details.mend]).toEqual(["the inventory has no group 'onee'", "did you mean 'one'?"]);
+    expect([error.message, error.details.fix]).toEqual(["the inventory has no group 'onee'", "did you mean 'one'?"]);
     expect(clusterOf(untyped, ['onee']).group('onee').hosts).toEqual([]);
-    expect(errorOf(() => clusterOf(untyped).group('zzzzzz')).details.mend).toBe('its groups are one, two, none');
+    expect(errorOf(() => clusterOf(untyped).group('zzzzzz')).details.fix).toBe('its groups are one, two, none');
   });
 });
 

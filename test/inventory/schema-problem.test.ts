@@ -27,8 +27,8 @@ function said(text: string, env = {}): readonly string[] {
   const { tree } = readVars(text, 'v', env);
   if (tree === undefined) throw new Error('no tree');
   const issues = schema.safeParse(plain(tree)).error?.issues ?? [];
-  return schemaProblems(issues, tree, schema, 'h').map(({ path, message, mend }) =>
-    [`${path.join('.')}: ${message}`, mend].filter((part) => part !== undefined).join(' → '),
+  return schemaProblems(issues, tree, schema, 'h').map(({ path, message, fix }) =>
+    [`${path.join('.')}: ${message}`, fix].filter((part) => part !== undefined).join(' → '),
   );
 }
 

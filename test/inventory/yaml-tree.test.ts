@@ -4,12 +4,7 @@ import { readVars } from '../../lib/inventory/yaml-tree.ts';
 
 const read = (text: string, env = {}) => readVars(text, 'v.yaml', env);
 const told = (text: string, env = {}) =>
-  read(text, env).problems.map(({ origin, path, message, mend }) => [
-    originText(origin),
-    path.join('.'),
-    message,
-    mend,
-  ]);
+  read(text, env).problems.map(({ origin, path, message, fix }) => [originText(origin), path.join('.'), message, fix]);
 
 describe('values', () => {
   test('YAML 1.2: off and yes are text, 0644 is a number, numbers keep their text', () => {
@@ -66,8 +61,8 @@ describe('anchors', () => {
     ['a: &a { b: *a }\n', 'v.yaml:1:9', '&a holds itself', 'write out what it is to stand for'],
     ['a: { <<: 3 }\n', 'v.yaml:1:6', '<< takes a map', 'write <<: *name, of a map that has &name'],
     ['a: { <<: [[]] }\n', 'v.yaml:1:6', '<< takes a map', 'write <<: *name, of a map that has &name'],
-  ])('%j is refused', (text, place, message, mend) => {
-    expect(told(text)).toEqual([[place, expect.anything(), message, mend]]);
+  ])('%j is refused', (text, place, message, fix) => {
+    expect(told(text)).toEqual([[place, expect.anything(), message, fix]]);
   });
 });
 
@@ -80,10 +75,10 @@ describe('mistakes', () => {
     ['a: 1\n---\nb: 2\n', 'v.yaml:2:1', 'remove the second ---: one file holds one map'],
     ['a: @x\n', 'v.yaml:1:4', 'quote a value that begins with @ or `'],
     ['a: !secret x\n', 'v.yaml:1:4', 'the tags known here are !env NAME and !age'],
-  ])('%j', (text, place, mend) => {
+  ])('%j', (text, place, fix) => {
     const [first] = told(text);
     expect(first?.[0]).toBe(place);
-    expect(first?.[3]).toBe(mend);
+    expect(first?.[3]).toBe(fix);
   });
 
   test('a broken text is only that', () => {
@@ -118,8 +113,8 @@ describe('!env', () => {
   });
 
   test('unset and empty are problems', () => {
-    const mend = 'export PASS=… before the run, or remove the line';
-    expect(told('a: !env PASS\n')).toEqual([['v.yaml:1:1', 'a', 'the environment variable PASS is not set', mend]]);
+    const fix = 'export PASS=… before the run, or remove the line';
+    expect(told('a: !env PASS\n')).toEqual([['v.yaml:1:1', 'a', 'the environment variable PASS is not set', fix]]);
     expect(told('- !env PASS\n', { PASS: '' })[0]?.[2]).toBe('the environment variable PASS is empty');
   });
 });

@@ -125,7 +125,7 @@ describe('a control plane', () => {
     ['known to etcd under another address', { ...joined, address: '10.9.9.9' }, /10\.0\.0\.22.*10\.9\.9\.9/],
   ])('refuses: %s', (_, witnesses, why) => {
     expect(steps(witnesses)).toMatch(why);
-    expect(decide(witnesses)).toHaveProperty('mend');
+    expect(decide(witnesses)).toHaveProperty('fix');
   });
 });
 

@@ -62,7 +62,7 @@ describe.each(shells)('%s', (shell) => {
   });
 
   test('a workload that is not there is not rolled out', async () => {
-    const { probe } = rolledOut({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, mend: '' }, api);
+    const { probe } = rolledOut({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, fix: '' }, api);
     expect((await asked('echo Deployment/a,1,1,1,1,1', [probe.script])).answers).toEqual(['0 no']);
   });
 });

@@ -27,7 +27,7 @@ const careless: readonly RunEvent[] = [
     error: commandFailed(canary, {
       ran: canary,
       said: `${canary}\n`,
-      mend: canary,
+      fix: canary,
       place: { resource: canary },
       cause: new Error(canary),
     }),

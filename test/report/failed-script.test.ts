@@ -56,7 +56,7 @@ exit 1`;
     expect(text).toContain('\n  output:  [preflight] Running pre-flight checks\n');
     expect(text).toMatch(/\n {2}fix: [^]*\n {2}script: {2}: our own shell\n/);
     const { error: json } = JSON.parse(jsonOf({ type: 'host-failed', host: 'a', at: 0, error }));
-    expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'mend', 'touched']);
+    expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'fix', 'touched']);
     expect(json.ran).toBe(run.text);
   });
 
@@ -86,7 +86,7 @@ exit 1`;
   it('shows no part of a secret where a line is cut or a word is quoted', () => {
     secret(`${'canary'.repeat(60)}: tail-of-secret`);
     const said = `sh: 1: ${'canary'.repeat(60)}: tail-of-secret: not found`;
-    const error = commandFailed('x failed (exit 127)', { said, ran: said, mend: scriptFix(127, said) });
+    const error = commandFailed('x failed (exit 127)', { said, ran: said, fix: scriptFix(127, said) });
     expect(failureText(error)).not.toMatch(/canary|tail-of/);
   });
 });

@@ -79,8 +79,8 @@ describe.each([
 it('shows each failure with its mend, and a lane a host with a bar a role', async () => {
   const { page } = await shown(await written('failures', richRun()), 390, 'light');
   for (const { error } of failures) {
-    const mend = page.locator('.failure dd', { hasText: error.details.mend?.split('\n')[0] ?? 'no mend' });
-    expect(await mend.isVisible()).toBe(true);
+    const fix = page.locator('.failure dd', { hasText: error.details.fix?.split('\n')[0] ?? 'no mend' });
+    expect(await fix.isVisible()).toBe(true);
   }
   expect(await page.locator('.lane').count()).toBe(richHosts.length);
   const wide = await page

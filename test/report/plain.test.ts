@@ -56,7 +56,7 @@ test('what went wrong on many hosts in the same way is told once at the end, wit
       type: 'host-failed',
       host,
       at: 5,
-      error: commandFailed('apt-get failed', { place, said, mend: 'see apt' }),
+      error: commandFailed('apt-get failed', { place, said, fix: 'see apt' }),
     };
   });
   const recap = hosts.map((host) => ({ ...recapOf(host), failed: 1 }));

@@ -33,21 +33,21 @@ export const failures = [
       said: Array.from({ length: 30 }, (_, i) => `line ${i}: Could not parse directive 'servr' ${'…'.repeat(i)}`).join(
         '\n',
       ),
-      mend: 'fix the template or its vars and run again:\nnpx konverge site --tags chrony --limit ' + long,
+      fix: 'fix the template or its vars and run again:\nnpx konverge site --tags chrony --limit ' + long,
       touched: false,
     }),
   },
   {
     host: longest,
     error: unreachable(`${longest}: no answer within 15 s`, {
-      mend: 'host up, firewall, route: see that ssh reaches it',
+      fix: 'host up, firewall, route: see that ssh reaches it',
     }),
   },
   {
     host: 'k8s-wn07',
     error: refused('this host is a member of another cluster', {
       place: { role: 'kubeadm-join', resource: `command ${longWord}` },
-      mend: 'take it out of that cluster first, or out of the inventory',
+      fix: 'take it out of that cluster first, or out of the inventory',
       touched: true,
     }),
   },

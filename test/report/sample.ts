@@ -43,7 +43,7 @@ export const invalid = commandFailed('validation failed', {
   place: { host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf', at: 'roles/chrony/index.ts:22' },
   ran: 'chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)',
   said: 'Could not parse directive `servr` at line 3\n',
-  mend: 'fix the template and run again: npx konverge site --tags chrony --limit mn01',
+  fix: 'fix the template and run again: npx konverge site --tags chrony --limit mn01',
   touched: false,
 });
 
@@ -57,7 +57,7 @@ export function sampleRun(check = false): readonly RunEvent[] {
     { type: 'play-start', play, hosts, at: 1 },
     { type: 'host-connected', host: 'mn01', ms: 90, at: 91 },
     { type: 'host-connected', host: 'wn01', ms: 95, at: 96 },
-    { type: 'host-failed', host: 'wn02', play, error: unreachable('no route to host', { mend: 'is it up?' }), at: 99 },
+    { type: 'host-failed', host: 'wn02', play, error: unreachable('no route to host', { fix: 'is it up?' }), at: 99 },
     { type: 'role-start', host: 'mn01', play, role: 'chrony', at: 100 },
     { type: 'role-start', host: 'wn01', play, role: 'chrony', at: 101 },
     resource('mn01', { kind: 'package', id: 'chrony', at: 300 }),

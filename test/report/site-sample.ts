@@ -20,7 +20,7 @@ const stuck = timedOut('the kubelet did not become healthy within 240 s', {
     '[kubelet-check] The HTTP call equal to "curl -sSL http://localhost:10248/healthz" failed with error: connection refused',
     'error execution phase kubelet-start: timed out waiting for the condition',
   ].join('\n'),
-  mend: 'see what the kubelet says on the host: journalctl -u kubelet -n 50; swap or a cgroup driver mismatch are usual reasons',
+  fix: 'see what the kubelet says on the host: journalctl -u kubelet -n 50; swap or a cgroup driver mismatch are usual reasons',
   touched: true,
 });
 

@@ -22,7 +22,7 @@ describe.each(shells)('absent, under %s', (shell) => {
     const path = join(await tempFolder(), 'x');
     mkdirSync(join(path, 'y'), { recursive: true });
     await expect(converge(shell, absent(path))).rejects.toMatchObject({
-      details: { mend: 'recursive: true removes its contents', touched: false },
+      details: { fix: 'recursive: true removes its contents', touched: false },
     });
     await converge(shell, absent(path, { recursive: true }));
     expect(existsSync(path)).toBe(false);

@@ -92,7 +92,7 @@ describe('output', () => {
       expect(failure).toMatchObject({
         code: 'CommandFailed',
         message: 't: it was run, but nobody here understands what it printed',
-        details: { mend: expect.any(String), touched: true },
+        details: { fix: expect.any(String), touched: true },
       });
       expect('cause' in Object(failure).details).toBe(!hidden);
     },

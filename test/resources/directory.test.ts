@@ -60,7 +60,7 @@ describe.each(shells)('directory, under %s', (shell) => {
     symlinkSync('/var/lib', path);
     const { surroundings } = await sandbox();
     await expect(converge(shell, directory(path, { mode: 0o700 }), surroundings)).rejects.toMatchObject({
-      details: { mend: 'let the link lead to a folder of its own', touched: false },
+      details: { fix: 'let the link lead to a folder of its own', touched: false },
     });
   });
 

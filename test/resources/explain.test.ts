@@ -21,8 +21,8 @@ describe('explain', () => {
     ["mkdir: cannot create directory '/x/y': Not a directory", 'a part of the path'],
     ['tar (child): xz: Cannot exec: No such file or directory', 'install that program'],
     ['sh: 3: tar: not found', 'install that program'],
-  ])('%s', (said, mend) => {
-    expect(explain(said)).toContain(mend);
+  ])('%s', (said, fix) => {
+    expect(explain(said)).toContain(fix);
   });
 
   it('leaves alone what it does not know', () => {

@@ -143,7 +143,7 @@ test.each([
   expect(() => osOf(text)).toThrow(
     expect.objectContaining({
       message: expect.stringContaining(why),
-      details: expect.objectContaining({ mend: debianLike }),
+      details: expect.objectContaining({ fix: debianLike }),
     }),
   );
 });

@@ -180,13 +180,13 @@ describe.each(shells)('file, under %s', (shell) => {
       /cannot be written/,
       /read-only/,
     ],
-  ])('says what to do about %s', async (_, mount, message, mend) => {
+  ])('says what to do about %s', async (_, mount, message, fix) => {
     const folder = await tempFolder();
     const wrap = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, folder];
     const wish = file(join(folder, 'conf'), { content: 'x'.repeat(60_000) });
     await expect(converge(shell, wish, { wrap })).rejects.toMatchObject({
       message: expect.stringMatching(message),
-      details: { mend: expect.stringMatching(mend), touched: false },
+      details: { fix: expect.stringMatching(fix), touched: false },
     });
   });
 
@@ -194,7 +194,7 @@ describe.each(shells)('file, under %s', (shell) => {
     const path = join(await tempFolder(), 'conf');
     await expect(converge(shell, file(path, { content: 'x', owner: 'nobody-here' }))).rejects.toMatchObject({
       message: `owner or mode of ${path} cannot be set`,
-      details: { mend: 'make that user first, or name one that exists' },
+      details: { fix: 'make that user first, or name one that exists' },
     });
     expect(existsSync(path)).toBe(false);
   });
@@ -295,9 +295,9 @@ describe('a file that cannot have been meant', () => {
       /mode 0644/,
       'write it in octal: 0o644',
     ],
-  ])('%s', (_, make, message, mend) => {
+  ])('%s', (_, make, message, fix) => {
     expect(make).toThrow(message);
-    expect(make).toThrow(expect.objectContaining({ code: 'BadInput', details: expect.objectContaining({ mend }) }));
+    expect(make).toThrow(expect.objectContaining({ code: 'BadInput', details: expect.objectContaining({ fix }) }));
   });
   it.each(['/etc/undefined/x', '/etc/[object Object].conf', '/srv/NaN'])('%s', (path) =>
     expect(() => file(path, { content: '' })).toThrow(/from a value that is not there/),

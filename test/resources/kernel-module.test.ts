@@ -38,7 +38,7 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('in %s', (shell) =
     await it.standIn('modprobe', 'echo "FATAL: Module $2 not found" >&2; exit 1');
     await expect(converge(shell, kernelModule(['sctp']), it.surroundings)).rejects.toMatchObject({
       message: 'the kernel modules sctp cannot all be loaded',
-      details: { said: 'FATAL: Module sctp not found', mend: expect.stringContaining('in a container') },
+      details: { said: 'FATAL: Module sctp not found', fix: expect.stringContaining('in a container') },
     });
   });
 });

@@ -82,7 +82,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
       message: expect.stringContaining('has another fingerprint'),
       details: {
         said: `installed: ${fingerprints.ours}\noffered:   ${fingerprints.other}`,
-        mend: expect.stringContaining(`delete ${keyPaths[manager]}`),
+        fix: expect.stringContaining(`delete ${keyPaths[manager]}`),
       },
     };
     expect(await check(box)).toMatchObject(refusal);
@@ -92,7 +92,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
     await publish(keys.expired);
     await expect(converge('dash', repo(), box)).rejects.toMatchObject({
       message: `repository kubernetes: its key ${fingerprints.ours} expired on ${dateIn(-2)}, and the copy at ${url()} has expired too`,
-      details: { mend: expect.stringContaining('kubernetesKeyUrl') },
+      details: { fix: expect.stringContaining('kubernetesKeyUrl') },
     });
     await rm(join(folder, 'Release.key'));
     expect(await check(box)).toMatchObject({
@@ -137,7 +137,7 @@ echo ${`deb [trusted=yes] file://${folder}/distribution/deb ./`} >/etc/apt/sourc
     await publish(keys.expired);
     await expect(converge('dash', repo(), box)).rejects.toMatchObject({
       message: 'repository kubernetes: its key has expired; nothing was configured',
-      details: { mend: expect.stringContaining('kubernetesKeyUrl') },
+      details: { fix: expect.stringContaining('kubernetesKeyUrl') },
     });
   });
 
@@ -147,7 +147,7 @@ echo ${`deb [trusted=yes] file://${folder}/distribution/deb ./`} >/etc/apt/sourc
       packageRepo('kubernetes', options({ url: url(), sha256: createHash('sha256').update(key).digest('hex') }));
     await publish(keys.extended);
     expect(await check(box, pinned(keys.expired))).toMatchObject({
-      details: { mend: expect.stringContaining('sha256') },
+      details: { fix: expect.stringContaining('sha256') },
     });
     expect(await converge('dash', pinned(keys.extended), box)).toMatchObject([{ path: 'key' }]);
   });

@@ -84,7 +84,7 @@ describe.each(shells)('line, under %s', (shell) => {
     const state = await probeOn(shell, wish);
     writeFileSync(path, 'b\n');
     const applied = wish.apply(localWriter(shell), state, nothingChanged);
-    await expect(applied).rejects.toMatchObject({ details: { mend: 'run again', touched: false } });
+    await expect(applied).rejects.toMatchObject({ details: { fix: 'run again', touched: false } });
     expect(readFileSync(path, 'utf8')).toBe('b\n');
   });
 

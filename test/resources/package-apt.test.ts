@@ -98,12 +98,12 @@ cp ${repo}/kubelet_1.29.6-* /opt/repo/ && apt-ftparchive packages . >Packages`);
       message: 'no package repository of this host has kubeadm 1.29.7: they have 1.29.60-1.1, 1.29.6-1.1, 1.29.5-1.1',
       details: {
         touched: false,
-        mend: expect.stringContaining('configure the repository that carries kubeadm 1.29.7'),
+        fix: expect.stringContaining('configure the repository that carries kubeadm 1.29.7'),
       },
     });
     await expect(converge('dash', pkg('kubelett'), box)).rejects.toMatchObject({
       message: 'no package repository of this host has kubelett: none of them knows the name',
-      details: { mend: expect.stringContaining('packageRepo') },
+      details: { fix: expect.stringContaining('packageRepo') },
     });
   });
 });

@@ -69,7 +69,7 @@ describe('the locks of others', { timeout: 120_000 }, () => {
       message: expect.stringMatching(
         /^waited 10 minutes in vain to run apt-mark hold bash: process \d+ \(python3\) holds \/var\/lib\/dpkg\/lock-frontend$/,
       ),
-      details: { mend: 'let that process end (or end it, when it hangs), then run again' },
+      details: { fix: 'let that process end (or end it, when it hangs), then run again' },
     });
   });
 });

@@ -110,7 +110,7 @@ exit 100
 END`);
     await expect(converge('dash', flat({ text: ours.armored }), box)).rejects.toMatchObject({
       message: expect.stringContaining("signed in a way that this host's apt no longer accepts"),
-      details: { touched: false, mend: expect.stringContaining('take a later version') },
+      details: { touched: false, fix: expect.stringContaining('take a later version') },
     });
   });
 

@@ -48,7 +48,7 @@ test('apt: what would keep it from reading its lists is refused by name', { time
     const message = `package repository kubernetes is described in ${path} too, otherwise than here: apt can then read no list at all`;
     expect([text, error?.message]).toEqual([text, verdict === 'fine' ? undefined : message]);
     expect(error?.details.said ?? 'Conflicting values').toContain('Conflicting values');
-    expect(error?.details.mend ?? path).toContain(path);
+    expect(error?.details.fix ?? path).toContain(path);
   }
 });
 

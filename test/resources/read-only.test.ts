@@ -32,7 +32,7 @@ const kinds: readonly (readonly [string, (path: string) => AnyResource])[] = [
   ['archive', (path) => archive(path, { ...source, name: 'kit', members: { a: 'a', b: 'b' } })],
   ['command', (path) => command('c', { run: sh`touch ${path}`, unless: sh`test -s ${path}` })],
   ['output', (path) => output('o', { run: sh`touch ${path}`, unless: sh`test -s ${path}`, parse: String })],
-  ['gate', (path) => gate('g', { until: sh`test -s ${path}`, seconds: 1, mend: 'm' })],
+  ['gate', (path) => gate('g', { until: sh`test -s ${path}`, seconds: 1, fix: 'm' })],
 ];
 
 const places = ['none', 'no/folder', 'empty', 'text', 'text/below', "it's a $dir", 'dir', 'link', 'dangling', 'pipe'];

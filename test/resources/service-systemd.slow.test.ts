@@ -167,7 +167,7 @@ test('a unit that does not stay up is a failure that says why', async () => {
       message: `u${i} ${message}`,
       details: {
         said: expect.stringMatching(/No (journal|entries)/),
-        mend: expect.stringContaining(`journalctl -u u${i}`),
+        fix: expect.stringContaining(`journalctl -u u${i}`),
       },
     });
   });

@@ -347,7 +347,7 @@ describe.each(shells)('with a stand-in for systemd, in %s', (shell) => {
       message,
       details: {
         said: expect.stringMatching(new RegExp(`${said}(.|\\n)*journal: -u x -n 20 --no-pager`)),
-        mend: expect.stringContaining('journalctl -u x'),
+        fix: expect.stringContaining('journalctl -u x'),
       },
     });
   });
@@ -362,7 +362,7 @@ test('a unit that does not exist: the mend says so', async () => {
   const writer = localWriter('dash', it.surroundings);
   await expect(wish.apply(writer, now, nothingChanged)).rejects.toMatchObject({
     message: 'x could not be enabled',
-    details: { mend: 'install what brings x, or correct its name', touched: true },
+    details: { fix: 'install what brings x, or correct its name', touched: true },
   });
 });
 

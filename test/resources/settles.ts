@@ -37,7 +37,7 @@ async function once(wish: AnyResource, surroundings: Surroundings): Promise<stri
   try {
     return (await converge('dash', wish, surroundings)).length === 0 ? 'nothing' : 'changed';
   } catch (error) {
-    if (error instanceof KonvergeError && error.details.mend !== undefined) return error.message;
+    if (error instanceof KonvergeError && error.details.fix !== undefined) return error.message;
     throw error;
   }
 }

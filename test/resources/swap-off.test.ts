@@ -110,7 +110,7 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('with a stand-in f
       message: 'swap cannot be turned off',
       details: {
         said: 'swapoff: /dev/sda2: Operation not permitted',
-        mend: expect.stringContaining('in a container'),
+        fix: expect.stringContaining('in a container'),
         touched: true,
       },
     });

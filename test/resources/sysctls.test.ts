@@ -219,7 +219,7 @@ describe('the real kernel', () => {
     await expect(applied(key, value)).rejects.toMatchObject({
       code: 'CommandFailed',
       message: `the kernel does not take ${key} = ${value}: ${said}`,
-      details: { mend: expect.stringContaining('write a value') },
+      details: { fix: expect.stringContaining('write a value') },
     });
   });
 

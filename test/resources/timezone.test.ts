@@ -42,7 +42,7 @@ describe.each(shells)('in %s', (shell) => {
     async (name) => {
       const it = await sandbox();
       await expect(converge(shell, timezone(name), it.surroundings)).rejects.toMatchObject({
-        details: { mend: expect.stringContaining('capitals count'), touched: false },
+        details: { fix: expect.stringContaining('capitals count'), touched: false },
       });
     },
   );
@@ -58,7 +58,7 @@ describe.each(shells)('in %s', (shell) => {
     const it = await sandbox();
     await expect(converge(shell, timezone('Asia/Nowhere'), it.surroundings)).rejects.toMatchObject({
       message: expect.stringContaining('does not know the time zone Asia/Nowhere'),
-      details: { mend: expect.stringContaining('install tzdata'), touched: false },
+      details: { fix: expect.stringContaining('install tzdata'), touched: false },
     });
   });
 });
@@ -103,7 +103,7 @@ test.each([
   ['EUROPE/BERLIN', 'Europe/Berlin'],
   ['America/port-au-prince', 'America/Port-au-Prince'],
 ])('refused before a host is asked: %s', (name, spelt) => {
-  const wrong = { code: 'BadInput', details: expect.objectContaining({ mend: `it is spelt ${spelt}` }) };
+  const wrong = { code: 'BadInput', details: expect.objectContaining({ fix: `it is spelt ${spelt}` }) };
   expect(() => timezone(name)).toThrow(expect.objectContaining(wrong));
 });
 test.each(['UTC', 'Etc/UTC', 'Asia/Kolkata', 'Asia/Calcutta', 'US/Pacific', 'Etc/GMT+3', 'EST5EDT', 'Europe/Kyiv'])(

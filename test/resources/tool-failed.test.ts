@@ -14,7 +14,7 @@ test.each(steps)('of several programs the one that failed is named: %s', async (
   for (const shell of shells) {
     await expect(runTools(localWriter(shell), script, {})).rejects.toMatchObject({
       message: `${failing} failed (exit 7)`,
-      details: { ran: failing, mend: `run \`${failing}\` on the host, correct what it reports, then run again` },
+      details: { ran: failing, fix: `run \`${failing}\` on the host, correct what it reports, then run again` },
     });
   }
 });
@@ -51,12 +51,12 @@ test.each([
     'take a later version, whose repository is signed anew',
   ],
   ['something else', 'run `apt-get install a` on the host, correct what it reports'],
-])('%s: has its mend', (said, mend) => {
+])('%s: has its mend', (said, fix) => {
   const { message, details } = toolFailed('apt-get install a failed (exit 100)', said);
   expect([message, details.ran, details.said]).toEqual([
     'apt-get install a failed (exit 100)',
     'apt-get install a',
     said,
   ]);
-  expect(details.mend).toContain(mend);
+  expect(details.fix).toContain(fix);
 });

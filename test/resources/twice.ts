@@ -59,7 +59,7 @@ async function twice(resources: readonly AnyResource[], surroundings: Surroundin
       said.push(run === 'second' && changes.length > 0 ? `changed again: ${JSON.stringify(changes)}` : 'as wished');
     } catch (error) {
       const { message, details } = asKonvergeError(error);
-      said.push(details.mend === undefined ? `no mend: ${message} (${details.said})` : message);
+      said.push(details.fix === undefined ? `no mend: ${message} (${details.said})` : message);
     }
   }
   const [first = '', second = ''] = said;

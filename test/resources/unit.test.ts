@@ -47,7 +47,7 @@ describe.each(shells)('in %s', (shell) => {
     await writeFile(join(it.memory, 'load'), 'bad-setting');
     await expect(converge(shell, unit('x.service', { content: '[Foo' }), it.surroundings)).rejects.toMatchObject({
       message: 'systemd cannot load x.service',
-      details: { mend: expect.stringContaining('/etc/systemd/system/x.service') },
+      details: { fix: expect.stringContaining('/etc/systemd/system/x.service') },
     });
   });
 });

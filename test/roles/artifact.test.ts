@@ -16,7 +16,7 @@ it('refuses a host for whose architecture there is none, and says what to do', (
     expect.objectContaining({
       code: 'Refused',
       message: 'runc: no file is known for arm64',
-      details: expect.objectContaining({ mend: expect.stringContaining('checksums'), touched: false }),
+      details: expect.objectContaining({ fix: expect.stringContaining('checksums'), touched: false }),
     }),
   );
 });

@@ -91,7 +91,7 @@ describe('conflicting packages', () => {
     expect(wish.refuse?.({ manager: 'apt', packages: [named('runc')] })).toMatchObject({
       code: 'Refused',
       message: 'installed on this host: runc 1.1.5; it brings its own',
-      details: { mend: expect.stringContaining('remove the package') },
+      details: { fix: expect.stringContaining('remove the package') },
     });
   });
 

@@ -72,12 +72,12 @@ describe('passwords that are asked for', () => {
   it.each([
     [{ pass: true, becomePass: false }, /^--ask-pass asks on a terminal/, /ssh\.password/],
     [{ pass: false, becomePass: true }, /^--ask-become-pass asks on a terminal/, /become\.password/],
-  ])('need a terminal: %j', async (asked, message, mend) => {
+  ])('need a terminal: %j', async (asked, message, fix) => {
     const asker = { ...answering(), isThere: () => false };
     await expect(askForAccess([host('a')], nobody, asked, asker)).rejects.toMatchObject({
       code: 'BadInput',
       message: expect.stringMatching(message),
-      details: { mend: expect.stringMatching(mend) },
+      details: { fix: expect.stringMatching(fix) },
     });
   });
 });

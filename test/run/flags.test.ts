@@ -48,10 +48,10 @@ describe('flags', () => {
     [['chrony'], /unexpected argument 'chrony'/, /--tags chrony,haproxy/],
     [['--list-tasks', '--list-hosts'], /only one --list/, /--list-tasks alone/],
     [['--zzzzzzzz'], /--zzzzzzzz/, /--help/],
-  ])('%j is refused with what to type', (args, message, mend) => {
+  ])('%j is refused with what to type', (args, message, fix) => {
     const error = thrownBy(() => parseFlags(args));
     expect(error).toMatchObject({ code: 'BadInput', message: expect.stringMatching(message) });
-    expect(error).toMatchObject({ details: { mend: expect.stringMatching(mend) } });
+    expect(error).toMatchObject({ details: { fix: expect.stringMatching(fix) } });
   });
 
   it('are all in the help, which fits one screen', () => {

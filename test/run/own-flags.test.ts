@@ -51,11 +51,11 @@ describe('flags of a playbook of its own', () => {
     [['--all=yes', '--folder', 'x'], '--all takes no value', 'type --all alone'],
     [['--folder', 'x'], 'x is deleted on 5 hosts: nobody has agreed to that', '--yes lab'],
     [['--folder', 'x', '--yes', 'lap'], "what was typed is not 'lab'", '--yes lab'],
-  ])('%j is refused before anything is contacted', async (args, wrong, mend) => {
+  ])('%j is refused before anything is contacted', async (args, wrong, fix) => {
     const before = door.visitors();
     const { code, stderr } = await run(...args);
     expect(stderr).toContain(wrong);
-    expect(stderr).toContain(mend);
+    expect(stderr).toContain(fix);
     expect({ code, visitors: door.visitors() - before }).toEqual({ code: 3, visitors: 0 });
   });
 

@@ -67,9 +67,9 @@ describe('--check --out, then --plan', () => {
     [['--plan', 'x', '--tags', 'first'], 'type --plan without --tags'],
     [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], 'type --plan without --limit and --start-at'],
     [['--plan', 'x', '--check'], 'type --plan x alone'],
-  ])('%j is misuse', async (args, mend) => {
+  ])('%j is misuse', async (args, fix) => {
     const { code, stdout, stderr } = await three.here(...args);
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
-    expect(stderr).toContain(mend);
+    expect(stderr).toContain(fix);
   });
 });

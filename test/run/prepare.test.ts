@@ -34,7 +34,7 @@ const greet = defineRole({
   name: 'greet',
   dir,
   vars: z.strictObject({ to: z.string(), twice: z.boolean().default(false) }),
-  refuse: (vars) => (vars.to === 'nobody' ? [{ message: 'there must be somebody', mend: 'name somebody' }] : []),
+  refuse: (vars) => (vars.to === 'nobody' ? [{ message: 'there must be somebody', fix: 'name somebody' }] : []),
   run: ({ template }, vars) => {
     template('plain.ejs', { a: vars.to, list: [] });
     return Promise.resolve();
@@ -82,7 +82,7 @@ describe('preparing plays', () => {
     expect(error.message).toBe(
       'vars of role greet: to: is a number where text is wanted\nvars of role greet: tow: no such var; the same on 2 more hosts',
     );
-    expect(error.details.mend).toBe("write it in quotes: '3'\ndid you mean 'to'?");
+    expect(error.details.fix).toBe("write it in quotes: '3'\ndid you mean 'to'?");
   });
 
   it('asks the role what it refuses', async () => {
@@ -144,11 +144,11 @@ describe('preparing plays', () => {
         void ensure(wish);
       }),
     ]);
-    const mend = expect.stringContaining('write `await`');
+    const fix = expect.stringContaining('write `await`');
     const place = { role: 'hasty', at: expect.stringMatching(/prepare\.test\.ts:\d+$/) };
-    expect(next).toMatchObject({ code: 'BadInput', details: { mend, place } });
+    expect(next).toMatchObject({ code: 'BadInput', details: { fix, place } });
     expect(next.message).toMatch(/^an await is missing: ensure was called while an earlier ensure/);
-    expect(end).toMatchObject({ code: 'BadInput', details: { mend, place } });
+    expect(end).toMatchObject({ code: 'BadInput', details: { fix, place } });
     expect(end.message).toMatch(/^an await is missing: the role ended/);
   });
 

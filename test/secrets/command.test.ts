@@ -68,9 +68,7 @@ const opens = async (armored: string, who = mine): Promise<string> =>
   (await decrypt(Buffer.from(armored), [secret(who.key)])).toString('utf8');
 const refusal = async (work: Promise<unknown>): Promise<string> => {
   const error = await work.then(() => undefined, asKonvergeError);
-  return error?.code === 'BadInput'
-    ? `${error.message} → ${error.details.mend ?? ''}`
-    : `not refused: ${String(error)}`;
+  return error?.code === 'BadInput' ? `${error.message} → ${error.details.fix ?? ''}` : `not refused: ${String(error)}`;
 };
 const mode = (file: string): string => (statSync(file).mode & 0o7777).toString(8);
 

@@ -102,8 +102,8 @@ test.each([
     "'!b' in 'not-b.txt' has no meaning, as the file itself is given with & or !",
     'list plain names in such a file',
   ],
-])('%s is refused: %s', (pattern, message, mend) => {
-  expect(selectHosts(pattern, world)).toEqual({ problems: [mend === undefined ? { message } : { message, mend }] });
+])('%s is refused: %s', (pattern, message, fix) => {
+  expect(selectHosts(pattern, world)).toEqual({ problems: [fix === undefined ? { message } : { message, fix }] });
 });
 
 test('a broken regular expression, a file without a reader, and all problems at once', () => {

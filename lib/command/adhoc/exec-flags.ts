@@ -36,10 +36,10 @@ export function parseExecFlags(args: readonly string[]): ExecFlags {
   const words = end < 0 ? [] : args.slice(end + 1);
   const { values, positionals } = parseArguments(own, execFlags);
   refuseTypedPassword(positionals, values);
-  if (positionals.length > 0) throw badInput(`unexpected argument '${positionals.join(' ')}'`, { mend: example });
+  if (positionals.length > 0) throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix: example });
   const { help = false, json = false, fold = false } = values;
-  if (json && fold) throw badInput('--json tells every line, --fold does not', { mend: 'type one of the two' });
-  if (!help && words.every((word) => word.trim() === '')) throw badInput('there is no command', { mend: example });
+  if (json && fold) throw badInput('--json tells every line, --fold does not', { fix: 'type one of the two' });
+  if (!help && words.every((word) => word.trim() === '')) throw badInput('there is no command', { fix: example });
   return {
     limit: values.limit,
     forks: parseForks(values.forks),
@@ -69,5 +69,5 @@ function timeout(given: string | undefined): number | undefined {
   if (given === undefined) return undefined;
   const seconds = Number(given);
   if (Number.isFinite(seconds) && seconds > 0 && seconds <= longest) return seconds * 1000;
-  throw badInput(`--timeout '${given}' is not a number of seconds above 0`, { mend: 'type for example --timeout 60' });
+  throw badInput(`--timeout '${given}' is not a number of seconds above 0`, { fix: 'type for example --timeout 60' });
 }

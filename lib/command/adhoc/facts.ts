@@ -43,8 +43,8 @@ export function parseFactsFlags(args: readonly string[]) {
   const { values, positionals } = parseArguments(args, hostFlags);
   refuseTypedPassword(positionals, values);
   if (positionals.length > 0) {
-    const mend = `type --limit '${positionals.join(',')}' to select hosts`;
-    throw badInput(`unexpected argument '${positionals.join(' ')}'`, { mend });
+    const fix = `type --limit '${positionals.join(',')}' to select hosts`;
+    throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix });
   }
   const { limit, inventory, var: vars = [], json = false, verbose = false, help = false } = values;
   const asked = { pass: values['ask-pass'] ?? false, becomePass: values['ask-become-pass'] ?? false };

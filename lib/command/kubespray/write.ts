@@ -25,7 +25,7 @@ export function writeInventory(
   words: ReadonlyMap<string, Translation>,
 ): void {
   if (existsSync(folder) && readdirSync(folder).length > 0) {
-    throw badInput(`${folder} is not empty`, { mend: 'name a folder that is not there yet: --into NEWDIR' });
+    throw badInput(`${folder} is not empty`, { fix: 'name a folder that is not there yet: --into NEWDIR' });
   }
   const said = new Map([...words].map(([host, { translated }]) => [host, translated]));
   const own = Object.entries(found.groups).filter(([name]) => groups.includes(name));

@@ -31,7 +31,7 @@ export function parseArguments(args: readonly string[], { flags, files, example 
   const { values, positionals } = parsed(args, flags, example);
   if (positionals.length > files) {
     throw badInput(`unexpected argument '${positionals.slice(files).join(' ')}'`, {
-      mend: `type for example ${example}`,
+      fix: `type for example ${example}`,
     });
   }
   const recipients = (values.recipient ?? []).flatMap((each) => each.split(',')).map((each) => each.trim());
@@ -42,14 +42,14 @@ function parsed(args: readonly string[], flags: readonly Flag[], example: string
   const unknown = args.find((arg) => arg.startsWith('--') && !flags.some((flag) => flag === nameOf(arg)));
   if (unknown !== undefined) {
     const near = closest(nameOf(unknown), flags);
-    const mend = near === undefined ? `type for example ${example}` : `did you mean --${near}?`;
-    throw badInput(`unknown option '${unknown}'`, { mend });
+    const fix = near === undefined ? `type for example ${example}` : `did you mean --${near}?`;
+    throw badInput(`unknown option '${unknown}'`, { fix });
   }
   try {
     return parseArgs({ args: [...args], options: all, allowPositionals: true, strict: true });
   } catch (error) {
     const message = error instanceof Error ? (error.message.split('. ', 1)[0] ?? error.message) : String(error);
-    throw badInput(message, { mend: `type for example ${example}`, cause: error });
+    throw badInput(message, { fix: `type for example ${example}`, cause: error });
   }
 }
 

@@ -17,7 +17,7 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
   const example = `${context.program} edit group_vars/all.yaml.age`;
   const { files, recipients: given } = parseArguments(args, { flags: ['recipient'], files: 1, example });
   const [file] = files;
-  if (file === undefined) throw badInput('which file?', { mend: `type for example ${example}` });
+  if (file === undefined) throw badInput('which file?', { fix: `type for example ${example}` });
   const recipients = await findRecipients(given, context.root);
   const before = await decrypted(file, context);
   const after = await inPrivateFolder((folder, stopped) => {
@@ -34,12 +34,12 @@ async function decrypted(file: string, { env, program }: SecretsContext): Promis
   const bytes = readBytes(file, program);
   if (!isAgeFile(bytes)) {
     throw badInput(`${file} is not encrypted as a whole`, {
-      mend: `edit it as it is; one value of it: ${program} encrypt --in ${file} --key a.b`,
+      fix: `edit it as it is; one value of it: ${program} encrypt --in ${file} --key a.b`,
     });
   }
   const opened = await openerFor(env)(bytes, 'file');
   if (opened.text !== undefined) return opened.text;
-  throw badInput(`${file} ${opened.problem}`, { mend: opened.mend });
+  throw badInput(`${file} ${opened.problem}`, { fix: opened.fix });
 }
 
 function readBytes(file: string, program: string): Buffer {
@@ -48,7 +48,7 @@ function readBytes(file: string, program: string): Buffer {
   } catch (error) {
     throw badInput(`${file} cannot be read`, {
       cause: error,
-      mend: `a new one: ${program} encrypt group_vars/web.yaml`,
+      fix: `a new one: ${program} encrypt group_vars/web.yaml`,
     });
   }
 }
@@ -60,7 +60,7 @@ async function editUntilRight(
   context: SecretsContext,
   stopped: AbortSignal,
 ): Promise<Secret<string> | undefined> {
-  const mend = 'edit it again, and leave it as YAML';
+  const fix = 'edit it again, and leave it as YAML';
   for (;;) {
     await openEditor(draft, context, stopped);
     const after = readFileSync(draft, 'utf8');
@@ -70,10 +70,10 @@ async function editUntilRight(
       return composedSecret(after);
     } catch (thrown) {
       const { message } = asKonvergeError(thrown);
-      if (context.ask === undefined) throw badInput(`${message}; nothing was changed`, { mend });
+      if (context.ask === undefined) throw badInput(`${message}; nothing was changed`, { fix });
       context.say(message);
       const answer = reveal(await context.ask('Edit again? (Enter = yes, n = give up, nothing is changed) '));
-      if (/^n/i.test(answer)) throw badInput(`${basename(draft)} was no YAML; nothing was changed`, { mend });
+      if (/^n/i.test(answer)) throw badInput(`${basename(draft)} was no YAML; nothing was changed`, { fix });
     }
   }
 }
@@ -88,13 +88,13 @@ function openEditor(draft: string, { env }: SecretsContext, stopped: AbortSignal
   });
   stopped.addEventListener('abort', () => program.kill('SIGTERM'));
   return new Promise((resolve, reject) => {
-    program.on('error', (cause) => reject(badInput('sh cannot be started', { cause, mend: 'put it on your PATH' })));
+    program.on('error', (cause) => reject(badInput('sh cannot be started', { cause, fix: 'put it on your PATH' })));
     program.on('exit', (code) => {
       if (stopped.aborted) reject(interrupted('stopped on request; nothing was changed', { touched: false }));
       else if (code === 0) resolve();
       else {
-        const mend = 'export EDITOR=… with an editor that waits, as vi, nano or `code --wait`';
-        reject(badInput(`the editor '${editor}' failed (exit ${code}); nothing was changed`, { mend }));
+        const fix = 'export EDITOR=… with an editor that waits, as vi, nano or `code --wait`';
+        reject(badInput(`the editor '${editor}' failed (exit ${code}); nothing was changed`, { fix }));
       }
     });
   });

@@ -27,10 +27,10 @@ export async function encryptCommand(args: readonly string[], context: SecretsCo
 function refuseMixture(given: Arguments, example: string): void {
   const [file] = given.files;
   if (file !== undefined && (given.in !== undefined || given.key !== undefined)) {
-    throw badInput(`${file} as a whole, or one value with --in and --key: not both`, { mend: `type ${example}` });
+    throw badInput(`${file} as a whole, or one value with --in and --key: not both`, { fix: `type ${example}` });
   }
   if ((given.in === undefined) !== (given.key === undefined)) {
-    throw badInput(given.key === undefined ? '--in wants --key' : '--key wants --in', { mend: `type ${example}` });
+    throw badInput(given.key === undefined ? '--in wants --key' : '--key wants --in', { fix: `type ${example}` });
   }
 }
 
@@ -42,10 +42,10 @@ async function encryptInto(
 ): Promise<string> {
   const bytes = readVarsFile(file);
   if (isAgeFile(bytes)) {
-    throw badInput(`${file} is encrypted as a whole`, { mend: `${context.program} edit ${file}` });
+    throw badInput(`${file} is encrypted as a whole`, { fix: `${context.program} edit ${file}` });
   }
   const path = (key.match(/"[^"]*"|[^."]+/g) ?? []).map((part) => part.replaceAll('"', ''));
-  if (path.length === 0) throw badInput(`--key '${key}' names no var`, { mend: 'write --key keepalived.authPass' });
+  if (path.length === 0) throw badInput(`--key '${key}' names no var`, { fix: 'write --key keepalived.authPass' });
   const text = bytes.toString('utf8');
   // What cannot be written is told before anybody types a secret.
   putAgeValue(text, file, path, 'armored\n');
@@ -56,10 +56,10 @@ async function encryptInto(
 
 async function encryptFile(file: string, recipients: readonly string[], context: SecretsContext): Promise<string> {
   const bytes = readVarsFile(file);
-  if (isAgeFile(bytes)) throw badInput(`${file} is encrypted already`, { mend: `${context.program} edit ${file}` });
+  if (isAgeFile(bytes)) throw badInput(`${file} is encrypted already`, { fix: `${context.program} edit ${file}` });
   const target = `${file}.age`;
   if (existsSync(target)) {
-    throw badInput(`${target} exists`, { mend: `${context.program} edit ${target}` });
+    throw badInput(`${target} exists`, { fix: `${context.program} edit ${target}` });
   }
   const text = bytes.toString('utf8');
   parseVarsText(text, file);
@@ -73,7 +73,7 @@ function readVarsFile(file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
-    throw badInput(`${file} cannot be read`, { cause: error, mend: 'name a file of group_vars' });
+    throw badInput(`${file} cannot be read`, { cause: error, fix: 'name a file of group_vars' });
   }
 }
 
@@ -82,11 +82,11 @@ async function valueOf({ ask, input }: SecretsContext): Promise<Secret<string>> 
   if (ask === undefined) {
     const text = reveal(await input());
     const value = /^[^\n]*\n$/.test(text) ? text.replace(/\r?\n$/, '') : text;
-    if (value === '') throw badInput('standard input is empty', { mend: 'pipe the value in, or run it on a terminal' });
+    if (value === '') throw badInput('standard input is empty', { fix: 'pipe the value in, or run it on a terminal' });
     return secret(value);
   }
   const value = await ask('Value (not shown): ');
-  if (reveal(value) === '') throw badInput('nothing was typed, so nothing was encrypted', { mend: 'run it again' });
+  if (reveal(value) === '') throw badInput('nothing was typed, so nothing was encrypted', { fix: 'run it again' });
   if (reveal(value) === reveal(await ask('Once more: '))) return value;
-  throw badInput('the two are not the same, so nothing was encrypted', { mend: 'run it again' });
+  throw badInput('the two are not the same, so nothing was encrypted', { fix: 'run it again' });
 }

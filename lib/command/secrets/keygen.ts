@@ -25,9 +25,9 @@ export async function keygen(args: readonly string[], context: SecretsContext): 
   } catch (error) {
     const exists = error instanceof Error && 'code' in error && error.code === 'EEXIST';
     if (!exists)
-      throw badInput(`${file} cannot be written`, { cause: error, mend: `name another file: ${example} FILE` });
+      throw badInput(`${file} cannot be written`, { cause: error, fix: `name another file: ${example} FILE` });
     throw badInput(`${file} exists, and is never overwritten`, {
-      mend: `to have a second one: ${example} another-file.txt`,
+      fix: `to have a second one: ${example} another-file.txt`,
     });
   }
   context.say(`The identity is in ${file}: keep a copy in a safe place, what is encrypted for it is lost without it.`);

@@ -72,7 +72,7 @@ async function renewValues(text: string, place: string, { recipients, open }: Re
 async function opened(age: Buffer, place: string, kind: 'value' | 'file', open: Opener): Promise<Secret<string>> {
   const found = await open(age, kind);
   if (found.text !== undefined) return found.text;
-  throw badInput(`${place}  ${found.problem}; nothing was written`, { mend: found.mend });
+  throw badInput(`${place}  ${found.problem}; nothing was written`, { fix: found.fix });
 }
 
 function varsFilesIn(folder: string): readonly string[] {
@@ -83,7 +83,7 @@ function varsFilesIn(folder: string): readonly string[] {
   } catch (error) {
     throw badInput(`the folder ${folder} cannot be read`, {
       cause: error,
-      mend: 'type rekey FOLDER, the one of your vars',
+      fix: 'type rekey FOLDER, the one of your vars',
     });
   }
 }

@@ -16,13 +16,13 @@ const subcommands: Readonly<Record<string, Subcommand>> = { keygen, encrypt: enc
 export async function runSecrets(args: readonly string[], context: SecretsContext): Promise<string> {
   const [name, ...rest] = args;
   const isHelp = (arg: string): boolean => arg === '--help' || arg === '-h';
-  if (name === undefined) throw badInput('which command?', { mend: `type ${context.program} --help` });
+  if (name === undefined) throw badInput('which command?', { fix: `type ${context.program} --help` });
   if (isHelp(name)) return overview(context.program);
   const subcommand = own(subcommands, name);
   if (subcommand === undefined) {
     const known = Object.keys(subcommands);
-    const mend = didYouMean(name, known) ?? `there are ${known.join(', ')}; see ${context.program} --help`;
-    throw badInput(`there is no command '${name}'`, { mend });
+    const fix = didYouMean(name, known) ?? `there are ${known.join(', ')}; see ${context.program} --help`;
+    throw badInput(`there is no command '${name}'`, { fix });
   }
   return rest.some(isHelp) ? (own(helpOf, name) ?? overview)(context.program) : subcommand(rest, context);
 }

@@ -96,7 +96,7 @@ function becomeFailed(context: BecomeContext, why: Why, { out, said }: Heard): K
   const text = redact(known === undefined ? `${out}${said}` : said).trim();
   return new KonvergeError('BecomeFailed', `${context.host}: ${words.message}`, {
     place: { host: context.host },
-    mend: words.mend,
+    fix: words.fix,
     touched: false,
     ...(text === '' ? {} : { said: text }),
   });
@@ -104,10 +104,10 @@ function becomeFailed(context: BecomeContext, why: Why, { out, said }: Heard): K
 
 interface Words {
   readonly message: string;
-  readonly mend: string;
+  readonly fix: string;
 }
 
-const wrongPassword: Words = { message: 'sudo refused the password', mend: 'correct become.password for this host' };
+const wrongPassword: Words = { message: 'sudo refused the password', fix: 'correct become.password for this host' };
 
 const otherwiseRoot = 'log in as root, or install sudo there; doas is not enough';
 
@@ -116,7 +116,7 @@ const sayings: readonly (readonly [RegExp, Words])[] = [
     /a password is required|interactive authentication is required/,
     {
       message: 'sudo wants a password and none is given',
-      mend: 'type -K to be asked for it, set become.password for this host, or allow the user in sudoers with NOPASSWD',
+      fix: 'type -K to be asked for it, set become.password for this host, or allow the user in sudoers with NOPASSWD',
     },
   ],
   [/incorrect (password|authentication)|no password was provided|[Tt]ry again/, wrongPassword],
@@ -124,22 +124,22 @@ const sayings: readonly (readonly [RegExp, Words])[] = [
     /not in the sudoers|not allowed to (execute|run)|may not run|afraid I can't/,
     {
       message: 'sudo does not allow this user to become root',
-      mend: 'log in as root, or give the user a line in sudoers: `USER ALL=(ALL) ALL`',
+      fix: 'log in as root, or give the user a line in sudoers: `USER ALL=(ALL) ALL`',
     },
   ],
   [
     /must have a tty/,
-    { message: 'sudo wants a terminal', mend: 'remove `Defaults requiretty` from sudoers on the host' },
+    { message: 'sudo wants a terminal', fix: 'remove `Defaults requiretty` from sudoers on the host' },
   ],
-  [/sudo.*not found/, { message: 'there is no sudo on the host and the user is not root', mend: otherwiseRoot }],
-  [/^usage: doas|^doas: /m, { message: 'what is called sudo on the host is doas', mend: otherwiseRoot }],
+  [/sudo.*not found/, { message: 'there is no sudo on the host and the user is not root', fix: otherwiseRoot }],
+  [/^usage: doas|^doas: /m, { message: 'what is called sudo on the host is doas', fix: otherwiseRoot }],
 ];
 
 function explain(why: Why, { become, timeoutMs }: BecomeContext): Words {
-  if (why === 'ended') return { message: 'the login ended before it gave a shell', mend: turnedAway };
+  if (why === 'ended') return { message: 'the login ended before it gave a shell', fix: turnedAway };
   const shell = become.method === 'none' ? 'sh' : 'sudo or sh';
-  const mend = 'try by hand: `ssh HOST true`, then `sudo -k; sudo true` there; a ~/.bashrc that asks waits for ever';
-  return { message: `${shell} gave no root shell within ${timeoutMs / 1000} s`, mend };
+  const fix = 'try by hand: `ssh HOST true`, then `sudo -k; sudo true` there; a ~/.bashrc that asks waits for ever';
+  return { message: `${shell} gave no root shell within ${timeoutMs / 1000} s`, fix };
 }
 
 const turnedAway =
@@ -152,7 +152,7 @@ function channelFailure(thrown: unknown, host: string): unknown {
   return unreachable(`${host}: sshd lets us in and opens no session`, {
     place: { host },
     said: thrown.message,
-    mend: 'see MaxSessions in sshd_config on the host (0 forbids sessions), and its log',
+    fix: 'see MaxSessions in sshd_config on the host (0 forbids sessions), and its log',
     touched: false,
     cause: thrown,
   });

@@ -102,6 +102,6 @@ function stream(
 
 function tooMuch(limit: number): KonvergeError {
   return commandFailed(`the command printed more than ${Math.round(limit / 1024 / 1024)} MiB and was stopped`, {
-    mend: 'send the output to a file on the host, or filter it there',
+    fix: 'send the output to a file on the host, or filter it there',
   });
 }

@@ -100,6 +100,6 @@ export function stillAtWork(host: string, orphan: Orphan): KonvergeError {
   return connectionLost(`${host}: the command that was cut off is still at work there (process ${pid})`, {
     place: { host },
     touched: true,
-    mend: `wait until it has ended (ps --ppid ${pid}), then run again`,
+    fix: `wait until it has ended (ps --ppid ${pid}), then run again`,
   });
 }

@@ -122,7 +122,7 @@ function sourceFailed(cause: unknown): KonvergeError {
   const why = cause instanceof Error ? cause.message : String(cause);
   return commandFailed(`what was to be sent could not be read to its end: ${why}`, {
     cause,
-    mend: 'see that nothing writes the file on this machine, then run again',
+    fix: 'see that nothing writes the file on this machine, then run again',
   });
 }
 
@@ -130,6 +130,6 @@ function shellEnded(end: PipeEnd): KonvergeError {
   if (end.code === null && end.signal === null) return connectionLost('the connection broke');
   const how = end.code === null ? `by ${end.signal}` : `with exit code ${end.code}`;
   return connectionLost(`the shell on the host ended ${how}`, {
-    mend: 'see what stopped it there: journalctl -t sshd -t sudo, or the kernel log for out of memory',
+    fix: 'see what stopped it there: journalctl -t sshd -t sudo, or the kernel log for out of memory',
   });
 }

@@ -19,7 +19,7 @@ export async function uploadOf(host: string, localPath: string, remotePath: stri
     throw badInput(`the file to upload cannot be read: ${localPath}`, {
       cause,
       place: { host },
-      mend: 'see that it is there, and yours to read',
+      fix: 'see that it is there, and yours to read',
     });
   });
   const hash = createHash('sha256');
@@ -53,13 +53,13 @@ function notWritten(host: string, remotePath: string, said: string): KonvergeErr
   return commandFailed(`${host}: ${remotePath} could not be written`, {
     place: { host },
     said,
-    mend: 'see the space and the mount there: df -h; findmnt -T',
+    fix: 'see the space and the mount there: df -h; findmnt -T',
   });
 }
 
 function damaged(host: string, remotePath: string): KonvergeError {
   return commandFailed(`${host}: ${remotePath} arrived with another sha256 than it was sent with`, {
     place: { host },
-    mend: 'run again; if it happens again, suspect the disk or the memory of the host',
+    fix: 'run again; if it happens again, suspect the disk or the memory of the host',
   });
 }

@@ -75,7 +75,7 @@ function refuseCircle(jumps: readonly string[], { name, behind = [] }: RouteCont
   const jump = jumps.at(-1) ?? '';
   if (!behind.includes(jump)) return;
   throw badInput(`${name}: the bastions lead in a circle: ${[...behind, jump].join(', ')}`, {
-    mend: 'correct ProxyJump in ssh_config: a bastion that a pattern catches needs `ProxyJump none`',
+    fix: 'correct ProxyJump in ssh_config: a bastion that a pattern catches needs `ProxyJump none`',
   });
 }
 
@@ -143,7 +143,7 @@ function forward(through: SshClient, host: SshHost, { name }: RouteContext): Pro
         unreachable(`${name}: the bastion cannot reach ${host.host} port ${host.port}: ${error.message}`, {
           place: { host: name },
           touched: false,
-          mend: 'see from the bastion that the host is up, and that sshd there allows it: AllowTcpForwarding yes',
+          fix: 'see from the bastion that the host is up, and that sshd there allows it: AllowTcpForwarding yes',
           cause: error,
         }),
       );

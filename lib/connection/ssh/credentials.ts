@@ -57,7 +57,7 @@ function keyCredential({ file, key }: Key & { kind: 'usable' }, username: string
 function unusableKey(key: Key & { kind: 'absent' | 'locked' }): Error {
   return unreachable(key.why, {
     touched: false,
-    mend:
+    fix:
       key.kind === 'locked'
         ? `put it into the agent: ssh-add ${key.file}`
         : 'correct ssh.identity in the inventory, or IdentityFile in ssh_config',

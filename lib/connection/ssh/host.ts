@@ -79,7 +79,7 @@ async function askSsh(words: readonly string[]): Promise<string> {
   throw badInput(missing ? 'there is no ssh on this machine' : `ssh does not accept the settings of ${words.at(-1)}`, {
     ran: words.join(' '),
     said: stderr.trim(),
-    mend: missing ? 'install openssh-client' : 'correct ssh_config(5) or the host’s ssh settings',
+    fix: missing ? 'install openssh-client' : 'correct ssh_config(5) or the host’s ssh settings',
   });
 }
 
@@ -140,7 +140,7 @@ function wayOf(
   const way = readProxyCommand(command)?.ssh;
   if (way !== undefined) return way;
   throw badInput(`${host}: its ProxyCommand is not understood here; only ssh -W %h:%p is`, {
-    mend: 'use ProxyJump in ssh_config, or ssh.jump',
+    fix: 'use ProxyJump in ssh_config, or ssh.jump',
   });
 }
 

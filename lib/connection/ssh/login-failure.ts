@@ -19,8 +19,8 @@ export interface Attempt {
 export function loginFailure(thrown: unknown, attempt: Attempt): KonvergeError {
   if (thrown instanceof KonvergeError) return thrown;
   const { name, host, shown } = attempt;
-  const fail = (message: string, mend: string): KonvergeError =>
-    unreachable(`${name}: ${message}`, { place: { host: name }, mend, touched: false, cause: thrown });
+  const fail = (message: string, fix: string): KonvergeError =>
+    unreachable(`${name}: ${message}`, { place: { host: name }, fix, touched: false, cause: thrown });
   if (shown !== undefined && shown.verdict.kind !== 'known') {
     const refusal = keyRefusal(shown.key, shown.verdict, host);
     if (refusal !== undefined) return fail(...refusal);

@@ -30,7 +30,7 @@ export function recogniseGroups(
   throw badInput(
     `${file}: none of its groups is known as ${missing.join(' or ')}; it has ${own.join(', ') || 'none'}`,
     {
-      mend: [
+      fix: [
         'say which is which, in a file beside hosts.ts that you give to --inventory instead:',
         ...moduleLines(
           file,
@@ -60,7 +60,7 @@ export function namedGroups(
   for (const name of [...named.values()].flat()) {
     if (found.includes(name)) continue;
     const near = didYouMean(name, found);
-    throw badInput(`${file} has no group '${name}'`, { mend: near ?? `its groups are ${found.join(', ')}` });
+    throw badInput(`${file} has no group '${name}'`, { fix: near ?? `its groups are ${found.join(', ')}` });
   }
   return named;
 }

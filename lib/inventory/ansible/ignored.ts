@@ -72,12 +72,12 @@ function notesOf(
   rest: readonly string[],
 ): readonly LocatedNote[] {
   const notes: LocatedNote[] = [];
-  const add = (message: string, lines: Iterable<string> = [], mend?: string): void => {
+  const add = (message: string, lines: Iterable<string> = [], fix?: string): void => {
     const text = [message, ...lines].join('\n      ');
-    notes.push({ origin, path: [], message: text, ...(mend === undefined ? {} : { mend }) });
+    notes.push({ origin, path: [], message: text, ...(fix === undefined ? {} : { fix }) });
   };
-  const mend = 'say them in our words; npx konverge import-kubespray writes them down';
-  if (differing.size > 0) add('these settings have another name here, and another value:', differing, mend);
+  const fix = 'say them in our words; npx konverge import-kubespray writes them down';
+  if (differing.size > 0) add('these settings have another name here, and another value:', differing, fix);
   if (left.size > 0) add('these settings have no counterpart here:', left);
   const names = rest.toSorted();
   const more = names.length > shown ? ` and ${names.length - shown} more` : '';

@@ -37,7 +37,7 @@ export function readIni(text: string, file: string, env: Environment): Outline {
   }
   const known = [...outline.groups.keys()].filter((name) => !spokenOf.has(name));
   for (const [name, problem] of spokenOf)
-    outline.problems.push({ ...problem, mend: didYouMean(name, known) ?? problem.mend ?? '' });
+    outline.problems.push({ ...problem, fix: didYouMean(name, known) ?? problem.fix ?? '' });
   return outline;
 }
 
@@ -60,7 +60,7 @@ function header(
       origin,
       path: [],
       message: `there is no group '${name}'`,
-      mend: `write [${name}] before its vars`,
+      fix: `write [${name}] before its vars`,
     });
   }
   return { group, kind };
@@ -80,7 +80,7 @@ function childLine(
       origin,
       path: [],
       message: `there is no group '${name}'`,
-      mend: `write its section [${name}]`,
+      fix: `write its section [${name}]`,
     });
   }
   groupIn(outline, name, origin);

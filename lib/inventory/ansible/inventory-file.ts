@@ -11,12 +11,12 @@ const asYaml = 'let Ansible write it down: ansible-inventory --inventory IT --li
 export function readInventoryFile(path: string, shown: string): Outline {
   const text = textOf(path, shown);
   const ending = extname(path);
-  if (ending === '.toml') throw badInput(`${shown}: inventories in TOML are not understood here`, { mend: asYaml });
+  if (ending === '.toml') throw badInput(`${shown}: inventories in TOML are not understood here`, { fix: asYaml });
   if (['.yaml', '.yml', '.json'].includes(ending)) return readYaml(text, shown, process.env);
-  if (text.startsWith('#!')) throw badInput(`${shown} is a program, which is not run here`, { mend: asYaml });
+  if (text.startsWith('#!')) throw badInput(`${shown} is a program, which is not run here`, { fix: asYaml });
   if (text.startsWith('$ANSIBLE_VAULT')) {
     throw badInput(`${shown} is encrypted by ansible-vault, which is not understood here`, {
-      mend: 'decrypt it first',
+      fix: 'decrypt it first',
     });
   }
   return readIni(text, shown, process.env);
@@ -25,12 +25,12 @@ export function readInventoryFile(path: string, shown: string): Outline {
 function textOf(path: string, shown: string): string {
   try {
     if (statSync(path).isDirectory()) {
-      throw badInput(`${shown} is a folder`, { mend: 'name the inventory file in it' });
+      throw badInput(`${shown} is a folder`, { fix: 'name the inventory file in it' });
     }
     return readFileSync(path, 'utf8');
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'BadInput') throw cause;
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`${shown} cannot be read: ${why}`, { cause, mend: 'name another file, or let your user read it' });
+    throw badInput(`${shown} cannot be read: ${why}`, { cause, fix: 'name another file, or let your user read it' });
   }
 }

@@ -42,10 +42,10 @@ export function tell(
   to: LocatedProblem[],
   origin: Origin,
   message: string,
-  mend: string,
+  fix: string,
   path: LocatedProblem['path'] = [],
 ): void {
-  to.push({ origin, path, message, mend });
+  to.push({ origin, path, message, fix });
 }
 
 /** Something worth knowing. */
@@ -53,8 +53,8 @@ export function note(
   to: LocatedNote[],
   origin: Origin,
   message: string,
-  mend?: string,
+  fix?: string,
   path: LocatedNote['path'] = [],
 ): void {
-  to.push({ origin, path, message, ...(mend === undefined ? {} : { mend }) });
+  to.push({ origin, path, message, ...(fix === undefined ? {} : { fix }) });
 }

@@ -96,9 +96,9 @@ function argsOf(what: keyof typeof names, { said, notes, problems }: Asked): Ssh
   const args = said(what);
   if (args === undefined) return {};
   const { ssh, refused, ignored, lax } = readSshArgs(args.text);
-  const mend = 'put it into ~/.ssh/config, which is honoured, or use ProxyJump';
+  const fix = 'put it into ~/.ssh/config, which is honoured, or use ProxyJump';
   const tellOf = (message: string): void => note(notes, args.origin, message, undefined, [args.name]);
-  for (const each of refused) tell(problems, args.origin, `'${each}' is not understood here`, mend, [args.name]);
+  for (const each of refused) tell(problems, args.origin, `'${each}' is not understood here`, fix, [args.name]);
   if (ignored.length > 0) tellOf(`not needed, ignored: ${ignored.join(' ')}`);
   if (lax.length > 0) {
     tellOf(`new host keys are accepted and remembered, a changed one is refused all the same: ${lax.join(' ')}`);
@@ -132,8 +132,8 @@ function isLocal({ said, problems }: Asked): boolean {
   if (connection === undefined || /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/.test(connection.text))
     return false;
   if (connection.text === 'local' || connection.text === 'ansible.builtin.local') return true;
-  const mend = 'ssh and local are the ways there are';
-  tell(problems, connection.origin, `'${connection.text}' is not understood here`, mend, [connection.name]);
+  const fix = 'ssh and local are the ways there are';
+  tell(problems, connection.origin, `'${connection.text}' is not understood here`, fix, [connection.name]);
   return false;
 }
 

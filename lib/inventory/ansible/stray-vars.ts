@@ -18,7 +18,7 @@ export function strayVars(
   const kind = basename(folder) === 'host_vars' ? 'host' : 'group';
   const near = stray.length === 1 ? didYouMean(stem(first), names) : undefined;
   const message = `belongs to no ${kind} of this inventory, and is not read: ${stray.join(', ')}`;
-  return [{ origin: { file: display(folder) }, path: [], message, ...(near === undefined ? {} : { mend: near }) }];
+  return [{ origin: { file: display(folder) }, path: [], message, ...(near === undefined ? {} : { fix: near }) }];
 }
 
 const stem = (file: string): string => file.replace(/\.(?:ya?ml|json)$/, '');

@@ -2,7 +2,7 @@ import type { LocatedProblem } from '../located-problem.ts';
 import type { VarTree } from '../tree.ts';
 
 /** Why a value that is needed cannot be taken as it is written: an expression, or encrypted. undefined = it can. */
-export function unreadable(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'mend'> | undefined {
+export function unreadable(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'fix'> | undefined {
   if (tree.kind === 'list') return first(tree.items);
   if (tree.kind === 'map') return first([...tree.entries.values()]);
   const { origin } = tree;
@@ -10,14 +10,14 @@ export function unreadable(tree: VarTree): Pick<LocatedProblem, 'origin' | 'mess
     return {
       origin,
       message: 'is encrypted by ansible-vault, which is not understood here',
-      mend: 'write !env NAME and export NAME=… before the run',
+      fix: 'write !env NAME and export NAME=… before the run',
     };
   }
   if (typeof tree.value !== 'string' || !/\{\{|\{%/.test(tree.value)) return undefined;
   return {
     origin,
     message: 'holds an expression of Jinja, which is not understood here',
-    mend: 'write the value itself; a secret as !env NAME',
+    fix: 'write the value itself; a secret as !env NAME',
   };
 }
 

@@ -28,8 +28,8 @@ export function varsFilesIn(folder: string, options: VarsFilesOptions): VarsFile
       const [first, ...others] = endings.map((ending) => join(folder, `${name}${ending}`)).filter(existsSync);
       if (first === undefined) return new Map();
       for (const other of others) {
-        const mend = statSync(first).isDirectory() ? `move it into ${relative(folder, first)}/` : 'keep one of them';
-        note(notes, { file: display(other) }, `is not read, by Ansible neither, as there is ${display(first)}`, mend);
+        const fix = statSync(first).isDirectory() ? `move it into ${relative(folder, first)}/` : 'keep one of them';
+        note(notes, { file: display(other) }, `is not read, by Ansible neither, as there is ${display(first)}`, fix);
       }
       return new Map(filesAt(first).flatMap((file) => [...readFile(file, options)]));
     },
@@ -51,9 +51,9 @@ function readFile(path: string, { env, display, problems, notes }: VarsFilesOpti
   const text = readFileSync(path, 'utf8');
   const file = display(path);
   if (text.startsWith('$ANSIBLE_VAULT')) {
-    const mend =
+    const fix =
       'ansible-vault decrypt it, or write what is needed of it as name: !env NAME; a file that is not needed: move it away';
-    tell(problems, { file, line: 1 }, 'is encrypted by ansible-vault, which is not understood here', mend);
+    tell(problems, { file, line: 1 }, 'is encrypted by ansible-vault, which is not understood here', fix);
     return new Map();
   }
   const read = readVars(text, file, env, { dialect: 'ansible', notes });

@@ -11,8 +11,8 @@ export function readYaml(text: string, file: string, env: Environment): Outline 
   outline.problems.push(...problems);
   const plugin = tree?.entries.get('plugin');
   if (plugin?.kind === 'leaf') {
-    const mend = `let Ansible ask it and read the answer: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`;
-    tell(outline.problems, plugin.origin, 'is the configuration of an inventory plugin, not an inventory', mend);
+    const fix = `let Ansible ask it and read the answer: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`;
+    tell(outline.problems, plugin.origin, 'is the configuration of an inventory plugin, not an inventory', fix);
     return outline;
   }
   for (const [name, group] of tree?.entries ?? []) readGroup(name, group, outline);

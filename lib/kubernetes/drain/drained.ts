@@ -140,13 +140,13 @@ function notDrained(node: string, { pods, budgets }: NonNullable<NodeLoad>, said
   return refused(`${node} could not be drained: ${left.join(', ')} did not go`, {
     touched: true,
     said: said.trim().split('\n').slice(-20).join('\n'),
-    mend: 'a budget that allows no disruption needs more replicas, or ones that are Ready; a pod that does not end says why in its log. The Node takes new pods again, unless somebody else had cordoned it',
+    fix: 'a budget that allows no disruption needs more replicas, or ones that are Ready; a pod that does not end says why in its log. The Node takes new pods again, unless somebody else had cordoned it',
   });
 }
 
 const wouldBeLost = (node: string, alone: readonly PodView[]) =>
   refused(`${node} has pods that nothing would make anew elsewhere: ${alone.map(nameOf).join(', ')}`, {
-    mend: 'delete them, or give them a Deployment; or allow the drain to delete such pods',
+    fix: 'delete them, or give them a Deployment; or allow the drain to delete such pods',
   });
 
 const nameOf = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>

@@ -33,7 +33,7 @@ const ignorePreflightErrors = z
   .default([])
   .refine((names) => !names.some((name) => name.toLowerCase() === 'all'), {
     error: "'all' would hide what breaks the cluster later",
-    params: { mend: 'name the checks one by one, as kubeadm prints them: [ERROR NumCPU]' },
+    params: { fix: 'name the checks one by one, as kubeadm prints them: [ERROR NumCPU]' },
   })
   .describe('kubeadm preflight checks that are known to be wrong here');
 const timeout = fields.seconds.default(300).describe('seconds that one kubeadm run may take, image pulls included');

@@ -37,7 +37,7 @@ export async function unmounted(host: Writer, others: readonly string[]): Promis
   if (kind === 'foreign') throw wouldBeDeleted(paths);
   throw refused(wouldBe(paths), {
     touched: true,
-    mend: 'a process still uses it (`fuser -vm PATH`), or its server does not answer: end that, unmount it, and run again',
+    fix: 'a process still uses it (`fuser -vm PATH`), or its server does not answer: end that, unmount it, and run again',
   });
 }
 
@@ -48,7 +48,7 @@ foreign | sed 's/^/mounted /'`;
 export const wouldBeDeleted = (paths: readonly string[]): KonvergeError =>
   refused(wouldBe(paths), {
     touched: false,
-    mend: 'no pod has mounted it: unmount it, then run again',
+    fix: 'no pod has mounted it: unmount it, then run again',
   });
 
 const wouldBe = (paths: readonly string[]): string =>

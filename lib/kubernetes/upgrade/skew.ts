@@ -4,7 +4,7 @@ import { type RunningCluster, recordedVersion } from './running.ts';
 /** What is wrong, and what the operator can do about it. */
 export interface Hindrance {
   readonly what: string;
-  readonly mend: string;
+  readonly fix: string;
 }
 
 type Numbers = readonly [major: number, minor: number, patch: number];
@@ -33,7 +33,7 @@ export function skewHindrances(running: RunningCluster, version: string): readon
     return [
       {
         what: 'the cluster has no ConfigMap kube-system/kubeadm-config, without which kubeadm upgrades nothing',
-        mend: 'store it again on a control plane: kubeadm init phase upload-config kubeadm --config FILE',
+        fix: 'store it again on a control plane: kubeadm init phase upload-config kubeadm --config FILE',
       },
     ];
   }
@@ -47,7 +47,7 @@ function wayHindrances(oldest: string, newest: string, version: string): readonl
     return [
       {
         what: `the cluster runs ${newest}, which is newer than ${version}: there is no way back`,
-        mend: `set versions.kubernetes to "${newest}"; what a version before knew is in a backup`,
+        fix: `set versions.kubernetes to "${newest}"; what a version before knew is in a backup`,
       },
     ];
   }
@@ -55,7 +55,7 @@ function wayHindrances(oldest: string, newest: string, version: string): readonl
     return [
       {
         what: `an upgrade from ${oldest} to ${newest} is half done`,
-        mend: `finish it first: set versions.kubernetes to "${newest}" and run this again`,
+        fix: `finish it first: set versions.kubernetes to "${newest}" and run this again`,
       },
     ];
   }
@@ -64,7 +64,7 @@ function wayHindrances(oldest: string, newest: string, version: string): readonl
   return [
     {
       what: `the cluster runs ${oldest}: a minor version cannot be left out on the way to ${version}`,
-      mend: `upgrade to the newest ${major}.${minor + 1} first, then go on from there`,
+      fix: `upgrade to the newest ${major}.${minor + 1} first, then go on from there`,
     },
   ];
 }
@@ -81,7 +81,7 @@ function kubeletHindrances({ nodes }: RunningCluster, oldest: string, version: s
       : [
           {
             what: `kubelets too old for an API server of ${minorOf(version)}: ${named(late)}`,
-            mend: `upgrade the kubelets to ${oldest} first: versions.kubernetes "${oldest}", and run this again`,
+            fix: `upgrade the kubelets to ${oldest} first: versions.kubernetes "${oldest}", and run this again`,
           },
         ]),
     ...(ahead.length === 0
@@ -89,7 +89,7 @@ function kubeletHindrances({ nodes }: RunningCluster, oldest: string, version: s
       : [
           {
             what: `kubelets newer than the oldest API server (${oldest}): ${named(ahead)}`,
-            mend: `a kubelet must not be newer than any API server: install kubelet ${oldest} there first`,
+            fix: `a kubelet must not be newer than any API server: install kubelet ${oldest} there first`,
           },
         ]),
   ];

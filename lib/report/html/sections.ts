@@ -7,12 +7,12 @@ import type { ChangeGroup, Model } from './model.ts';
 export function failures({ failures: all }: Model): Markup | undefined {
   if (all.length === 0) return undefined;
   const cards = all.map((error) => {
-    const { ran, said, mend, place } = error.details;
+    const { ran, said, fix, place } = error.details;
     const script = isScript(ran)
       ? html`<details><summary>script</summary><pre>${printable(ran ?? '').trim()}</pre></details>`
       : undefined;
     return html`<article class="failure"><h3>✖ ${failureLine(error)}</h3><dl>
-${field('command', commandLine(error.details, 'below'))}${field('output', said)}${field('from', place?.at)}${field('fix', mend)}</dl>${script}</article>`;
+${field('command', commandLine(error.details, 'below'))}${field('output', said)}${field('from', place?.at)}${field('fix', fix)}</dl>${script}</article>`;
   });
   return html`<section id="failures"><h2>${count(all.length, 'failure')}</h2>${cards}</section>`;
 }

@@ -31,7 +31,7 @@ export function osOf(text: string): Facts['os'] {
   const version = values.get('VERSION_ID') ?? '';
   // Debian testing and sid, rolling releases: what is tested today is another system tomorrow.
   if (!/^\d/.test(version))
-    throw refused(`this host runs ${name}, a system without a release number`, { mend: supported });
+    throw refused(`this host runs ${name}, a system without a release number`, { fix: supported });
   return {
     family,
     id,
@@ -67,5 +67,5 @@ const families: readonly (readonly [OsFamily, readonly string[]])[] = [
 function familyOf(ids: readonly string[], name: string): OsFamily {
   const found = families.find(([, known]) => ids.some((id) => known.includes(id)))?.[0];
   if (found !== undefined) return found;
-  throw refused(`this host runs ${name}, which is neither of the RHEL nor of the Debian family`, { mend: supported });
+  throw refused(`this host runs ${name}, which is neither of the RHEL nor of the Debian family`, { fix: supported });
 }

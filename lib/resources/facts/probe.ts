@@ -86,7 +86,7 @@ export function parseFacts(out: Buffer, asked: AskedAt): Facts {
 function archOf(machine: string): Arch {
   const arch = (['amd64', 'arm64'] as const).find((each) => machines[each] === machine);
   if (arch === undefined) {
-    throw refused(`this host's processor is ${machine}`, { mend: 'take hosts with x86_64 (amd64) or aarch64 (arm64)' });
+    throw refused(`this host's processor is ${machine}`, { fix: 'take hosts with x86_64 (amd64) or aarch64 (arm64)' });
   }
   return arch;
 }

@@ -19,7 +19,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   const at = absolutePath('absent', path);
   if (at === '/' || (recursive && at.lastIndexOf('/') === 0)) {
     throw badInput(`absent ${path}: a whole top-level folder is never removed`, {
-      mend: 'name what is to go in it',
+      fix: 'name what is to go in it',
     });
   }
   return {
@@ -43,17 +43,17 @@ if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
 const stagesOf = (path: string): Stages => ({
   68: {
     message: `${path} leads to a top-level folder: nothing was removed`,
-    mend: 'remove the link that leads there, or what is in the folder, one by one',
+    fix: 'remove the link that leads there, or what is in the folder, one by one',
     touched: false,
   },
   69: {
     message: `something is mounted at or below ${path}: nothing was removed`,
-    mend: 'unmount it first',
+    fix: 'unmount it first',
     touched: false,
   },
   70: {
     message: `${path} is a directory that cannot be removed as it is`,
-    mend: 'recursive: true removes its contents',
+    fix: 'recursive: true removes its contents',
     touched: false,
   },
   71: { message: `${path} cannot be removed` },

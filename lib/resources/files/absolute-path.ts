@@ -12,12 +12,12 @@ export function absolutePath(kind: string, path: string): string {
   const odd = !clean.startsWith('/') || /[\n\0]/.test(clean) || parts.some((part) => part === '..' || part === '.');
   if (odd)
     throw badInput(`${kind} ${path}: the path must be absolute, without . and .. in it`, {
-      mend: 'write it out from /',
+      fix: 'write it out from /',
     });
   // What a template literal makes of a value that is not there.
   if (parts.some((part) => /^(undefined|null|NaN)$|\[object /.test(part))) {
     throw badInput(`${kind} ${path}: a part of the path was put together from a value that is not there`, {
-      mend: 'see what the path is made of: a var, a field of facts, a match',
+      fix: 'see what the path is made of: a var, a field of facts, a match',
     });
   }
   return clean;

@@ -45,12 +45,12 @@ export function archiveIn(places: Places, dir: string, options: ArchiveOptions):
   checkSource(`archive ${name}`, options);
   if (!/^[A-Za-z0-9][\w.+-]{0,127}$/.test(name)) {
     throw badInput(`archive ${name}: the name must be letters, digits and ._+-, at most 128`, {
-      mend: 'take the name of the program',
+      fix: 'take the name of the program',
     });
   }
   const targets = Object.values(options.members).map((below) => absolutePath('archive', `${at}/${below}`));
   if (targets.length === 0)
-    throw badInput(`archive ${name}: no member is named`, { mend: 'say which files of it are wanted, and where' });
+    throw badInput(`archive ${name}: no member is named`, { fix: 'say which files of it are wanted, and where' });
   const paths = [...new Set(targets)];
   return {
     kind: 'archive',
@@ -125,7 +125,7 @@ const stagesOf = (name: string): Stages => ({
   71: { message: `${name}: the archive cannot be unpacked, nothing was installed`, touched: false },
   72: {
     message: `${name}: the archive lacks a member, nothing was installed`,
-    mend: 'compare the names of the members with those in the archive',
+    fix: 'compare the names of the members with those in the archive',
     touched: false,
   },
   73: { message: `${name}: the installation was not finished`, touched: true },

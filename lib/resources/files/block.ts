@@ -29,7 +29,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   const { name, mode, above } = options;
   if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content)) {
     throw badInput(`block ${path}: ${name}: the name has several lines, or the content holds a marker`, {
-      mend: 'take a short name, and leave the lines # BEGIN and # END to the block',
+      fix: 'take a short name, and leave the lines # BEGIN and # END to the block',
     });
   }
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
@@ -85,7 +85,7 @@ function damaged(state: TextState, name: string): KonvergeError | undefined {
   if (alone === undefined) return undefined;
   const { begin, end } = markersOf(name);
   return refused(`line ${alone + 1} is a marker of the block without its partner`, {
-    mend: `make the lines "${begin}" and "${end}" a pair again, or remove them`,
+    fix: `make the lines "${begin}" and "${end}" a pair again, or remove them`,
   });
 }
 

@@ -23,7 +23,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
   const isSystem = systemFolders.has(at);
   if (isSystem && Object.values(options).some((value) => value !== undefined)) {
     throw badInput(`directory ${path}: this folder is the system's, and so are its owner and mode`, {
-      mend: 'name a folder below it',
+      fix: 'name a folder below it',
     });
   }
   const wish = ownership(options, 0o755);
@@ -62,12 +62,12 @@ ${own(wish, sh`"$p/."`)} || exit 74`;
 const stagesOf = (path: string): Stages => ({
   68: {
     message: `${path} leads to a folder of the system: its owner and mode are left alone`,
-    mend: 'let the link lead to a folder of its own',
+    fix: 'let the link lead to a folder of its own',
     touched: false,
   },
   69: {
     message: `${path} is there and is not a directory`,
-    mend: 'look at what it is; absent() removes it',
+    fix: 'look at what it is; absent() removes it',
     touched: false,
   },
   70: { message: `the directory ${path} cannot be made` },

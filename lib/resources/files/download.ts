@@ -65,7 +65,7 @@ ${ownLabel(sh`"$p"`)}
 sync "$d" || :`;
 
 const stagesOf = (path: string): Stages => ({
-  69: { message: `${path} is not a regular file`, mend: 'look at what it is; absent() removes it', touched: false },
+  69: { message: `${path} is not a regular file`, fix: 'look at what it is; absent() removes it', touched: false },
   70: { message: `the folder ${folderOf(path)} cannot be made` },
   71: { message: `${path} cannot be put in place; it is as it was`, touched: false },
 });

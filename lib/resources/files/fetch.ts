@@ -17,15 +17,15 @@ export const fetchTimeout = 3600;
 
 /** @throws BadInput unless there is at least one http(s) URL and a full sha256 */
 export function checkSource(what: string, { urls, sha256 }: Source): void {
-  if (urls.length === 0) throw badInput(`${what}: no url is given`, { mend: 'give one at least' });
+  if (urls.length === 0) throw badInput(`${what}: no url is given`, { fix: 'give one at least' });
   const odd = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
   if (odd !== undefined)
     throw badInput(`${what}: ${JSON.stringify(odd)} is not an http or https URL`, {
-      mend: 'write all of it, with http:// or https://',
+      fix: 'write all of it, with http:// or https://',
     });
   if (!isSha256(sha256)) {
     throw badInput(`${what}: ${JSON.stringify(sha256)} is not a sha256 (64 lower-case hex digits)`, {
-      mend: 'take it from where the file is published',
+      fix: 'take it from where the file is published',
     });
   }
 }
@@ -75,11 +75,11 @@ fetch() {
 fetch ${urls}`;
 
 export const fetchStages = (what: string): Stages => ({
-  80: { message: `${what}: the host has neither curl nor wget`, mend: 'install curl on the host', touched: false },
-  81: { message: `${what}: no space left for it`, mend: 'free space on that file system (df -h), then run again' },
+  80: { message: `${what}: the host has neither curl nor wget`, fix: 'install curl on the host', touched: false },
+  81: { message: `${what}: no space left for it`, fix: 'free space on that file system (df -h), then run again' },
   82: {
     message: `${what}: no source gave the wished file`,
-    mend: 'check version, url and sha256 of each source; open the url from the host with curl -v',
+    fix: 'check version, url and sha256 of each source; open the url from the host with curl -v',
     touched: false,
   },
   83: { message: `${what}: it cannot be written on the host`, touched: false },

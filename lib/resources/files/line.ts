@@ -28,7 +28,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
   const wished = options.line;
   if (/[\r\n\0]/.test(wished))
     throw badInput(`line ${path}: ${JSON.stringify(wished)} is not one line`, {
-      mend: 'for several lines there is block',
+      fix: 'for several lines there is block',
     });
   return {
     ...edited('line', path, wished, { edit: (before) => withLine(before, asBytes(wished), options) }),

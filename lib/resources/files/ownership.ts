@@ -39,8 +39,8 @@ const forgotten = new Set([
 
 function checkedMode(mode: number): number {
   if (!forgotten.has(mode) && Number.isInteger(mode) && mode >= 0 && mode <= 0o7777) return mode;
-  const mend = `write it in octal: 0o${String(mode).replace(/^0o?/, '')}`;
-  throw badInput(`mode ${mode} is no mode of a file`, { mend });
+  const fix = `write it in octal: 0o${String(mode).replace(/^0o?/, '')}`;
+  throw badInput(`mode ${mode} is no mode of a file`, { fix });
 }
 
 /** `0644`, for people */

@@ -15,7 +15,7 @@ import { look, type PathState, parseLook, typeChange } from './path-state.ts';
 export function symlink(path: string, target: string): Resource<PathState> {
   const at = absolutePath('symlink', path);
   if (target === '' || /[\n\0]/.test(target))
-    throw badInput(`symlink ${path}: odd target ${JSON.stringify(target)}`, { mend: 'name one path' });
+    throw badInput(`symlink ${path}: odd target ${JSON.stringify(target)}`, { fix: 'name one path' });
   return {
     kind: 'symlink',
     id: path,
@@ -40,7 +40,7 @@ ln -s -- ${target} "$t" && mv -fT "$t" "$p" || exit 71`;
 }
 
 const stagesOf = (path: string): Stages => ({
-  69: { message: `${path} is a directory`, mend: 'absent() with recursive removes it', touched: false },
+  69: { message: `${path} is a directory`, fix: 'absent() with recursive removes it', touched: false },
   70: { message: `the folder ${folderOf(path)} cannot be made` },
   71: { message: `the link ${path} cannot be made`, touched: false },
 });

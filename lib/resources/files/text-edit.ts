@@ -75,10 +75,10 @@ export async function applyEdit(host: Writer, path: string, wish: Edit, state: T
   const content = edited(before, wish);
   if (state.type === 'file') return atomicRewrite(host, path, { content, before, mode: wish.mode });
   if (state.type !== 'absent') {
-    throw refused(`${path} is a ${typeInWords(state)}`, { mend: 'name the file itself, or put a regular file there' });
+    throw refused(`${path} is a ${typeInWords(state)}`, { fix: 'name the file itself, or put a regular file there' });
   }
   if (wish.create === undefined) {
-    throw refused(`${path} does not exist`, { mend: 'install what brings it first, or make it with file()' });
+    throw refused(`${path} does not exist`, { fix: 'install what brings it first, or make it with file()' });
   }
   return atomicWrite(host, path, { content, mode: wish.create, owner: 'root', group: 'root' });
 }

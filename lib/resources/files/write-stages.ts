@@ -6,13 +6,13 @@ import { folderOf } from './absolute-path.ts';
 export function writeStages(path: string, validate?: Script): Stages {
   const intact = { touched: false };
   return {
-    69: { message: `${path} is not a regular file`, mend: 'look at what it is; absent() removes it', ...intact },
+    69: { message: `${path} is not a regular file`, fix: 'look at what it is; absent() removes it', ...intact },
     70: { message: `the folder ${folderOf(path)} cannot be made` },
     71: { message: `the new content cannot be written beside ${path}, the file is as it was`, ...intact },
-    72: { message: `the content for ${path} arrived incomplete, the file is as it was`, mend: 'run again', ...intact },
+    72: { message: `the content for ${path} arrived incomplete, the file is as it was`, fix: 'run again', ...intact },
     73: {
       message: `validation failed, ${path} is as it was`,
-      mend: 'fix the template or its vars and run again',
+      fix: 'fix the template or its vars and run again',
       ...(validate === undefined ? {} : { ran: validate.text.trim() }),
       ...intact,
     },
@@ -20,6 +20,6 @@ export function writeStages(path: string, validate?: Script): Stages {
     75: { message: `the old ${path} cannot be backed up, the file is as it was`, ...intact },
     76: { message: `the new ${path} cannot take the place of the old one, the file is as it was`, ...intact },
     77: { message: `${path} is a mount point and writing it in place failed: it may be incomplete`, touched: true },
-    78: { message: `${path} was altered by something else meanwhile and is left alone`, mend: 'run again', ...intact },
+    78: { message: `${path} was altered by something else meanwhile and is left alone`, fix: 'run again', ...intact },
   };
 }

@@ -22,7 +22,7 @@ export function* manifestDocuments(text: string): Generator<unknown, void> {
     const documents = load(part, line);
     if (part.includes('&') && isEndless(documents)) {
       throw badInput(`the manifest's aliases (*name) stand for themselves or for far too much, from line ${line} on`, {
-        mend: 'write out what they stand for',
+        fix: 'write out what they stand for',
       });
     }
     yield* documents;
@@ -43,7 +43,7 @@ function load(text: string, firstLine: number): readonly unknown[] {
     // Not as its cause: that quotes the text, and a manifest may hold Secrets.
     const { reason, mark } = complaint.parse(error);
     throw badInput(`the manifest is no YAML: ${reason}, at line ${firstLine + mark.line}`, {
-      mend: 'correct it there',
+      fix: 'correct it there',
     });
   }
 }

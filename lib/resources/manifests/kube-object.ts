@@ -37,7 +37,7 @@ export function kubeObjects(documents: string | readonly unknown[]): readonly Ku
     if (one.success) return one.data;
     throw badInput(`not a Kubernetes object: ${z.prettifyError(one.error)}`, {
       said: JSON.stringify(document).slice(0, 300),
-      mend: 'give it apiVersion, kind and metadata.name',
+      fix: 'give it apiVersion, kind and metadata.name',
     });
   });
 }

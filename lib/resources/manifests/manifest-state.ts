@@ -119,7 +119,7 @@ function valueOf(json: string): unknown {
     return JSON.parse(json);
   } catch {
     throw probeFailed(`what kubectl printed (${json.length} characters) is no JSON`, {
-      mend: 'run `kubectl get nodes -o json` on the host: does something else print there, as a wrapper or a plugin?',
+      fix: 'run `kubectl get nodes -o json` on the host: does something else print there, as a wrapper or a plugin?',
     });
   }
 }

@@ -27,10 +27,10 @@ export function manifest(
 ): Resource<ManifestState> {
   const objects = kubeObjects(documents).map(toApply);
   if (objects.length === 0)
-    throw badInput(`manifest ${id}: it holds no object`, { mend: 'see what its documents are made from' });
+    throw badInput(`manifest ${id}: it holds no object`, { fix: 'see what its documents are made from' });
   const titles = objects.map(titleOf);
   const twice = titles.find((title, i) => titles.indexOf(title) !== i && isTwin(objects, i, titles.indexOf(title)));
-  if (twice !== undefined) throw badInput(`manifest ${id}: it holds ${twice} twice`, { mend: 'take one of them out' });
+  if (twice !== undefined) throw badInput(`manifest ${id}: it holds ${twice} twice`, { fix: 'take one of them out' });
   const pending = (state: ManifestState): readonly KubeObject[] =>
     objects.filter((object) => changesOf(object, state, owned).length > 0);
   return {

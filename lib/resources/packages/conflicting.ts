@@ -16,7 +16,7 @@ export function noConflictingPackages(names: readonly string[], why: string): Re
       const found = installedOf(all, state).map(({ name, version }) => `${name} ${version}`);
       if (found.length === 0) return undefined;
       return refused(`installed on this host: ${found.join(', ')}; ${why}`, {
-        mend: `move what uses it away, then remove the package (dnf remove, apt-get purge), or leave this host out`,
+        fix: `move what uses it away, then remove the package (dnf remove, apt-get purge), or leave this host out`,
       });
     },
   });

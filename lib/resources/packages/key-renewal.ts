@@ -156,7 +156,7 @@ function otherFingerprint(
     `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has another fingerprint; the installed key was kept`,
     {
       said: `installed: ${fingerprintsOf(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
-      mend: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
+      fix: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
     },
   );
 }
@@ -165,13 +165,13 @@ function notExtended(name: string, layout: Layout, installed: readonly PublicKey
   const expired = `repository ${name}: its key ${fingerprintsOf(installed).join(', ')} ${describeExpiry(installed, state.now)}`;
   const url = renewalUrl(layout);
   if (url === undefined) {
-    return refused(expired, { mend: "get the extended key from the publisher, and update the key's text or sha256" });
+    return refused(expired, { fix: "get the extended key from the publisher, and update the key's text or sha256" });
   }
   if (readKeys(state.offered).length > 0) {
-    return refused(`${expired}, and the copy at ${url} has expired too`, { mend: expiredKeyFix });
+    return refused(`${expired}, and the copy at ${url} has expired too`, { fix: expiredKeyFix });
   }
   return refused(`${expired}, and ${url} did not return a key`, {
     said: state.offered.toString('utf8', 0, 300).trim(),
-    mend: `open ${url} from the host with curl -v, or ${expiredKeyFix}`,
+    fix: `open ${url} from the host with curl -v, or ${expiredKeyFix}`,
   });
 }

@@ -17,18 +17,18 @@ echo "$manager"`;
 export function managerOf(word: string | undefined): PackageManager {
   if (word === 'apt' || word === 'dnf') return word;
   throw refused('this host has neither apt-get nor dnf', {
-    mend: 'take a host of the Debian or of the RHEL family (dnf must be installed, microdnf is not enough)',
+    fix: 'take a host of the Debian or of the RHEL family (dnf must be installed, microdnf is not enough)',
   });
 }
 
 /** What dpkg and RPM allow in a name, and nothing that dpkg-query or dnf would take as a pattern. */
 export function packageNames(names: string | readonly string[]): readonly string[] {
   const list = typeof names === 'string' ? [names] : names;
-  if (list.length === 0) throw badInput('no package is named', { mend: 'name one at least' });
+  if (list.length === 0) throw badInput('no package is named', { fix: 'name one at least' });
   for (const name of list) {
     if (!/^[A-Za-z0-9][A-Za-z0-9+._-]*$/.test(name))
       throw badInput(`not the name of a package: '${name}'`, {
-        mend: 'write the name alone; a version goes into the option version',
+        fix: 'write the name alone; a version goes into the option version',
       });
   }
   return [...new Set(list)];

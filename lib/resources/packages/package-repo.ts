@@ -39,7 +39,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
     const layout = layouts[manager];
     if (layout !== undefined) return layout;
     throw refused(`package repository ${name}: this host has ${manager}, and nothing is said for it`, {
-      mend: `describe the repository under \`${manager === 'apt' ? 'deb' : 'rpm'}\``,
+      fix: `describe the repository under \`${manager === 'apt' ? 'deb' : 'rpm'}\``,
     });
   };
   const renewal = ({ manager, key, expiry }: PackageRepoState): Renewal =>
@@ -74,11 +74,11 @@ const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
     throw badInput(`not the name of a package repository: '${name}'`, {
-      mend: 'use letters, digits and ._-',
+      fix: 'use letters, digits and ._-',
     });
   if (deb === undefined && rpm === undefined)
     throw badInput(`package repository ${name}: neither deb nor rpm is given`, {
-      mend: 'say where packages are, for one family at least',
+      fix: 'say where packages are, for one family at least',
     });
   for (const each of [deb, rpm]) if (each !== undefined) checkKey(name, each.key);
 }

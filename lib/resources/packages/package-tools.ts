@@ -71,7 +71,7 @@ export async function runTools(host: Writer, script: Script, options: WriteOptio
 
 const busy = (holding: string): KonvergeError =>
   timedOut(`waited ${patience / 60} minutes in vain to run ${holding}`, {
-    mend: 'let that process end (or end it, when it hangs), then run again',
+    fix: 'let that process end (or end it, when it hangs), then run again',
   });
 
 /** The same host, every script of which may say `tool` and `fail`. */

@@ -18,7 +18,7 @@ export function meetsPin(version: string, pin: string): boolean {
 export function checkPin(pin: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9.+~^_:-]*$/.test(pin))
     throw badInput(`not the version of a package: '${pin}'`, {
-      mend: 'write it as the package manager prints it, such as 1.29.6-1.1',
+      fix: 'write it as the package manager prints it, such as 1.29.6-1.1',
     });
 }
 

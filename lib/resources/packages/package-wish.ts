@@ -22,7 +22,7 @@ export function packageMissing(
   return new KonvergeError('PackageMissing', `no package repository of this host has ${wished}: ${instead}`, {
     touched: false,
     ...(said === '' ? {} : { said }),
-    mend: unknown
+    fix: unknown
       ? `configure the repository that carries ${name} (packageRepo), and check that the host reaches it`
       : `wish for one of these versions, or configure the repository that carries ${wished}`,
   });

@@ -88,7 +88,7 @@ function downgrade(names: readonly string[], wish: PackageWish, state: PackageSt
     const installed = packageNamed(state, name, false);
     if (installed === undefined || !installed.newer || meetsPin(installed.version, version)) continue;
     return refused(`${name} ${installed.version} is installed, which is newer than the wished ${version}`, {
-      mend: `wish for ${installed.version}, or set allowDowngrade where this package is wished for`,
+      fix: `wish for ${installed.version}, or set allowDowngrade where this package is wished for`,
     });
   }
   return undefined;

@@ -101,27 +101,27 @@ function stagesOf(name: string, layout: Layout): Stages {
     70: { message: `repository ${name}: /var/lib/konverge cannot be written`, ...intact },
     71: {
       message: `repository ${name}: the host has neither curl nor wget`,
-      mend: 'install curl on the host',
+      fix: 'install curl on the host',
       ...intact,
     },
     72: {
       message: `repository ${name}: its key cannot be fetched from ${from}`,
-      mend: `open ${from} from the host with curl -v`,
+      fix: `open ${from} from the host with curl -v`,
       ...intact,
     },
     73: {
       message: `repository ${name}: the key at ${from} is not the wished one`,
-      mend: 'compare with what the publisher says; if the key was renewed, put its sha256 into the vars',
+      fix: 'compare with what the publisher says; if the key was renewed, put its sha256 into the vars',
       ...intact,
     },
     74: {
       message: `repository ${name}: what ${from} answers is a web page, not a key`,
-      mend: 'correct the url',
+      fix: 'correct the url',
       ...intact,
     },
     76: {
       message: `repository ${name}: ${layout.path} or ${layout.keyPath} cannot be written`,
-      mend: 'both must be files, or nothing, on a file system that can be written: move away what else is there',
+      fix: 'both must be files, or nothing, on a file system that can be written: move away what else is there',
       touched: true,
     },
     ...unread(name, layout),
@@ -132,17 +132,17 @@ function stagesOf(name: string, layout: Layout): Stages {
 const unread = (name: string, { manager }: Layout): Stages => ({
   75: {
     message: `repository ${name} cannot be read, or its signature is not good; nothing was configured`,
-    mend: `check the address (it must hold ${manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml'}) and that the key is the one it is signed with`,
+    fix: `check the address (it must hold ${manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml'}) and that the key is the one it is signed with`,
     touched: false,
   },
   77: {
     message: `repository ${name} is signed in a way that this host's apt no longer accepts; nothing was configured`,
-    mend: mendOfOutdated,
+    fix: mendOfOutdated,
     touched: false,
   },
   78: {
     message: `repository ${name}: its key has expired; nothing was configured`,
-    mend: expiredKeyFix,
+    fix: expiredKeyFix,
     touched: false,
   },
 });

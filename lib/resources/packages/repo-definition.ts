@@ -33,7 +33,7 @@ function aptLayout(name: string, repository: AptRepository): Layout {
   if (flat === components.length > 0) {
     throw badInput(
       `package repository ${name}: a suite that ends in '/' has no components, any other has some (sources.list(5))`,
-      { mend: 'give components, such as main, or end the suite in /' },
+      { fix: 'give components, such as main, or end the suite in /' },
     );
   }
   oneLine(name, uri, suite, ...components);
@@ -104,5 +104,5 @@ const text = (rows: readonly string[]): string => `${rows.join('\n')}\n`;
 function oneLine(name: string, ...values: readonly string[]): void {
   const odd = values.find((value) => value === '' || /\s/.test(value));
   if (odd !== undefined)
-    throw badInput(`package repository ${name}: '${odd}' is empty or has blanks in it`, { mend: 'write one word' });
+    throw badInput(`package repository ${name}: '${odd}' is empty or has blanks in it`, { fix: 'write one word' });
 }

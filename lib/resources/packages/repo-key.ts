@@ -11,17 +11,17 @@ export function checkKey(name: string, key: RepositoryKey): void {
   if ('text' in key) {
     if (key.text.includes('-----BEGIN PGP PUBLIC KEY BLOCK-----')) return;
     throw badInput(`package repository ${name}: the text is no armored OpenPGP key`, {
-      mend: 'give what gpg --armor --export prints',
+      fix: 'give what gpg --armor --export prints',
     });
   }
   if (!/^(?:https?|file):\/\/\S+$/.test(key.url)) {
     throw badInput(`package repository ${name}: '${key.url}' is no http, https or file URL of a key`, {
-      mend: 'write all of it, with its https://',
+      fix: 'write all of it, with its https://',
     });
   }
   if (key.sha256 !== undefined && !isSha256(key.sha256)) {
     throw badInput(`package repository ${name}: '${key.sha256}' is not a sha256 (64 lower-case hex digits)`, {
-      mend: 'take that of the key file: sha256sum',
+      fix: 'take that of the key file: sha256sum',
     });
   }
 }

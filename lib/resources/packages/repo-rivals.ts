@@ -44,6 +44,6 @@ export function rivalry(what: string, answer: string): KonvergeError | undefined
   const why = said === '' ? 'dnf takes only one of them' : 'apt can then read no list at all';
   return refused(`${what} is described in ${named} too, otherwise than here: ${why}`, {
     ...(said === '' ? {} : { said }),
-    mend: `take it out of ${named} (konverge brings a description of its own), then run again`,
+    fix: `take it out of ${named} (konverge brings a description of its own), then run again`,
   });
 }

@@ -10,7 +10,7 @@ export function toolFailed(title: string, said: string): KonvergeError {
   return commandFailed(title, {
     ran,
     said,
-    mend: mendFor(said) ?? `run \`${ran}\` on the host, correct what it reports, then run again`,
+    fix: mendFor(said) ?? `run \`${ran}\` on the host, correct what it reports, then run again`,
   });
 }
 

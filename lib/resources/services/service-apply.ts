@@ -41,7 +41,7 @@ export async function applyService(host: Writer, work: ServiceWork): Promise<voi
     command: `systemctl: ${work.unit}`,
     ran: script.text,
     said: said.join('\n').trim(),
-    mend: mendFor(work),
+    fix: mendFor(work),
     touched: true,
   });
 }

@@ -23,7 +23,7 @@ export function basesOf(unit: string, resources: readonly AnyResource[] = []): B
     const { evidence } = resource;
     if (evidence !== undefined) return { resource, evidence };
     throw badInput(`service ${unit} cannot depend on ${resource.kind} ${resource.id}: it leaves nothing to compare`, {
-      mend: 'name the file, unit or package that the service reads',
+      fix: 'name the file, unit or package that the service reads',
     });
   });
   const hash = createHash('sha256');

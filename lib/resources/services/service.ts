@@ -51,11 +51,11 @@ export function service(unit: string, wish: ServiceWish): Resource<ServiceState>
 function checkWish(unit: string, wish: ServiceWish): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`not the name of a systemd unit: ${unit}`, {
-      mend: 'write it as in containerd.service',
+      fix: 'write it as in containerd.service',
     });
   if (wish.masked === true && (wish.enabled === true || wish.running === true)) {
     throw badInput(`service ${unit}: a masked unit can be neither enabled nor running`, {
-      mend: 'leave masked out, or the other',
+      fix: 'leave masked out, or the other',
     });
   }
 }
@@ -80,7 +80,7 @@ const keptAtBoot = (unit: string, { madeFrom }: ServiceState, { enabled }: Servi
   enabled !== false || madeFrom === undefined
     ? undefined
     : refused(`${unit} starts at boot by ${madeFrom}, which systemctl cannot disable`, {
-        mend: `take it out of ${madeFrom}, or mask it (masked: true)`,
+        fix: `take it out of ${madeFrom}, or mask it (masked: true)`,
       });
 
 function enabling(state: ServiceState, { enabled }: ServiceWish): boolean | undefined {

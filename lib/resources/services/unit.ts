@@ -54,10 +54,10 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
 function checkName(name: string, dropIn: string | undefined): void {
   const types = 'service|socket|timer|mount|automount|path|slice|target|swap';
   if (!new RegExp(`^[A-Za-z0-9][A-Za-z0-9:_.@\\\\-]*\\.(${types})$`).test(name)) {
-    throw badInput(`not the full name of a systemd unit: ${name}`, { mend: 'write it as in containerd.service' });
+    throw badInput(`not the full name of a systemd unit: ${name}`, { fix: 'write it as in containerd.service' });
   }
   if (dropIn !== undefined && !/^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(dropIn)) {
-    throw badInput(`not the name of a drop-in: ${dropIn}`, { mend: 'write it as in limits, without .conf' });
+    throw badInput(`not the name of a drop-in: ${dropIn}`, { fix: 'write it as in limits, without .conf' });
   }
 }
 
@@ -95,7 +95,7 @@ async function makeKnown(host: Writer, name: string, path: string, isNew: boolea
   if (!/^LoadState=(bad-setting|error)$/m.test(said)) return;
   throw commandFailed(`systemd cannot load ${name}`, {
     said: said.trim(),
-    mend: `correct ${path}; systemd-analyze verify ${name} on the host names the line`,
+    fix: `correct ${path}; systemd-analyze verify ${name} on the host names the line`,
     touched: true,
   });
 }
@@ -106,6 +106,6 @@ export const unmask = (name: string): Script =>
 
 const maskedByPackage = (name: string): Error =>
   refused(`${name} is masked by the package that brings it`, {
-    mend: `that package wants another unit to be used (systemctl cat ${name} on the host): name that one`,
+    fix: `that package wants another unit to be used (systemctl cat ${name} on the host): name that one`,
     touched: true,
   });

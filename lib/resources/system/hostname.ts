@@ -18,7 +18,7 @@ export interface HostnameState {
 export function hostname(name: string): Resource<HostnameState> {
   const label = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
   if (name.length > 64 || !new RegExp(`^${label}(\\.${label})*$`).test(name)) {
-    throw badInput(`not a host name: ${name}`, { mend: "use lower case letters, digits and '-', at most 64" });
+    throw badInput(`not a host name: ${name}`, { fix: "use lower case letters, digits and '-', at most 64" });
   }
   return {
     kind: 'hostname',

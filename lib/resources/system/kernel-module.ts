@@ -22,7 +22,7 @@ export interface KernelModuleState {
 
 function checkName(name: string): void {
   if (kernelModuleName.safeParse(name).success) return;
-  throw badInput(`not the name of a kernel module: ${name}`, { mend: 'write it as in br_netfilter' });
+  throw badInput(`not the name of a kernel module: ${name}`, { fix: 'write it as in br_netfilter' });
 }
 
 /**
@@ -126,7 +126,7 @@ exit 0`;
 function barredBy(bar: string): KonvergeError {
   const path = bar.slice(0, bar.indexOf(':'));
   return refused(`${path} keeps a kernel module from being loaded: ${bar.slice(path.length + 1).trim()}`, {
-    mend: `take that line out of ${path} (guides to hardening put it there); containers need the module`,
+    fix: `take that line out of ${path} (guides to hardening put it there); containers need the module`,
   });
 }
 
@@ -142,7 +142,7 @@ done`;
     command: `modprobe ${names.join(' ')}`,
     ran: script.text.trim(),
     said: result.stderr.toString().trim(),
-    mend:
+    fix:
       'in a container: load them on the machine that it runs on; ' +
       'else install what holds them for the running kernel (kernel-modules-extra, linux-image) or reboot into an installed kernel',
     touched: true,

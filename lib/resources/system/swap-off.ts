@@ -131,7 +131,7 @@ done`;
   throw commandFailed('swap cannot be turned off', {
     ran: `swapoff ${active.join(' ')}`,
     said: result.stderr.toString().trim(),
-    mend:
+    fix:
       'free memory and run again; in a container /proc/swaps is that of the machine: run swapoff -a there, ' +
       'or let kubelet live with it (failSwapOn: false)',
     touched: true,

@@ -67,7 +67,7 @@ function misfit({ key, value, word, said }: Answer): readonly string[] {
 
 const notTaken = (wrong: readonly string[]): KonvergeError =>
   commandFailed(`the kernel does not take ${wrong.join('; ')}`, {
-    mend: 'write a value that this kernel takes: its documentation (admin-guide/sysctl, networking/ip-sysctl) has them',
+    fix: 'write a value that this kernel takes: its documentation (admin-guide/sysctl, networking/ip-sysctl) has them',
     touched: true,
   });
 

@@ -51,11 +51,11 @@ export function sysctlWishes(values: SysctlValues): readonly SysctlWish[] {
   const wishes = Object.entries(values).map(([name, value]) => {
     if (!/^[a-z0-9_]+([./][A-Za-z0-9_-]+)+$/.test(name))
       throw badInput(`not the name of a kernel parameter: ${name}`, {
-        mend: 'write it as in net.ipv4.ip_forward',
+        fix: 'write it as in net.ipv4.ip_forward',
       });
     const key = sysctlKey(name);
     const other = spelt.get(key);
-    if (other !== undefined) throw badInput(`sysctl ${other} and ${name} are one parameter`, { mend: leaveOneOut });
+    if (other !== undefined) throw badInput(`sysctl ${other} and ${name} are one parameter`, { fix: leaveOneOut });
     spelt.set(key, name);
     return { key, value: checkedValue(name, value), path: swapped(key) };
   });
@@ -63,7 +63,7 @@ export function sysctlWishes(values: SysctlValues): readonly SysctlWish[] {
     keys.every((key) => wishes.some((each) => each.key === key && each.value !== '0')),
   );
   if (pair !== undefined)
-    throw badInput(`sysctl ${pair.join(' and ')}: each sets the other one to 0`, { mend: leaveOneOut });
+    throw badInput(`sysctl ${pair.join(' and ')}: each sets the other one to 0`, { fix: leaveOneOut });
   const isFirst = ({ key }: SysctlWish): boolean => resetters.has(key);
   return [...wishes.filter(isFirst), ...wishes.filter((each) => !isFirst(each))];
 }
@@ -83,7 +83,7 @@ const isNumeric = (token: string): boolean =>
 
 function checkedValue(key: string, raw: string | number): string {
   const value = tokens(String(raw));
-  const complain = (why: string, mend: string): KonvergeError => badInput(`sysctl ${key} = ${raw}: ${why}`, { mend });
+  const complain = (why: string, fix: string): KonvergeError => badInput(`sysctl ${key} = ${raw}: ${why}`, { fix });
   if (value === '') throw complain('there is no value', 'give it one, or leave it out');
   if (typeof raw === 'number' && !Number.isSafeInteger(raw))
     throw complain('it is no longer exact', 'write it in quotes');

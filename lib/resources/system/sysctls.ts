@@ -42,7 +42,7 @@ export interface SysctlState {
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`not the name of a sysctl.d file: ${name}`, {
-      mend: 'write it as in 90-mine.conf',
+      fix: 'write it as in 90-mine.conf',
     });
   const wishes = sysctlWishes(values);
   const itself = file(`/etc/sysctl.d/${name}`, { content: sysctlText(wishes) });
@@ -123,7 +123,7 @@ function keepsNothing(live: SysctlState['live']): KonvergeError | undefined {
   const [key] = [...live].flatMap(([name, { writeOnly }]) => (writeOnly ? [name] : []));
   if (key === undefined) return undefined;
   return refused(`sysctl ${key} keeps no value: writing to it sets something going, once`, {
-    mend: `leave it out; where it is needed, \`sysctl -w ${key}=1\` by hand does it`,
+    fix: `leave it out; where it is needed, \`sysctl -w ${key}=1\` by hand does it`,
   });
 }
 

@@ -19,10 +19,10 @@ export interface TimezoneState {
 export function timezone(name: string): Resource<TimezoneState> {
   if (!/^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/.test(name))
     throw badInput(`not the name of a time zone: ${name}`, {
-      mend: 'write it as in Europe/Berlin',
+      fix: 'write it as in Europe/Berlin',
     });
   const right = rightSpelling(name);
-  if (right !== undefined) throw badInput(`there is no time zone ${name}`, { mend: `it is spelt ${right}` });
+  if (right !== undefined) throw badInput(`there is no time zone ${name}`, { fix: `it is spelt ${right}` });
   return {
     kind: 'timezone',
     id: name,
@@ -75,7 +75,7 @@ ln -sfn ${`..${zone}`} /etc/.localtime.konverge && mv -fT /etc/.localtime.konver
 const stagesOf = (name: string, zone: string): Stages => ({
   66: {
     message: `the host does not know the time zone ${name}: there is no ${zone}`,
-    mend: 'install tzdata, or correct the name: capitals count (timedatectl list-timezones)',
+    fix: 'install tzdata, or correct the name: capitals count (timedatectl list-timezones)',
     touched: false,
   },
   71: { message: '/etc/localtime cannot be replaced by a link; it is as it was', touched: false },

@@ -81,8 +81,8 @@ describe('one mistake, one problem', () => {
       "hosts.ini:2:1  2001:db8::1 is an address, which would become the machine's host name",
       named,
     ],
-  ])('%s', async (_, lines, problem, mend) => {
-    expect(await told(lines)).toEqual([problem, mend]);
+  ])('%s', async (_, lines, problem, fix) => {
+    expect(await told(lines)).toEqual([problem, fix]);
   });
 });
 

@@ -173,7 +173,7 @@ describe('groups', () => {
     expect(error).toMatchObject({
       code: 'BadInput',
       message: 'inventory: none of its groups is known as controlPlane; it has masters, kube_node, etcd',
-      details: { mend: expect.stringContaining("groups: { controlPlane: 'ITS_NAME', workers: 'kube_node' }") },
+      details: { fix: expect.stringContaining("groups: { controlPlane: 'ITS_NAME', workers: 'kube_node' }") },
     });
   });
 
@@ -189,7 +189,7 @@ describe('groups', () => {
   it('a name that the operator got wrong', () => {
     const folder = folderWith({ '/inventory': groups });
     expect(() => fromAnsible(join(folder, 'inventory'), { groups: { one: 'onne' }, vars })).toThrow(
-      expect.objectContaining({ details: expect.objectContaining({ mend: "did you mean 'one'?" }) }),
+      expect.objectContaining({ details: expect.objectContaining({ fix: "did you mean 'one'?" }) }),
     );
   });
 
@@ -208,13 +208,13 @@ describe('files that are no inventory', () => {
     ['script', '#!/bin/sh\n', 'is a program, which is not run here', 'ansible-inventory'],
     ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is encrypted', 'decrypt'],
     ['aws.yml', 'plugin: aws_ec2\n', 'inventory plugin', 'ansible-inventory'],
-  ])('%s', (name, text, message, mend) => {
+  ])('%s', (name, text, message, fix) => {
     const folder = folderWith({ [`/${name}`]: text });
     const attempt = () => fromAnsible(join(folder, name), { groups: {}, vars });
     expect(attempt).toThrow(expect.objectContaining({ code: 'BadInput', message: expect.stringContaining(message) }));
     expect(attempt).toThrow(
       expect.toSatisfy((error: Error) =>
-        JSON.stringify([error.message, 'details' in error && error.details]).includes(mend),
+        JSON.stringify([error.message, 'details' in error && error.details]).includes(fix),
       ),
     );
   });

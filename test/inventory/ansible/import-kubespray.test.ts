@@ -79,11 +79,11 @@ describe('mistakes', () => {
     [['docs'], 'docs holds none of inventory.ini', 'name the inventory file itself'],
     [['test/fixtures/kubespray-vip', '--into', 'docs'], 'docs is not empty', '--into NEWDIR'],
     [['test/fixtures/kubespray-vip', '--inot', 'x'], "unknown option '--inot'", 'did you mean --into?'],
-  ])('%j', async (args, message, mend) => {
+  ])('%j', async (args, message, fix) => {
     const { code, stderr } = await bring(...args);
     expect(code).toBe(3);
     expect(stderr).toContain(message);
-    expect(stderr).toContain(mend);
+    expect(stderr).toContain(fix);
   });
 
   it('an empty folder may be the one', async () => {

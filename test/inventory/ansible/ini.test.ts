@@ -202,7 +202,7 @@ describe('mistakes in an INI, each with its line', () => {
   });
 
   it('a misspelt child is recognised, a word that lost its name is not repeated', () => {
-    expect(readIni('[a:children]\nwebs\n[web]\nh\n', 'f', {}).problems[0]?.mend).toBe("did you mean 'web'?");
+    expect(readIni('[a:children]\nwebs\n[web]\nh\n', 'f', {}).problems[0]?.fix).toBe("did you mean 'web'?");
     const secret = readIni('[a]\nh ansible_password=x y-secret-z\n', 'f', {}).problems;
     expect(JSON.stringify(secret)).not.toContain('y-secret-z');
   });

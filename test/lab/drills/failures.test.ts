@@ -51,9 +51,7 @@ describe('one host', () => {
     try {
       const run = site('--tags', 'nerdctl');
       expect(run.code).toBe(2);
-      expect(run.failures).toMatchObject([
-        { host: 'wn01', error: { mend: expect.stringMatching(/disk|space|full/i) } },
-      ]);
+      expect(run.failures).toMatchObject([{ host: 'wn01', error: { fix: expect.stringMatching(/disk|space|full/i) } }]);
       expect(others(run, 'wn01')).toEqual([]);
     } finally {
       on('wn01', 'umount /etc/nerdctl');

@@ -19,10 +19,10 @@ apt-get install -y --no-install-recommends ${packages.join(' ')} ||
 /** Afterwards there is a Chromium. @throws Error saying what to do when it cannot be installed */
 export function prepareChromium(): void {
   if (existsSync(program)) return;
-  const mend = `as root: apt-get install --no-install-recommends ${packages.join(' ')}`;
-  if (process.getuid?.() !== 0) throw new Error(`the test of the HTML report needs ${program}; ${mend}`);
+  const fix = `as root: apt-get install --no-install-recommends ${packages.join(' ')}`;
+  if (process.getuid?.() !== 0) throw new Error(`the test of the HTML report needs ${program}; ${fix}`);
   const run = spawnSync('flock', [join(tmpdir(), 'konverge-chromium.lock'), 'sh', '-c', install], { encoding: 'utf8' });
-  if (run.status !== 0) throw new Error(`Chromium could not be installed; ${mend}\n${run.stderr}`);
+  if (run.status !== 0) throw new Error(`Chromium could not be installed; ${fix}\n${run.stderr}`);
 }
 
 export interface OpenBrowser {

@@ -119,7 +119,7 @@ describe.each(shells)('%s', (shell) => {
     ['no', '1,1,0,0,0'],
   ])('rolled out: %s (%s)', async (yes, state) => {
     const workloads = ['deployment/calico-typha', 'daemonset/calico-node'];
-    const wished = { namespace: 'kube-system', workloads, seconds: 1, mend: '' };
+    const wished = { namespace: 'kube-system', workloads, seconds: 1, fix: '' };
     const { script } = rolledOut(wished, { address: '10.0.0.11', port: 6443 }).probe;
     const said = `Deployment/calico-typha,1,1,2,2,2\\nDaemonSet/calico-node,${state}\\n`;
     const kubectl = `printf 'Deployment/another,2,1,1,0,0\\n${said}'`;

@@ -93,7 +93,7 @@ describe('an etcd host', () => {
   ])('refuses: %s', (_, given, why) => {
     const decision = decideMember(given);
     expect(decision.refuse).toMatch(why);
-    expect(decision).toHaveProperty('mend');
+    expect(decision).toHaveProperty('fix');
     expect(canSettle(given, decision)).toBe(false);
   });
 });

@@ -208,7 +208,7 @@ test.each<[string, string, Partial<Facts>, string]>([
   const { error } = await go(answer, { facts: but });
   expect(error?.code).toBe('Refused');
   expect(error?.message).toBe(message);
-  expect(error?.details.mend).toBeTruthy();
+  expect(error?.details.fix).toBeTruthy();
 });
 
 test('a program that is not known for the processor of the host is missed before anything is installed', async () => {
@@ -222,7 +222,7 @@ test('a node of another Kubernetes is upgraded, not installed', async () => {
   const node = `${quiet}joined yes\nkubelet 1.29.6\n`;
   const { error } = await run(preflight({ ...cluster, version: '1.30.1' }), { answer: node, other });
   expect(error?.message).toBe('this node of a cluster has Kubernetes 1.29.6, the vars say 1.30.1');
-  expect(error?.details.mend).toContain('npx konverge upgrade');
+  expect(error?.details.fix).toContain('npx konverge upgrade');
   expect((await run(preflight({ ...cluster, version: '1.29.6' }), { answer: node, other })).error).toBeUndefined();
 });
 
@@ -292,7 +292,7 @@ test('workers need less and fewer ports, and do not ask for the VIP', async () =
   const facts = { cpus: 1, memory: 1024 };
   expect((await run(preflight(subnets), { answer, facts, other })).error).toBeUndefined();
   const small = await run(preflight(subnets), { answer, facts: { memory: 512 }, other });
-  expect(small.error?.details.mend).toContain('workerMinimum');
+  expect(small.error?.details.fix).toContain('workerMinimum');
 });
 
 test('a port that something else may have: one whose owner is not known, and NodePorts', async () => {

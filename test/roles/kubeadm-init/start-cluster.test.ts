@@ -262,7 +262,7 @@ describe('the role', () => {
       await expect(over('held')).rejects.toMatchObject({
         code: 'Refused',
         message: expect.stringContaining('etcd already holds a cluster'),
-        details: { mend: expect.stringContaining('etcdctl del --prefix /registry') },
+        details: { fix: expect.stringContaining('etcdctl del --prefix /registry') },
       });
     });
 

@@ -104,7 +104,7 @@ test('status: a problem is an error, and what was skipped is a note', async () =
     exitCode: 2,
     dataPlane: { problems: ['dropped'], verified: ['DNS'], skipped: ['x: why'] },
     findings: [
-      { severity: 'error', message: 'dropped', mend: 'allow it' },
+      { severity: 'error', message: 'dropped', fix: 'allow it' },
       { severity: 'note', message: 'skipped x: why' },
     ],
   });

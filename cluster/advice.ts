@@ -87,7 +87,7 @@ const table: readonly Advice[] = [
 ];
 
 /** What is worth a word and no reason to stop. */
-export function adviceFor(hosts: readonly HostView<ClusterVars>[]): readonly Problem[] {
+export function checkAdvice(hosts: readonly HostView<ClusterVars>[]): readonly Problem[] {
   return hosts.flatMap((one) => {
     const { name: host, vars, groups, state } = one;
     const odd = table.flatMap(({ path, hint, fix }) => {

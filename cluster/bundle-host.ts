@@ -1,5 +1,5 @@
 import { badInput, type HostSet, type HostView, hostSet } from '../lib/index.ts';
-import { bundleOf } from './mirrors.ts';
+import { getBundleUrl } from './mirrors.ts';
 import type { ClusterVars } from './schema.ts';
 
 type Host = HostView<ClusterVars>;
@@ -15,7 +15,7 @@ export const bundledArchives = {
 
 /** Whether the bundle that hosts with these vars ask is served by this very host. */
 export function servesBundle({ name, address, vars }: Pick<Host, 'name' | 'address' | 'vars'>): boolean {
-  const bundle = bundleOf(vars);
+  const bundle = getBundleUrl(vars);
   return bundle !== undefined && [name, address].includes(new URL(bundle).hostname);
 }
 
@@ -25,12 +25,12 @@ export function bundleHosts({ hosts }: HostSet<ClusterVars>): HostSet<ClusterVar
   if (found.length > 0) return hostSet(found);
   const [example] = hosts;
   throw badInput('no host of the inventory serves a bundle', {
-    fix: `write its address into group_vars/all.yaml, such as  mirror: http://${example?.address}:${usualPort}`,
+    fix: `write its address into group_vars/all.yaml, such as  mirror: http://${example?.address}:${defaultBundlePort}`,
   });
 }
 
-export const usualPort = 5080;
+export const defaultBundlePort = 5080;
 
 /** The port of an address; HTTP's own where it names none. */
 export const bundlePort = ({ vars }: Pick<Host, 'vars'>): number =>
-  Number(new URL(bundleOf(vars) ?? `http://bundle:${usualPort}`).port || 80);
+  Number(new URL(getBundleUrl(vars) ?? `http://bundle:${defaultBundlePort}`).port || 80);

@@ -1,6 +1,6 @@
 import type { BundleSources, DebianArchives, HostView } from '../lib/index.ts';
-import { usualPort } from './bundle-host.ts';
-import { bundleOf, type Mirror, mirrorOf, named } from './mirrors.ts';
+import { defaultBundlePort } from './bundle-host.ts';
+import { getBundleUrl, type Mirror, namedMirrors, resolveMirror } from './mirrors.ts';
 import type { ClusterVars } from './schema.ts';
 
 /** The folders of a bundle, and where a mirror has what is in them, if it has: docs/bundle.md. */
@@ -26,9 +26,9 @@ export function bundleSources(
   here: DebianArchives,
 ): BundleSources {
   // As if the first of them served it: so it is known too what such a host needs.
-  const served = `http://${hosts[0]?.address}:${usualPort}`;
-  const own = hosts.flatMap(({ vars }) => (bundleOf(vars) === undefined ? [mirrorOf(vars)] : []));
-  const { upstream, ...others } = named;
+  const served = `http://${hosts[0]?.address}:${defaultBundlePort}`;
+  const own = hosts.flatMap(({ vars }) => (getBundleUrl(vars) === undefined ? [resolveMirror(vars)] : []));
+  const { upstream, ...others } = namedMirrors;
   const mirrors = [...own, { ...upstream, packageMirror: { rocky: rockyLinux, ...here } }, ...Object.values(others)];
   const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
   return {
@@ -48,7 +48,7 @@ const unique = (names: readonly string[]): readonly string[] => [...new Set(name
 
 /** An image of upstream's registries as a mirror calls it; any other keeps its name. */
 function nameAt(ref: string, mirror: Mirror): string {
-  const { calicoImages, imageRepository } = named.upstream;
+  const { calicoImages, imageRepository } = namedMirrors.upstream;
   if (ref.startsWith(`${calicoImages}/`)) return `${mirror.calicoImages}${ref.slice(calicoImages.length)}`;
   if (!ref.startsWith(`${imageRepository}/`)) return ref;
   const name = ref.slice(imageRepository.length);

@@ -2,7 +2,7 @@ import type { ClusterVars } from './schema.ts';
 import type { Artifact } from './sources.ts';
 
 /** Whatever is downloaded for a cluster of these vars, on one host or another. */
-export function wanted({ cluster, nerdctl, buildkit }: ClusterVars): readonly Artifact[] {
+export function listArtifacts({ cluster, nerdctl, buildkit }: ClusterVars): readonly Artifact[] {
   const always = ['containerd', 'runc', 'cniPlugins', 'crictl'] as const;
   return [
     ...always,

@@ -11,7 +11,7 @@ export const etcdClientFiles = {
   keyFile: `${clientFolder}/client.key`,
 };
 
-export const isExternal = ({ vars }: { readonly vars: Pick<ClusterVars, 'cluster'> }): boolean =>
+export const usesExternalEtcd = ({ vars }: { readonly vars: Pick<ClusterVars, 'cluster'> }): boolean =>
   vars.cluster.etcd === 'external';
 
 /** How the API servers reach an external etcd; undefined = it is stacked. */
@@ -21,7 +21,7 @@ export function externalEtcd({ cluster }: Pick<ClusterVars, 'cluster'>, members:
 }
 
 /** Whether a member of etcd runs on a host. */
-export const hasMember = ({
+export const isEtcdMember = ({
   groups,
   vars,
 }: {

@@ -1,7 +1,7 @@
 export { bundleHosts } from './bundle-host.ts';
 export { bundleSources } from './bundle-sources.ts';
 export { checkCluster } from './checks/index.ts';
-export { hasMember, isExternal } from './etcd.ts';
+export { isEtcdMember, isEtcdMember as hasMember, usesExternalEtcd, usesExternalEtcd as isExternal } from './etcd.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
@@ -9,11 +9,24 @@ export { isControlPlane, isWorker } from './nodes.ts';
 export { releasesTable } from './releases-table.ts';
 export {
   type ClusterVars,
-  certifiesKubelets,
   clusterVars,
-  hasNetwork,
-  saysOfKubelets,
+  hasKubeletConfig,
+  hasKubeletConfig as saysOfKubelets,
+  hasNetworkPlugin,
+  hasNetworkPlugin as hasNetwork,
+  usesServerTlsBootstrap,
+  usesServerTlsBootstrap as certifiesKubelets,
 } from './schema.ts';
-export { type GroupOf, settingsOf } from './settings/index.ts';
-export { filesOf } from './sources.ts';
-export { metricsOf, type Status, statusOf, statusShape, statusText } from './status/index.ts';
+export { type GroupLookup, type GroupLookup as GroupOf, roleVars, roleVars as settingsOf } from './settings/index.ts';
+export { releaseSources, releaseSources as filesOf } from './sources.ts';
+export {
+  formatMetrics,
+  formatMetrics as metricsOf,
+  formatStatus,
+  formatStatus as statusText,
+  getStatus,
+  getStatus as statusOf,
+  type Status,
+  statusSchema,
+  statusSchema as statusShape,
+} from './status/index.ts';

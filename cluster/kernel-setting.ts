@@ -8,7 +8,7 @@ export interface KernelSetting {
 }
 
 /** What `sysctl` says of a kernel parameter, however its name is spelt there. */
-export function kernelSetting({ sysctl }: Pick<ClusterVars, 'sysctl'>, key: string): KernelSetting | undefined {
+export function findSysctl({ sysctl }: Pick<ClusterVars, 'sysctl'>, key: string): KernelSetting | undefined {
   const found = Object.entries(sysctl).find(([name]) => sysctlKey(name) === key);
   return found === undefined ? undefined : { name: found[0], value: String(found[1]) };
 }

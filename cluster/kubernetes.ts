@@ -1,6 +1,6 @@
 import { badInput } from '../lib/index.ts';
 import { minorOf } from '../releases/index.ts';
-import { bundleOf, mirrorOf } from './mirrors.ts';
+import { getBundleUrl, resolveMirror } from './mirrors.ts';
 import type { ClusterVars } from './schema.ts';
 
 /** The signed package repository of one Kubernetes minor version, in both packagings. */
@@ -23,9 +23,9 @@ interface Key {
 export function packageRepositories(
   vars: Pick<ClusterVars, 'versions' | 'mirror' | 'kubernetesKeyUrl'>,
 ): PackageRepositories {
-  const base = `${mirrorOf(vars).kubernetesPackages}/v${minorOf(vars.versions.kubernetes)}`;
+  const base = `${resolveMirror(vars).kubernetesPackages}/v${minorOf(vars.versions.kubernetes)}`;
   // A bundle has the key at the usual path, wherever it was fetched from.
-  const keyUrl = bundleOf(vars) === undefined ? vars.kubernetesKeyUrl : undefined;
+  const keyUrl = getBundleUrl(vars) === undefined ? vars.kubernetesKeyUrl : undefined;
   return {
     deb: { uri: `${base}/deb/`, suite: '/', components: [], key: { url: keyUrl ?? `${base}/deb/Release.key` } },
     rpm: { baseurl: `${base}/rpm/`, key: { url: keyUrl ?? `${base}/rpm/repodata/repomd.xml.key` } },
@@ -35,7 +35,7 @@ export function packageRepositories(
 /** containerd's sandbox image; it must be kubeadm's, or both are pulled. @throws BadInput when its tag is not known */
 export function pauseImage(vars: Pick<ClusterVars, 'versions' | 'mirror'>): string {
   const tag = vars.versions.pause;
-  if (tag !== undefined) return `${mirrorOf(vars).imageRepository}/pause:${tag}`;
+  if (tag !== undefined) return `${resolveMirror(vars).imageRepository}/pause:${tag}`;
   throw badInput(`the pause image of Kubernetes ${vars.versions.kubernetes} is not known`, {
     fix: 'set versions.pause',
   });

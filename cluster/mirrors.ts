@@ -1,4 +1,4 @@
-import type { Supplies } from './schema/mirror.ts';
+import type { MirrorVars } from './schema/mirror.ts';
 
 /** Where everything comes from, every address told. */
 export interface Mirror {
@@ -27,7 +27,7 @@ const upstream: Mirror = {
   packageMirror: {},
 };
 
-export const named: Readonly<Record<'upstream' | 'aliyun', Mirror>> = {
+export const namedMirrors: Readonly<Record<'upstream' | 'aliyun', Mirror>> = {
   upstream,
   aliyun: {
     ...upstream,
@@ -58,13 +58,13 @@ export const bundleAt = (address: string): Mirror => ({
 });
 
 /** The address of the bundle that hosts with these vars take everything from; undefined = they have the internet, or a mirror. */
-export const bundleOf = ({ mirror }: Pick<Supplies, 'mirror'>): string | undefined =>
+export const getBundleUrl = ({ mirror }: Pick<MirrorVars, 'mirror'>): string | undefined =>
   typeof mirror === 'string' && !isNamed(mirror) ? mirror : undefined;
 
-const isNamed = (mirror: string): mirror is keyof typeof named => Object.hasOwn(named, mirror);
+const isNamed = (mirror: string): mirror is keyof typeof namedMirrors => Object.hasOwn(namedMirrors, mirror);
 
-export function mirrorOf({ mirror }: Pick<Supplies, 'mirror'>): Mirror {
-  if (typeof mirror === 'string') return isNamed(mirror) ? named[mirror] : bundleAt(mirror);
+export function resolveMirror({ mirror }: Pick<MirrorVars, 'mirror'>): Mirror {
+  if (typeof mirror === 'string') return isNamed(mirror) ? namedMirrors[mirror] : bundleAt(mirror);
   const releases = typeof mirror.releases === 'string' ? [mirror.releases] : mirror.releases;
   return { ...mirror, releases, packageMirror: mirror.packageMirror ?? {} };
 }

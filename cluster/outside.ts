@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
-import { bundleOf } from './mirrors.ts';
+import { getBundleUrl } from './mirrors.ts';
 import type { ClusterVars } from './schema.ts';
 
 /** The proxy with all that is asked without it; undefined = there is none. */
-export function proxyOf(vars: ClusterVars) {
+export function buildProxyVars(vars: ClusterVars) {
   const { proxy, cluster } = vars;
   if (proxy === undefined) return undefined;
   const { vip, name } = cluster.endpoint;
-  const bundle = bundleOf(vars);
+  const bundle = getBundleUrl(vars);
   return {
     http: proxy.http,
     https: proxy.https ?? proxy.http,

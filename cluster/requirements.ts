@@ -1,7 +1,7 @@
 import type { HostView } from '../lib/index.ts';
 import { isNode } from './etcd.ts';
-import { kernelSetting } from './kernel-setting.ts';
-import { nodePortsOf } from './ports.ts';
+import { findSysctl } from './kernel-setting.ts';
+import { getNodePortRange } from './ports.ts';
 import type { ClusterVars } from './schema.ts';
 
 type Host = HostView<ClusterVars>;
@@ -68,7 +68,7 @@ function ofKubeProxy({ kubeadm: { kubeProxy } }: ClusterVars): Requirements {
 }
 
 /** `controlPlane`: the first control-plane node, whose vars configure kube-proxy and the API server for the whole cluster. */
-export function requirementsOf(host: Host, controlPlane: Host = host): Requirements {
+export function getRequirements(host: Host, controlPlane: Host = host): Requirements {
   if (!isNode(host)) return nothing;
   const parts = [everyNode, ofKubeProxy(controlPlane.vars), ofKubelet(host.vars, controlPlane.vars)];
   return {
@@ -93,23 +93,23 @@ const defaultLocalPorts = '32768 60999';
 
 /** The NodePort range, if outgoing connections of this node could take ports in it. */
 function nodePortsToReserve(host: Host, controlPlane: Host): string | undefined {
-  const range = nodePortsOf(controlPlane.vars);
+  const range = getNodePortRange(controlPlane.vars);
   const nodePorts = parsePortRange(range);
-  const local = parsePortRange(kernelSetting(host.vars, 'net.ipv4.ip_local_port_range')?.value ?? defaultLocalPorts);
+  const local = parsePortRange(findSysctl(host.vars, 'net.ipv4.ip_local_port_range')?.value ?? defaultLocalPorts);
   if (!isNode(host) || nodePorts === undefined || local === undefined) return undefined;
   return local[0] <= nodePorts[1] && nodePorts[0] <= local[1] ? range : undefined;
 }
 
 /** The operator's modules and sysctls, in the operator's order and spelling, followed by the required ones that they lack. */
-export function kernelConfigOf(host: Host, controlPlane: Host = host) {
+export function buildKernelConfig(host: Host, controlPlane: Host = host) {
   const { vars } = host;
-  const { modules, sysctls } = requirementsOf(host, controlPlane);
+  const { modules, sysctls } = getRequirements(host, controlPlane);
   const listed = new Set(vars.kernelModules.map((name) => name.replaceAll('-', '_')));
   const settings = { ...vars.sysctl };
-  for (const { key, value } of sysctls) if (kernelSetting(vars, key) === undefined) settings[key] = value;
+  for (const { key, value } of sysctls) if (findSysctl(vars, key) === undefined) settings[key] = value;
   const nodePorts = nodePortsToReserve(host, controlPlane);
   if (nodePorts !== undefined) {
-    const reserved = kernelSetting(vars, reservedPortsKey);
+    const reserved = findSysctl(vars, reservedPortsKey);
     const ranges = new Set([...(reserved?.value.split(',') ?? []), nodePorts]);
     settings[reserved?.name ?? reservedPortsKey] = [...ranges].join(',');
   }

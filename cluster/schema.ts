@@ -80,11 +80,12 @@ export type ClusterVars = z.output<typeof clusterVars>;
 type Configured = { readonly vars: Pick<ClusterVars, 'kubeadm'> };
 
 /** For conditions of steps: whether the vars say anything of kubelets, and whether these ask the cluster for the certificate that they show. */
-export const saysOfKubelets = ({ vars: { kubeadm } }: Configured): boolean =>
+export const hasKubeletConfig = ({ vars: { kubeadm } }: Configured): boolean =>
   Object.keys({ ...kubeadm.kubelet, ...kubeadm.kubeletExtraArgs }).length > 0;
-export const certifiesKubelets = ({ vars }: Configured): boolean => vars.kubeadm.kubelet['serverTLSBootstrap'] === true;
+export const usesServerTlsBootstrap = ({ vars }: Configured): boolean =>
+  vars.kubeadm.kubelet['serverTLSBootstrap'] === true;
 
 type Networked = { readonly vars: PluginChoice };
 
 /** For conditions of steps: which network plugin a host's cluster has. */
-export const hasNetwork = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';
+export const hasNetworkPlugin = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';

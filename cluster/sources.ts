@@ -1,11 +1,11 @@
 import { badInput, type Release } from '../lib/index.ts';
 import { type Checksum, knownChecksum } from '../releases/index.ts';
-import { mirrorOf } from './mirrors.ts';
+import { resolveMirror } from './mirrors.ts';
 import type { Calico } from './schema/calico.ts';
-import type { Supplies } from './schema/mirror.ts';
+import type { MirrorVars } from './schema/mirror.ts';
 import type { Versions } from './schema/versions.ts';
 
-export interface SourceVars extends Supplies {
+export interface SourceVars extends MirrorVars {
   readonly versions: Versions;
 }
 
@@ -62,25 +62,25 @@ export function checksumKey(name: Artifact, { versions }: Pick<SourceVars, 'vers
 }
 
 /** undefined when neither the vars nor this release know it. */
-export function checksumOf(key: string, { checksums }: Pick<SourceVars, 'checksums'>): Checksum | undefined {
+export function findChecksum(key: string, { checksums }: Pick<SourceVars, 'checksums'>): Checksum | undefined {
   return (Object.hasOwn(checksums, key) ? checksums[key] : undefined) ?? knownChecksum(key);
 }
 
 /** The files of an artifact in the version that goes with this Kubernetes. @throws BadInput when no checksum is known */
-export const artifact = (name: Artifact, vars: SourceVars): Sources =>
-  filesOf(releases[name], vars.versions[name], vars);
+export const artifactSources = (name: Artifact, vars: SourceVars): Sources =>
+  releaseSources(releases[name], vars.versions[name], vars);
 
 /** The files of a release, one a CPU architecture. @throws BadInput when no checksum is known */
-export function filesOf(
+export function releaseSources(
   { name, repository, file, sums: own = {} }: Release,
   version: string,
   vars: Pick<SourceVars, 'mirror' | 'checksums'>,
 ): Sources {
   const key = `${name}-${version}`;
-  const sums = checksumOf(key, vars) ?? (Object.hasOwn(own, version) ? own[version] : undefined);
+  const sums = findChecksum(key, vars) ?? (Object.hasOwn(own, version) ? own[version] : undefined);
   if (sums === undefined || typeof sums === 'string') throw unknownChecksum(key);
   const source = (arch: Arch, sha256: string): Source => ({
-    urls: mirrorOf(vars).releases.map(
+    urls: resolveMirror(vars).releases.map(
       (base) => `${base}/${repository}/releases/download/v${version}/${file(version, arch)}`,
     ),
     sha256,
@@ -100,9 +100,12 @@ export function calicoManifestName({ calico }: { readonly calico: Calico }): 'ca
 export function calicoManifest(vars: SourceVars & { readonly calico: Calico }): Source {
   const name = calicoManifestName(vars);
   const key = `${name}-${vars.versions.calico}`;
-  const sum = checksumOf(key, vars);
+  const sum = findChecksum(key, vars);
   if (typeof sum !== 'string') throw unknownChecksum(key);
-  return { urls: [`${mirrorOf(vars).calicoManifests}/v${vars.versions.calico}/manifests/${name}.yaml`], sha256: sum };
+  return {
+    urls: [`${resolveMirror(vars).calicoManifests}/v${vars.versions.calico}/manifests/${name}.yaml`],
+    sha256: sum,
+  };
 }
 
 function unknownChecksum(key: string) {

@@ -42,25 +42,25 @@ export function parseCidr(text: string): Cidr | undefined {
 }
 
 /** `10.96.0.0/8` → `10.0.0.0/8` */
-export function networkOf(cidr: Cidr): string {
+export function formatNetwork(cidr: Cidr): string {
   return `${formatAddress(cidr.first)}/${cidr.prefix}`;
 }
 
-export function contains(cidr: Cidr, address: number): boolean {
+export function cidrContains(cidr: Cidr, address: number): boolean {
   return address >= cidr.first && address <= cidr.last;
 }
 
-export function overlap(a: Cidr, b: Cidr): boolean {
+export function cidrsOverlap(a: Cidr, b: Cidr): boolean {
   return a.first <= b.last && b.first <= a.last;
 }
 
 /** The network or the broadcast address, which no host can have; /31 and /32 have neither (RFC 3021). */
-export function isReservedIn(cidr: Cidr, address: number): boolean {
+export function isReservedAddress(cidr: Cidr, address: number): boolean {
   return cidr.prefix < 31 && (address === cidr.first || address === cidr.last);
 }
 
 /** The nth address counted from the network address: 10 is the cluster's DNS in the service network. */
 export function addressAt(cidr: Cidr, index: number): string | undefined {
   const address = cidr.first + index;
-  return contains(cidr, address) ? formatAddress(address) : undefined;
+  return cidrContains(cidr, address) ? formatAddress(address) : undefined;
 }

@@ -20,13 +20,13 @@ const unseen = /(?![\t\n])[\p{Cc}\p{Cf}]/u;
 const hasUnseen = (text: string): boolean => /[^\t\n -~]/.test(text) && unseen.test(text);
 
 /** The text without anything that moves the cursor, colours, hides, rings or turns the writing direction. */
-export function withoutCodes(text: string): string {
+export function stripControlCodes(text: string): string {
   return hasUnseen(text) ? text.replaceAll(codes, '').replaceAll(unprintable, '') : text;
 }
 
 /** The letters alone that a reader sees, without joiners and other signs of no width either; undefined when it is the same. */
-export function seenText(text: string): string | undefined {
-  return hasUnseen(text) ? withoutCodes(text).replaceAll(/\p{Cf}/gu, '') : undefined;
+export function visibleText(text: string): string | undefined {
+  return hasUnseen(text) ? stripControlCodes(text).replaceAll(/\p{Cf}/gu, '') : undefined;
 }
 
 /** JSON that shows nothing but what it says: signs that JSON allows as they are, and terminals act upon, as `\uXXXX`. */

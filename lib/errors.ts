@@ -2,7 +2,7 @@ import { type OptionalFix, withBothFixNames } from './compat/mend.ts';
 import { redact } from './secret.ts';
 
 /** Where a failure happened, as far as it is known; each level of the engine adds what it knows. */
-export interface Place {
+export interface ErrorLocation {
   readonly host?: string;
   readonly role?: string;
   /** kind and id, as in `file /etc/chrony.conf` */
@@ -11,8 +11,8 @@ export interface Place {
   readonly at?: string;
 }
 
-export interface Details extends OptionalFix {
-  readonly place?: Place;
+export interface ErrorDetails extends OptionalFix {
+  readonly place?: ErrorLocation;
   /** a short name for `ran`, such as `kubeadm init`; text output shows it in place of a script */
   readonly command?: string;
   /** what was run, already free of secrets */
@@ -25,7 +25,7 @@ export interface Details extends OptionalFix {
 }
 
 /** Something that was written wrongly, by whomever: never told without what to write instead. */
-export interface Fault {
+export interface Diagnostic {
   readonly message: string;
   /** imperative mood */
   readonly fix: string;
@@ -34,9 +34,9 @@ export interface Fault {
 /** Every failure that is expected to happen in the field. It prints without a stack unless `--verbose`. */
 export class KonvergeError extends Error {
   readonly code: string;
-  readonly details: Details;
+  readonly details: ErrorDetails;
 
-  constructor(code: string, message: string, details: Details = {}) {
+  constructor(code: string, message: string, details: ErrorDetails = {}) {
     super(redact(message), details.cause === undefined ? undefined : { cause: details.cause });
     this.name = code;
     this.code = code;
@@ -44,12 +44,12 @@ export class KonvergeError extends Error {
   }
 
   /** The same failure with more known about its place; what is known already is kept. */
-  at(place: Place): KonvergeError {
+  at(place: ErrorLocation): KonvergeError {
     return this.with({ place: { ...place, ...this.details.place } });
   }
 
   /** The same failure with these details. */
-  with(details: Details): KonvergeError {
+  with(details: ErrorDetails): KonvergeError {
     const copy = new KonvergeError(this.code, this.message, { ...this.details, ...withBothFixNames(details) });
     if (this.stack !== undefined) copy.stack = this.stack;
     return copy;
@@ -57,35 +57,35 @@ export class KonvergeError extends Error {
 }
 
 /** Flags, vars, inventory: nothing was contacted, and who wrote it is told what to write instead. Exit code 3. */
-export const badInput = (message: string, details: Details & Pick<Fault, 'fix'>): KonvergeError =>
+export const badInput = (message: string, details: ErrorDetails & Pick<Diagnostic, 'fix'>): KonvergeError =>
   new KonvergeError('BadInput', message, { touched: false, ...details });
 
 /** The host cannot be reached or does not let us in. Exit code 4. */
-export const unreachable = (message: string, details?: Details): KonvergeError =>
+export const unreachable = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Unreachable', message, details);
 
 /** The connection broke after it had been made. Probes are repeated, an apply is probed again, never blindly repeated. */
-export const connectionLost = (message: string, details?: Details): KonvergeError =>
+export const connectionLost = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('ConnectionLost', message, details);
 
-export const commandFailed = (message: string, details?: Details): KonvergeError =>
+export const commandFailed = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('CommandFailed', message, details);
 
-export const timedOut = (message: string, details?: Details): KonvergeError =>
+export const timedOut = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('TimedOut', message, details);
 
-export const probeFailed = (message: string, details?: Details): KonvergeError =>
+export const probeFailed = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('ProbeFailed', message, { touched: false, ...details });
 
 /** After `apply` the resource's own diff was not empty. */
-export const didNotConverge = (message: string, details?: Details): KonvergeError =>
+export const didNotConverge = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('DidNotConverge', message, { touched: true, ...details });
 
 /** A role's own refusal: the state of the world is such that going on would do harm. */
-export const refused = (message: string, details?: Details): KonvergeError =>
+export const refused = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Refused', message, { touched: false, ...details });
 
-export const interrupted = (message: string, details?: Details): KonvergeError =>
+export const interrupted = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Interrupted', message, details);
 
 /** Any thrown value as one of ours; what is not ours is a bug or a surprise and keeps its stack. */
@@ -107,5 +107,5 @@ export const isUnreachable = ({ code, details }: KonvergeError, host: string): b
   noWayIn.has(code) && (details.place?.host ?? host) === host;
 
 /** The error tells of a host (it is away, lets nobody in, is locked), and not of a mistake here or of an interrupted run. */
-export const isOfTheHost = (error: unknown): boolean =>
+export const isHostError = (error: unknown): boolean =>
   error instanceof KonvergeError && !['Interrupted', 'BadInput', 'Unexpected'].includes(error.code);

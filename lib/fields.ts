@@ -1,10 +1,10 @@
 import { isIPv6 } from 'node:net';
 import { z } from 'zod';
-import { networkOf, parseAddress, parseCidr } from './cidr.ts';
-import { whyNotOwn } from './system-folders.ts';
+import { formatNetwork, parseAddress, parseCidr } from './cidr.ts';
+import { checkDedicatedDirectory } from './system-folders.ts';
 import { pattern, text } from './texts.ts';
-import { isTimeZone, rightSpelling } from './time-zones.ts';
-import { withoutSlashes } from './without-slashes.ts';
+import { isTimeZone, suggestTimeZone } from './time-zones.ts';
+import { trimTrailingSlashes } from './without-slashes.ts';
 
 export { pattern } from './texts.ts';
 
@@ -36,7 +36,7 @@ export const network = text(
   (value) => {
     const cidr = parseCidr(value);
     if (cidr === undefined) return undefined;
-    return `write ${networkOf(cidr)} if that is what you mean, else a network of your own such as 10.244.0.0/16`;
+    return `write ${formatNetwork(cidr)} if that is what you mean, else a network of your own such as 10.244.0.0/16`;
   },
 );
 
@@ -78,7 +78,7 @@ const urlOf = (wished: string, ...protocols: readonly string[]) =>
     // Stands between quotes in TOML, YAML and unit files as it is.
     const url = URL.canParse(value) && !/[\s"'\\]/.test(value) ? new URL(value) : undefined;
     return url !== undefined && protocols.includes(url.protocol) ? undefined : `'${value}' is no ${wished} URL`;
-  }).overwrite((value) => withoutSlashes(value));
+  }).overwrite((value) => trimTrailingSlashes(value));
 
 export const baseUrl = urlOf('http(s)', 'http:', 'https:');
 
@@ -119,7 +119,7 @@ export const absolutePath = pattern(/^\/[\w./-]+$/, 'is no absolute path', '/dat
 
 /** A folder that a role makes its own: owner, mode and everything in it. */
 export const ownFolder = absolutePath.superRefine((value, context) => {
-  const message = whyNotOwn(value);
+  const message = checkDedicatedDirectory(value);
   if (message === undefined) return;
   context.addIssue({ code: 'custom', message, params: { fix: 'name a folder of its own, such as /data/etcd' } });
 });
@@ -165,7 +165,7 @@ export const timezone = text(
   'Europe/Berlin',
   (value) => (isTimeZone(value) ? undefined : `'${value}' is no time zone`),
   (value) => {
-    const right = rightSpelling(value);
+    const right = suggestTimeZone(value);
     return right === undefined ? 'see: timedatectl list-timezones' : `write ${right}`;
   },
 );

@@ -8,23 +8,31 @@ export { manifestKinds } from './bundle/manifest-kinds.ts';
 export {
   addressAt,
   type Cidr,
-  contains,
+  cidrContains,
+  cidrContains as contains,
+  cidrsOverlap,
+  cidrsOverlap as overlap,
   formatAddress,
-  isReservedIn,
-  networkOf,
-  overlap,
+  formatNetwork,
+  formatNetwork as networkOf,
+  isReservedAddress,
+  isReservedAddress as isReservedIn,
   parseAddress,
   parseCidr,
 } from './cidr.ts';
 export {
-  bundles,
   type Drift,
-  type Eyes,
   execOnHosts,
   importKubespray,
   initRepository,
-  type Look,
-  lookAtHosts,
+  type ReadCommand,
+  type ReadCommand as Look,
+  type ReadContext,
+  type ReadContext as Eyes,
+  runBundleCommand,
+  runBundleCommand as bundles,
+  runReadCommand,
+  runReadCommand as lookAtHosts,
   showFacts,
 } from './command/adhoc/index.ts';
 export { main } from './command/main.ts';
@@ -35,18 +43,28 @@ export { badInput } from './compat/faults.ts';
 export { mountPoint } from './compat/mount-point.ts';
 export {
   asKonvergeError,
-  type Details,
-  type Fault,
-  isOfTheHost,
+  type Diagnostic,
+  type Diagnostic as Fault,
+  type ErrorDetails,
+  type ErrorDetails as Details,
+  type ErrorLocation,
+  type ErrorLocation as Place,
+  isHostError,
+  isHostError as isOfTheHost,
   KonvergeError,
-  type Place,
   refused,
 } from './errors.ts';
 export * as fields from './fields.ts';
 export { fromAnsible } from './inventory/ansible/from-ansible.ts';
-export { clusterOf, hostSet, staying } from './inventory/cluster.ts';
+export {
+  createCluster,
+  createCluster as clusterOf,
+  hostSet,
+  withoutLeavingHosts,
+  withoutLeavingHosts as staying,
+} from './inventory/cluster.ts';
 export { defineInventory, groupVars, type TypedHostEntry, type VarsPatch } from './inventory/define.ts';
-export { jsonSchemaOf } from './inventory/json-schema.ts';
+export { varsJsonSchema, varsJsonSchema as jsonSchemaOf } from './inventory/json-schema.ts';
 export { type LoadedInventory, type LoadOptions, loadInventory } from './inventory/load.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { type SecretLimits, secretString } from './inventory/secret-schema.ts';
@@ -62,9 +80,9 @@ export type {
   SshSettings,
   VarsSource,
 } from './inventory/types.ts';
-export { answersApart, kindOf } from './joint.ts';
-export { lately } from './lately.ts';
-export { patiently } from './patience.ts';
+export { batchable, batchable as kindOf, splitOutput, splitOutput as answersApart } from './joint.ts';
+export { memoize, memoize as lately } from './lately.ts';
+export { scaledTimeout, scaledTimeout as patiently } from './patience.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export { defineRole } from './play/define-role.ts';
 export {
@@ -77,24 +95,26 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
-export type { Context, HostFacts, Reach, Role, RoleDefinition, Step } from './play/role.ts';
-export { type Paint, painter } from './report/index.ts';
+export type { Context, HostFacts, HostHandle, HostHandle as Reach, Role, RoleDefinition, Step } from './play/role.ts';
+export { createPainter, createPainter as painter, type Paint } from './report/index.ts';
 export { table } from './report/table.ts';
 export type {
   AnyResource,
   Change,
   CommandResult,
-  Evidence,
   Outcome,
   Outcomes,
+  PriorChanges,
+  PriorChanges as Seen,
   Probe,
   Resource,
-  Seen,
+  RestartTrigger,
+  RestartTrigger as Evidence,
   WriteOptions,
   Writer,
 } from './resources/contract.ts';
 export type { Arch, Facts, NetworkInterface, OsFamily } from './resources/facts/facts.ts';
-export { oldestRelease } from './resources/facts/os.ts';
+export { oldestSupportedRelease, oldestSupportedRelease as oldestRelease } from './resources/facts/os.ts';
 export { pullImages } from './resources/image.ts';
 export {
   absent,
@@ -106,7 +126,6 @@ export {
   download,
   edit,
   file,
-  gate,
   hostname,
   image,
   imageName,
@@ -124,17 +143,31 @@ export {
   sysctls,
   timezone,
   unit,
+  waitFor,
+  waitFor as gate,
 } from './resources/index.ts';
 export { manifestDocuments } from './resources/manifests/documents.ts';
 export { noConflictingPackages } from './resources/packages/conflicting.ts';
-export { otherVersion } from './resources/packages/package.ts';
-export { aptRivals, dnfRivals, rivalry } from './resources/packages/repo-rivals.ts';
+export { findMismatchedVersion, findMismatchedVersion as otherVersion } from './resources/packages/package.ts';
+export {
+  aptConflictsScript,
+  aptConflictsScript as aptRivals,
+  dnfConflictsScript,
+  dnfConflictsScript as dnfRivals,
+  repoConflictError,
+  repoConflictError as rivalry,
+} from './resources/packages/repo-rivals.ts';
 export { planned } from './resources/planned.ts';
 export { precondition } from './resources/precondition.ts';
 export { startedAfter } from './resources/services/service-state.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { isSecret, redact, reveal, type Secret, secret } from './secret.ts';
-export { readSealed, writeSealed } from './secrets/index.ts';
-export { type Joint, lines, quote, type Script, type ShellValue, sh } from './sh.ts';
-export { sideBySide } from './side-by-side.ts';
+export {
+  readEncrypted,
+  readEncrypted as readSealed,
+  writeEncrypted,
+  writeEncrypted as writeSealed,
+} from './secrets/index.ts';
+export { lines, type ProbeBatch, type ProbeBatch as Joint, quote, type Script, type ShellValue, sh } from './sh.ts';
+export { concurrentProbe, concurrentProbe as sideBySide } from './side-by-side.ts';
 export { closest, didYouMean } from './suggest.ts';

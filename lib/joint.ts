@@ -1,12 +1,12 @@
-import type { Joint, Script } from './sh.ts';
+import type { ProbeBatch, Script } from './sh.ts';
 
 /** Makes questions of one kind: `alone` asks one, `join` any number that go to a host together. */
-export function kindOf<Item extends object>(
+export function batchable<Item extends object>(
   alone: (item: Item) => Script,
-  join: (items: readonly Item[]) => Joint,
+  join: (items: readonly Item[]) => ProbeBatch,
 ): (item: Item) => Script {
   const items = new WeakMap<Script, Item>();
-  const kind = (questions: readonly Script[]): Joint => join(questions.flatMap((each) => items.get(each) ?? []));
+  const kind = (questions: readonly Script[]): ProbeBatch => join(questions.flatMap((each) => items.get(each) ?? []));
   return (item) => {
     const question = { ...alone(item), kind };
     items.set(question, item);
@@ -15,7 +15,7 @@ export function kindOf<Item extends object>(
 }
 
 /** Of answers that each end in `MARK` `CODE;`. One that has failed has no answer: it is asked again alone, and tells why. */
-export function answersApart(out: Buffer, mark: string, count: number): readonly (Buffer | undefined)[] | undefined {
+export function splitOutput(out: Buffer, mark: string, count: number): readonly (Buffer | undefined)[] | undefined {
   const pieces = out.toString('latin1').split(new RegExp(`${mark}(\\d+);`));
   if (pieces.length !== 2 * count + 1) return undefined;
   return Array.from({ length: count }, (_, i) =>

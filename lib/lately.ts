@@ -4,7 +4,7 @@ const kept = 64;
  * The same pure function, but what it has lately made of an input is not made again: hundreds of hosts mostly have the same.
  * Two inputs are the same when their keys are.
  */
-export function lately<In, Out extends string | object>(
+export function memoize<In, Out extends string | object>(
   make: (input: In) => Out,
   keyOf: (input: In) => unknown = (input) => input,
 ): (input: In) => Out {

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { seenText } from './control-codes.ts';
-import { type Sought, spellingsOf } from './spellings.ts';
+import { visibleText } from './control-codes.ts';
+import { buildSecretMatchers, type SecretMatcher } from './spellings.ts';
 
 const mask = '•••••';
 /** Shorter values would blank out innocent text all over the output. */
@@ -8,7 +8,7 @@ const shortestRedacted = 6;
 
 const values = new WeakMap<object, unknown>();
 // The longest first: a secret that is a part of another must not leave the rest of that one in sight.
-let known: readonly Sought[] = [];
+let known: readonly SecretMatcher[] = [];
 const remembered = new Set<string>();
 
 declare const secretBrand: unique symbol;
@@ -53,7 +53,7 @@ export function reveal(hidden: Secret<unknown>): unknown {
  */
 export function redact(text: string): string {
   const clean = masked(text);
-  const seen = seenText(clean);
+  const seen = visibleText(clean);
   if (seen === undefined) return clean;
   const cleanSeen = masked(seen);
   return cleanSeen === seen ? clean : cleanSeen;
@@ -68,14 +68,15 @@ function masked(text: string): string {
 }
 
 /** Nothing that is a secret now is masked by `redact` any more: for a process in which one run has nothing to do with the next. */
-export function forgetSecrets(): void {
+export function clearKnownSecrets(): void {
   known = [];
   remembered.clear();
 }
 
 function remember(value: string): void {
-  const whole = [value, ...value.split('\n')].flatMap((line) => [line.trim(), (seenText(line) ?? line).trim()]);
+  const whole = [value, ...value.split('\n')].flatMap((line) => [line.trim(), (visibleText(line) ?? line).trim()]);
   const fresh = [...new Set(whole)].filter((line) => line.length >= shortestRedacted && !remembered.has(line));
   for (const line of fresh) remembered.add(line);
-  if (fresh.length > 0) known = [...known, ...fresh.flatMap(spellingsOf)].toSorted((a, b) => b.length - a.length);
+  if (fresh.length > 0)
+    known = [...known, ...fresh.flatMap(buildSecretMatchers)].toSorted((a, b) => b.length - a.length);
 }

@@ -4,12 +4,12 @@ const scriptBrand: unique symbol = Symbol('script');
 export interface Script {
   readonly text: string;
   /** of a question that can be asked together with others like it: see joint.ts */
-  readonly kind?: (questions: readonly Script[]) => Joint;
+  readonly kind?: (questions: readonly Script[]) => ProbeBatch;
   readonly [scriptBrand]: true;
 }
 
 /** Several questions as one script, which starts each program once for all of them. */
-export interface Joint {
+export interface ProbeBatch {
   readonly script: Script;
   /** What each of them alone would have printed, in their order; undefined = that cannot be told, of all or of one: it is asked alone. */
   readonly answers: (out: Buffer) => readonly (Buffer | undefined)[] | undefined;

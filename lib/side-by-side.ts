@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { answersApart, kindOf } from './joint.ts';
+import { batchable, splitOutput } from './joint.ts';
 import { lines, type Script, sh } from './sh.ts';
 
 /**
  * A question that mostly waits, as for an API server, and prints text (no NUL). Those of one trip are asked at the same time, and
  * each has the answer that it would have had alone.
  */
-export const sideBySide: (question: Script) => Script = kindOf<Script>(
+export const concurrentProbe: (question: Script) => Script = batchable<Script>(
   (question) => question,
   (all) => {
     const mark = randomBytes(16).toString('hex');
@@ -15,6 +15,6 @@ export const sideBySide: (question: Script) => Script = kindOf<Script>(
       ({ text }) =>
         sh`{ own_answer=$( ( eval ${` ${text}`} ) </dev/null 2>/dev/null; echo ${mark}"$?;"); cat; printf %s "$own_answer"; } |`,
     );
-    return { script: lines(sh`: |`, ...parts, sh`cat`), answers: (out) => answersApart(out, mark, all.length) };
+    return { script: lines(sh`: |`, ...parts, sh`cat`), answers: (out) => splitOutput(out, mark, all.length) };
   },
 );

@@ -1,5 +1,5 @@
 /** A text that is looked for in every way in which a program may write it. */
-export interface Sought {
+export interface SecretMatcher {
   readonly length: number;
   /** one of them stands in each of its spellings: where none is, there is no need to look further */
   readonly anchors: readonly string[];
@@ -18,13 +18,13 @@ const shortestLine = 60;
  * `text` as it is, and within quotes of a shell (`sh -x`, `%q`), JSON (Go's and Python's too), YAML, CSV, units of systemd, HTML,
  * XML, URLs, forms, also one in another; and in base64, on one line or several, whatever stands before it there (`user:TEXT`).
  */
-export function spellingsOf(text: string): readonly Sought[] {
+export function buildSecretMatchers(text: string): readonly SecretMatcher[] {
   const pieces = text.match(new RegExp(`[^]{1,${longest}}`, 'g')) ?? [];
   const plain = text.length > longest && text.includes('\n') ? [] : pieces.map((piece) => seek(piece, patternOf));
   return [...plain, ...[0, 1, 2].map((before) => base64Of(text, before))];
 }
 
-function seek(text: string, patternFor: (text: string) => string, anchors = [longestWord(text)]): Sought {
+function seek(text: string, patternFor: (text: string) => string, anchors = [longestWord(text)]): SecretMatcher {
   let made: RegExp | undefined;
   return {
     length: text.length,
@@ -44,7 +44,7 @@ const base64Sign = '[A-Za-z0-9+\\/_=\\-]';
 const maybeNextLine = '(?:(?:\\r?\\n|(?:\\\\{1,3}r)?\\\\{1,3}n)[ \\t]*)?';
 
 /** With so many bytes before it: of what base64 makes then, the signs that depend on `text` alone, and its neighbours. */
-function base64Of(text: string, before: number): Sought {
+function base64Of(text: string, before: number): SecretMatcher {
   const bytes = Buffer.concat([Buffer.alloc(before), Buffer.from(text)]);
   const own = bytes.toString('base64').slice(Math.ceil((before * 4) / 3), Math.floor((bytes.length * 4) / 3));
   const rest = Math.max(0, own.length - longestBase64);

@@ -8,7 +8,7 @@ const built = join(dist, 'built.cjs');
 let map: SourceMap | undefined;
 
 /** A stack of V8's that names the lines of konverge's sources, where it runs from the one file that they were built into. */
-export function inSources(stack: string): string {
+export function mapStackToSources(stack: string): string {
   const [first = '', ...places] = stack.split(`${built}:`);
   return first + places.map((text) => text.replace(/^(\d+):(\d+)/, sourceAt)).join('');
 }

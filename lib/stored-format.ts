@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { Fault } from './errors.ts';
-import { version } from './version.ts';
+import type { Diagnostic } from './errors.ts';
+import { konvergeVersion } from './version.ts';
 
 /** The format version that konverge writes, which is also the newest that it reads: docs/formats.md. */
 export const formatVersions = { plan: 1, journal: 1, backup: 1, bundle: 1 } as const;
@@ -22,14 +22,14 @@ export const bundleMetadataName = 'konverge-bundle.json';
  * Why this konverge cannot read `subject`, whose metadata is `json`; undefined = its format is not newer than ours.
  * Call it before any other validation: the rest of a newer format may look like anything.
  */
-export function newerFormat(format: Format, subject: string, json: string): Fault | undefined {
+export function checkFormatVersion(format: Format, subject: string, json: string): Diagnostic | undefined {
   const stored = objectIn(json);
   const found = stored[versionFields[format].format];
   if (typeof found !== 'number' || found <= formatVersions[format]) return undefined;
   const writer = stored[versionFields[format].writer];
   const name = typeof writer === 'string' ? `konverge ${writer}` : 'a newer konverge';
   return {
-    message: `${subject} was written by ${name} in ${format} format ${found}; konverge ${version} reads formats up to ${formatVersions[format]}`,
+    message: `${subject} was written by ${name} in ${format} format ${found}; konverge ${konvergeVersion} reads formats up to ${formatVersions[format]}`,
     fix: typeof writer === 'string' ? `update konverge to ${writer} or later` : 'update konverge',
   };
 }
@@ -44,8 +44,8 @@ function objectIn(json: string): Readonly<Record<string, unknown>> {
 }
 
 /** "… was made by konverge A, and this is konverge B"; undefined = `writer` is this version. */
-export function versionChange(subject: string, writer: string | undefined): string | undefined {
-  if (writer === version) return undefined;
+export function describeVersionChange(subject: string, writer: string | undefined): string | undefined {
+  if (writer === konvergeVersion) return undefined;
   // 0.1.0 is the only release that did not always record its version.
-  return `${subject} was made by konverge ${writer ?? '0.1.0'}, and this is konverge ${version}`;
+  return `${subject} was made by konverge ${writer ?? '0.1.0'}, and this is konverge ${konvergeVersion}`;
 }

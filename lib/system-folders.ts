@@ -4,7 +4,7 @@ const below = (folder: string, names: string): readonly string[] => names.split(
  * Folders that every machine has and that many programs share, so that their owner and mode are the system's alone: hier(7),
  * file-hierarchy(7), and what the distributions' first packages bring.
  */
-export const systemFolders: ReadonlySet<string> = new Set([
+export const systemDirectories: ReadonlySet<string> = new Set([
   '/',
   ...below('', 'bin boot dev etc home lib lib32 lib64 libx32 media mnt opt proc root run sbin srv sys tmp usr var'),
   ...below('/etc', 'apt default dnf pam.d pki profile.d security selinux ssh ssl sudoers.d sysconfig sysctl.d'),
@@ -22,10 +22,10 @@ const notForData = /^\/(bin|boot|dev|etc|lib\w*|proc|run|sbin|sys|tmp|usr|var\/(
 const ofOthers = /^\/(home\/[^/]+|root\/\..*|var\/lib\/(containerd|kubelet|docker|cni|calico|chrony)(\/.*)?)$/;
 
 /** Why no role may make a folder its own, with owner, mode and data; undefined = it may. */
-export function whyNotOwn(path: string): string | undefined {
+export function checkDedicatedDirectory(path: string): string | undefined {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) return "holds '..'";
   const plain = `/${parts.join('/')}`;
-  if (systemFolders.has(plain) || notForData.test(plain)) return `${plain} is the system's`;
+  if (systemDirectories.has(plain) || notForData.test(plain)) return `${plain} is the system's`;
   return ofOthers.test(plain) ? `${plain} is somebody else's` : undefined;
 }

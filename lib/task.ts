@@ -1,5 +1,5 @@
 /** `work`, or the signal's reason as soon as it is aborted; what `work` does then is nobody's concern any more. */
-export function orAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const waiting = waitingFor(signal).add(reject);
     if (signal.aborted) reject(signal.reason);
@@ -23,7 +23,7 @@ function waitingFor(signal: AbortSignal): Waiting {
 }
 
 /** `work`, or undefined after `ms`, or when it fails. */
-export function within<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
+export function resolveWithin<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms, undefined);
     void work.then(resolve, () => resolve(undefined)).then(() => clearTimeout(timer));

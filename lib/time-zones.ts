@@ -11,7 +11,7 @@ function spellingOf(name: string): string | undefined {
  * How tzdata spells a zone that is written otherwise (`asia/Shanghai`); undefined = it is written so, or is an alias, or none.
  * JavaScript takes every spelling, and a host none but the right one.
  */
-export function rightSpelling(name: string): string | undefined {
+export function suggestTimeZone(name: string): string | undefined {
   const spelt = spellingOf(name);
   return spelt === name ? undefined : spelt;
 }

@@ -23,7 +23,7 @@ function yamlDocuments(text: string, options: YamlOptions = {}): readonly Docume
 }
 
 /** The only document of the text; a further one is an error of it. */
-export function yamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
+export function parseYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
   const [first, second] = yamlDocuments(text, options);
   if (first === undefined) throw new TypeError('unreachable: a text is at least one document');
   if (second !== undefined) {
@@ -34,7 +34,7 @@ export function yamlDocument(text: string, options: YamlOptions = {}): Document.
 }
 
 /** The plain value of a document without errors. @throws BadInput for aliases of nothing, of themselves, or of far too much */
-export function yamlValue(document: Document): unknown {
+export function yamlToValue(document: Document): unknown {
   try {
     const value: unknown = document.toJS();
     // What holds itself is told here, and not by whoever walks through it.

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook } from 'konverge';
-import { settingsOf } from 'konverge/cluster';
+import { roleVars } from 'konverge/cluster';
 import { backup } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -8,7 +8,7 @@ import type { inventory } from '../hosts.ts';
 export const backups = playbook<typeof inventory, 'etcd'>(
   'backup',
   ({ group, folder }) => [
-    play('This machine has a backup', group('controlPlane'), [backup.for(settingsOf(group, folder).backup)]),
+    play('This machine has a backup', group('controlPlane'), [backup.for(roleVars(group, folder).backup)]),
   ],
   { optional: ['etcd'], description: "Back up etcd and the cluster's certificates to this machine." },
 );

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook } from 'konverge';
-import { isExternal, settingsOf } from 'konverge/cluster';
+import { roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcdDefrag, haproxy } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -10,12 +10,17 @@ const carefully = { serial: 1, anyErrorsFatal: true } as const;
 export const defrag = playbook<typeof inventory, 'etcd'>(
   'defrag',
   ({ group }) => {
-    const to = settingsOf(group);
+    const to = roleVars(group);
     const members = etcdDefrag.for(to.etcdDefrag);
     return [
       play('An API server can be taken out of service', group('controlPlane'), [haproxy.for(to.haproxy)]),
-      play('etcd on control planes', group('controlPlane'), [members.when((host) => !isExternal(host))], carefully),
-      play('etcd by itself', group('etcd'), [members.when(isExternal)], carefully),
+      play(
+        'etcd on control planes',
+        group('controlPlane'),
+        [members.when((host) => !usesExternalEtcd(host))],
+        carefully,
+      ),
+      play('etcd by itself', group('etcd'), [members.when(usesExternalEtcd)], carefully),
     ];
   },
   { optional: ['etcd'], description: 'Defragment etcd, one member at a time, and clear its space alarm.' },

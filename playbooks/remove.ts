@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook, withFlags, z } from 'konverge';
-import { leavingHosts, settingsOf } from 'konverge/cluster';
+import { leavingHosts, roleVars } from 'konverge/cluster';
 import { haproxy, hostname, keepalived, kubeadmLeave } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -20,7 +20,7 @@ export const remove = (given: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'remove',
     ({ all, group, leaving }) => {
-      const to = settingsOf(group);
+      const to = roleVars(group);
       const who = { leaving: leavingHosts(leaving), drainSeconds: given.wait, deleteAlone: given['delete-alone'] };
       return [
         play('No request is sent to those who leave', group('controlPlane'), [haproxy.for(to.haproxy)]),

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { type HostView, main, play, playbook } from 'konverge';
-import { type ClusterVars, isExternal, settingsOf } from 'konverge/cluster';
+import { type ClusterVars, roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcd, etcdClient, haproxy, kubeCertificates, kubeconfig, kubeletCertificate } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -14,7 +14,7 @@ const carefully = { serial: 1, anyErrorsFatal: true } as const;
 export const renew = playbook<typeof inventory, 'etcd'>(
   'renew',
   ({ group }) => {
-    const to = settingsOf(group);
+    const to = roleVars(group);
     const etcdOf = (host: Host) => ({ ...to.etcd(host), renewBelow: daysOf(host) });
     const etcdClientOf = (host: Host) => ({ ...to.etcdClient(host), renewBelow: daysOf(host) });
     const certificates = (step: 'renew' | 'take-up') =>
@@ -25,8 +25,8 @@ export const renew = playbook<typeof inventory, 'etcd'>(
       play('Kubelets of control planes are let in', group('controlPlane'), [
         kubeletCertificate.for(to.kubeletCertificate),
       ]),
-      play('etcd runs by itself', group('etcd'), [etcd.for(etcdOf).when(isExternal)], carefully),
-      play('API servers may speak to it', group('controlPlane'), [etcdClient.for(etcdClientOf).when(isExternal)]),
+      play('etcd runs by itself', group('etcd'), [etcd.for(etcdOf).when(usesExternalEtcd)], carefully),
+      play('API servers may speak to it', group('controlPlane'), [etcdClient.for(etcdClientOf).when(usesExternalEtcd)]),
       // On all of them, or the first would wait in vain for members of etcd whose certificates have expired.
       play('Control planes have new certificates', group('controlPlane'), [certificates('renew')], {
         anyErrorsFatal: true,

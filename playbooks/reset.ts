@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { settingsOf } from 'konverge/cluster';
+import { roleVars } from 'konverge/cluster';
 import { kubeadmReset } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -13,7 +13,7 @@ export const reset = (given: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'reset',
     ({ group, leaving }) => {
-      const to = settingsOf(group);
+      const to = roleVars(group);
       const hosts = hostSet([...group('controlPlane', 'workers').hosts, ...leaving.hosts]);
       return [
         play('Hosts are as before Kubernetes', hosts, [

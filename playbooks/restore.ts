@@ -1,7 +1,7 @@
 #!/usr/bin/env -S node --import tsx
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { hasMember, settingsOf } from 'konverge/cluster';
-import { backupAt, restore, verify } from 'konverge/roles';
+import { isEtcdMember, roleVars } from 'konverge/cluster';
+import { resolveBackupFile, restore, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
 /** etcd has the data of a backup again, on all its members: docs/backup.md. `id`: of this restore, should it begin now. */
@@ -9,14 +9,14 @@ export const restored = (file: string, id: string) =>
   playbook<typeof inventory, 'etcd'>(
     'restore',
     ({ all, group }) => {
-      const backup = backupAt(file);
-      const to = settingsOf(group);
+      const backup = resolveBackupFile(file);
+      const to = roleVars(group);
       const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish') =>
         restore.for((host: (typeof all.hosts)[number]) => ({ ...to.restore(host), ...backup, id, step: name }));
       const controlPlanes = group('controlPlane');
       const nodes = group('controlPlane', 'workers');
-      const members = hostSet(all.hosts.filter(hasMember));
-      const both = hostSet(all.hosts.filter((host) => hasMember(host) || host.groups.includes('controlPlane')));
+      const members = hostSet(all.hosts.filter(isEtcdMember));
+      const both = hostSet(all.hosts.filter((host) => isEtcdMember(host) || host.groups.includes('controlPlane')));
       const together = { anyErrorsFatal: true };
       return [
         play('The data of the backup lie beside those of now', both, [step('stage')], together),

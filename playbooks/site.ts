@@ -1,15 +1,15 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook } from 'konverge';
 import {
-  certifiesKubelets,
-  hasNetwork,
+  hasKubeletConfig,
+  hasNetworkPlugin,
   isControlPlane,
-  isExternal,
   isWorker,
   kubeconfigHint,
   networkSteps,
-  saysOfKubelets,
-  settingsOf,
+  roleVars,
+  usesExternalEtcd,
+  usesServerTlsBootstrap,
 } from 'konverge/cluster';
 import {
   backupSchedule,
@@ -37,12 +37,12 @@ import {
   networkReady,
   packageRepos,
   preflight,
+  proxyAndCa,
   runc,
   selinux,
   swap,
   sysctl,
   verify,
-  wayOut,
 } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -50,7 +50,7 @@ import type { inventory } from '../hosts.ts';
 export const site = playbook<typeof inventory, 'etcd'>(
   'site',
   ({ all, group }) => {
-    const to = settingsOf(group);
+    const to = roleVars(group);
     const nodes = group('controlPlane', 'workers');
     // The plugins after the packages: kubernetes-cni, which they require, puts its own files in the same place.
     const kubernetes = [
@@ -63,7 +63,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
 
       play('Every host is prepared', all, [
         hostname.for(to.hostname),
-        wayOut.for(to.wayOut),
+        proxyAndCa.for(to.wayOut),
         packageRepos.for(to.packageRepos),
         firewalld.for(to.firewalld),
         selinux.for(to.selinux),
@@ -73,8 +73,10 @@ export const site = playbook<typeof inventory, 'etcd'>(
       ]),
 
       // Nobody where etcd is stacked. One at a time, as it takes one new member at a time.
-      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(isExternal)], { serial: 1 }),
-      play('API servers may speak to it', group('controlPlane'), [etcdClient.for(to.etcdClient).when(isExternal)]),
+      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(usesExternalEtcd)], { serial: 1 }),
+      play('API servers may speak to it', group('controlPlane'), [
+        etcdClient.for(to.etcdClient).when(usesExternalEtcd),
+      ]),
 
       play('Every host runs containers', nodes, [
         runc.for(to.runc),
@@ -100,7 +102,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
         { oneByOne: group('controlPlane') },
       ),
       // One first: a field that a kubelet does not know must not stop them all. Who joins later gets them when he does.
-      play('Kubelets are set as today', nodes, [kubeletConfig.for(to.kubeletConfig).when(saysOfKubelets)], {
+      play('Kubelets are set as today', nodes, [kubeletConfig.for(to.kubeletConfig).when(hasKubeletConfig)], {
         serial: [1, '100%'],
         anyErrorsFatal: true,
       }),
@@ -115,13 +117,13 @@ export const site = playbook<typeof inventory, 'etcd'>(
       }),
 
       play('Kubelets show who they are', group('controlPlane'), [
-        kubeletServing.for(to.kubeletServing).when(certifiesKubelets),
+        kubeletServing.for(to.kubeletServing).when(usesServerTlsBootstrap),
       ]),
       play('Its administrators can speak to it', group('controlPlane'), [
         kubeconfig.for(to.kubeconfig),
         backupSchedule.for(to.backupSchedule),
       ]),
-      play('Pods have a network', group('controlPlane'), [networkReady.for(to.networkReady).when(hasNetwork)]),
+      play('Pods have a network', group('controlPlane'), [networkReady.for(to.networkReady).when(hasNetworkPlugin)]),
 
       play('It is what it should be', nodes, [verify.for(to.verify)]),
     ];

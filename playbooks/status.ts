@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
-import { type Eyes, type Look, lookAtHosts, painter, z } from 'konverge';
-import { type ClusterVars, metricsOf, statusOf, statusText } from 'konverge/cluster';
+import { createPainter, type ReadCommand, type ReadContext, runReadCommand, z } from 'konverge';
+import { type ClusterVars, formatMetrics, formatStatus, getStatus } from 'konverge/cluster';
 
 const flags = z.strictObject({
   drift: z.boolean().default(false).describe('also count what npx konverge site --check would change'),
@@ -14,15 +14,15 @@ export const statusLook = {
   optional: ['etcd'],
   exitCodes: `  0 all is well   2 something is wrong   3 bad input, nothing was contacted
   4 a host did not answer   5 warnings alone`,
-  async look(eyes: Eyes<ClusterVars>, { drift, prom }: z.output<typeof flags>) {
-    const status = await statusOf(eyes, { drift });
+  async look(eyes: ReadContext<ClusterVars>, { drift, prom }: z.output<typeof flags>) {
+    const status = await getStatus(eyes, { drift });
     const text = prom
-      ? metricsOf(status)
+      ? formatMetrics(status)
       : eyes.json
         ? JSON.stringify(status)
-        : statusText(status, painter(process.stdout));
+        : formatStatus(status, createPainter(process.stdout));
     return { text, exitCode: status.exitCode };
   },
-} satisfies Look<typeof flags, ClusterVars>;
+} satisfies ReadCommand<typeof flags, ClusterVars>;
 
-await lookAtHosts(import.meta, statusLook);
+await runReadCommand(import.meta, statusLook);

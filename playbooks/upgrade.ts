@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { type HostView, main, play, playbook } from 'konverge';
-import { type ClusterVars, hasNetwork, isExternal, networkSteps, settingsOf } from 'konverge/cluster';
+import { type ClusterVars, hasNetworkPlugin, networkSteps, roleVars, usesExternalEtcd } from 'konverge/cluster';
 import {
   backup,
   backupSchedule,
@@ -31,7 +31,7 @@ const carefully = { serial: 1, anyErrorsFatal: true } as const;
 export const upgrade = playbook<typeof inventory, 'etcd'>(
   'upgrade',
   ({ group, folder }) => {
-    const to = settingsOf(group, folder);
+    const to = roleVars(group, folder);
     const backupOf = (host: HostView<ClusterVars>) => ({ ...to.backup(host), before: host.vars.versions.kubernetes });
     const controlPlane = (step: 'resume' | 'upgrade') =>
       kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...to.kubeadmUpgrade(host), step }));
@@ -61,8 +61,10 @@ export const upgrade = playbook<typeof inventory, 'etcd'>(
       play('An API server can be taken out of service', group('controlPlane'), [haproxy.for(to.haproxy)]),
 
       // kubeadm upgrades a stacked one itself.
-      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(isExternal)], carefully),
-      play('API servers may speak to it', group('controlPlane'), [etcdClient.for(to.etcdClient).when(isExternal)]),
+      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(usesExternalEtcd)], carefully),
+      play('API servers may speak to it', group('controlPlane'), [
+        etcdClient.for(to.etcdClient).when(usesExternalEtcd),
+      ]),
       play('Control planes', group('controlPlane'), [controlPlane('upgrade')], carefully),
       // Only now: a kubelet must not be newer than any API server that it may be led to.
       play('Nodes of control planes', group('controlPlane'), upgradedNode, carefully),
@@ -74,7 +76,7 @@ export const upgrade = playbook<typeof inventory, 'etcd'>(
       ]),
       play('Pods have a network', group('controlPlane'), [
         ...networkSteps,
-        networkReady.for(to.networkReady).when(hasNetwork),
+        networkReady.for(to.networkReady).when(hasNetworkPlugin),
       ]),
       play('It is what it should be', nodes, [verify.for(to.verify)]),
     ];

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { lately } from '../lib/lately.ts';
+import { memoize } from '../lib/lately.ts';
 
 it('what many ask for is made once, and what nobody asks for again is let go', () => {
   const made: string[] = [];
-  const loud = lately(({ word }: { word: string }) => {
+  const loud = memoize(({ word }: { word: string }) => {
     made.push(word);
     return word.toUpperCase();
   }, JSON.stringify);

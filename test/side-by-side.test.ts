@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { askJointly } from '../lib/connection/ask-jointly.ts';
+import { runBatched } from '../lib/connection/ask-jointly.ts';
 import { type Script, sh } from '../lib/sh.ts';
-import { sideBySide } from '../lib/side-by-side.ts';
-import { runOn, shells, tempFolder } from './resources/harness.ts';
+import { concurrentProbe } from '../lib/side-by-side.ts';
+import { runOn, shells, tempDir } from './resources/harness.ts';
 
 describe.each(shells)('questions side by side, in %s', (shell) => {
   async function asked(questions: readonly Script[]) {
     const trips: number[] = [];
-    const results = await askJointly(questions, (scripts) => {
+    const results = await runBatched(questions, (scripts) => {
       trips.push(scripts.length);
       return Promise.all(scripts.map((script) => runOn(shell, script)));
     });
@@ -19,9 +19,9 @@ describe.each(shells)('questions side by side, in %s', (shell) => {
   }
 
   it('run at the same time: the first waits for the second', async () => {
-    const sign = join(await tempFolder(), 'sign');
+    const sign = join(await tempDir(), 'sign');
     const waits = sh`for n in $(seq 200); do [ ! -e ${sign} ] || exec echo seen; sleep 0.1; done`;
-    expect(await asked([waits, sh`: >${sign}`].map(sideBySide))).toEqual({
+    expect(await asked([waits, sh`: >${sign}`].map(concurrentProbe))).toEqual({
       trips: [1],
       told: [
         [0, 'seen\n', ''],
@@ -38,6 +38,6 @@ describe.each(shells)('questions side by side, in %s', (shell) => {
       sh`echo half; echo why >&2; exit 3`,
       sh`case a in a) echo ')' ;; esac; exit 0`,
     ];
-    expect(await asked(questions.map(sideBySide))).toEqual({ trips: [1, 1], told: (await asked(questions)).told });
+    expect(await asked(questions.map(concurrentProbe))).toEqual({ trips: [1, 1], told: (await asked(questions)).told });
   });
 });

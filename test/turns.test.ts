@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { Duplex, PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { readInTurns } from '../lib/turns.ts';
+import { readCooperatively } from '../lib/turns.ts';
 
 test('of streams that have something at the same time, one is read in a turn', async () => {
   const streams = Array.from({ length: 20 }, () => new PassThrough());
   const turns: number[] = [];
   let turn = 0;
   for (const stream of streams) {
-    readInTurns(stream);
+    readCooperatively(stream);
     stream.on('data', () => turns.push(turn));
   }
   await nextTurn();
@@ -20,7 +20,7 @@ test('of streams that have something at the same time, one is read in a turn', a
 
 test('nothing is lost: neither what came before its reader, nor more than a buffer holds, nor its end', async () => {
   const stream = new PassThrough();
-  readInTurns(stream);
+  readCooperatively(stream);
   stream.write('first');
   for (let i = 0; i < 5; i++) await nextTurn();
   let heard = '';
@@ -42,7 +42,7 @@ test('all that is written in answer to one read leaves together, also what is wr
       done();
     },
   });
-  readInTurns(stream);
+  readCooperatively(stream);
   stream.on('data', () => {
     stream.write('a');
     void Promise.resolve().then(() => stream.write('b'));

@@ -1,14 +1,14 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
-import { wanted } from '../downloads.ts';
+import { listArtifacts } from '../downloads.ts';
 import type { ClusterVars } from '../schema.ts';
-import { type Artifact, calicoManifestName, checksumKey, checksumOf } from '../sources.ts';
+import { type Artifact, calicoManifestName, checksumKey, findChecksum } from '../sources.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 /** Whatever will be downloaded has a checksum to be held against. */
 export const checksums: ClusterCheck = (hosts) =>
   hosts.flatMap(({ name: host, vars }) => {
-    const files = wanted(vars).map((name) => unknown(name, checksumKey(name, vars), vars, 'a release'));
+    const files = listArtifacts(vars).map((name) => unknown(name, checksumKey(name, vars), vars, 'a release'));
     const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
     const calico = pluginName(vars) === 'calico' ? [unknown('calico', manifest, vars, 'a manifest')] : [];
     return [...files, ...calico].flatMap((problem) => (problem === undefined ? [] : [{ ...problem, host }]));
@@ -31,7 +31,7 @@ function unknown(
   vars: ClusterVars,
   what: 'a release' | 'a manifest',
 ): Problem | undefined {
-  const sum = checksumOf(key, vars);
+  const sum = findChecksum(key, vars);
   const wrong = sum === undefined ? `no sha256 is known for ${key}` : misfit(sum, what);
   if (wrong === undefined) return undefined;
   const shape = what === 'a release' ? '{ amd64: …, arm64: … }' : '…';

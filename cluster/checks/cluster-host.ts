@@ -1,4 +1,4 @@
-import { type HostView, type Problem, staying } from '../../lib/index.ts';
+import { type HostView, type Problem, withoutLeavingHosts } from '../../lib/index.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 
@@ -8,8 +8,8 @@ export type ClusterHost = HostView<ClusterVars>;
 export type ClusterCheck = (hosts: readonly ClusterHost[]) => readonly Problem[];
 
 export const controlPlanesOf = (hosts: readonly ClusterHost[]): readonly ClusterHost[] =>
-  staying(hosts).filter(isControlPlane);
+  withoutLeavingHosts(hosts).filter(isControlPlane);
 
 /** What is odd for ever is a mistake; while hosts are leaving it may be odd for a time, and is worth a note. */
 export const forNow = (hosts: readonly ClusterHost[]): Pick<Problem, 'severity'> =>
-  staying(hosts).length < hosts.length ? { severity: 'note' } : {};
+  withoutLeavingHosts(hosts).length < hosts.length ? { severity: 'note' } : {};

@@ -1,7 +1,7 @@
 import type { Problem } from '../../lib/index.ts';
-import { isPort } from '../../lib/kubernetes/index.ts';
+import { includesTcpPort } from '../../lib/kubernetes/index.ts';
 import { isWorker } from '../nodes.ts';
-import { nodePortsOf, portsOn } from '../ports.ts';
+import { getNodePortRange, listHostPorts } from '../ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
 
 // On every machine, and no port of the cluster.
@@ -46,7 +46,7 @@ export const endpoint: ClusterCheck = (hosts) => {
   const owner = ownerOf(port, hosts);
   const free = [8443, 9443, 7443].find((each) => ownerOf(each, hosts) === undefined) ?? 10443;
   if (owner === 'NodePorts') {
-    tell(`${port} lies among the NodePorts ${nodePortsOf(vars)}`, `take a port outside, such as ${free}`);
+    tell(`${port} lies among the NodePorts ${getNodePortRange(vars)}`, `take a port outside, such as ${free}`);
   } else if (owner !== undefined) tell(`${port} is taken by ${owner}`, `take a free port, such as ${free}`);
   if (hosts.some((host) => host.name === name)) {
     const message = `'${name}' is the name of a host`;
@@ -60,9 +60,9 @@ function ownerOf(port: number, hosts: readonly ClusterHost[]): string | undefine
   if (port === sshPort) return 'sshd';
   const taken = controlPlanesOf(hosts)
     .slice(0, 1)
-    .flatMap((host) => portsOn(host));
+    .flatMap((host) => listHostPorts(host));
   // haproxy's own port is among them once, its page of liveness besides.
-  const others = taken.filter((each) => isPort(each, port)).map(({ owner }) => owner ?? 'the network plugin');
+  const others = taken.filter((each) => includesTcpPort(each, port)).map(({ owner }) => owner ?? 'the network plugin');
   const [own, twice] = others.filter((owner) => owner === 'haproxy');
   return others.find((owner) => owner !== 'haproxy') ?? (own === undefined ? undefined : twice);
 }

@@ -1,4 +1,4 @@
-import { type Problem, staying } from '../../lib/index.ts';
+import { type Problem, withoutLeavingHosts } from '../../lib/index.ts';
 import { isNode } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
@@ -7,7 +7,7 @@ const at = ['cluster', 'etcd'];
 
 /** Whoever asks for an external etcd says where it runs, and whoever says where it runs asks for it. */
 export const etcd: ClusterCheck = (hosts) => {
-  const members = staying(hosts).filter(({ groups }) => groups.includes('etcd'));
+  const members = withoutLeavingHosts(hosts).filter(({ groups }) => groups.includes('etcd'));
   const vars = hosts[0]?.vars;
   if (vars === undefined) return [];
   return vars.cluster.etcd === 'external' ? external(members, hosts, vars) : stacked(members, hosts);

@@ -1,5 +1,5 @@
 import { withBothFixNames } from '../../lib/compat/mend.ts';
-import { adviceFor } from '../advice.ts';
+import { checkAdvice } from '../advice.ts';
 import { checksums, pause } from './artifacts.ts';
 import { calico } from './calico.ts';
 import type { ClusterCheck } from './cluster-host.ts';
@@ -30,7 +30,7 @@ const checks: readonly ClusterCheck[] = [
   releases,
   calico,
   sysctl,
-  adviceFor,
+  checkAdvice,
 ];
 
 /** Everything about a cluster that can be known to be wrong from its vars alone. */

@@ -1,4 +1,12 @@
-import { type Cidr, contains, isReservedIn, overlap, type Problem, parseAddress, parseCidr } from '../../lib/index.ts';
+import {
+  type Cidr,
+  cidrContains,
+  cidrsOverlap,
+  isReservedAddress,
+  type Problem,
+  parseAddress,
+  parseCidr,
+} from '../../lib/index.ts';
 import type { ClusterVars } from '../schema.ts';
 import type { ClusterCheck, ClusterHost } from './cluster-host.ts';
 
@@ -46,8 +54,8 @@ function faultOf(address: string, nodeNetwork: string): string | undefined {
   const network = parseCidr(nodeNetwork);
   if (number === undefined) return 'is no IPv4 address';
   if (network === undefined) return undefined;
-  if (!contains(network, number)) return `is not in cluster.nodeNetwork ${nodeNetwork}`;
-  return isReservedIn(network, number) ? `is no host address in ${nodeNetwork}` : undefined;
+  if (!cidrContains(network, number)) return `is not in cluster.nodeNetwork ${nodeNetwork}`;
+  return isReservedAddress(network, number) ? `is no host address in ${nodeNetwork}` : undefined;
 }
 
 function namesOf(hosts: readonly ClusterHost[]): string {
@@ -65,8 +73,8 @@ export const virtualAddress: ClusterCheck = (hosts) => {
   const tell = (message: string): readonly Problem[] => [
     { path: ['cluster', 'endpoint', 'vip'], message, fix: `take a free address of ${cluster.nodeNetwork}` },
   ];
-  if (!contains(network, vip)) return tell(`${text} is outside cluster.nodeNetwork ${cluster.nodeNetwork}`);
-  if (isReservedIn(network, vip)) return tell(`${text} is the network's own or its broadcast address`);
+  if (!cidrContains(network, vip)) return tell(`${text} is outside cluster.nodeNetwork ${cluster.nodeNetwork}`);
+  if (isReservedAddress(network, vip)) return tell(`${text} is the network's own or its broadcast address`);
   const owner = hosts.find(({ address }) => parseAddress(address) === vip);
   return owner === undefined ? [] : tell(`${text} is the address of ${owner.name}`);
 };
@@ -74,7 +82,7 @@ export const virtualAddress: ClusterCheck = (hosts) => {
 function overlapping(cluster: ClusterVars['cluster'], own: NetworkKey, other: NetworkKey): readonly Problem[] {
   const a = parseCidr(cluster[own]);
   const b = parseCidr(cluster[other]);
-  if (a === undefined || b === undefined || !overlap(a, b)) return [];
+  if (a === undefined || b === undefined || !cidrsOverlap(a, b)) return [];
   const message = `${cluster[own]} overlaps with ${other} ${cluster[other]}`;
   return [{ path: ['cluster', own], message, fix: 'choose networks that share no address' }];
 }
@@ -82,7 +90,7 @@ function overlapping(cluster: ClusterVars['cluster'], own: NetworkKey, other: Ne
 function special(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Problem[] {
   const own = parseCidr(cluster[key]);
   const known = unusable.map(parseCidr).filter((each): each is Cidr => each !== undefined);
-  const hit = own === undefined ? undefined : known.find((each) => overlap(own, each));
+  const hit = own === undefined ? undefined : known.find((each) => cidrsOverlap(own, each));
   if (hit === undefined) return [];
   const fix = 'take a private network: 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16 hold them';
   return [{ path: ['cluster', key], message: `${cluster[key]} touches ${hit.text}, which is reserved`, fix }];

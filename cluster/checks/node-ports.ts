@@ -1,5 +1,5 @@
 import { fields, type Problem } from '../../lib/index.ts';
-import { nodePortsOf, portsOn } from '../ports.ts';
+import { getNodePortRange, listHostPorts } from '../ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
 const { port } = fields;
@@ -9,7 +9,7 @@ const path = ['kubeadm', 'apiServerExtraArgs', 'service-node-port-range'];
 export const nodePorts: ClusterCheck = (hosts) => controlPlanesOf(hosts).slice(0, 1).flatMap(judge);
 
 function judge(host: ClusterHost): readonly Problem[] {
-  const range = nodePortsOf(host.vars);
+  const range = getNodePortRange(host.vars);
   const [low, high] = limitsOf(range);
   if (!/^\d+-\d+$/.test(range) || low > high || ![low, high].every((each) => port.safeParse(each).success)) {
     const fix = "write the first and the last port: '30000-32767'";
@@ -21,7 +21,7 @@ function judge(host: ClusterHost): readonly Problem[] {
   };
   // That is told by the check of the endpoint.
   if (holds(`${host.vars.cluster.endpoint.port}`)) return [];
-  const others = portsOn(host).filter(({ owner, what }) => owner !== 'NodePorts' && holds(what));
+  const others = listHostPorts(host).filter(({ owner, what }) => owner !== 'NodePorts' && holds(what));
   if (others.length === 0) return [];
   const names = others.map(({ what, owner }) => `${what} of ${owner ?? 'the network plugin'}`);
   const message = `${range} holds ${[...new Set(names)].join(', ')}`;

@@ -1,7 +1,7 @@
 import { type Problem, sameSysctl } from '../../lib/index.ts';
 import { isNode } from '../etcd.ts';
-import { kernelSetting } from '../kernel-setting.ts';
-import { kubeletSysctls, requirementsOf } from '../requirements.ts';
+import { findSysctl } from '../kernel-setting.ts';
+import { getRequirements, kubeletSysctls } from '../requirements.ts';
 import { conntrackMax } from '../settings/kubeadm.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
@@ -12,9 +12,9 @@ export const sysctl: ClusterCheck = (hosts) => {
 };
 
 function contradicted(host: ClusterHost, controlPlane: ClusterHost | undefined): readonly Problem[] {
-  const { sysctls } = requirementsOf(host, controlPlane);
+  const { sysctls } = getRequirements(host, controlPlane);
   const differing = (key: string, value: number, message: string): readonly Problem[] => {
-    const set = kernelSetting(host.vars, key);
+    const set = findSysctl(host.vars, key);
     if (set === undefined || sameSysctl(key, set.value, String(value))) return [];
     return [{ path: ['sysctl', set.name], host: host.name, message, fix: `write ${value}` }];
   };
@@ -30,7 +30,7 @@ function contradicted(host: ClusterHost, controlPlane: ClusterHost | undefined):
 /** kube-proxy sets it when it starts, whoever has set it before: one of the two must not. */
 function conntrack({ name, vars }: ClusterHost): readonly Problem[] {
   const { conntrack: own } = vars.kubeadm.kubeProxy;
-  const set = kernelSetting(vars, conntrackMax);
+  const set = findSysctl(vars, conntrackMax);
   if (set === undefined || typeof own !== 'object' || own === null) return [];
   if (!('maxPerCore' in own) || own['maxPerCore'] === 0) return [];
   return [

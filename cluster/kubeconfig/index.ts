@@ -1,7 +1,16 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import { badInput, type Eyes, fields, isOfTheHost, KonvergeError, type Look, refused, sh } from '../../lib/index.ts';
+import {
+  badInput,
+  fields,
+  isHostError,
+  KonvergeError,
+  type ReadCommand,
+  type ReadContext,
+  refused,
+  sh,
+} from '../../lib/index.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { adminCredentials, type Credentials, firstCertified } from './credentials.ts';
@@ -32,7 +41,7 @@ const flags = z.strictObject({
 });
 
 type Flags = z.output<typeof flags>;
-type Answer = Awaited<ReturnType<Look<typeof flags, ClusterVars>['look']>>;
+type Answer = Awaited<ReturnType<ReadCommand<typeof flags, ClusterVars>['look']>>;
 
 const defaultFile = (folder: string): string => resolve(folder, 'kubeconfig');
 
@@ -45,7 +54,7 @@ It comes from the first control-plane node that answers, and is written with mod
   exitCodes: `  0 done   1 the serving certificate fits no known name   2 no control-plane node has a usable kubeconfig
   3 bad input or an unusable local file   4 no control-plane node could be reached`,
   look: fetchKubeconfig,
-} satisfies Look<typeof flags, ClusterVars>;
+} satisfies ReadCommand<typeof flags, ClusterVars>;
 
 /** What a successful `site` ends with. */
 export function kubeconfigHint({
@@ -70,7 +79,7 @@ function targetOf({ output, merge }: Flags, folder: string): string {
   return typed === undefined ? defaultFile(folder) : resolve(typed.replace(/^~(?=\/)/, () => homedir()));
 }
 
-async function fetchKubeconfig(eyes: Eyes<ClusterVars>, given: Flags): Promise<Answer> {
+async function fetchKubeconfig(eyes: ReadContext<ClusterVars>, given: Flags): Promise<Answer> {
   const file = targetOf(given, eyes.folder);
   const nodes = eyes.hosts.filter(isControlPlane);
   const cluster = nodes[0]?.vars.cluster;
@@ -115,7 +124,7 @@ interface Skipped {
 }
 
 /** In inventory order: each node has its own client certificate, and a second run should get the same one. */
-async function firstUsable(eyes: Eyes<ClusterVars>, nodes: readonly { readonly name: string }[]) {
+async function firstUsable(eyes: ReadContext<ClusterVars>, nodes: readonly { readonly name: string }[]) {
   const skipped: Skipped[] = [];
   for (const { name: host } of nodes) {
     try {
@@ -127,7 +136,7 @@ async function firstUsable(eyes: Eyes<ClusterVars>, nodes: readonly { readonly n
         skipped.push({ host, reachable: true, problem, fix: 'npx konverge renew' });
       }
     } catch (error) {
-      if (!(error instanceof KonvergeError) || !isOfTheHost(error)) throw error;
+      if (!(error instanceof KonvergeError) || !isHostError(error)) throw error;
       const fix = error.details.fix ?? 'check that you can log in to it with ssh';
       skipped.push({ host, reachable: false, problem: error.message, fix });
     }

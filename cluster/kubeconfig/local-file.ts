@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { Readable } from 'node:stream';
-import { badInput, writeSealed } from '../../lib/index.ts';
+import { badInput, writeEncrypted } from '../../lib/index.ts';
 
 export interface LocalFile {
   /** With symbolic links resolved, so that a link stays a link. */
@@ -69,7 +69,7 @@ export async function writeLocal(path: string, text: string | undefined, rule: I
     if (text === undefined) return;
     // An existing temporary file would keep its mode.
     rmSync(`${path}.part`, { force: true });
-    await writeSealed(path, Readable.from([Buffer.from(text)]), []);
+    await writeEncrypted(path, Readable.from([Buffer.from(text)]), []);
   } catch (error) {
     throw badInput(`${path} cannot be written: ${reasonOf(error)}`, {
       fix: 'make its directory writable, or name another file with --output FILE',

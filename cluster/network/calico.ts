@@ -1,26 +1,26 @@
 import type { HostView } from '../../lib/index.ts';
 import { calicoPorts, calicoWorkloads, calico as role } from '../../roles/calico/index.ts';
-import { pluginsOf } from '../../roles/cni-plugins/index.ts';
-import { mirrorOf } from '../mirrors.ts';
+import { listReleasePlugins } from '../../roles/cni-plugins/index.ts';
+import { resolveMirror } from '../mirrors.ts';
 import { calicoManifest } from '../sources.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 export const calico = {
   name: 'calico',
-  install: role.for(calicoOf),
+  install: role.for(buildCalicoVars),
   ports: (vars) => calicoPorts(vars.calico),
   ready: (vars) => ({ workloads: calicoWorkloads(vars.calico), timeout: vars.calico.timeout }),
 } as const satisfies NetworkPlugin;
 
-export function calicoOf({ vars }: HostView<NetworkVars>) {
+export function buildCalicoVars({ vars }: HostView<NetworkVars>) {
   const { enabled: _, timeout: _timeout, ...settings } = vars.calico;
   return {
     ...settings,
     version: vars.versions.calico,
     source: calicoManifest(vars),
-    imageRegistry: mirrorOf(vars).calicoImages,
+    imageRegistry: resolveMirror(vars).calicoImages,
     podSubnet: vars.cluster.podSubnet,
-    hostPlugins: [...pluginsOf(vars.versions.cniPlugins)],
+    hostPlugins: [...listReleasePlugins(vars.versions.cniPlugins)],
     nodeGroups: ['controlPlane', 'workers'],
     apiPort: vars.cluster.apiPort,
   };

@@ -6,13 +6,13 @@ import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 /** One that konverge does not know: a manifest of the operator's. */
 export const manifest = {
   name: 'manifest',
-  install: networkManifest.for(networkManifestOf),
+  install: networkManifest.for(buildNetworkManifestVars),
   ports: ({ network }) => (network.manifest?.ports ?? []).map((what) => ({ what, askedBy: 'hosts' })),
   ready: ({ network }) => (network.manifest === undefined ? {} : { timeout: network.manifest.timeout }),
 } as const satisfies NetworkPlugin;
 
 /** @throws BadInput when the file cannot be read */
-export function networkManifestOf({ vars }: HostView<NetworkVars>) {
+export function buildNetworkManifestVars({ vars }: HostView<NetworkVars>) {
   const { file, url, sha256 } = vars.network.manifest ?? {};
   const common = { apiPort: vars.cluster.apiPort };
   if (url !== undefined && sha256 !== undefined) return { ...common, source: { urls: [url], sha256 } };

@@ -52,7 +52,7 @@ export const checksums = z
   .describe('sha256 of versions this release does not know: one a CPU architecture, or one alone for a manifest');
 
 /** The vars that say where files come from, and what they are known by. */
-export interface Supplies {
+export interface MirrorVars {
   readonly mirror: z.output<typeof mirror>;
   readonly checksums: z.output<typeof checksums>;
 }

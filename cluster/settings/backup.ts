@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { externalEtcd, isExternal } from '../etcd.ts';
+import { externalEtcd, usesExternalEtcd } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
 
 type Vars = Pick<HostView<ClusterVars>, 'vars'>;
@@ -33,6 +33,6 @@ export const restoreOf = ({ vars }: Vars, members: HostSet<ClusterVars>) => ({
   cluster: vars.cluster.name,
   apiPort: vars.cluster.apiPort,
   members: members.hosts.map(({ name, address }) => ({ name, address })),
-  external: isExternal({ vars }),
+  external: usesExternalEtcd({ vars }),
   dataDir: vars.etcd.dataDir,
 });

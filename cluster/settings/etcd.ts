@@ -1,21 +1,21 @@
 import type { HostView } from '../../lib/index.ts';
 import { etcdClientFiles } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
-import { artifact } from '../sources.ts';
-import type { kubeadmOf } from './kubeadm.ts';
+import { artifactSources } from '../sources.ts';
+import type { buildKubeadmVars } from './kubeadm.ts';
 
 type Host = HostView<ClusterVars>;
 
 /** What the roles of etcd are told; `kubeadm`: what those that run kubeadm are. */
-export const etcdSettings = (kubeadm: (host: Host) => ReturnType<typeof kubeadmOf>) => ({
+export const etcdSettings = (kubeadm: (host: Host) => ReturnType<typeof buildKubeadmVars>) => ({
   etcd: ({ vars }: Host) => ({
     ...vars.etcd,
     version: vars.versions.etcd,
-    source: artifact('etcd', vars),
+    source: artifactSources('etcd', vars),
     token: vars.cluster.name,
   }),
   etcdClient: ({ vars }: Host) => ({
-    source: artifact('etcd', vars),
+    source: artifactSources('etcd', vars),
     ...etcdClientFiles,
     certificateDays: vars.etcd.certificateDays,
   }),

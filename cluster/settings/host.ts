@@ -1,21 +1,21 @@
 import type { HostView } from '../../lib/index.ts';
 import { bundledArchives, bundleFolder, bundlePort, servesBundle } from '../bundle-host.ts';
-import { wanted } from '../downloads.ts';
+import { listArtifacts } from '../downloads.ts';
 import { isNode } from '../etcd.ts';
-import { mirrorOf } from '../mirrors.ts';
-import { proxyOf } from '../outside.ts';
-import { portsOn } from '../ports.ts';
-import { kernelConfigOf, requirementsOf } from '../requirements.ts';
+import { resolveMirror } from '../mirrors.ts';
+import { buildProxyVars } from '../outside.ts';
+import { listHostPorts } from '../ports.ts';
+import { buildKernelConfig, getRequirements } from '../requirements.ts';
 import type { ClusterVars } from '../schema.ts';
-import { artifact, checksumKey } from '../sources.ts';
+import { artifactSources, checksumKey } from '../sources.ts';
 
 type Host = HostView<ClusterVars>;
 
 /** What a host will need and no file is known of for its processor. Programs of etcd are for its members and for control planes. */
 function unknownOn(host: Host, arch: 'amd64' | 'arm64'): string[] {
-  return wanted(host.vars)
+  return listArtifacts(host.vars)
     .filter((name) => (name === 'etcd' ? !host.groups.includes('workers') : isNode(host)))
-    .filter((name) => artifact(name, host.vars)[arch] === undefined)
+    .filter((name) => artifactSources(name, host.vars)[arch] === undefined)
     .map((name) => checksumKey(name, host.vars));
 }
 
@@ -25,7 +25,7 @@ export const hostSettings = (controlPlane: Host | undefined) => ({
     ...host.vars.preflight,
     controlPlane: host.groups.includes('controlPlane'),
     node: isNode(host),
-    ports: [...portsOn(host)],
+    ports: [...listHostPorts(host)],
     version: host.vars.versions.kubernetes,
     unknown: { amd64: unknownOn(host, 'amd64'), arm64: unknownOn(host, 'arm64') },
     podSubnet: host.vars.cluster.podSubnet,
@@ -37,23 +37,23 @@ export const hostSettings = (controlPlane: Host | undefined) => ({
     const { name, vip } = vars.cluster.endpoint;
     return name === undefined ? {} : { endpoint: { name, vip } };
   },
-  wayOut: ({ vars }: Host) => ({ proxy: proxyOf(vars), authorities: vars.authorities }),
+  wayOut: ({ vars }: Host) => ({ proxy: buildProxyVars(vars), authorities: vars.authorities }),
   bundleWhole: () => ({ folder: bundleFolder }),
   mirror: (host: Host) => ({ folder: bundleFolder, port: bundlePort(host) }),
   packageRepos: (host: Host) => ({
-    ...mirrorOf(host.vars).packageMirror,
+    ...resolveMirror(host.vars).packageMirror,
     ...(servesBundle(host) ? bundledArchives : {}),
     ...host.vars.packages,
-    extra: [...requirementsOf(host, controlPlane).packages, ...host.vars.packages.extra],
+    extra: [...getRequirements(host, controlPlane).packages, ...host.vars.packages.extra],
   }),
   firewalld: (host: Host) => ({
     ...host.vars.firewalld,
     mode: host.vars.firewall,
-    ports: [...portsOn(host)],
+    ports: [...listHostPorts(host)],
     nodeNetwork: host.vars.cluster.nodeNetwork,
     podSubnet: host.vars.cluster.podSubnet,
   }),
   selinux: ({ vars }: Host) => ({ mode: vars.selinux }),
-  sysctl: (host: Host) => ({ ...kernelConfigOf(host, controlPlane), networkManager: host.vars.networkManager }),
+  sysctl: (host: Host) => ({ ...buildKernelConfig(host, controlPlane), networkManager: host.vars.networkManager }),
   chrony: ({ vars }: Host) => ({ ...vars.chrony, timezone: vars.timezone }),
 });

@@ -1,13 +1,13 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { externalEtcd, isExternal } from '../etcd.ts';
+import { externalEtcd, usesExternalEtcd } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
 import { backupOf, backupScheduleOf, restoreOf } from './backup.ts';
 import { haproxyOf, keepalivedOf } from './balancer.ts';
 import { endpointOf } from './endpoint.ts';
 import { etcdSettings } from './etcd.ts';
 import { hostSettings } from './host.ts';
-import { kubeadmOf, kubeProxyFields } from './kubeadm.ts';
+import { buildKubeadmVars, kubeProxyFields } from './kubeadm.ts';
 import { kubeletSettings } from './kubelet.ts';
 import { networkReadyOf } from './network-ready.ts';
 import { runtimeSettings } from './runtime.ts';
@@ -15,15 +15,15 @@ import { runtimeSettings } from './runtime.ts';
 type Host = HostView<ClusterVars>;
 
 /** The groups that every inventory of a cluster has; `etcd` is empty where there is none. */
-export type GroupOf = (name: 'controlPlane' | 'workers' | 'etcd') => HostSet<ClusterVars>;
+export type GroupLookup = (name: 'controlPlane' | 'workers' | 'etcd') => HostSet<ClusterVars>;
 
 /**
  * What each role is told, host by host: `containerd.for(to.containerd)`. Everything an operator has said is in it, and what
  * follows from the inventory: addresses, members, sources. `folder`: where the inventory lies.
  */
-export function settingsOf(group: GroupOf, folder = '.') {
+export function roleVars(group: GroupLookup, folder = '.') {
   const [controlPlane, etcd] = [group('controlPlane'), group('etcd')];
-  const kubeadm = (host: Host) => kubeadmOf(host, etcd);
+  const kubeadm = (host: Host) => buildKubeadmVars(host, etcd);
   return {
     ...hostSettings(controlPlane.hosts[0]),
     ...runtimeSettings,
@@ -42,7 +42,7 @@ export function settingsOf(group: GroupOf, folder = '.') {
     kubeconfig: ({ vars }: Host) => vars.kubeconfig,
     backup: (host: Host) => backupOf(host, etcd, folder),
     backupSchedule: (host: Host) => backupScheduleOf(host, etcd),
-    restore: (host: Host) => restoreOf(host, isExternal(host) ? etcd : controlPlane),
+    restore: (host: Host) => restoreOf(host, usesExternalEtcd(host) ? etcd : controlPlane),
     upgradePreflight: (host: Host) => ({
       ...kubeadm(host),
       containerd: host.vars.versions.containerd,

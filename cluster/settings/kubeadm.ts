@@ -1,14 +1,14 @@
 import type { HostSet, HostView } from '../../lib/index.ts';
 import { externalEtcd } from '../etcd.ts';
-import { kernelSetting } from '../kernel-setting.ts';
-import { mirrorOf } from '../mirrors.ts';
+import { findSysctl } from '../kernel-setting.ts';
+import { resolveMirror } from '../mirrors.ts';
 import type { ClusterVars } from '../schema.ts';
 import { endpointOf } from './endpoint.ts';
 
 export const conntrackMax = 'net.netfilter.nf_conntrack_max';
 
 /** What the roles that run kubeadm are told of the cluster; `etcd`: the hosts of that group. */
-export function kubeadmOf({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: HostSet<ClusterVars>) {
+export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: HostSet<ClusterVars>) {
   const { cluster, versions, kubeadm } = vars;
   const external = externalEtcd(vars, etcd);
   return {
@@ -18,7 +18,7 @@ export function kubeadmOf({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: H
     serviceSubnet: cluster.serviceSubnet,
     dnsDomain: cluster.dnsDomain,
     clusterName: cluster.name,
-    imageRepository: mirrorOf(vars).imageRepository,
+    imageRepository: resolveMirror(vars).imageRepository,
     certSANs: cluster.certSANs,
     apiServer: { extraArgs: kubeadm.apiServerExtraArgs, extraVolumes: kubeadm.apiServerExtraVolumes },
     controllerManager: {
@@ -46,7 +46,7 @@ export function kubeadmOf({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: H
  */
 export function kubeProxyFields(vars: ClusterVars): ClusterVars['kubeadm']['kubeProxy'] {
   const { kubeProxy } = vars.kubeadm;
-  if (kernelSetting(vars, conntrackMax) === undefined) return kubeProxy;
+  if (findSysctl(vars, conntrackMax) === undefined) return kubeProxy;
   const { conntrack } = kubeProxy;
   const own = typeof conntrack === 'object' && !Array.isArray(conntrack) ? conntrack : {};
   return { ...kubeProxy, conntrack: { maxPerCore: 0, min: 0, ...own } };

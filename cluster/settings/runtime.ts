@@ -1,40 +1,40 @@
 import type { HostView } from '../../lib/index.ts';
 import { packageRepositories, pauseImage } from '../kubernetes.ts';
-import { bundleOf } from '../mirrors.ts';
-import { digestOf, proxyOf } from '../outside.ts';
+import { getBundleUrl } from '../mirrors.ts';
+import { buildProxyVars, digestOf } from '../outside.ts';
 import type { ClusterVars } from '../schema.ts';
-import { artifact } from '../sources.ts';
+import { artifactSources } from '../sources.ts';
 import { endpointOf } from './endpoint.ts';
 
 type Host = HostView<ClusterVars>;
 
 /** containerd asks a bundle for the images of every registry, and only then that one itself. */
 function bundledRegistries(vars: ClusterVars): Record<string, { mirrors: string[] }> {
-  const bundle = bundleOf(vars);
+  const bundle = getBundleUrl(vars);
   return bundle === undefined ? {} : { _default: { mirrors: [bundle] } };
 }
 
 /** What the roles are told that install programs and images. */
 export const runtimeSettings = {
-  runc: ({ vars }: Host) => ({ source: artifact('runc', vars) }),
+  runc: ({ vars }: Host) => ({ source: artifactSources('runc', vars) }),
   containerd: ({ vars }: Host) => ({
     ...vars.containerd,
     registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
-    proxy: proxyOf(vars),
+    proxy: buildProxyVars(vars),
     authorities: digestOf(vars.authorities),
     version: vars.versions.containerd,
-    source: artifact('containerd', vars),
+    source: artifactSources('containerd', vars),
     sandboxImage: pauseImage(vars),
   }),
-  crictl: ({ vars }: Host) => ({ ...vars.crictl, source: artifact('crictl', vars) }),
+  crictl: ({ vars }: Host) => ({ ...vars.crictl, source: artifactSources('crictl', vars) }),
   nerdctl: ({ vars }: Host) => ({
     ...vars.nerdctl,
-    source: vars.nerdctl.enabled ? artifact('nerdctl', vars) : {},
+    source: vars.nerdctl.enabled ? artifactSources('nerdctl', vars) : {},
   }),
   buildkit: ({ vars }: Host) => ({
     ...vars.buildkit,
     version: vars.versions.buildkit,
-    source: vars.buildkit.enabled ? artifact('buildkit', vars) : {},
+    source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
   }),
   kubePackages: ({ vars }: Host) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
   kubeadmPackage: ({ vars }: Host) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
@@ -58,6 +58,6 @@ export const runtimeSettings = {
   cniPlugins: ({ vars }: Host) => ({
     ...vars.cniPlugins,
     version: vars.versions.cniPlugins,
-    source: artifact('cniPlugins', vars),
+    source: artifactSources('cniPlugins', vars),
   }),
 };

@@ -2,11 +2,11 @@ import { podFindings } from '../../roles/verify/index.ts';
 import { isNode } from '../etcd.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
-import { type ClusterAnswer, type ClusterHost, reached, type Sight } from './look.ts';
+import { type ApiState, type ClusterHost, type ClusterSnapshot, reached } from './look.ts';
 import { type Finding, say } from './shape.ts';
 
 /** What is wrong by the word of the API. */
-export function apiFindings(sight: Sight, vars: ClusterVars): readonly Finding[] {
+export function apiFindings(sight: ClusterSnapshot, vars: ClusterVars): readonly Finding[] {
   const { cluster, hosts } = sight;
   if (cluster === undefined) {
     const wanted = hosts.some(isControlPlane);
@@ -24,7 +24,7 @@ export function apiFindings(sight: Sight, vars: ClusterVars): readonly Finding[]
   ];
 }
 
-function nodeFindings({ nodes, cordoned }: ClusterAnswer, { name: host }: ClusterHost): readonly Finding[] {
+function nodeFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost): readonly Finding[] {
   const node = nodes.find((each) => each.name === host);
   if (node === undefined) return [say('error', 'node', `${host} has no Node`, { host })];
   const { lease } = node;
@@ -36,7 +36,7 @@ function nodeFindings({ nodes, cordoned }: ClusterAnswer, { name: host }: Cluste
 }
 
 /** A machine that was removed while it was off, and is on again, takes itself for a Node. */
-const strangerFindings = ({ known }: Sight, { nodes }: ClusterAnswer): readonly Finding[] =>
+const strangerFindings = ({ known }: ClusterSnapshot, { nodes }: ApiState): readonly Finding[] =>
   nodes
     .filter(({ name }) => !known.has(name))
     .map(({ name, ready }) =>
@@ -46,7 +46,7 @@ const strangerFindings = ({ known }: Sight, { nodes }: ClusterAnswer): readonly 
     );
 
 /** What runs where another version is wished: the API server, the kubelet, the images of the static pods. */
-function versionFindings({ looks }: Sight, { nodes, images }: ClusterAnswer, { name: host, vars }: ClusterHost) {
+function versionFindings({ looks }: ClusterSnapshot, { nodes, images }: ApiState, { name: host, vars }: ClusterHost) {
   const wished = vars.versions.kubernetes;
   const pods = Object.entries(images.get(host) ?? {}).flatMap(([component, image]) =>
     component.startsWith('kube-') ? [[component, /:v([\d.]+)$/.exec(image)?.[1]] as const] : [],
@@ -61,7 +61,7 @@ function versionFindings({ looks }: Sight, { nodes, images }: ClusterAnswer, { n
     .map(([what, version]) => say('warning', 'version', `${host}: ${what} ${version}, wished ${wished}`, { host }));
 }
 
-function podsFindings({ pods, now }: ClusterAnswer, restartMinutes: number): readonly Finding[] {
+function podsFindings({ pods, now }: ApiState, restartMinutes: number): readonly Finding[] {
   const dns = pods.filter(({ name }) => name.startsWith('coredns-'));
   const places = new Set(dns.map(({ node }) => node));
   const youngest = now.getTime() - restartMinutes * 60_000;
@@ -80,7 +80,7 @@ function podsFindings({ pods, now }: ClusterAnswer, restartMinutes: number): rea
 
 const patienceMs = 600_000;
 
-function requestFindings({ pending, now }: ClusterAnswer): readonly Finding[] {
+function requestFindings({ pending, now }: ApiState): readonly Finding[] {
   return pending
     .filter(({ since }) => now.getTime() - since.getTime() > patienceMs)
     .map(({ name, signer }) =>

@@ -2,7 +2,7 @@ import { type Probe, sh } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../../lib/kubernetes/index.ts';
 
 /** What the API knows beyond what verify asks. */
-export interface ApiLook {
+export interface ApiDetails {
   readonly cordoned: ReadonlySet<string>;
   /** by control plane and component: image of its static pod */
   readonly images: ReadonlyMap<string, Readonly<Record<string, string>>>;
@@ -21,7 +21,7 @@ const requests = template(
   '.status.conditions[*].type',
 );
 
-export function apiLook(api: ApiServer): Probe<ApiLook> {
+export function apiDetailsProbe(api: ApiServer): Probe<ApiDetails> {
   return {
     script: sh`${defineKubectl(api)}
 nodes=$(k get nodes -o ${nodes}) || exit 1
@@ -34,7 +34,7 @@ printf '%s\n' "$requests" | sed 's/^/request|/'`,
   };
 }
 
-function parse(text: string): ApiLook {
+function parse(text: string): ApiDetails {
   const rows = text.split('\n').map((line) => line.split('|'));
   const of = (kind: string): readonly (readonly string[])[] =>
     rows.filter(([first, name]) => first === kind && name !== '').map((row) => row.slice(1));

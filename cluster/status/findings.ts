@@ -1,17 +1,17 @@
 import type { HostView } from '../../lib/index.ts';
-import { etcdFindings, lagOf, nameOf } from '../../lib/kubernetes/index.ts';
-import { hasMember } from '../etcd.ts';
+import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/index.ts';
+import { isEtcdMember } from '../etcd.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { apiFindings } from './api-findings.ts';
 import { hostFindings } from './host-findings.ts';
-import { reached, type Sight } from './look.ts';
+import { type ClusterSnapshot, reached } from './look.ts';
 import { type Finding, say } from './shape.ts';
 
 const order = ['error', 'warning', 'note'];
 
 /** What is worth saying of what was seen, worst first. What did not answer is never taken for well. */
-export function findingsOf(sight: Sight): readonly Finding[] {
+export function findingsOf(sight: ClusterSnapshot): readonly Finding[] {
   const [first] = sight.hosts;
   if (first === undefined) return [];
   const found = [
@@ -26,7 +26,7 @@ export function findingsOf(sight: Sight): readonly Finding[] {
   return found.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
 }
 
-function vipFindings({ hosts, looks }: Sight, { vars }: HostView<ClusterVars>): readonly Finding[] {
+function vipFindings({ hosts, looks }: ClusterSnapshot, { vars }: HostView<ClusterVars>): readonly Finding[] {
   const holders = hosts.filter(({ name }) => reached(looks, name)?.holdsVip).map(({ name }) => name);
   if (holders.length === 1 || !hosts.some(isControlPlane)) return [];
   const { vip } = vars.cluster.endpoint;
@@ -37,7 +37,7 @@ function vipFindings({ hosts, looks }: Sight, { vars }: HostView<ClusterVars>): 
   return [say('error', 'vip', message, { fix: 'journalctl -u keepalived on the control planes' })];
 }
 
-function dataPlaneFindings({ dataPlane }: Sight): readonly Finding[] {
+function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Finding[] {
   if (dataPlane === undefined) return [];
   if ('error' in dataPlane)
     return [say('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
@@ -48,35 +48,35 @@ function dataPlaneFindings({ dataPlane }: Sight): readonly Finding[] {
   ];
 }
 
-function memberFindings({ hosts, etcd }: Sight, most: number): readonly Finding[] {
-  const members = hosts.filter(hasMember);
+function memberFindings({ hosts, etcd }: ClusterSnapshot, most: number): readonly Finding[] {
+  const members = hosts.filter(isEtcdMember);
   if (members.length === 0) return [];
   if (etcd === undefined || 'error' in etcd) {
     const why = etcd === undefined ? 'no API server is ready to ask it through' : etcd.error.message;
     return [say('error', 'etcd', `etcd could not be asked: ${why}`)];
   }
   const { said } = etcd;
-  const late = said.statuses.filter((status) => lagOf(said, status) > most);
+  const late = said.statuses.filter((status) => raftLag(said, status) > most);
   return [
-    ...etcdFindings(said, members).map((message) =>
+    ...findEtcdProblems(said, members).map((message) =>
       say('error', 'etcd', message, message.includes('NOSPACE') ? { fix: 'npx konverge defrag' } : {}),
     ),
     ...late.map((status) => {
       const member = said.members.find(({ id }) => id === status.id);
-      const name = member === undefined ? status.id : nameOf(member);
-      return say('warning', 'etcd', `etcd: ${name} lacks ${lagOf(said, status)} entries of the log`);
+      const name = member === undefined ? status.id : describeMember(member);
+      return say('warning', 'etcd', `etcd: ${name} lacks ${raftLag(said, status)} entries of the log`);
     }),
   ];
 }
 
-function backupFindings({ backup, at }: Sight, hours: number): readonly Finding[] {
+function backupFindings({ backup, at }: ClusterSnapshot, hours: number): readonly Finding[] {
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.at.getTime()) / 3_600_000;
   if (hours === 0 || age <= hours) return [];
   const message = backup === undefined ? 'there is no backup' : `the last backup is ${Math.floor(age)} hours old`;
   return [say('warning', 'backup', message, { fix: 'npx konverge backup' })];
 }
 
-function driftFindings({ drift }: Sight): readonly Finding[] {
+function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {
   if (drift === undefined) return [];
   const { changes, hosts, failed } = drift;
   const fix = 'npx konverge site --check --diff';

@@ -1,13 +1,13 @@
-import { hasMember, isNode } from '../etcd.ts';
-import type { HostLook } from './host-look.ts';
-import { type ClusterHost, firstCertificate, type Sight } from './look.ts';
+import { isEtcdMember, isNode } from '../etcd.ts';
+import type { HostStatus } from './host-look.ts';
+import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './look.ts';
 import { type Finding, say } from './shape.ts';
 
 const nearDays = 7;
 const farOffMs = 1_000;
 
 /** What is wrong with one host, by its own words. Silence is the worst of it. */
-export function hostFindings(sight: Sight, host: ClusterHost): readonly Finding[] {
+export function hostFindings(sight: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
   const answer = sight.looks.get(host.name);
   if (answer === undefined) return [];
   if ('error' in answer) {
@@ -37,7 +37,7 @@ const placed = (finding: Finding, { name }: ClusterHost): Finding => ({
   message: `${name}: ${finding.message}`,
 });
 
-function nodeFindings({ kubelet, endpointMs, api }: HostLook, { vars }: ClusterHost): readonly Finding[] {
+function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
   const { vip, port, name = vip } = vars.cluster.endpoint;
   const logs = { fix: 'look at `crictl ps -a` and at the logs of kube-apiserver and etcd' };
   return [
@@ -49,14 +49,14 @@ function nodeFindings({ kubelet, endpointMs, api }: HostLook, { vars }: ClusterH
   ];
 }
 
-function clockFindings({ clockMs, synchronised }: HostLook, most: number): readonly Finding[] {
+function clockFindings({ clockMs, synchronised }: HostStatus, most: number): readonly Finding[] {
   if (clockMs === undefined) return [say('warning', 'clock', 'chrony does not answer: nobody keeps the clock')];
   if (clockMs > farOffMs) return [say('error', 'clock', `its clock is ${(clockMs / 1000).toFixed(1)} s off`)];
   if (clockMs > most) return [say('warning', 'clock', `its clock is ${Math.round(clockMs)} ms off`)];
   return synchronised ? [] : [say('warning', 'clock', 'its clock follows no time server')];
 }
 
-function certificateFindings(sight: Sight, { name, vars }: ClusterHost): readonly Finding[] {
+function certificateFindings(sight: ClusterSnapshot, { name, vars }: ClusterHost): readonly Finding[] {
   const first = firstCertificate(sight, name);
   if (first === undefined || first.days >= vars.status.certificateDays) return [];
   return [
@@ -66,7 +66,7 @@ function certificateFindings(sight: Sight, { name, vars }: ClusterHost): readonl
 
 /** Only where it is told to make some itself. */
 function backupFindings(
-  { backup, backupFailed }: HostLook,
+  { backup, backupFailed }: HostStatus,
   { groups, vars }: ClusterHost,
   at: Date,
 ): readonly Finding[] {
@@ -80,8 +80,8 @@ function backupFindings(
   return [say('warning', 'backup', message, { fix })];
 }
 
-function memberFindings({ etcd }: HostLook, host: ClusterHost): readonly Finding[] {
-  if (etcd === undefined || !hasMember(host)) return [];
+function memberFindings({ etcd }: HostStatus, host: ClusterHost): readonly Finding[] {
+  if (etcd === undefined || !isEtcdMember(host)) return [];
   const full = Math.round((etcd.bytes * 100) / etcd.quota);
   return [
     ...(etcd.hasLeader ? [] : [say('error', 'etcd', 'its member of etcd has no leader')]),

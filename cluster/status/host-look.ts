@@ -1,10 +1,10 @@
-import { type Probe, patiently, sh } from '../../lib/index.ts';
-import { adminConf, definePeek, kubeletConf, ownFolder } from '../../lib/kubernetes/index.ts';
-import { backupTime } from '../../roles/backup/index.ts';
-import { backupsOnHost } from '../../roles/backup-schedule/index.ts';
+import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
+import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir } from '../../lib/kubernetes/index.ts';
+import { parseBackupTime } from '../../roles/backup/index.ts';
+import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
 /** What one host says of itself, whatever the others do. */
-export interface HostLook {
+export interface HostStatus {
   readonly kubelet: 'active' | 'inactive';
   /** of the program that is installed; undefined = none */
   readonly version: string | undefined;
@@ -29,7 +29,7 @@ export interface HostLook {
   readonly backupFailed: boolean;
 }
 
-export interface HostQuestion {
+export interface HostProbeOptions {
   readonly vip: string;
   /** `https://HOST:PORT` of the load balancer */
   readonly endpoint: string;
@@ -40,23 +40,23 @@ export interface HostQuestion {
 }
 
 // kubectl is the HTTP client that is certainly there.
-const ask = sh`${definePeek}
+const ask = sh`${defineCurlAsKubelet}
 ask() {
   server=$1 path=$2 conf=$3
   peek "$server$path" && return
-  timeout ${patiently(8)} kubectl --kubeconfig "$conf" --server "$server" --request-timeout=${patiently(5)}s get --raw "$path" 2>/dev/null </dev/null
+  timeout ${scaledTimeout(8)} kubectl --kubeconfig "$conf" --server "$server" --request-timeout=${scaledTimeout(5)}s get --raw "$path" 2>/dev/null </dev/null
 }
 ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
 
 /** One script that only reads; every answer is a line of its own. */
-export function hostLook({ vip, endpoint, api, livenessPort }: HostQuestion): Probe<HostLook> {
+export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeOptions): Probe<HostStatus> {
   const local = (port: number): string => `http://127.0.0.1:${port}`;
   return {
     script: sh`${ask}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
 ip -o addr show to ${`${vip}/32`} | grep -q . && echo vip
-for f in ${ownFolder}/*.unfinished; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
-echo "backup $(ls ${backupsOnHost} 2>/dev/null | tail -n 1)"
+for f in ${markerDir}/*.unfinished; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo backup-failed
 command -v kubectl >/dev/null 2>&1 || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
@@ -74,7 +74,7 @@ exit 0`,
   };
 }
 
-function parseLook(text: string, hasApi: boolean): HostLook {
+function parseLook(text: string, hasApi: boolean): HostStatus {
   const said = text.split('\n').map((line) => {
     const at = line.indexOf(' ');
     return at < 0 ? { word: line, rest: '' } : { word: line.slice(0, at), rest: line.slice(at + 1).trim() };
@@ -105,7 +105,7 @@ function parseLook(text: string, hasApi: boolean): HostLook {
             quota: Number(one('etcd_server_quota_backend_bytes')),
           },
     unfinished: all('unfinished'),
-    backup: backupTime(one('backup') ?? ''),
+    backup: parseBackupTime(one('backup') ?? ''),
     backupFailed: one('backup-failed') !== undefined,
   };
 }

@@ -1,5 +1,5 @@
-export { metricsOf } from './metrics.ts';
-export { type Status, statusShape } from './shape.ts';
-export { statusOf } from './status.ts';
-export { statusText } from './text.ts';
+export { formatMetrics } from './metrics.ts';
+export { type Status, statusSchema } from './shape.ts';
+export { getStatus } from './status.ts';
+export { formatStatus } from './text.ts';
 export { statusSettings } from './thresholds.ts';

@@ -2,53 +2,59 @@ import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import {
   asKonvergeError,
   type Drift,
-  type Eyes,
   type HostView,
   hostSet,
   type KonvergeError,
   type Probe,
+  type ReadContext,
 } from '../../lib/index.ts';
-import { type ApiServer, clientEtcdctl, type EtcdView, etcdView, podEtcdctl } from '../../lib/kubernetes/index.ts';
+import {
+  type ApiServer,
+  defineExternalEtcdctl,
+  defineStackedEtcdctl,
+  type EtcdState,
+  etcdStateProbe,
+} from '../../lib/kubernetes/index.ts';
 import {
   type ClusterState,
+  certificateExpiryProbe,
   checkDataPlane,
-  clusterState,
+  clusterStateProbe,
   type DataPlaneReport,
   type Expiry,
-  expiries,
 } from '../../roles/verify/index.ts';
 import { externalEtcd, isNode } from '../etcd.ts';
 import type { ClusterVars } from '../schema.ts';
-import { type ApiLook, apiLook } from './api-look.ts';
+import { type ApiDetails, apiDetailsProbe } from './api-look.ts';
 import { type Backup, newestBackup } from './backups.ts';
-import { type HostLook, hostLook } from './host-look.ts';
+import { type HostStatus, hostStatusProbe } from './host-look.ts';
 
 export type ClusterHost = HostView<ClusterVars>;
 
 /** An answer, or why there is none. */
-export type Asked<T> = { readonly said: T } | { readonly error: KonvergeError };
+export type ProbeOutcome<T> = { readonly said: T } | { readonly error: KonvergeError };
 
-export type ClusterAnswer = ClusterState & ApiLook;
+export type ApiState = ClusterState & ApiDetails;
 
 /** All that was seen, nothing judged yet. */
-export interface Sight {
+export interface ClusterSnapshot {
   readonly at: Date;
   readonly hosts: readonly ClusterHost[];
   /** names of all hosts that the cluster is to have, selected or not */
   readonly known: ReadonlySet<string>;
-  readonly looks: ReadonlyMap<string, Asked<HostLook & { readonly certificates: readonly Expiry[] }>>;
+  readonly looks: ReadonlyMap<string, ProbeOutcome<HostStatus & { readonly certificates: readonly Expiry[] }>>;
   /** undefined = no API server is ready */
-  readonly cluster: Asked<ClusterAnswer> | undefined;
+  readonly cluster: ProbeOutcome<ApiState> | undefined;
   /** undefined = there was nobody to ask it through */
-  readonly etcd: Asked<EtcdView> | undefined;
+  readonly etcd: ProbeOutcome<EtcdState> | undefined;
   /** undefined = no API server is ready */
-  readonly dataPlane?: Asked<DataPlaneReport> | undefined;
+  readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
 }
 
 /** Looks at every host at once, then at the cluster through the first API server that is ready. Never rejects for a host. */
-export async function lookAround(eyes: Eyes<ClusterVars>, drift: boolean): Promise<Sight> {
+export async function takeSnapshot(eyes: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
   const { hosts } = eyes;
   const drifted = drift ? eyes.check('site.ts') : undefined;
   const looks = new Map(
@@ -69,7 +75,7 @@ export async function lookAround(eyes: Eyes<ClusterVars>, drift: boolean): Promi
   };
 }
 
-export const reached = (looks: Sight['looks'], name: string) => {
+export const reached = (looks: ClusterSnapshot['looks'], name: string) => {
   const look = looks.get(name);
   return look !== undefined && 'said' in look ? look.said : undefined;
 };
@@ -77,12 +83,12 @@ export const reached = (looks: Sight['looks'], name: string) => {
 const day = 86_400_000;
 
 /** The first certificate of a host to expire, with its whole days. */
-export function firstCertificate({ looks, at }: Pick<Sight, 'looks' | 'at'>, name: string) {
+export function firstCertificate({ looks, at }: Pick<ClusterSnapshot, 'looks' | 'at'>, name: string) {
   const [first] = (reached(looks, name)?.certificates ?? []).toSorted((a, b) => a.until.getTime() - b.until.getTime());
   return first && { path: first.path, days: Math.floor((first.until.getTime() - at.getTime()) / day) };
 }
 
-const asked = <T>(answer: Promise<T>): Promise<Asked<T>> =>
+const asked = <T>(answer: Promise<T>): Promise<ProbeOutcome<T>> =>
   answer.then(
     (said) => ({ said }),
     (thrown: unknown) => ({ error: asKonvergeError(thrown) }),
@@ -90,7 +96,7 @@ const asked = <T>(answer: Promise<T>): Promise<Asked<T>> =>
 
 const serverOf = ({ address, vars }: ClusterHost): ApiServer => ({ address, port: vars.cluster.apiPort });
 
-async function lookAt(eyes: Eyes<ClusterVars>, host: ClusterHost) {
+async function lookAt(eyes: ReadContext<ClusterVars>, host: ClusterHost) {
   const { vip, port, name = vip } = host.vars.cluster.endpoint;
   const isControlPlane = host.groups.includes('controlPlane');
   const question = {
@@ -100,22 +106,22 @@ async function lookAt(eyes: Eyes<ClusterVars>, host: ClusterHost) {
     livenessPort: host.vars.haproxy.livenessPort,
   };
   const [look, certificates] = await Promise.all([
-    eyes.read(host.name, hostLook(question)),
-    eyes.read(host.name, expiries),
+    eyes.read(host.name, hostStatusProbe(question)),
+    eyes.read(host.name, certificateExpiryProbe),
   ]);
   return { ...look, certificates };
 }
 
-async function lookAtCluster(eyes: Eyes<ClusterVars>, speaker: ClusterHost) {
+async function lookAtCluster(eyes: ReadContext<ClusterVars>, speaker: ClusterHost) {
   const [state, more] = await Promise.all([
-    eyes.read(speaker.name, clusterState(serverOf(speaker))),
-    eyes.read(speaker.name, apiLook(serverOf(speaker))),
+    eyes.read(speaker.name, clusterStateProbe(serverOf(speaker))),
+    eyes.read(speaker.name, apiDetailsProbe(serverOf(speaker))),
   ]);
   return { ...state, ...more };
 }
 
 /** A failure is tested again: a pod that ends during the test is no fault of the network. */
-async function testDataPlane(eyes: Eyes<ClusterVars>, speaker: ClusterHost, looks: Sight['looks']) {
+async function testDataPlane(eyes: ReadContext<ClusterVars>, speaker: ClusterHost, looks: ClusterSnapshot['looks']) {
   const access = {
     controlPlane: speaker.name,
     api: serverOf(speaker),
@@ -129,14 +135,15 @@ async function testDataPlane(eyes: Eyes<ClusterVars>, speaker: ClusterHost, look
 
 /** An external etcd is asked without any API server. */
 async function lookAtEtcd(
-  eyes: Eyes<ClusterVars>,
+  eyes: ReadContext<ClusterVars>,
   speaker: ClusterHost | undefined,
   [anybody]: readonly ClusterHost[],
-): Promise<Asked<EtcdView> | undefined> {
+): Promise<ProbeOutcome<EtcdState> | undefined> {
   const members = hostSet(eyes.inventory.filter(({ groups }) => groups.includes('etcd')));
   const external = anybody && externalEtcd(anybody.vars, members);
-  if (external !== undefined) return anybody && asked(eyes.read(anybody.name, etcdView(clientEtcdctl(external))));
+  if (external !== undefined)
+    return anybody && asked(eyes.read(anybody.name, etcdStateProbe(defineExternalEtcdctl(external))));
   if (speaker === undefined) return undefined;
   const { name } = speaker;
-  return asked(eyes.read(name, etcdView(podEtcdctl({ name, ...serverOf(speaker) }))));
+  return asked(eyes.read(name, etcdStateProbe(defineStackedEtcdctl({ name, ...serverOf(speaker) }))));
 }

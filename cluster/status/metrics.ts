@@ -4,7 +4,7 @@ type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];
 
 /** The status as Prometheus reads it from a file: https://prometheus.io/docs/instrumenting/exposition_formats/ */
-export function metricsOf(status: Status): string {
+export function formatMetrics(status: Status): string {
   const { findings, etcd, dataPlane, backup, drift } = status;
   const count = (severity: string): number => findings.filter((each) => each.severity === severity).length;
   const counts = ['error', 'warning'].map((severity): Sample => [{ severity }, count(severity)]);

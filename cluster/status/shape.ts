@@ -56,7 +56,7 @@ const member = z.strictObject({
 });
 
 /** What `playbooks/status.ts --json` prints. Fields are added, never taken away or given another meaning, while `schema` is 1. */
-export const statusShape = z.strictObject({
+export const statusSchema = z.strictObject({
   schema: z.literal(1),
   cluster: z.string(),
   at: z.iso.datetime(),
@@ -93,7 +93,7 @@ export const statusShape = z.strictObject({
     .describe('with --drift: what npx konverge site --check would change'),
 });
 
-export type Status = z.output<typeof statusShape>;
+export type Status = z.output<typeof statusSchema>;
 export type Finding = z.output<typeof finding>;
 
 type Severity = Finding['severity'];

@@ -1,18 +1,21 @@
-import type { Eyes } from '../../lib/index.ts';
-import { lagOf, leaderOf } from '../../lib/kubernetes/index.ts';
+import type { ReadContext } from '../../lib/index.ts';
+import { findLeader, raftLag } from '../../lib/kubernetes/index.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema.ts';
 import { findingsOf } from './findings.ts';
-import { firstCertificate, lookAround, reached, type Sight } from './look.ts';
+import { type ClusterSnapshot, firstCertificate, reached, takeSnapshot } from './look.ts';
 import type { Finding, Status } from './shape.ts';
 
 /** The state of the cluster as `--json` prints it. Reads only. */
-export async function statusOf(eyes: Eyes<ClusterVars>, { drift }: { readonly drift: boolean }): Promise<Status> {
-  return describe(await lookAround(eyes, drift));
+export async function getStatus(
+  eyes: ReadContext<ClusterVars>,
+  { drift }: { readonly drift: boolean },
+): Promise<Status> {
+  return buildStatus(await takeSnapshot(eyes, drift));
 }
 
 /** What was seen and what is to be said of it, in the documented shape. */
-export function describe(sight: Sight): Status {
+export function buildStatus(sight: ClusterSnapshot): Status {
   const { hosts, looks, at, backup, drift } = sight;
   const findings = [...findingsOf(sight)];
   const said = sight.cluster !== undefined && 'said' in sight.cluster ? sight.cluster.said : undefined;
@@ -59,7 +62,7 @@ function exitCodeOf(findings: readonly Finding[]): number {
   return findings.some(({ severity }) => severity === 'warning') ? 5 : 0;
 }
 
-function hostRow(sight: Sight, name: string): Status['hosts'][number] {
+function hostRow(sight: ClusterSnapshot, name: string): Status['hosts'][number] {
   const look = reached(sight.looks, name);
   const certificate = firstCertificate(sight, name);
   return {
@@ -72,7 +75,7 @@ function hostRow(sight: Sight, name: string): Status['hosts'][number] {
   };
 }
 
-function dataPlanePart({ dataPlane }: Sight): Pick<Status, 'dataPlane'> {
+function dataPlanePart({ dataPlane }: ClusterSnapshot): Pick<Status, 'dataPlane'> {
   if (dataPlane === undefined || 'error' in dataPlane) return {};
   const { problems, verified, skipped } = dataPlane.said;
   return {
@@ -80,10 +83,10 @@ function dataPlanePart({ dataPlane }: Sight): Pick<Status, 'dataPlane'> {
   };
 }
 
-function etcdPart({ etcd, hosts }: Sight): Pick<Status, 'etcd'> {
+function etcdPart({ etcd, hosts }: ClusterSnapshot): Pick<Status, 'etcd'> {
   if (etcd === undefined || 'error' in etcd) return {};
   const { said } = etcd;
-  const leader = leaderOf(said);
+  const leader = findLeader(said);
   return {
     etcd: {
       topology: hosts[0]?.vars.cluster.etcd ?? 'stacked',
@@ -94,7 +97,7 @@ function etcdPart({ etcd, hosts }: Sight): Pick<Status, 'etcd'> {
           version: status.version,
           bytes: status.size,
           bytesInUse: status.inUse,
-          lag: lagOf(said, status),
+          lag: raftLag(said, status),
         };
         return { name, healthy, voter: !learner, ...own };
       }),

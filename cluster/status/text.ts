@@ -4,7 +4,7 @@ import type { Finding, Status } from './shape.ts';
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;
 
 /** The status for people: what is wrong first, then a row a host, then the cluster in a few lines. */
-export function statusText(status: Status, paint: Paint): string {
+export function formatStatus(status: Status, paint: Paint): string {
   const rows = status.hosts.map((host) => hostCells(status, host));
   return [
     paint('bold', `${status.cluster}: ${summary(status.findings)}`),

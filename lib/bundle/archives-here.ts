@@ -1,5 +1,5 @@
 import { sh } from '../sh.ts';
-import { withoutSlashes } from '../without-slashes.ts';
+import { trimTrailingSlashes } from '../without-slashes.ts';
 import { shell } from './local-shell.ts';
 
 /** Who has Debian's own packages. */
@@ -12,16 +12,16 @@ export interface DebianArchives {
  * Where this machine itself has Debian's packages from: whoever makes a bundle has a mirror that works. apt tells, apt-get(8)
  * indextargets, of the lists that it has read; nothing where it has read none.
  */
-export async function archivesHere(): Promise<DebianArchives> {
+export async function detectDebianArchives(): Promise<DebianArchives> {
   const format = '$(LABEL) $(REPO_URI)';
   const { stdout } = await shell(
     sh`apt-get indextargets --format ${format} ${['Created-By: Packages', 'Origin: Debian']}`,
   );
-  return archivesIn(stdout);
+  return parseIndexTargets(stdout);
 }
 
 /** A line `Debian http://…` an archive; the first of each that is on the net. */
-export function archivesIn(text: string): DebianArchives {
+export function parseIndexTargets(text: string): DebianArchives {
   const first = (label: string): string | undefined =>
     text
       .split('\n')
@@ -29,7 +29,7 @@ export function archivesIn(text: string): DebianArchives {
       .find(([of, url = '']) => of === label && /^https?:/.test(url))?.[1];
   const [debian, security] = [first('Debian'), first('Debian-Security')];
   return {
-    ...(debian === undefined ? {} : { debian: withoutSlashes(debian) }),
-    ...(security === undefined ? {} : { debianSecurity: withoutSlashes(security) }),
+    ...(debian === undefined ? {} : { debian: trimTrailingSlashes(debian) }),
+    ...(security === undefined ? {} : { debianSecurity: trimTrailingSlashes(security) }),
   };
 }

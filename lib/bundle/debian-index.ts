@@ -18,7 +18,7 @@ export const releaseFolder = (path: string, suite: string): string => (suite ===
  * The lists of packages that apt fetches of a suite, with their sums, from the text of its InRelease. Of the ways in which a
  * list is packed, the one that apt takes: xz before gz before none.
  */
-export function packageLists(
+export function parsePackageIndexes(
   release: string,
   arch: string,
   components: readonly string[],
@@ -36,7 +36,7 @@ export function packageLists(
 }
 
 /** What apt-get(8) prints with --print-uris of packages below a folder of this machine: path in that folder → sha256. */
-export function printedFiles(text: string, folder: string): ReadonlyMap<string, string> {
+export function parsePrintedUris(text: string, folder: string): ReadonlyMap<string, string> {
   const found = text.matchAll(/^'file:(\S+)' \S+ \d+ SHA256:([0-9a-f]{64})$/gm);
   return new Map([...found].map(([, at = '', sum = '']) => [relative(folder, decodeURIComponent(at)), sum]));
 }

@@ -5,12 +5,18 @@ import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { expiredKeyFix } from '../resources/packages/key-expiry.ts';
 import { sh } from '../sh.ts';
-import { type DebianArchive, packageLists, printedFiles, releaseFolder, sourcesText } from './debian-index.ts';
+import {
+  type DebianArchive,
+  parsePackageIndexes,
+  parsePrintedUris,
+  releaseFolder,
+  sourcesText,
+} from './debian-index.ts';
 import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './gathering.ts';
 import { fetchLists } from './lists.ts';
 import { hasProgram, shell } from './local-shell.ts';
 import { placesOf } from './repositories.ts';
-import type { Store, Wanted } from './store.ts';
+import type { BundleFile, Store } from './store.ts';
 
 /** Debian of one release: https://wiki.debian.org/DebianRepository/Format */
 export interface DebianSystem {
@@ -58,7 +64,7 @@ async function lists(gathering: Gathering, { path, suites, components }: DebianA
   for (const suite of suites) {
     const folder = releaseFolder(path, suite);
     await fetchLists(gathering, `${folder}/InRelease`, (text) =>
-      packageLists(text, arch, components).map(({ name, sha256 }) => ({ path: `${folder}/${name}`, sha256 })),
+      parsePackageIndexes(text, arch, components).map(({ name, sha256 }) => ({ path: `${folder}/${name}`, sha256 })),
     );
   }
 }
@@ -68,9 +74,9 @@ async function printed(
   { store, sources }: Gathering,
   apt: string,
   words: readonly string[],
-): Promise<readonly Wanted[]> {
+): Promise<readonly BundleFile[]> {
   await run(apt, ['update', '--error-on=any']);
-  const files = printedFiles(await run(apt, [...words, '--print-uris']), store.folder);
+  const files = parsePrintedUris(await run(apt, [...words, '--print-uris']), store.folder);
   return [...files].map(([path, sha256]) => ({ path, sha256, urls: sources.urlsOf(path) }));
 }
 

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandFailed } from '../errors.ts';
-import type { Gathered } from '../resources/needs.ts';
+import type { FetchedArtifacts } from '../resources/needs.ts';
 import { sh } from '../sh.ts';
 import { type Gathering, type Here, packagesIn } from './gathering.ts';
 import { shell } from './local-shell.ts';
 
 /** What is in the store already, for whoever must ask it what else is needed. */
-export function gatheredIn({ store, needs }: Gathering, here: Here): Gathered {
+export function gatheredIn({ store, needs }: Gathering, here: Here): FetchedArtifacts {
   const programs = new Map<string, Promise<string>>();
   const unpacked = async (name: string): Promise<string> => {
     const wanted = packagesIn({ needs }).find((each) => each.name === name) ?? { name, version: undefined };

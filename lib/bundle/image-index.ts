@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { commandFailed } from '../errors.ts';
-import { understood } from '../resources/understood.ts';
+import { parseOrThrow } from '../resources/understood.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 
 const descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
@@ -24,13 +24,13 @@ export interface Manifest {
 }
 
 /** @throws CommandFailed when the text is no manifest of a kind that is in use: a registry, or what stands in for one, answers anything */
-export function readManifest(text: string, archs: readonly string[]): Manifest {
+export function parseImageManifest(text: string, archs: readonly string[]): Manifest {
   const {
     mediaType,
     manifests,
     config,
     layers = [],
-  } = understood(
+  } = parseOrThrow(
     () => manifest.parse(JSON.parse(text)),
     (cause) => commandFailed('what it answers is no manifest of an image', { cause }),
   );
@@ -45,7 +45,7 @@ export function readManifest(text: string, archs: readonly string[]): Manifest {
 const hexOf = ({ digest }: z.output<typeof descriptor>): string => digest.replace('sha256:', '');
 
 /** skopeo's last words, without the time and level that it puts before them: quoted by Go, which knows more escapes than JSON. */
-export function reasonIn(said: string): string {
+export function parseSkopeoError(said: string): string {
   const [, quoted] = /level=fatal msg="((?:[^"\\]|\\.)*)"/.exec(said) ?? [];
   return quoted === undefined ? said : quoted.replaceAll(/\\(["\\n])/g, (_, sign) => (sign === 'n' ? '\n' : sign));
 }

@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFile
 import { join } from 'node:path';
 import { badInput, commandFailed, KonvergeError } from '../errors.ts';
 import { sh } from '../sh.ts';
-import { imagePlace, readManifest, reasonIn } from './image-index.ts';
+import { imagePlace, parseImageManifest, parseSkopeoError } from './image-index.ts';
 import { hasProgram, shell } from './local-shell.ts';
-import { sumOf } from './lock.ts';
+import { hashFile } from './lock.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 import type { Store } from './store.ts';
 
@@ -30,7 +30,7 @@ export async function fetchImage(store: Store, wish: ImageWish): Promise<void> {
   for (const name of wish.names) {
     const said = await copied(store, wish, name).catch(inWords);
     if (said === undefined) {
-      for (const each of failures) store.told(`${wish.ref}: ${each}; the next source had it`);
+      for (const each of failures) store.warn(`${wish.ref}: ${each}; the next source had it`);
       return;
     }
     failures.push(`${name}: ${said}`);
@@ -51,14 +51,14 @@ function inWords(error: unknown): string {
 async function copied(store: Store, { ref, archs }: ImageWish, source: string): Promise<string | undefined> {
   const scratch = mkdtempSync(join(store.unfinished, 'image-'));
   const raw = await shell(sh`skopeo inspect --raw ${`docker://${source}`}`);
-  if (raw.code !== 0) return reasonIn(raw.stderr);
-  const { images } = readManifest(raw.stdout, archs);
+  if (raw.code !== 0) return parseSkopeoError(raw.stderr);
+  const { images } = parseImageManifest(raw.stdout, archs);
   if (images?.length === 0) return `it has nothing for ${archs.join(' and ')}`;
   const repository = source.replace(/(?::[\w.-]+)?(?:@sha256:[0-9a-f]{64})?$/, '');
   for (const [i, from] of (images?.map((hex) => `${repository}@sha256:${hex}`) ?? [source]).entries()) {
     const folder = join(scratch, String(i));
     const copy = await shell(sh`skopeo copy --quiet --preserve-digests ${`docker://${from}`} ${`dir:${folder}`}`);
-    if (copy.code !== 0) return reasonIn(copy.stderr);
+    if (copy.code !== 0) return parseSkopeoError(copy.stderr);
     for (const name of readdirSync(folder).filter((each) => /^[0-9a-f]{64}$/.test(each))) {
       store.put(`images/blobs/${name}`, join(folder, name), name);
     }
@@ -70,7 +70,7 @@ async function copied(store: Store, { ref, archs }: ImageWish, source: string): 
 
 /** Under its digest, and then under its tag. */
 function putManifest(store: Store, bytes: Buffer, tagged: string | undefined): void {
-  const { kind } = readManifest(bytes.toString(), []);
+  const { kind } = parseImageManifest(bytes.toString(), []);
   const sum = createHash('sha256').update(bytes).digest('hex');
   for (const place of [`images/manifests/${sum}`, tagged]) {
     if (place === undefined) continue;
@@ -85,17 +85,17 @@ async function isComplete(store: Store, { ref, archs }: ImageWish): Promise<bool
   const found = new Map<string, string>();
   const isWhole = async (hex: string): Promise<boolean> => {
     const path = fileAt(store, `images/manifests/${hex}`) ?? fileAt(store, `images/blobs/${hex}`);
-    if (path === undefined || (await sumOf(join(store.folder, path))) !== hex) return false;
+    if (path === undefined || (await hashFile(join(store.folder, path))) !== hex) return false;
     found.set(path, hex);
     if (path.startsWith('images/blobs/')) return true;
-    const { images = [], blobs } = readManifest(readFileSync(join(store.folder, path), 'utf8'), archs);
+    const { images = [], blobs } = parseImageManifest(readFileSync(join(store.folder, path), 'utf8'), archs);
     for (const below of [...images, ...blobs]) if (!(await isWhole(below))) return false;
     return true;
   };
   const place = imagePlace(ref);
   const tag = place === undefined ? undefined : fileAt(store, place);
   if (place !== undefined && tag === undefined) return false;
-  const hex = tag === undefined ? ref.slice(-64) : await sumOf(join(store.folder, tag));
+  const hex = tag === undefined ? ref.slice(-64) : await hashFile(join(store.folder, tag));
   if (!(await isWhole(hex))) return false;
   if (tag !== undefined) found.set(tag, hex);
   for (const [path, sum] of found) store.keep(path, sum);

@@ -1,7 +1,7 @@
-export { archivesHere, type DebianArchives } from './archives-here.ts';
-export { damagesOf } from './lock.ts';
-export { makeBundle, type Wish } from './make.ts';
-export { progressOf } from './progress.ts';
+export { type DebianArchives, detectDebianArchives } from './archives-here.ts';
+export { verifyBundle } from './lock.ts';
+export { makeBundle, type SystemNeeds } from './make.ts';
+export { startProgress } from './progress.ts';
 export type { Sources } from './sources.ts';
-export { storeIn } from './store.ts';
-export { systemNames, systemOf } from './systems.ts';
+export { openStore } from './store.ts';
+export { parseSystem, systemNames } from './systems.ts';

@@ -1,9 +1,9 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Gathering } from './gathering.ts';
-import type { Wanted } from './store.ts';
+import type { BundleFile } from './store.ts';
 
-type Listed = Omit<Wanted, 'urls'>;
+type Listed = Omit<BundleFile, 'urls'>;
 
 /**
  * Afterwards the store has the index of a repository and the lists that it names, and `check` finds them good. An index for which that

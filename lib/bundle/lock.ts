@@ -11,29 +11,29 @@ export type Lock = ReadonlyMap<string, string>;
 /** As sha256sum(1) writes and checks it, so that a bundle can be checked where there is nothing of ours. */
 export const lockName = 'SHA256SUMS';
 
-export const lockText = (lock: Lock): string =>
+export const formatChecksums = (lock: Lock): string =>
   [...lock]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([path, sum]) => `${sum}  ${path}\n`)
     .join('');
 
-export const parseLock = (text: string): Lock =>
+export const parseChecksums = (text: string): Lock =>
   new Map([...text.matchAll(/^([0-9a-f]{64}) [ *](.+)$/gm)].map(([, sum = '', path = '']) => [path, sum]));
 
 export function writeLock(folder: string, lock: Lock): void {
   const path = join(folder, lockName);
-  writeFileSync(`${path}.new`, lockText(lock));
+  writeFileSync(`${path}.new`, formatChecksums(lock));
   renameSync(`${path}.new`, path);
 }
 
-export async function sumOf(file: string): Promise<string> {
+export async function hashFile(file: string): Promise<string> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(file), hash);
   return hash.digest('hex');
 }
 
 /** What is not as the lock says, a line each; [] = every byte is. @throws BadInput when there is no lock, or the format is newer */
-export async function damagesOf(folder: string): Promise<readonly string[]> {
+export async function verifyBundle(folder: string): Promise<readonly string[]> {
   refuseNewerBundle(folder);
   if (!existsSync(join(folder, lockName))) {
     throw badInput(`${folder} is no finished bundle: it has no ${lockName}`, {
@@ -41,10 +41,10 @@ export async function damagesOf(folder: string): Promise<readonly string[]> {
     });
   }
   const damages: string[] = [];
-  for (const [path, sum] of parseLock(readFileSync(join(folder, lockName), 'utf8'))) {
+  for (const [path, sum] of parseChecksums(readFileSync(join(folder, lockName), 'utf8'))) {
     const file = join(folder, path);
     if (!existsSync(file)) damages.push(`${path} is missing`);
-    else if ((await sumOf(file)) !== sum) damages.push(`${path} is not what was put there`);
+    else if ((await hashFile(file)) !== sum) damages.push(`${path} is not what was put there`);
   }
   return damages;
 }

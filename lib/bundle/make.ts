@@ -4,20 +4,20 @@ import { bundleMetadataName } from '../stored-format.ts';
 import { gatheredIn } from './gathered.ts';
 import { fetchAll } from './gathering.ts';
 import { fetchImage } from './images.ts';
-import { sumOf, writeLock } from './lock.ts';
+import { hashFile, writeLock } from './lock.ts';
 import { writeMetadata } from './metadata.ts';
 import { packagesOf, type System } from './packages.ts';
 import { type Sources, wantedAt } from './sources.ts';
 import { type Store, tidy } from './store.ts';
 
 /** What the hosts of one system need. */
-export interface Wish {
+export interface SystemNeeds {
   readonly system: System;
   readonly needs: readonly Needs[];
 }
 
 /** Afterwards the folder is a bundle with all that is wished for, and locked. @throws CommandFailed; the next run goes on */
-export async function makeBundle(store: Store, wishes: readonly Wish[], sources: Sources): Promise<void> {
+export async function makeBundle(store: Store, wishes: readonly SystemNeeds[], sources: Sources): Promise<void> {
   const files = wishes.flatMap(({ needs }) => needs.flatMap((each) => each.files ?? []));
   await fetchAll(
     store,
@@ -33,7 +33,7 @@ export async function makeBundle(store: Store, wishes: readonly Wish[], sources:
   for (const ref of [...refs].toSorted()) await fetchImage(store, { ref, names: sources.namesOf(ref), archs });
   const metadata = join(store.unfinished, bundleMetadataName);
   writeMetadata(metadata);
-  store.put(bundleMetadataName, metadata, await sumOf(metadata));
+  store.put(bundleMetadataName, metadata, await hashFile(metadata));
   writeLock(store.folder, store.lock());
   tidy(store);
 }

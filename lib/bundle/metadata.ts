@@ -1,18 +1,18 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { contentOf } from '../content-of.ts';
+import { tryReadFile } from '../content-of.ts';
 import { badInput } from '../errors.ts';
-import { bundleMetadataName, formatVersions, newerFormat } from '../stored-format.ts';
-import { version } from '../version.ts';
+import { bundleMetadataName, checkFormatVersion, formatVersions } from '../stored-format.ts';
+import { konvergeVersion } from '../version.ts';
 
 /** Writes the versions of the format and of konverge to `file`. No timestamp: equal bundles have equal checksums. */
 export function writeMetadata(file: string): void {
-  writeFileSync(file, `${JSON.stringify({ schema: formatVersions.bundle, konverge: version })}\n`);
+  writeFileSync(file, `${JSON.stringify({ schema: formatVersions.bundle, konverge: konvergeVersion })}\n`);
 }
 
 /** @throws BadInput when the folder holds a bundle in a newer format */
 export function refuseNewerBundle(folder: string): void {
-  const metadata = contentOf(join(folder, bundleMetadataName))?.toString('utf8') ?? '';
-  const newer = newerFormat('bundle', `the bundle in ${folder}`, metadata);
+  const metadata = tryReadFile(join(folder, bundleMetadataName))?.toString('utf8') ?? '';
+  const newer = checkFormatVersion('bundle', `the bundle in ${folder}`, metadata);
   if (newer !== undefined) throw badInput(newer.message, { fix: newer.fix });
 }

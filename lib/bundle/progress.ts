@@ -27,7 +27,7 @@ export function size(bytes: number): string {
  * Tells again and again how much of a bundle is there and how fast it comes: over the same line on a terminal, else a line every
  * ten seconds. @returns what ends it
  */
-export function progressOf(folder: string, out: NodeJS.WriteStream): () => void {
+export function startProgress(folder: string, out: NodeJS.WriteStream): () => void {
   const isTerminal = out.isTTY;
   const start = bytesIn(folder);
   let before = { bytes: start, at: Date.now() };

@@ -9,7 +9,7 @@ export interface ListedFile {
  * The lists that dnf may fetch of a repository, from the text of its repomd.xml: all but the databases of yum.
  * https://github.com/rpm-software-management/createrepo_c, "Repository metadata"
  */
-export function listsOf(repomd: string): readonly ListedFile[] {
+export function parseRepomd(repomd: string): readonly ListedFile[] {
   const lists = [...repomd.matchAll(/<data type="([^"]+)">(.*?)<\/data>/gs)];
   return lists.flatMap(([, type = '', about = '']) => {
     const [, path] = /<location [^>]*href="([^"]+)"/.exec(about) ?? [];

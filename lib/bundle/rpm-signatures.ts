@@ -4,7 +4,7 @@ import { commandFailed } from '../errors.ts';
 import { sh } from '../sh.ts';
 import type { Gathering } from './gathering.ts';
 import { shell } from './local-shell.ts';
-import { type Store, scratch, type Wanted } from './store.ts';
+import { type BundleFile, type Store, scratch } from './store.ts';
 
 /** A key that is known by its fingerprint, whoever has it. */
 export interface KnownKey {
@@ -46,7 +46,7 @@ gpg --batch --quiet --no-autostart --homedir ${home} --verify ${join(store.folde
 /** As hosts will, before they install anything. @throws CommandFailed naming what they would refuse */
 export async function checkSignatures(
   store: Store,
-  packages: readonly Wanted[],
+  packages: readonly BundleFile[],
   keys: ReadonlySet<string>,
 ): Promise<void> {
   const home = scratch(store, 'rpm');

@@ -1,7 +1,7 @@
 import { badInput, commandFailed } from '../errors.ts';
 import { isSha256 } from '../fields.ts';
 import type { Arch } from '../resources/facts/facts.ts';
-import { machines } from '../resources/facts/machines.ts';
+import { unameMachines } from '../resources/facts/machines.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { sh } from '../sh.ts';
 import { askDnf } from './dnf.ts';
@@ -9,9 +9,9 @@ import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './gat
 import { fetchLists } from './lists.ts';
 import { hasProgram } from './local-shell.ts';
 import { type Place, placesOf } from './repositories.ts';
-import { listsOf } from './rpm-index.ts';
+import { parseRepomd } from './rpm-index.ts';
 import { checkSignature, checkSignatures, fetchKey, type KnownKey } from './rpm-signatures.ts';
-import { scratch, type Wanted } from './store.ts';
+import { type BundleFile, scratch } from './store.ts';
 
 /** A distribution of the RHEL kind in one release. */
 export interface RpmSystem {
@@ -71,7 +71,7 @@ const pinned = ({ name, version }: NeededPackage): string => (version === undefi
 
 function lists(gathering: Gathering, { path, signedBy, repoGpgcheck = false }: RpmRepository): Promise<void> {
   const index = `${path}/repodata/repomd.xml`;
-  const listed = (text: string) => listsOf(text).map((each) => ({ ...each, path: `${path}/${each.path}` }));
+  const listed = (text: string) => parseRepomd(text).map((each) => ({ ...each, path: `${path}/${each.path}` }));
   if (!repoGpgcheck) return fetchLists(gathering, index, listed);
   const signature = `${index}.asc`;
   return fetchLists(
@@ -93,11 +93,11 @@ async function chosenOf(
   { store, sources }: Gathering,
   { arch, platform }: RpmSystem,
   { repositories, names, alone = false }: Choice,
-): Promise<readonly Wanted[]> {
+): Promise<readonly BundleFile[]> {
   const { code, stdout, stderr } = await askDnf({
     // Anew each time: dnf would trust lists of another run for two days.
     home: scratch(store, `dnf-${arch}`),
-    machine: machines[arch],
+    machine: unameMachines[arch],
     platform,
     packages: names,
     alone,

@@ -1,5 +1,5 @@
 import { badInput } from '../errors.ts';
-import type { Wanted } from './store.ts';
+import type { BundleFile } from './store.ts';
 
 /** Where things lie in a bundle, and who else has them. */
 export interface Sources {
@@ -14,7 +14,7 @@ export interface Sources {
 }
 
 /** The file of these addresses as one of the bundle. @throws BadInput when no mirror has such an address */
-export function wantedAt(urls: readonly string[], { pathOf, urlsOf }: Sources): Wanted {
+export function wantedAt(urls: readonly string[], { pathOf, urlsOf }: Sources): BundleFile {
   const path = urls.map(pathOf).find((each) => each !== undefined);
   if (path !== undefined) return { path, urls: urlsOf(path) };
   throw badInput(`${urls.join(', ')}: hosts would ask there, whatever mirror they have`, {

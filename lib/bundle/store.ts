@@ -4,11 +4,11 @@ import { commandFailed } from '../errors.ts';
 import { fetchScript } from '../resources/files/fetch.ts';
 import { lines, type Script, sh } from '../sh.ts';
 import { shell } from './local-shell.ts';
-import { type Lock, lockName, parseLock, sumOf } from './lock.ts';
+import { hashFile, type Lock, lockName, parseChecksums } from './lock.ts';
 import { refuseNewerBundle } from './metadata.ts';
 
 /** A file of a bundle, and who may have it. */
-export interface Wanted {
+export interface BundleFile {
   readonly path: string;
   /** undefined = nobody has told it: the first one seen is kept */
   readonly sha256?: string | undefined;
@@ -22,25 +22,25 @@ export interface Store {
   /** where what is under way gathers; it goes when the bundle is complete */
   readonly unfinished: string;
   /** Afterwards the file is there. What is there already is fetched only if it has changed. @throws CommandFailed when no source gave it */
-  readonly fetch: (wanted: Wanted) => Promise<void>;
+  readonly fetch: (wanted: BundleFile) => Promise<void>;
   /** The file at `from`, which has this sum, takes its place in the bundle. */
   readonly put: (path: string, from: string, sha256: string) => void;
   /** Notes a file that is in its place, with its sum. */
   readonly keep: (path: string, sha256: string) => void;
   /** hears of each source that failed where another one did not */
-  readonly told: (line: string) => void;
+  readonly warn: (line: string) => void;
   /** everything that was fetched, put or kept */
   readonly lock: () => Lock;
 }
 
 interface StoreOptions {
-  readonly told: Store['told'];
+  readonly warn: Store['warn'];
   /** seconds that a source may stand still */
   readonly patience?: number;
 }
 
 /** @throws BadInput when the folder holds a bundle in a newer format */
-export function storeIn(folder: string, { told, patience = 15 }: StoreOptions): Store {
+export function openStore(folder: string, { warn: told, patience = 15 }: StoreOptions): Store {
   refuseNewerBundle(folder);
   const unfinished = join(folder, '.unfinished');
   mkdirSync(unfinished, { recursive: true });
@@ -53,19 +53,19 @@ export function storeIn(folder: string, { told, patience = 15 }: StoreOptions): 
   return {
     folder,
     unfinished,
-    told,
+    warn: told,
     async fetch({ path, sha256, urls }) {
       // Lists of others name files.
       if (path.split('/').includes('..')) throw commandFailed(`${path} would lie outside of the bundle`);
       const file = join(folder, path);
-      const found = existsSync(file) ? await sumOf(file) : undefined;
+      const found = existsSync(file) ? await hashFile(file) : undefined;
       if (found === undefined || found !== (sha256 ?? kept.get(path) ?? before.get(path) ?? found)) {
         const part = join(unfinished, path.replaceAll('/', '_'));
         const failures = await download(part, { path, sha256, urls }, patience);
         for (const each of failures) told(`${path}: ${each}; the next source had it`);
         place(path, part);
       }
-      kept.set(path, sha256 ?? (await sumOf(file)));
+      kept.set(path, sha256 ?? (await hashFile(file)));
     },
     put(path, from, sha256) {
       place(path, from);
@@ -78,7 +78,7 @@ export function storeIn(folder: string, { told, patience = 15 }: StoreOptions): 
 
 function lockBefore(folder: string): Lock {
   const path = join(folder, lockName);
-  return existsSync(path) ? parseLock(readFileSync(path, 'utf8')) : new Map();
+  return existsSync(path) ? parseChecksums(readFileSync(path, 'utf8')) : new Map();
 }
 
 /** An empty folder for what a program needs on the way. */
@@ -93,7 +93,11 @@ export function scratch({ unfinished }: Store, name: string): string {
 export const tidy = ({ unfinished }: Store): void => rmSync(unfinished, { recursive: true, force: true });
 
 /** What the sources said that failed before one gave the file. @throws CommandFailed with what all said */
-async function download(part: string, { path, sha256, urls }: Wanted, patience: number): Promise<readonly string[]> {
+async function download(
+  part: string,
+  { path, sha256, urls }: BundleFile,
+  patience: number,
+): Promise<readonly string[]> {
   // A run that was killed may have left a curl that still writes there: it is waited for.
   const alone = sh`part=${part}; exec 9>${`${part}.lock`} && flock 9 || exit 83`;
   const get = sha256 === undefined ? firstSeen(urls) : fetchScript({ urls, sha256, patience });

@@ -1,5 +1,5 @@
 import type { Arch } from '../resources/facts/facts.ts';
-import { machines } from '../resources/facts/machines.ts';
+import { unameMachines } from '../resources/facts/machines.ts';
 import type { System } from './packages.ts';
 
 /** Every release that a bundle can be made for. */
@@ -12,7 +12,7 @@ const releases: Readonly<Record<string, (arch: Arch) => System>> = {
 };
 
 /** `debian12/amd64`; undefined = none that a bundle can be made for */
-export function systemOf(name: string): System | undefined {
+export function parseSystem(name: string): System | undefined {
   const [release = '', arch] = name.split('/');
   if (!Object.hasOwn(releases, release) || (arch !== 'amd64' && arch !== 'arm64')) return undefined;
   return releases[release]?.(arch);
@@ -41,7 +41,7 @@ function rocky(major: string, fingerprint: string, arch: Arch): System {
     family: 'rhel',
     arch,
     platform: `el${major}`,
-    repositories: names.map((name) => `rocky/${major}/${name}/${machines[arch]}/os`),
+    repositories: names.map((name) => `rocky/${major}/${name}/${unameMachines[arch]}/os`),
     key: { path: `rocky/RPM-GPG-KEY-Rocky-${major}`, fingerprint },
     installed: ['@core'],
   };

@@ -1,29 +1,29 @@
-import { type ConnectOptions, type LockedKey, lockedKeys } from '../connection/index.ts';
+import { type ConnectOptions, findLockedKeys, type LockedKey } from '../connection/index.ts';
 import { badInput } from '../errors.ts';
 import type { Host } from '../inventory/types.ts';
 import { reveal, type Secret } from '../secret.ts';
-import { askSecret, hasTerminal } from '../secrets/index.ts';
-import { refuseExamples } from './example-hosts.ts';
+import { hasTerminal, promptSecret } from '../secrets/index.ts';
+import { refuseExampleHosts } from './example-hosts.ts';
 
-export interface Asked {
+export interface PasswordFlags {
   /** `--ask-pass`, `--ask-become-pass` */
-  readonly pass: boolean;
-  readonly becomePass: boolean;
+  readonly askPass: boolean;
+  readonly askBecomePass: boolean;
 }
 
 /** How the hosts are reached, with all that the operator alone knew. */
-export interface Access<H extends Host> {
+export interface HostCredentials<H extends Host> {
   readonly hosts: readonly H[];
   readonly options: Pick<ConnectOptions, 'askPassphrase'>;
 }
 
 /** What asks, and whether anybody is there. */
-export interface Asker {
-  readonly isThere: () => boolean;
+export interface Prompter {
+  readonly isInteractive: () => boolean;
   readonly ask: (question: string) => Promise<Secret<string>>;
 }
 
-const operator: Asker = { isThere: hasTerminal, ask: askSecret };
+const operator: Prompter = { isInteractive: hasTerminal, ask: promptSecret };
 
 /**
  * Asks, before the first connection, for the passwords that the flags ask for and for the passphrases of the encrypted keys
@@ -31,17 +31,17 @@ const operator: Asker = { isThere: hasTerminal, ask: askSecret };
  * Whatever connects comes through here. @throws BadInput when these are the hosts of the example, or when a flag asks and
  * there is no terminal; Interrupted on Ctrl-C
  */
-export async function askForAccess<H extends Host>(
+export async function collectCredentials<H extends Host>(
   hosts: readonly H[],
   played: ReadonlySet<string>,
-  asked: Asked,
-  asker: Asker = operator,
-): Promise<Access<H>> {
-  refuseExamples(hosts);
+  asked: PasswordFlags,
+  asker: Prompter = operator,
+): Promise<HostCredentials<H>> {
+  refuseExampleHosts(hosts);
   const withPasswords = await withAskedPasswords(hosts, asked, asker);
-  if (!asker.isThere()) return { hosts: withPasswords, options: {} };
+  if (!asker.isInteractive()) return { hosts: withPasswords, options: {} };
   const passphrases = new Map<string, Secret<string>>();
-  for (const key of await lockedKeys(withPasswords.filter(({ name }) => played.has(name)))) {
+  for (const key of await findLockedKeys(withPasswords.filter(({ name }) => played.has(name)))) {
     const passphrase = await askPassphrase(key, asker);
     if (passphrase !== undefined) passphrases.set(key.file, passphrase);
   }
@@ -49,10 +49,10 @@ export async function askForAccess<H extends Host>(
   return { hosts: withPasswords, options };
 }
 
-async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: Asked, asker: Asker) {
-  const { pass, becomePass } = asked;
+async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: PasswordFlags, asker: Prompter) {
+  const { askPass: pass, askBecomePass: becomePass } = asked;
   if (!pass && !becomePass) return hosts;
-  if (!asker.isThere()) {
+  if (!asker.isInteractive()) {
     throw badInput(`${pass ? '--ask-pass' : '--ask-become-pass'} asks on a terminal, and standard input is none`, {
       fix: `run it on a terminal, or give the password in hosts.ts: ${pass ? 'ssh' : 'become'}.password`,
     });
@@ -66,13 +66,13 @@ async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: As
   }));
 }
 
-async function becomePassword(login: Secret<string> | undefined, asker: Asker): Promise<Secret<string>> {
+async function becomePassword(login: Secret<string> | undefined, asker: Prompter): Promise<Secret<string>> {
   if (login === undefined) return answerTo('sudo password: ', asker);
   const answer = await asker.ask('sudo password (Enter: the same as the SSH password): ');
   return reveal(answer) === '' ? login : answer;
 }
 
-async function answerTo(question: string, { ask }: Asker): Promise<Secret<string>> {
+async function answerTo(question: string, { ask }: Prompter): Promise<Secret<string>> {
   const answer = await ask(question);
   if (reveal(answer) !== '') return answer;
   throw badInput('no password was typed', { fix: 'run it again, or without --ask-pass and --ask-become-pass' });
@@ -81,7 +81,10 @@ async function answerTo(question: string, { ask }: Asker): Promise<Secret<string
 const tries = 3;
 
 /** undefined = this key is left out, as it is without a terminal. */
-async function askPassphrase({ file, opensWith }: LockedKey, { ask }: Asker): Promise<Secret<string> | undefined> {
+async function askPassphrase(
+  { file, acceptsPassphrase: opensWith }: LockedKey,
+  { ask }: Prompter,
+): Promise<Secret<string> | undefined> {
   for (let left = tries; left > 0; left--) {
     const again = left === tries ? '' : 'That does not open it. ';
     const answer = await ask(`${again}Passphrase of the key ${file} (Enter: go on without this key): `);

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { badInput } from '../errors.ts';
-import { own } from '../own.ts';
+import { getOwn } from '../own.ts';
 import { closest } from '../suggest.ts';
 
 /** A flag of a command line, as `parseArgs` takes it, and more. */
@@ -29,7 +29,7 @@ interface Valued {
 export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 
 /** Flags as they were given, by name. */
-export type Typed = Readonly<Record<string, unknown>>;
+export type FlagValues = Readonly<Record<string, unknown>>;
 
 interface Token {
   readonly kind: 'option';
@@ -56,7 +56,7 @@ export function parseArguments<const S extends FlagSpecs>(args: readonly string[
 }
 
 /** The one word of a command that takes one. @throws BadInput with `missing` when there is none, and when there are more */
-export function onlyWord(words: readonly string[], missing: string, fix: string): string {
+export function singleArgument(words: readonly string[], missing: string, fix: string): string {
   const [word, ...more] = words;
   if (word !== undefined && more.length === 0) return word;
   throw badInput(word === undefined ? missing : `unexpected argument '${more.join(' ')}'`, { fix });
@@ -64,7 +64,7 @@ export function onlyWord(words: readonly string[], missing: string, fix: string)
 
 /** @throws BadInput for a flag that is unknown, lacks its value, or has one where it takes none */
 function refuseMisuse({ name, rawName, value, inlineValue = false }: Token, specs: FlagSpecs): void {
-  const spec = own(specs, name);
+  const spec = getOwn(specs, name);
   if (spec === undefined) throw unknownFlag(name, rawName, specs);
   if (spec.type === 'boolean') {
     // What was given is not repeated: after --ask-pass it is a password.
@@ -88,7 +88,7 @@ function refuseMisuse({ name, rawName, value, inlineValue = false }: Token, spec
 function unknownFlag(name: string, rawName: string, specs: FlagSpecs): Error {
   const near = rawName.startsWith('--') ? closest(name, Object.keys(specs)) : undefined;
   return badInput(`unknown option '${rawName}'`, {
-    fix: own(ansible, name) ?? (near === undefined ? 'see --help' : `did you mean --${near}?`),
+    fix: getOwn(ansible, name) ?? (near === undefined ? 'see --help' : `did you mean --${near}?`),
   });
 }
 

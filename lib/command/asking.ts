@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import type { Consent } from '../engine/schedule.ts';
-import { own } from '../own.ts';
+import type { StepAnswer } from '../engine/schedule.ts';
+import { getOwn } from '../own.ts';
 
 /** What `--step` needs of a terminal. */
 export interface Terminal {
@@ -8,7 +8,7 @@ export interface Terminal {
   readonly output: NodeJS.WritableStream;
 }
 
-const consents: Readonly<Record<string, Consent | 'all'>> = {
+const consents: Readonly<Record<string, StepAnswer | 'all'>> = {
   y: 'run',
   yes: 'run',
   n: 'skip',
@@ -23,18 +23,18 @@ const consents: Readonly<Record<string, Consent | 'all'>> = {
  * Asks before each role of each play, once for all hosts: those that come later follow the answer. One question at a time;
  * the end of the input is a quit.
  */
-export function askBeforeRoles(terminal: Terminal): (play: string, role: string) => Promise<Consent> {
-  const answers = new Map<string, Promise<Consent>>();
-  let last: Promise<Consent> = Promise.resolve('run');
-  let settled: Consent | undefined;
-  const ask = async (play: string, role: string): Promise<Consent> => {
+export function createStepPrompt(terminal: Terminal): (play: string, role: string) => Promise<StepAnswer> {
+  const answers = new Map<string, Promise<StepAnswer>>();
+  let last: Promise<StepAnswer> = Promise.resolve('run');
+  let settled: StepAnswer | undefined;
+  const ask = async (play: string, role: string): Promise<StepAnswer> => {
     if (settled !== undefined) return settled;
     for (;;) {
-      const typed = await question(
+      const typed = await promptLine(
         terminal,
         `${play} · ${role}: run it? [y]es, [n]o, [c]ontinue without asking, [q]uit: `,
       );
-      const consent = typed === undefined ? 'quit' : own(consents, typed.trim().toLowerCase());
+      const consent = typed === undefined ? 'quit' : getOwn(consents, typed.trim().toLowerCase());
       if (consent === 'all') settled = 'run';
       if (consent === 'quit') settled = 'quit';
       if (consent !== undefined) return consent === 'all' ? 'run' : consent;
@@ -52,7 +52,7 @@ export function askBeforeRoles(terminal: Terminal): (play: string, role: string)
 }
 
 /** undefined = the input has ended, or was interrupted */
-export function question({ input, output }: Terminal, text: string): Promise<string | undefined> {
+export function promptLine({ input, output }: Terminal, text: string): Promise<string | undefined> {
   const asked = createInterface({ input, output });
   return new Promise((answered) => {
     asked.once('close', () => answered(undefined));

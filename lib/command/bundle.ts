@@ -1,24 +1,24 @@
 import { resolve } from 'node:path';
 import {
-  archivesHere,
   type DebianArchives,
-  damagesOf,
+  detectDebianArchives,
   makeBundle,
-  progressOf,
+  openStore,
+  parseSystem,
   type Sources,
-  storeIn,
+  startProgress,
   systemNames,
-  systemOf,
+  verifyBundle,
 } from '../bundle/index.ts';
-import { needsOf } from '../engine/needs.ts';
+import { collectNeeds } from '../engine/needs.ts';
 import { badInput } from '../errors.ts';
-import { clusterOf, type HostView, staying } from '../inventory/index.ts';
+import { createCluster, type HostView, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Playbook } from '../play/play.ts';
-import { count } from '../report/duration.ts';
-import { tell } from '../report/index.ts';
-import { type FlagSpecs, onlyWord, parseArguments } from './arguments.ts';
+import { formatCount } from '../report/duration.ts';
+import { printToStderr } from '../report/index.ts';
+import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { type Command, print, runAsProgram } from './program.ts';
-import { inventoryFor, silentInventoryFor } from './select.ts';
+import { loadCliInventory, loadCliInventoryQuietly } from './select.ts';
 
 /** One screen: what an operator needs to type. */
 export const bundleHelp = `Usage: npx konverge bundle DIR --for SYSTEM/ARCH
@@ -55,7 +55,7 @@ export interface BundleOptions<G extends string, V> {
 }
 
 /** Makes and verifies bundles. Sets the exit code. */
-export const bundles = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
+export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
   runAsProgram(meta, bundleCommand(options));
 
 /** What the program does with its arguments. */
@@ -65,24 +65,25 @@ export const bundleCommand =
     const { values, positionals } = parseArguments(args, bundleFlags);
     if (values.help === true) return print(bundleHelp);
     const fix = 'type for example npx konverge bundle /srv/bundle --for debian12/amd64';
-    const dir = onlyWord(positionals, 'in which folder?', fix);
+    const dir = singleArgument(positionals, 'in which folder?', fix);
     const folder = resolve(dir);
     if (values.verify === true) return verified(folder);
     const systems = systemsOf(values.for ?? []);
     const { inventory: file, var: vars = [] } = values;
     const optional = playbooks.flatMap((book) => book.optional ?? []);
-    const today = await inventoryFor<G, V>({ inventory: file, vars }, program, optional);
-    const sources = sourcesFor(staying(today.hosts), await archivesHere());
+    const today = await loadCliInventory<G, V>({ inventory: file, vars }, program, optional);
+    const sources = sourcesFor(withoutLeavingHosts(today.hosts), await detectDebianArchives());
     const bundled = { inventory: file, vars: [...vars, sources.override] };
-    const there = await silentInventoryFor<G, V>(bundled, program, optional);
-    const plays = playbooks.flatMap((book) => book.build(clusterOf(there, book.optional)));
+    const there = await loadCliInventoryQuietly<G, V>(bundled, program, optional);
+    const plays = playbooks.flatMap((book) => book.build(createCluster(there, book.optional)));
     const wishes = [];
-    for (const system of systems) wishes.push({ system, needs: await needsOf(plays, staying(there.hosts), system) });
-    const store = storeIn(folder, { told: tell });
-    const stop = progressOf(folder, process.stderr);
+    for (const system of systems)
+      wishes.push({ system, needs: await collectNeeds(plays, withoutLeavingHosts(there.hosts), system) });
+    const store = openStore(folder, { warn: printToStderr });
+    const stop = startProgress(folder, process.stderr);
     await makeBundle(store, wishes, sources).finally(stop);
     return print(
-      `${dir} has all that ${count(staying(today.hosts).length, 'host')} need: ${count(store.lock().size, 'file')}.`,
+      `${dir} has all that ${formatCount(withoutLeavingHosts(today.hosts).length, 'host')} need: ${formatCount(store.lock().size, 'file')}.`,
     );
   };
 
@@ -91,15 +92,15 @@ function systemsOf(names: readonly string[]) {
   const fix = 'type for example --for debian12/amd64; npx konverge facts tells what hosts run';
   if (names.length === 0) throw badInput('for which systems?', { fix });
   return names.map((name) => {
-    const system = systemOf(name);
+    const system = parseSystem(name);
     if (system !== undefined) return system;
     throw badInput(`--for ${name}: bundles are made for ${systemNames.join(', ')}, and the same with /arm64`, { fix });
   });
 }
 
 async function verified(folder: string): Promise<number> {
-  const damages = await damagesOf(folder);
+  const damages = await verifyBundle(folder);
   if (damages.length === 0) return print('Every byte is as it was.');
-  tell(damages.join('\n'));
+  printToStderr(damages.join('\n'));
   return 2;
 }

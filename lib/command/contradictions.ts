@@ -12,7 +12,7 @@ interface Combined {
 }
 
 /** Flags that contradict each other, or say nothing without another one. @throws BadInput with what to type */
-export function refuseContradictions(flags: Combined, lists: readonly string[]): void {
+export function refuseConflictingFlags(flags: Combined, lists: readonly string[]): void {
   if (lists.length > 1) throw badInput('only one --list-… at a time', { fix: `type --list-${lists[0]} alone` });
   refuseWithoutCheck(flags);
   refuseBesideAnother(flags);

@@ -1,4 +1,4 @@
-import { contains, parseAddress, parseCidr } from '../cidr.ts';
+import { cidrContains, parseAddress, parseCidr } from '../cidr.ts';
 import { badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 
@@ -7,11 +7,11 @@ const examples = parseCidr('192.0.2.0/24');
 
 function isExample({ address }: Pick<HostView, 'address'>): boolean {
   const number = parseAddress(address);
-  return examples !== undefined && number !== undefined && contains(examples, number);
+  return examples !== undefined && number !== undefined && cidrContains(examples, number);
 }
 
 /** Nobody is contacted while the inventory still names machines of the example. @throws BadInput naming them */
-export function refuseExamples(hosts: readonly Pick<HostView, 'name' | 'address'>[]): void {
+export function refuseExampleHosts(hosts: readonly Pick<HostView, 'name' | 'address'>[]): void {
   const left = hosts.filter(isExample);
   if (left.length === 0) return;
   const named = left.slice(0, 5).map(({ name, address }) => `${name} ${address}`);

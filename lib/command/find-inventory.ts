@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { badInput, KonvergeError } from '../errors.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
-import { homeOf } from './program.ts';
+import { projectSearchRoot } from './program.ts';
 
 /** `--inventory FILE`, else the hosts.ts nearest above the playbook. @throws BadInput */
 export function findInventory(given: string | undefined, playbookFile: string): string {
@@ -14,7 +14,7 @@ export function findInventory(given: string | undefined, playbookFile: string): 
       fix: 'type --inventory path/to/hosts.ts, or an Ansible inventory',
     });
   }
-  const start = homeOf(playbookFile);
+  const start = projectSearchRoot(playbookFile);
   for (let folder = start; ; folder = dirname(folder)) {
     const file = join(folder, 'hosts.ts');
     if (existsSync(file)) return file;

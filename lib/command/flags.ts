@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
-import { type FlagSpecs, parseArguments, type Typed } from './arguments.ts';
-import { refuseContradictions } from './contradictions.ts';
-import { hostFlags, parseForks, refuseTypedPassword } from './host-flags.ts';
+import { type FlagSpecs, type FlagValues, parseArguments } from './arguments.ts';
+import { refuseConflictingFlags } from './contradictions.ts';
+import { hostFlags, parseForks, refusePasswordArgument } from './host-flags.ts';
 
 /** What the command line asked for. */
 export interface Flags {
@@ -42,10 +42,10 @@ export interface Flags {
   readonly log: string | undefined;
   readonly help: boolean;
   /** flags of this playbook alone */
-  readonly own: Typed;
+  readonly custom: FlagValues;
 }
 
-export const siteFlags = {
+export const playbookFlags = {
   ...hostFlags,
   check: { type: 'boolean', short: 'C' },
   diff: { type: 'boolean', short: 'D' },
@@ -71,11 +71,11 @@ export const siteFlags = {
 
 /** `own`: what this playbook takes besides. @throws BadInput naming the flag, with what to type instead */
 export function parseFlags(args: readonly string[], own: FlagSpecs = {}): Flags {
-  const { values, positionals } = parseArguments(args, { ...siteFlags, ...own });
-  refuseTypedPassword(positionals, values);
+  const { values, positionals } = parseArguments(args, { ...playbookFlags, ...own });
+  refusePasswordArgument(positionals, values);
   refuseWords(positionals);
   const lists = (['tasks', 'hosts', 'tags'] as const).filter((what) => values[`list-${what}`] === true);
-  refuseContradictions(values, lists);
+  refuseConflictingFlags(values, lists);
   return {
     check: values.check ?? false,
     diff: values.diff ?? false,
@@ -104,7 +104,7 @@ export function parseFlags(args: readonly string[], own: FlagSpecs = {}): Flags 
     report: values.report,
     log: values.log,
     help: values.help ?? false,
-    own: Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(own, name))),
+    custom: Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(own, name))),
   };
 }
 

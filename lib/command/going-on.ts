@@ -1,10 +1,10 @@
 import type { Flags } from './flags.ts';
 
-type Typed = Pick<Flags, 'inventory' | 'vars' | 'askPass' | 'askBecomePass' | 'step' | 'own'>;
+type Typed = Pick<Flags, 'inventory' | 'vars' | 'askPass' | 'askBecomePass' | 'step' | 'custom'>;
 
 /** How to go on with a run that has not done everything: what to type, with what of its command line is needed again. */
-export function goingOn(typed: Typed, leftOut: readonly string[]): string {
-  const { inventory, vars, askPass, askBecomePass, step, own } = typed;
+export function formatResumeHint(typed: Typed, leftOut: readonly string[]): string {
+  const { inventory, vars, askPass, askBecomePass, step, custom: own } = typed;
   const flags = [
     '--resume',
     ...(inventory === undefined ? [] : [`-i ${inventory}`]),

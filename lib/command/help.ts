@@ -10,7 +10,7 @@ interface About {
 const defaultDescription = 'Brings the hosts to the state that the playbook describes.';
 
 /** The `--help` of a playbook, on one screen. `own`: flags that only this playbook has. */
-export const helpText = (
+export const formatPlaybookHelp = (
   playbook: string,
   own: FlagSpecs = {},
   { command = `npx konverge ${playbook}`, description = defaultDescription }: About = {},

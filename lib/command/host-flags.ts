@@ -30,7 +30,7 @@ interface Asking {
 }
 
 /** A word that is no flag beside one that asks: most likely a password. @throws BadInput, not repeating it */
-export function refuseTypedPassword(positionals: readonly string[], asking: Asking): void {
+export function refusePasswordArgument(positionals: readonly string[], asking: Asking): void {
   if (positionals.length === 0 || !(asking['ask-pass'] || asking['ask-become-pass'])) return;
   throw badInput('a password is asked for, not given on the command line, where all users of this machine see it', {
     fix: 'type -k and -K alone',

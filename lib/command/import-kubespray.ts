@@ -3,7 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { badInput, KonvergeError } from '../errors.ts';
 import { survey } from '../inventory/ansible/survey.ts';
 import { loadInventory } from '../inventory/index.ts';
-import { type FlagSpecs, onlyWord, parseArguments } from './arguments.ts';
+import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { findInventory, importInventory } from './find-inventory.ts';
 import { reportText } from './kubespray/report.ts';
 import { translations } from './kubespray/survey-vars.ts';
@@ -44,7 +44,7 @@ export const importCommand =
     const { values, positionals } = parseArguments(args, importFlags);
     if (values.help === true) return print(importHelp);
     const fix = 'type for example npx konverge import-kubespray inventory/mycluster --into inventory/prod';
-    const dir = onlyWord(positionals, 'which inventory?', fix);
+    const dir = singleArgument(positionals, 'which inventory?', fix);
     const base = findInventory(undefined, program);
     const own = await importInventory(base);
     const found = survey(inventoryIn(dir), { wanted: Object.keys(own.groups), optional });

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { quote } from '../sh.ts';
-import { type FlagSpecs, onlyWord, parseArguments } from './arguments.ts';
+import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { type Command, packageRoot, print, runAsProgram } from './program.ts';
-import { type ProjectManifest, projectManifest } from './project-manifest.ts';
+import { buildProjectManifest, type ProjectManifest } from './project-manifest.ts';
 
 const initHelp = `Usage: npx konverge init DIR
 
@@ -31,8 +31,8 @@ export const initCommand: Command = async (args) => {
   const { values, positionals } = parseArguments(args, initFlags);
   if (values.help === true) return print(initHelp);
   const fix = 'type for example npx konverge init my-cluster, or . for the folder you are in';
-  const folder = resolve(onlyWord(positionals, 'in which folder?', fix));
-  const manifest = projectManifest(folder, packageRoot);
+  const folder = resolve(singleArgument(positionals, 'in which folder?', fix));
+  const manifest = buildProjectManifest(folder, packageRoot);
   const files = new Map([
     ...starterFiles(),
     ['.gitignore', 'node_modules\n.konverge/\n/kubeconfig\n/kubeconfig.part\n'] as const,

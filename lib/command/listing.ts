@@ -1,10 +1,14 @@
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
-import { count } from '../report/duration.ts';
-import { foldedNames } from '../report/host-names.ts';
+import { formatCount } from '../report/duration.ts';
+import { collapseHostRanges } from '../report/host-names.ts';
 
 /** The text of --list-tasks, --list-hosts, --list-tags: exactly what a run with the same selection would do. */
-export function listing<V>(what: 'tasks' | 'hosts' | 'tags', playbook: string, plays: readonly Play<V>[]): string {
+export function formatListing<V>(
+  what: 'tasks' | 'hosts' | 'tags',
+  playbook: string,
+  plays: readonly Play<V>[],
+): string {
   if (what === 'hosts') return unique(plays.flatMap((play) => play.hosts.map((host) => host.name))).join('\n');
   if (what === 'tags') return unique(plays.flatMap(tagsOf)).toSorted().join('\n');
   return [`playbook ${playbook}`, ...plays.flatMap(playLines)].join('\n');
@@ -26,8 +30,8 @@ function playLines<V>(play: Play<V>, index: number): readonly string[] {
 }
 
 function hostsText(hosts: readonly HostView[]): string {
-  const names = foldedNames(hosts.map((host) => host.name));
-  return `${names.join(' ')}${names.length < hosts.length ? `  (${count(hosts.length, 'host')})` : ''}`;
+  const names = collapseHostRanges(hosts.map((host) => host.name));
+  return `${names.join(' ')}${names.length < hosts.length ? `  (${formatCount(hosts.length, 'host')})` : ''}`;
 }
 
 const tagsOf = <V>(play: Play<V>): readonly string[] => [

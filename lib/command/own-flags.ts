@@ -2,10 +2,10 @@ import { z } from 'zod';
 import { badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Playbook } from '../play/play.ts';
-import type { FlagSpec, FlagSpecs, Typed } from './arguments.ts';
+import type { FlagSpec, FlagSpecs, FlagValues } from './arguments.ts';
 
 /** What somebody must have meant. */
-export interface Sure {
+export interface Confirmation {
   /** the name that is typed: of the cluster, of a host */
   readonly name: string;
   /** what happens then, as a sentence without its full stop: “wn02 leaves the cluster, and all that is on it is deleted” */
@@ -13,12 +13,12 @@ export interface Sure {
 }
 
 /** A playbook whose program has flags of its own, or that asks before it destroys. Made by `withFlags`. */
-export interface Flagged<G extends string = string, V = unknown> {
+export interface PlaybookWithFlags<G extends string = string, V = unknown> {
   readonly specs: FlagSpecs;
   readonly description?: string;
   /** @throws BadInput for a value that is missing or wrong */
-  book(typed: Typed): Playbook<G, V>;
-  consent?(hosts: readonly HostView<V>[], typed: Typed, leaving: readonly HostView<V>[]): Sure;
+  book(typed: FlagValues): Playbook<G, V>;
+  consent?(hosts: readonly HostView<V>[], typed: FlagValues, leaving: readonly HostView<V>[]): Confirmation;
 }
 
 interface Parts<S extends z.ZodObject, G extends string, V> {
@@ -31,17 +31,21 @@ interface Parts<S extends z.ZodObject, G extends string, V> {
    * What must be typed, or given by `--yes NAME`, before anything is contacted. `hosts`: those that were selected; `leaving`:
    * those that are marked so in the inventory.
    */
-  readonly consent?: (hosts: readonly HostView<V>[], given: z.output<S>, leaving: readonly HostView<V>[]) => Sure;
+  readonly consent?: (
+    hosts: readonly HostView<V>[],
+    given: z.output<S>,
+    leaving: readonly HostView<V>[],
+  ) => Confirmation;
 }
 
 const yes: FlagSpec = { type: 'string', once: true, example: '--yes NAME', about: 'what you are asked to type' };
 
 /** `await main(import.meta, withFlags({ flags: z.strictObject({ from: z.string() }), book: ({ from }) => … }))` */
-export function withFlags<S extends z.ZodObject, G extends string, V>(parts: Parts<S, G, V>): Flagged<G, V> {
+export function withFlags<S extends z.ZodObject, G extends string, V>(parts: Parts<S, G, V>): PlaybookWithFlags<G, V> {
   const { flags, book, consent, description } = parts;
-  const given = (typed: Typed): z.output<S> => parsedFlags(flags, typed);
+  const given = (typed: FlagValues): z.output<S> => parseCustomFlags(flags, typed);
   return {
-    specs: { ...specsOf(flags), ...(consent === undefined ? {} : { yes }) },
+    specs: { ...toFlagSpecs(flags), ...(consent === undefined ? {} : { yes }) },
     ...(description === undefined ? {} : { description }),
     book: (typed) => book(given(typed)),
     ...(consent === undefined ? {} : { consent: (hosts, typed, leaving) => consent(hosts, given(typed), leaving) }),
@@ -49,7 +53,7 @@ export function withFlags<S extends z.ZodObject, G extends string, V>(parts: Par
 }
 
 /** What `parseArguments` needs to know of them. */
-export function specsOf(flags: z.ZodObject): FlagSpecs {
+export function toFlagSpecs(flags: z.ZodObject): FlagSpecs {
   const { properties = {} } = z.toJSONSchema(flags, { io: 'input', unrepresentable: 'any' });
   return Object.fromEntries(
     Object.entries(properties).map(([name, property]): [string, FlagSpec] => {
@@ -62,8 +66,8 @@ export function specsOf(flags: z.ZodObject): FlagSpecs {
 }
 
 /** The flags among those that were typed. @throws BadInput for a value that is missing or wrong */
-export function parsedFlags<S extends z.ZodObject>(flags: S, typed: Typed): z.output<S> {
-  const specs = specsOf(flags);
+export function parseCustomFlags<S extends z.ZodObject>(flags: S, typed: FlagValues): z.output<S> {
+  const specs = toFlagSpecs(flags);
   const own = Object.fromEntries(Object.entries(typed).filter(([name]) => Object.hasOwn(specs, name)));
   const found = flags.safeParse(own);
   if (found.success) return found.data;

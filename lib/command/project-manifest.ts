@@ -26,7 +26,7 @@ export interface ProjectManifest {
 }
 
 /** Only adds: values, key order and indentation of an existing file stay. `root`: the running package. @throws BadInput */
-export function projectManifest(folder: string, root: string): ProjectManifest {
+export function buildProjectManifest(folder: string, root: string): ProjectManifest {
   const path = join(folder, 'package.json');
   const name = basename(folder)
     .toLowerCase()
@@ -41,7 +41,9 @@ export function projectManifest(folder: string, root: string): ProjectManifest {
   const manifest = {
     ...found,
     type: found.type ?? 'module',
-    ...(missing.includes('konverge') && { dependencies: { ...found.dependencies, konverge: originOf(root, folder) } }),
+    ...(missing.includes('konverge') && {
+      dependencies: { ...found.dependencies, konverge: resolveDependencySpec(root, folder) },
+    }),
     ...(tools.length > 0 && { devDependencies: { ...found.devDependencies, ...Object.fromEntries(tools) } }),
   };
   return {
@@ -56,7 +58,7 @@ export function projectManifest(folder: string, root: string): ProjectManifest {
  * The dependency that installs the package at `root` again, for a project in `folder`: what the project that installed it
  * asked for (a pack, a git URL, a version), or else a link to `root`. Never a guess at a registry, where the name is not ours.
  */
-export function originOf(root: string, folder: string): string {
+export function resolveDependencySpec(root: string, folder: string): string {
   const [installer = root] = root.split('/node_modules/');
   const isKnown = installer !== root && existsSync(join(installer, 'package.json'));
   const spec = (isKnown ? specOf(readManifest(installer), 'konverge') : undefined) ?? `file:${root}`;

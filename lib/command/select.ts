@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { badInput } from '../errors.ts';
 import {
+  detectAnsibleInventory,
   type Inventory,
   type InventoryDefinition,
   type LoadedInventory,
   loadInventory,
   parseOverrides,
-  recogniseAnsible,
 } from '../inventory/index.ts';
-import { tell } from '../report/index.ts';
+import { printToStderr } from '../report/index.ts';
 import { selectHosts } from '../select/patterns.ts';
 import { findInventory, importInventory, isModule } from './find-inventory.ts';
 
@@ -23,19 +23,19 @@ export interface InventoryFlags {
  * checked; notes go to stderr, and so does the path of an inventory that the user did not name. Nothing is contacted.
  * `optional`: groups that it need not have. @throws BadInput
  */
-export async function inventoryFor<G extends string, V>(
+export async function loadCliInventory<G extends string, V>(
   flags: InventoryFlags,
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
-  if (flags.inventory === undefined) tell(`inventory: ${findInventory(undefined, program)}`);
-  const inventory = await silentInventoryFor<G, V>(flags, program, optional);
-  if (inventory.notes.length > 0) tell(inventory.notes.join('\n'));
+  if (flags.inventory === undefined) printToStderr(`inventory: ${findInventory(undefined, program)}`);
+  const inventory = await loadCliInventoryQuietly<G, V>(flags, program, optional);
+  if (inventory.notes.length > 0) printToStderr(inventory.notes.join('\n'));
   return inventory;
 }
 
 /** The same, where it has been told already. */
-export async function silentInventoryFor<G extends string, V>(
+export async function loadCliInventoryQuietly<G extends string, V>(
   flags: InventoryFlags,
   program: string,
   optional: readonly string[] = [],
@@ -44,13 +44,13 @@ export async function silentInventoryFor<G extends string, V>(
   // An Ansible inventory does not say which groups and vars the playbook needs: the hosts.ts beside the playbook does.
   const file = isModule(given) ? given : findInventory(undefined, program);
   const own = await importInventory<G, V>(file);
-  const definition: InventoryDefinition<G, V> = isModule(given) ? own : recogniseAnsible(given, own, optional);
+  const definition: InventoryDefinition<G, V> = isModule(given) ? own : detectAnsibleInventory(given, own, optional);
   const overrides = await parseOverrides(flags.vars);
   return loadInventory(definition, { file, overrides });
 }
 
 /** The names that `--limit` selects; undefined = no limit. @throws BadInput, also when it selects nobody */
-export function limited<G extends string, V>(
+export function resolveLimit<G extends string, V>(
   limit: string | undefined,
   inventory: Inventory<G, V>,
 ): ReadonlySet<string> | undefined {

@@ -1,4 +1,4 @@
-import { wayTo } from '../connection/index.ts';
+import { listConnectionSettings } from '../connection/index.ts';
 import { asKonvergeError, badInput } from '../errors.ts';
 import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
@@ -6,7 +6,7 @@ import { redact } from '../secret.ts';
 import { didYouMean } from '../suggest.ts';
 
 /** The text of --show-vars: how the host is reached, then every var of it, each with where it comes from; never a secret. */
-export async function varsListing(name: string, inventory: LoadedInventory): Promise<string> {
+export async function formatVarsListing(name: string, inventory: LoadedInventory): Promise<string> {
   const host = inventory.hosts.find((each) => each.name === name);
   if (host === undefined) {
     const names = inventory.hosts.map((each) => each.name);
@@ -20,7 +20,9 @@ export async function varsListing(name: string, inventory: LoadedInventory): Pro
 /** An ssh_config that is wrong hides no vars. */
 async function wayText(host: Host): Promise<string> {
   try {
-    return columns((await wayTo(host)).map((part) => ({ ...part, value: redact(JSON.stringify(part.value)) })));
+    return columns(
+      (await listConnectionSettings(host)).map((part) => ({ ...part, value: redact(JSON.stringify(part.value)) })),
+    );
   } catch (thrown) {
     const { message, details } = asKonvergeError(thrown);
     return `# how it is reached cannot be said: ${message}; ${details.fix ?? ''}`;

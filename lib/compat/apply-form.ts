@@ -1,5 +1,5 @@
 import { KonvergeError } from '../errors.ts';
-import type { AnyResource, Seen } from '../resources/contract.ts';
+import type { AnyResource, PriorChanges } from '../resources/contract.ts';
 
 // `apply(host, changes, state)` cannot be supported beside `apply(host, state, seen)`: both have three parameters, and
 // playbooks run without a type check. It is recognised by its parameter names, or by what it reads from its third argument.
@@ -28,7 +28,7 @@ function parametersOf({
  * @param probed - once the state is known: a state that is itself a list may well be called `changes`
  * @throws BadInput if the parameter names of `apply` are those of the older form
  */
-export function refuseOlderApply(resource: AnyResource, probed?: { readonly state: unknown }): void {
+export function refuseLegacyApply(resource: AnyResource, probed?: { readonly state: unknown }): void {
   const [second, third] = parametersOf(resource);
   const isOlder =
     third === undefined
@@ -38,7 +38,7 @@ export function refuseOlderApply(resource: AnyResource, probed?: { readonly stat
 }
 
 /** `seen` for an `apply`: reading a field of the state from it throws, where it would silently give undefined. */
-export const guardedSeen = (resource: AnyResource, seen: Seen, state: unknown): Seen =>
+export const guardPriorChanges = (resource: AnyResource, seen: PriorChanges, state: unknown): PriorChanges =>
   new Proxy(seen, {
     get(target, name) {
       if (!(name in target) && name in Object(state)) throw olderForm(resource);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Context } from '../index.ts';
-import { type ApiServer, rolledOut } from '../kubernetes/index.ts';
+import { type ApiServer, waitForRollout } from '../kubernetes/index.ts';
 import { deprecatedVar } from './deprecation.ts';
 
 const what = 'giving kubernetesVersion or timeout to role calico';
@@ -32,5 +32,5 @@ export async function waitIfLegacy(
 ): Promise<void> {
   if (!isLegacy(vars)) return;
   const fix = 'run `kubectl -n kube-system get pods -o wide`, then `describe` and `logs` for pods that are not Ready';
-  await ensure(rolledOut({ namespace: 'kube-system', workloads, seconds: vars.timeout ?? 600, fix }, api));
+  await ensure(waitForRollout({ namespace: 'kube-system', workloads, seconds: vars.timeout ?? 600, fix }, api));
 }

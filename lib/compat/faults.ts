@@ -1,4 +1,4 @@
-import { type Details, type Fault, KonvergeError } from '../errors.ts';
+import { type Diagnostic, type ErrorDetails, KonvergeError } from '../errors.ts';
 import { deprecated } from './deprecation.ts';
 import { type RequiredFix, readFix } from './mend.ts';
 
@@ -6,13 +6,13 @@ import { type RequiredFix, readFix } from './mend.ts';
 export type Refusal = ({ readonly message: string } & RequiredFix) | string;
 
 /** The public `badInput`: invalid flags, vars or inventory; exit code 3. Leaving out `fix` is deprecated. */
-export function badInput(message: string, details: Details = {}): KonvergeError {
+export function badInput(message: string, details: ErrorDetails = {}): KonvergeError {
   if (readFix(details) === undefined) deprecated('badInput() without a fix', 'write badInput(message, { fix })');
   return new KonvergeError('BadInput', message, { touched: false, ...details });
 }
 
 /** A role's `refuse` may return plain strings. */
-export function asFault(role: string, fault: Refusal): Fault {
+export function asFault(role: string, fault: Refusal): Diagnostic {
   if (typeof fault !== 'string') return { message: fault.message, fix: readFix(fault) };
   deprecated(`a string from refuse() of role ${role}`, 'return { message, fix }');
   return { message: fault, fix: `correct the vars of role ${role}` };

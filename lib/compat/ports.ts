@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
 import { calicoPorts } from '../../roles/calico/index.ts';
-import { type Port, port, portsOf } from '../kubernetes/index.ts';
+import { definePort, type Port, requiredPorts } from '../kubernetes/index.ts';
 import { deprecated, deprecatedVar } from './deprecation.ts';
 
 // The roles preflight and firewalld once derived their ports from these vars; now they take `ports`.
@@ -46,10 +46,10 @@ function legacyPorts(vars: LegacyVars, defaults: Required<Pick<LegacyVars, 'cali
   const hasCalico = calico === 'ipip' || calico === 'vxlan';
   const network = hasCalico ? calicoPorts({ encapsulation: calico, variant: typha ? 'typha' : 'plain' }) : [];
   const balancer = { port: loadBalancerPort, livenessPort: 8404 };
-  const ports = portsOf({ controlPlane, node, etcd, apiPort: 6443, balancer, nodePorts: '30000-32767', network });
+  const ports = requiredPorts({ controlPlane, node, etcd, apiPort: 6443, balancer, nodePorts: '30000-32767', network });
   return [
     ...ports.filter(({ owner }) => nodePorts || owner !== 'NodePorts'),
-    ...(vars.timeServer === true ? [port('123/udp', 'chronyd', 'anyone')] : []),
+    ...(vars.timeServer === true ? [definePort('123/udp', 'chronyd', 'anyone')] : []),
   ];
 }
 

@@ -4,7 +4,7 @@ import type { Script } from '../sh.ts';
 type Ask = (scripts: readonly Script[]) => Promise<readonly CommandResult[]>;
 
 /** One result each, as if they were asked one by one. What fails together is asked again alone: each has its own reason. */
-export async function askJointly(questions: readonly Script[], ask: Ask): Promise<readonly CommandResult[]> {
+export async function runBatched(questions: readonly Script[], ask: Ask): Promise<readonly CommandResult[]> {
   const groups = [...new Set(questions.flatMap(({ kind }) => kind ?? []))].flatMap((kind) => {
     const members = questions.filter((each) => each.kind === kind);
     return members.length > 1 ? [{ members, ...kind(members) }] : [];

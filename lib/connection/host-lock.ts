@@ -32,7 +32,7 @@ fi`;
 }
 
 /** What `lockScript` said, as the refusal to throw; undefined = the lock is ours. */
-export function lockRefusal(host: string, file: string, said: string): KonvergeError | undefined {
+export function parseLockResult(host: string, file: string, said: string): KonvergeError | undefined {
   const [verdict, ...rest] = said.split('\n');
   if (verdict === 'taken') return undefined;
   const place = { host };

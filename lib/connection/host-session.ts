@@ -1,15 +1,15 @@
 import { connectionLost, interrupted, KonvergeError, timedOut } from '../errors.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
-import { orAborted } from '../task.ts';
-import { ownTurn } from '../turns.ts';
-import { askJointly } from './ask-jointly.ts';
-import { Keeper } from './keeper.ts';
+import { abortable } from '../task.ts';
+import { yieldToEventLoop } from '../turns.ts';
+import { runBatched } from './ask-jointly.ts';
+import { Reconnector } from './keeper.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Job } from './shell/shell.ts';
-import { sourceOf, type Upload, uploadOf } from './shell/upload.ts';
-import type { Standing } from './standing.ts';
+import { bufferToSource, prepareUpload, type Upload } from './shell/upload.ts';
+import type { SessionConfig } from './standing.ts';
 
 const defaultTimeoutMs = 300_000;
 /** Bytes a millisecond that even a poor line carries: 50 kB/s. */
@@ -27,22 +27,22 @@ interface Task {
 /** See the contract in session.ts. */
 export class HostSession implements Session {
   readonly host: string;
-  readonly #keeper: Keeper;
+  readonly #keeper: Reconnector;
   readonly #patience: number;
   #task: Task | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #trips = 0;
   #isClosed = false;
 
-  private constructor({ host, limits }: Standing, keeper: Keeper) {
+  private constructor({ host, limits }: SessionConfig, keeper: Reconnector) {
     this.host = host;
     this.#patience = limits.patience;
     this.#keeper = keeper;
   }
 
   /** @throws KonvergeError Unreachable, BecomeFailed */
-  static async open(standing: Standing): Promise<Session> {
-    return new HostSession(standing, await Keeper.open(standing));
+  static async open(standing: SessionConfig): Promise<Session> {
+    return new HostSession(standing, await Reconnector.open(standing));
   }
 
   get trips(): number {
@@ -50,7 +50,7 @@ export class HostSession implements Session {
   }
 
   run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly CommandResult[]> {
-    return isQuestion(options) ? askJointly(scripts, (some) => this.#run(some, options)) : this.#run(scripts, options);
+    return isQuestion(options) ? runBatched(scripts, (some) => this.#run(some, options)) : this.#run(scripts, options);
   }
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
@@ -60,19 +60,19 @@ export class HostSession implements Session {
       Promise.resolve({
         scripts: scripts.map(({ text }) => text),
         gathered: isQuestion(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > shortQuestions,
-        stdin: stdin !== undefined && stdin.length > inlineLimit ? sourceOf(stdin) : stdin,
+        stdin: stdin !== undefined && stdin.length > inlineLimit ? bufferToSource(stdin) : stdin,
         onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
       });
     return this.#enqueue(timeoutMs, (signal) => this.#attempts(job, repeatable, signal));
   }
 
   async upload(localPath: string, remotePath: string): Promise<void> {
-    const first = await uploadOf(this.host, localPath, remotePath);
+    const first = await prepareUpload(this.host, localPath, remotePath);
     const timeoutMs = defaultTimeoutMs + first.source.size / slowestUpload;
     await this.#enqueue(timeoutMs, async (signal) => {
       let upload: Upload = first;
       const job = async (): Promise<Job> => {
-        upload = await uploadOf(this.host, localPath, remotePath);
+        upload = await prepareUpload(this.host, localPath, remotePath);
         return { scripts: [upload.script.text], stdin: upload.source };
       };
       const [result] = await this.#attempts(job, true, signal);
@@ -83,9 +83,9 @@ export class HostSession implements Session {
   async lock(holder: string): Promise<void> {
     await this.#enqueue(defaultTimeoutMs, async (signal) => {
       for (let attempt = 1; ; attempt++) {
-        const footing = await orAborted(this.#keeper.stand(), signal);
+        const footing = await abortable(this.#keeper.stand(), signal);
         try {
-          return await orAborted(this.#keeper.lock(footing, holder), signal);
+          return await abortable(this.#keeper.lock(footing, holder), signal);
         } catch (thrown) {
           if (thrown instanceof KonvergeError && thrown.code === 'Refused') throw thrown;
           const told = await this.#keeper.fall(footing, thrown, true);
@@ -140,12 +140,12 @@ export class HostSession implements Session {
   ): Promise<readonly CommandResult[]> {
     for (let attempt = 1; ; attempt++) {
       const job = await makeJob();
-      const footing = await orAborted(this.#keeper.stand(), signal);
+      const footing = await abortable(this.#keeper.stand(), signal);
       this.#trips += 1;
       try {
-        const results = await orAborted(footing.shell.run(job), signal);
+        const results = await abortable(footing.shell.run(job), signal);
         // Hosts that answer at the same time are not all read in the same turn.
-        await ownTurn();
+        await yieldToEventLoop();
         return results;
       } catch (thrown) {
         const told = await this.#keeper.fall(footing, thrown, repeatable);

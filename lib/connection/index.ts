@@ -1,13 +1,13 @@
 import type { BecomeSettings } from '../inventory/types.ts';
 import { HostSession } from './host-session.ts';
-import { localDial } from './local-link.ts';
+import { dialLocal } from './local-link.ts';
 import type { Session } from './session.ts';
-import { sshDial } from './ssh/link.ts';
-import { type ConnectOptions, limitsOf, type Target } from './target.ts';
+import { createSshDialer } from './ssh/link.ts';
+import { type ConnectOptions, resolveLimits, type Target } from './target.ts';
 
 export type { RunOptions, Session } from './session.ts';
-export { type LockedKey, lockedKeys } from './ssh/locked-keys.ts';
-export { type WayPart, wayTo } from './ssh/way.ts';
+export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
+export { type ConnectionSetting, listConnectionSettings } from './ssh/way.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**
@@ -16,7 +16,12 @@ export type { ConnectOptions, Target } from './target.ts';
  */
 export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
   const { name: host, become, patience } = target;
-  return HostSession.open({ host, become, dial: sshDial(target, options), limits: limitsOf(options, patience) });
+  return HostSession.open({
+    host,
+    become,
+    dial: createSshDialer(target, options),
+    limits: resolveLimits(options, patience),
+  });
 }
 
 export interface LocalOptions extends Pick<ConnectOptions, 'lockFile' | 'maxOutput' | 'becomeTimeoutMs'> {
@@ -29,7 +34,7 @@ export interface LocalOptions extends Pick<ConnectOptions, 'lockFile' | 'maxOutp
 }
 
 /** A session with the controller itself. @throws KonvergeError BecomeFailed */
-export function localSession(options: LocalOptions = {}): Promise<Session> {
+export function connectLocal(options: LocalOptions = {}): Promise<Session> {
   const { name: host = 'localhost', become = { method: 'none' }, patience } = options;
-  return HostSession.open({ host, become, dial: localDial, limits: limitsOf(options, patience) });
+  return HostSession.open({ host, become, dial: dialLocal, limits: resolveLimits(options, patience) });
 }

@@ -1,16 +1,16 @@
 import { connectionLost, KonvergeError } from '../errors.ts';
-import { within } from '../task.ts';
-import type { Link } from './link.ts';
+import { resolveWithin } from '../task.ts';
+import type { Transport } from './link.ts';
 import type { Orphan } from './shell/orphan.ts';
 import {
-  type Footing,
-  firstFooting,
-  regainFooting,
-  type Standing,
-  settleOrphan,
-  shellOver,
-  stopRemotely,
-  takeLock,
+  type ActiveShell,
+  acquireHostLock,
+  killRemoteShell,
+  openActiveShell,
+  openShellWithRetry,
+  reconnectWithBackoff,
+  resolveOrphan,
+  type SessionConfig,
 } from './standing.ts';
 
 /** Time for the lost shell to notice its end and let the lock go. */
@@ -18,27 +18,27 @@ const lockWaitMs = 10_000;
 const stopMs = 12_000;
 
 /** Keeps a session on its feet: one link, one shell, and both made anew when they are gone. */
-export class Keeper {
-  readonly #standing: Standing;
+export class Reconnector {
+  readonly #standing: SessionConfig;
   readonly #closing = new AbortController();
-  readonly #gone = new WeakSet<Link>();
-  #current: Footing;
+  readonly #gone = new WeakSet<Transport>();
+  #current: ActiveShell;
   #orphan: Orphan | undefined;
   #holder: string | undefined;
-  #regaining: Promise<Footing> | undefined;
+  #regaining: Promise<ActiveShell> | undefined;
 
-  private constructor(standing: Standing, footing: Footing) {
+  private constructor(standing: SessionConfig, footing: ActiveShell) {
     this.#standing = standing;
     this.#current = this.#adopt(footing);
   }
 
   /** @throws KonvergeError Unreachable, BecomeFailed: a host that cannot be reached at first is told at once */
-  static async open(standing: Standing): Promise<Keeper> {
-    return new Keeper(standing, await firstFooting(standing));
+  static async open(standing: SessionConfig): Promise<Reconnector> {
+    return new Reconnector(standing, await openActiveShell(standing));
   }
 
   /** A living shell, with the host's lock if it was taken. @throws KonvergeError ConnectionLost, BecomeFailed, Refused */
-  stand(): Promise<Footing> {
+  stand(): Promise<ActiveShell> {
     if (this.#current.shell.alive) return Promise.resolve(this.#current);
     this.#regaining ??= this.#regain().finally(() => {
       this.#regaining = undefined;
@@ -50,7 +50,7 @@ export class Keeper {
    * After a failed job: nothing of it runs any more, or it is known what still has to be settled before the next one.
    * @returns what is to be thrown
    */
-  async fall(footing: Footing, thrown: unknown, repeatable: boolean): Promise<unknown> {
+  async fall(footing: ActiveShell, thrown: unknown, repeatable: boolean): Promise<unknown> {
     const { shell } = footing;
     if (shell.alive) return told(thrown, this.#standing.host, await this.#stop(footing));
     // The job was cut off: a question may be killed, a change is given the time to end.
@@ -58,8 +58,8 @@ export class Keeper {
     return told(thrown, this.#standing.host, true);
   }
 
-  async lock(footing: Footing, holder: string): Promise<void> {
-    await takeLock(footing.shell, holder, 0, this.#standing);
+  async lock(footing: ActiveShell, holder: string): Promise<void> {
+    await acquireHostLock(footing.shell, holder, 0, this.#standing);
     this.#holder = holder;
   }
 
@@ -68,11 +68,11 @@ export class Keeper {
     const { shell, link } = this.#current;
     shell.end();
     // A round trip, so that the next run finds the lock free.
-    if (this.#holder !== undefined) await within(shell.closed, 1000);
+    if (this.#holder !== undefined) await resolveWithin(shell.closed, 1000);
     await link.close();
   }
 
-  #adopt(footing: Footing): Footing {
+  #adopt(footing: ActiveShell): ActiveShell {
     void footing.link.lost.then(() => this.#gone.add(footing.link));
     // A shell that ends while nothing runs on it may still hold the lock, and nothing is lost by killing it.
     void footing.shell.closed.then(() => {
@@ -81,14 +81,14 @@ export class Keeper {
     return footing;
   }
 
-  async #regain(): Promise<Footing> {
+  async #regain(): Promise<ActiveShell> {
     const { host } = this.#standing;
     const footing = await this.#rebuild();
     try {
       if (this.#closing.signal.aborted) throw connectionLost(`${host}: the session is closed`);
-      if (this.#orphan !== undefined) await settleOrphan(footing.shell, this.#orphan, this.#standing);
+      if (this.#orphan !== undefined) await resolveOrphan(footing.shell, this.#orphan, this.#standing);
       this.#orphan = undefined;
-      if (this.#holder !== undefined) await takeLock(footing.shell, this.#holder, lockWaitMs, this.#standing);
+      if (this.#holder !== undefined) await acquireHostLock(footing.shell, this.#holder, lockWaitMs, this.#standing);
       this.#current = this.#adopt(footing);
       return footing;
     } catch (thrown) {
@@ -97,20 +97,20 @@ export class Keeper {
     }
   }
 
-  async #rebuild(): Promise<Footing> {
+  async #rebuild(): Promise<ActiveShell> {
     const { link } = this.#current;
     if (!this.#gone.has(link)) {
-      const shell = await shellOver(link, this.#standing).catch(() => undefined);
+      const shell = await openShellWithRetry(link, this.#standing).catch(() => undefined);
       if (shell !== undefined) return { link, shell };
       await link.close();
     }
-    return regainFooting(this.#standing, this.#closing.signal);
+    return reconnectWithBackoff(this.#standing, this.#closing.signal);
   }
 
   /** @returns whether all of it was stopped */
-  async #stop(footing: Footing): Promise<boolean> {
-    const stopped = (await within(stopRemotely(footing, this.#standing), stopMs)) === true;
-    const ended = stopped && (await within(footing.shell.closed, 2000)) !== undefined;
+  async #stop(footing: ActiveShell): Promise<boolean> {
+    const stopped = (await resolveWithin(killRemoteShell(footing, this.#standing), stopMs)) === true;
+    const ended = stopped && (await resolveWithin(footing.shell.closed, 2000)) !== undefined;
     this.#orphan = ended ? undefined : { id: footing.shell.id, kill: true };
     if (!ended) await footing.link.close();
     return stopped;

@@ -2,13 +2,13 @@ import { ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { quote } from '../sh.ts';
-import type { Dial, Pipe, PipeEnd } from './link.ts';
-import { writerTo } from './shell/pipe-writer.ts';
+import type { Channel, Dialer, ExitStatus } from './link.ts';
+import { createStreamWriter } from './shell/pipe-writer.ts';
 
 /** The controller itself: the same shell, without SSH. */
-export const localDial: Dial = () =>
+export const dialLocal: Dialer = () =>
   Promise.resolve({
-    exec: startLocally,
+    exec: spawnLocalCommand,
     lost: new Promise(() => undefined),
     close: () => Promise.resolve(),
   });
@@ -26,15 +26,15 @@ const forgetful = {
 const lastWordsMs = 300;
 
 /** A program here, which keeps this process from ending unless it is told not to. */
-export interface LocalPipe extends Pipe {
+export interface LocalChannel extends Channel {
   /** whether this process waits for it */
-  awaited(isAwaited: boolean): void;
+  setRef(isAwaited: boolean): void;
 }
 
 /** Programs begin where this process did: a folder that it has entered since may be gone. */
 const cwd = process.cwd();
 
-export async function startLocally(command: string): Promise<LocalPipe> {
+export async function spawnLocalCommand(command: string): Promise<LocalChannel> {
   // Only a run with a local host loads it.
   const { $ } = await import('zx/core');
   const program = $({
@@ -55,7 +55,7 @@ export async function startLocally(command: string): Promise<LocalPipe> {
  * A bare `sh` for our own errands. Not by zx: with its first program it has Node follow every promise of the process
  * (AsyncLocalStorage), and a run of many hosts has millions.
  */
-export function startShell(): LocalPipe {
+export function spawnLocalShell(): LocalChannel {
   const child = spawn('/bin/sh', { cwd, detached: true });
   // One that cannot be started closes, too.
   child.on('error', () => undefined);
@@ -70,14 +70,14 @@ interface Program {
   readonly stderr: Readable;
 }
 
-function pipeTo(program: Program, kill: () => void): LocalPipe {
+function pipeTo(program: Program, kill: () => void): LocalChannel {
   let stdout: (chunk: Buffer) => void = () => undefined;
   let stderr: (chunk: Buffer) => void = () => undefined;
   program.stdout.on('data', (chunk: Buffer) => stdout(chunk));
   program.stderr.on('data', (chunk: Buffer) => stderr(chunk));
   // EPIPE when the program ends before it has read everything
   program.stdin.on('error', () => undefined);
-  const closed = new Promise<PipeEnd>((resolve) => {
+  const closed = new Promise<ExitStatus>((resolve) => {
     program.child?.on('close', (code, signal) => resolve({ code, signal }));
     // What the program started may keep its output open for ever.
     program.child?.on('exit', (code, signal) => {
@@ -86,8 +86,8 @@ function pipeTo(program: Program, kill: () => void): LocalPipe {
   });
   return {
     closed,
-    awaited: (isAwaited) => setAwaited([program.child, program.stdin, program.stdout, program.stderr], isAwaited),
-    write: writerTo(program.stdin, closed),
+    setRef: (isAwaited) => setAwaited([program.child, program.stdin, program.stdout, program.stderr], isAwaited),
+    write: createStreamWriter(program.stdin, closed),
     end: () => program.stdin.end(),
     destroy() {
       program.stdin.end();

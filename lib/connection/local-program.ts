@@ -1,9 +1,9 @@
 import pLimit from 'p-limit';
 import type { CommandResult } from '../resources/contract.ts';
 import { sh } from '../sh.ts';
-import { ownTurn } from '../turns.ts';
-import { type LocalPipe, startShell } from './local-link.ts';
-import { type Shell, shellOn } from './shell/shell.ts';
+import { yieldToEventLoop } from '../turns.ts';
+import { type LocalChannel, spawnLocalShell } from './local-link.ts';
+import { createShell, type Shell } from './shell/shell.ts';
 
 export interface ProgramResult {
   /** null = it could not be started, or the shell that ran it is gone */
@@ -19,7 +19,7 @@ const maxOutput = 4 * 1024 * 1024;
 
 interface Starter {
   readonly shell: Shell;
-  readonly pipe: LocalPipe;
+  readonly pipe: LocalChannel;
 }
 
 /** Those with nothing to do. They live as long as this process does, and it does not wait for them. */
@@ -33,24 +33,24 @@ const idle: Starter[] = [];
  */
 export function runProgram(words: readonly string[]): Promise<ProgramResult> {
   return few(async () => {
-    await ownTurn();
+    await yieldToEventLoop();
     const starter = idle.pop() ?? newStarter();
-    starter.pipe.awaited(true);
+    starter.pipe.setRef(true);
     try {
       const [result] = await starter.shell.run({ scripts: [sh`LC_ALL=C; export LC_ALL; exec ${words}`.text] });
       return result === undefined ? failed('no answer') : { ...textsOf(result), code: result.code };
     } catch (error) {
       return failed(error instanceof Error ? error.message : String(error));
     } finally {
-      starter.pipe.awaited(false);
+      starter.pipe.setRef(false);
       if (starter.shell.alive) idle.push(starter);
     }
   });
 }
 
 function newStarter(): Starter {
-  const pipe = startShell();
-  return { pipe, shell: shellOn(pipe, { id: 'this machine', uid: process.getuid?.() ?? 0, maxOutput }) };
+  const pipe = spawnLocalShell();
+  return { pipe, shell: createShell(pipe, { id: 'this machine', uid: process.getuid?.() ?? 0, maxOutput }) };
 }
 
 const textsOf = ({ stdout, stderr }: CommandResult) => ({

@@ -2,33 +2,33 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectionLost, KonvergeError } from '../errors.ts';
 import type { BecomeSettings } from '../inventory/types.ts';
 import type { Script } from '../sh.ts';
-import { lockRefusal, lockScript } from './host-lock.ts';
-import type { Dial, Link } from './link.ts';
+import { lockScript, parseLockResult } from './host-lock.ts';
+import type { Dialer, Transport } from './link.ts';
 import { type BecomeContext, openShell } from './shell/become.ts';
-import { awaitScript, killScript, type Orphan, stillAtWork } from './shell/orphan.ts';
+import { killScript, type Orphan, orphanStillRunningError, waitScript } from './shell/orphan.ts';
 import type { Shell } from './shell/shell.ts';
 import type { Limits } from './target.ts';
 
 /** What a session stands on; all that a new shell needs to stand where the old one stood. */
-export interface Standing {
+export interface SessionConfig {
   readonly host: string;
   readonly become: BecomeSettings;
-  readonly dial: Dial;
+  readonly dial: Dialer;
   readonly limits: Limits;
 }
 
-export interface Footing {
-  readonly link: Link;
+export interface ActiveShell {
+  readonly link: Transport;
   readonly shell: Shell;
 }
 
 const pauses = [500, 1000, 2000, 4000];
 
 /** The first time: a host that cannot be reached now is told at once. */
-export async function firstFooting(standing: Standing): Promise<Footing> {
+export async function openActiveShell(standing: SessionConfig): Promise<ActiveShell> {
   const link = await standing.dial();
   try {
-    return { link, shell: await shellOver(link, standing) };
+    return { link, shell: await openShellWithRetry(link, standing) };
   } catch (thrown) {
     await link.close();
     throw thrown;
@@ -39,12 +39,12 @@ export async function firstFooting(standing: Standing): Promise<Footing> {
  * After a loss: tries again with growing pauses for as long as `patienceMs`, but not when the host refuses us for a
  * reason that waiting does not mend. @throws KonvergeError ConnectionLost
  */
-export async function regainFooting(standing: Standing, signal: AbortSignal): Promise<Footing> {
+export async function reconnectWithBackoff(standing: SessionConfig, signal: AbortSignal): Promise<ActiveShell> {
   const { host, limits } = standing;
   const until = performance.now() + limits.patienceMs;
   for (let attempt = 0; ; attempt++) {
     try {
-      return await firstFooting(standing);
+      return await openActiveShell(standing);
     } catch (thrown) {
       const pause = pauses[attempt] ?? 4000;
       if (isFinal(thrown) || signal.aborted) throw thrown;
@@ -70,7 +70,7 @@ function givenUp(host: string, patienceMs: number, cause: unknown): KonvergeErro
   });
 }
 
-const contextOf = ({ host, become, limits }: Standing): BecomeContext => ({
+const contextOf = ({ host, become, limits }: SessionConfig): BecomeContext => ({
   host,
   become,
   timeoutMs: limits.becomeTimeoutMs,
@@ -78,7 +78,7 @@ const contextOf = ({ host, become, limits }: Standing): BecomeContext => ({
   patience: limits.patience,
 });
 
-export async function shellOver(link: Link, standing: Standing): Promise<Shell> {
+export async function openShellWithRetry(link: Transport, standing: SessionConfig): Promise<Shell> {
   const context = contextOf(standing);
   for (let attempt = 1; ; attempt++) {
     try {
@@ -93,24 +93,29 @@ export async function shellOver(link: Link, standing: Standing): Promise<Shell> 
 }
 
 /** Afterwards nothing of the lost shell runs. @throws KonvergeError ConnectionLost when it is still at work */
-export async function settleOrphan(shell: Shell, orphan: Orphan, { host, limits }: Standing): Promise<void> {
-  const script: Script = orphan.kill ? killScript(orphan.id) : awaitScript(orphan.id, limits.orphanMs / 1000);
+export async function resolveOrphan(shell: Shell, orphan: Orphan, { host, limits }: SessionConfig): Promise<void> {
+  const script: Script = orphan.kill ? killScript(orphan.id) : waitScript(orphan.id, limits.orphanMs / 1000);
   const [result] = await shell.run({ scripts: [script.text] });
-  if (result?.code !== 0) throw stillAtWork(host, orphan);
+  if (result?.code !== 0) throw orphanStillRunningError(host, orphan);
 }
 
 /** @throws KonvergeError Refused naming the holder */
-export async function takeLock(shell: Shell, holder: string, waitMs: number, standing: Standing): Promise<void> {
+export async function acquireHostLock(
+  shell: Shell,
+  holder: string,
+  waitMs: number,
+  standing: SessionConfig,
+): Promise<void> {
   const { host, limits } = standing;
   const script = lockScript(limits.lockFile, holder, Math.ceil(waitMs / 1000));
   const [result] = await shell.run({ scripts: [script.text], bare: true });
-  const refusal = lockRefusal(host, limits.lockFile, result?.stdout.toString('utf8') ?? '');
+  const refusal = parseLockResult(host, limits.lockFile, result?.stdout.toString('utf8') ?? '');
   if (refusal !== undefined) throw refusal;
 }
 
 /** Stops what the shell runs, over a second way in; a new connection where this one opens no second channel. */
-export async function stopRemotely(footing: Footing, standing: Standing): Promise<boolean> {
-  const over = async (link: Link): Promise<boolean> => {
+export async function killRemoteShell(footing: ActiveShell, standing: SessionConfig): Promise<boolean> {
+  const over = async (link: Transport): Promise<boolean> => {
     const second = await openShell(link, contextOf(standing));
     const [result] = await second.run({ scripts: [killScript(footing.shell.id).text] });
     second.end();

@@ -17,7 +17,7 @@ export interface Target {
 /** What is the same for every host of a run. The defaults suit the field; tests shorten them. */
 export interface ConnectOptions {
   /** called when the host itself has shown its key */
-  readonly answered?: () => void;
+  readonly onHostKey?: () => void;
   /** asked once for each encrypted key file; undefined = leave this key out */
   askPassphrase?(keyFile: string): Promise<Secret<string> | undefined>;
   /** read instead of `~/.ssh/config` and `/etc/ssh/ssh_config`, as `ssh -F` */
@@ -25,9 +25,9 @@ export interface ConnectOptions {
   /** a host that answers none of `count` questions, one every `intervalMs`, is lost; default 3, 10 000 */
   readonly keepalive?: { readonly intervalMs: number; readonly count: number };
   /** milliseconds that a lost host is given to come back; default 30 000 */
-  readonly patienceMs?: number;
+  readonly reconnectTimeoutMs?: number;
   /** milliseconds that a command cut off in an apply is given to end by itself; default 60 000 */
-  readonly orphanMs?: number;
+  readonly orphanTimeoutMs?: number;
   /** milliseconds for sudo to let us in; default 20 000 */
   readonly becomeTimeoutMs?: number;
   /** bytes of stdout, and of stderr, of one call; default 64 MiB */
@@ -49,11 +49,11 @@ export interface Limits {
 export const defaultConnectTimeoutMs = 15_000;
 export const defaultKeepalive = { intervalMs: 10_000, count: 3 };
 
-export function limitsOf(options: ConnectOptions, patience = 1): Limits {
+export function resolveLimits(options: ConnectOptions, patience = 1): Limits {
   return {
     patience,
-    patienceMs: (options.patienceMs ?? 30_000) * patience,
-    orphanMs: (options.orphanMs ?? 60_000) * patience,
+    patienceMs: (options.reconnectTimeoutMs ?? 30_000) * patience,
+    orphanMs: (options.orphanTimeoutMs ?? 60_000) * patience,
     becomeTimeoutMs: (options.becomeTimeoutMs ?? 20_000) * patience,
     maxOutput: options.maxOutput ?? 64 * 1024 * 1024,
     lockFile: options.lockFile ?? '/run/konverge.lock',

@@ -1,39 +1,39 @@
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, commandFailed, type KonvergeError, probeFailed } from '../errors.ts';
 import type { AnyResource, CommandResult, Probe } from '../resources/contract.ts';
-import { understood } from '../resources/understood.ts';
+import { parseOrThrow } from '../resources/understood.ts';
 import type { Script } from '../sh.ts';
-import { scriptFix } from './script-fix.ts';
+import { suggestScriptFix } from './script-fix.ts';
 
-export const nameOf = (resource: AnyResource): string => `${resource.kind} ${resource.id}`;
+export const resourceTitle = (resource: AnyResource): string => `${resource.kind} ${resource.id}`;
 
 /** A read-only question: one round trip. @throws ProbeFailed */
-export async function ask<State>(session: Session, probe: Probe<State>): Promise<State> {
+export async function runProbe<State>(session: Session, probe: Probe<State>): Promise<State> {
   const [result] = await session.run([probe.script], { repeatable: true });
-  return parse(probe, result, 'read');
+  return parseProbeResult(probe, result, 'read');
 }
 
 /** The states that `resources` have according to the results of their probes. @throws ProbeFailed */
-export function parseAll(resources: readonly AnyResource[], results: readonly CommandResult[]): unknown[] {
+export function parseStates(resources: readonly AnyResource[], results: readonly CommandResult[]): unknown[] {
   return resources.map((resource, i) => {
     try {
-      return parse(resource.probe, results[i], nameOf(resource));
+      return parseProbeResult(resource.probe, results[i], resourceTitle(resource));
     } catch (error) {
-      throw asKonvergeError(error).at({ resource: nameOf(resource) });
+      throw asKonvergeError(error).at({ resource: resourceTitle(resource) });
     }
   });
 }
 
 /** What a probe's script has said, understood. @throws ProbeFailed */
-export function parse<State>(probe: Probe<State>, result: CommandResult | undefined, what: string): State {
+export function parseProbeResult<State>(probe: Probe<State>, result: CommandResult | undefined, what: string): State {
   if (result === undefined) throw probeFailed(`${what}: no answer`);
   const { stdout } = result;
-  if (result.code === 0) return understood(() => probe.parse(stdout), notUnderstood(probe.script, stdout));
+  if (result.code === 0) return parseOrThrow(() => probe.parse(stdout), notUnderstood(probe.script, stdout));
   const said = result.stderr.toString('utf8').trim() || result.stdout.toString('utf8').trim();
   throw probeFailed(`its state could not be read (exit ${result.code})`, {
     ran: probe.script.text,
     said,
-    fix: scriptFix(result.code, said),
+    fix: suggestScriptFix(result.code, said),
   });
 }
 
@@ -47,20 +47,20 @@ const notUnderstood =
     });
 
 /** stderr first: there it says why. */
-export const saidBy = ({ stderr, stdout }: CommandResult): string =>
+export const combinedOutput = ({ stderr, stdout }: CommandResult): string =>
   [stderr, stdout]
     .map((out) => out.toString('utf8').trim())
     .filter((text) => text !== '')
     .join('\n');
 
 /** A command's result, or the error that says what was run and what it said. */
-export function expectCode(result: CommandResult, ok: readonly number[], what: string, ran: string): CommandResult {
+export function assertExitCode(result: CommandResult, ok: readonly number[], what: string, ran: string): CommandResult {
   if (ok.includes(result.code)) return result;
-  const said = saidBy(result);
+  const said = combinedOutput(result);
   throw commandFailed(`${what} failed (exit ${result.code}, ${(result.ms / 1000).toFixed(1)} s)`, {
     command: what,
     ran,
     said,
-    fix: scriptFix(result.code, said),
+    fix: suggestScriptFix(result.code, said),
   });
 }

@@ -4,20 +4,20 @@ import type { AnyResource, Change, CommandResult } from '../resources/contract.t
 import type { Script } from '../sh.ts';
 
 /** What one `ensure` needs to know about the host it works on. */
-export interface Bench {
+export interface EnsureContext {
   readonly session: Session;
   readonly check: boolean;
   /** Read-only questions, one result each. @throws as `Session.run` */
-  ask(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
+  probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
   /** Resolves when something may be applied; whatever was known of the host is old from here on. */
   beforeApply(): Promise<void>;
   afterApply(): void;
   /** resources of this run that were changed, or would be */
   readonly changed: WeakSet<AnyResource>;
   /** throws when the run has been interrupted: between two resources, never within one */
-  pause(): void;
+  throwIfInterrupted(): void;
   /** throws when this run may not change the resource: it is not in the plan */
-  allow(resource: AnyResource): void;
+  assertPlanned(resource: AnyResource): void;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
-  live(what: string, line: string): void;
+  reportOutput(what: string, line: string): void;
 }

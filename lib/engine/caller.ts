@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { KonvergeError } from '../errors.ts';
-import { inSources } from '../stack.ts';
+import { mapStackToSources } from '../stack.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const engine = fileURLToPath(new URL('..', import.meta.url));
@@ -13,7 +13,7 @@ export type Caller = () => string | undefined;
  * `roles/chrony/index.ts:22`: where the role called `fn`, relative to the working directory. V8 puts a stack into words when
  * it is read, which takes the source maps of all its files; most are never read.
  */
-export function callerOf(fn: (...args: never) => unknown): Caller {
+export function captureCaller(fn: (...args: never) => unknown): Caller {
   const holder: { stack?: string } = {};
   Error.captureStackTrace(holder, fn);
   return () => {
@@ -24,7 +24,7 @@ export function callerOf(fn: (...args: never) => unknown): Caller {
 }
 
 /** The error with the line of the role or playbook that it comes from, where its place names none and its stack does. */
-export function withOrigin(error: KonvergeError): KonvergeError {
+export function withSourceLocation(error: KonvergeError): KonvergeError {
   const frame = framesOf(error.stack).find(({ path }) => !isEngine(path));
   return frame === undefined ? error : error.at({ at: inWords(frame) });
 }
@@ -36,7 +36,7 @@ interface Frame {
 
 /** The frames of a stack of V8's that are in files: `at fn (file:///a/b.ts:22:5)`, `at async /a/b.ts:22:5`. */
 function framesOf(stack = ''): readonly Frame[] {
-  const found = inSources(stack).matchAll(/^ +at (?:async )?(?:.* \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm);
+  const found = mapStackToSources(stack).matchAll(/^ +at (?:async )?(?:.* \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm);
   return [...found].map(([, path = '', line = '']) => ({
     path: path.startsWith('file:') ? fileURLToPath(path) : path,
     line,

@@ -1,17 +1,17 @@
-import { asKonvergeError, type KonvergeError, type Place } from '../errors.ts';
+import { asKonvergeError, type ErrorLocation, type KonvergeError } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
-import type { Context, Reach } from '../play/role.ts';
+import type { Context, HostHandle } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Change, Outcome, Outcomes } from '../resources/contract.ts';
 import { factsOfAll } from './all-facts.ts';
-import { parse } from './answers.ts';
-import type { Bench } from './bench.ts';
-import { type Caller, callerOf } from './caller.ts';
+import { parseProbeResult } from './answers.ts';
+import type { EnsureContext } from './bench.ts';
+import { type Caller, captureCaller } from './caller.ts';
 import { ensureAll } from './ensure.ts';
-import type { Fleet, Opened } from './fleet.ts';
+import type { ConnectedHost, HostPool } from './fleet.ts';
 import { askingAnew, type Inquiry } from './inquiry.ts';
-import type { Memory } from './memory.ts';
-import type { Say } from './say.ts';
+import type { ProbeCache } from './memory.ts';
+import type { Emit } from './say.ts';
 import { twinGuard } from './twins.ts';
 import { type UnderWay, underWayIn } from './unawaited.ts';
 
@@ -28,17 +28,17 @@ export interface ResourceChange {
 /** What all roles of a run share. */
 export interface RunState {
   readonly check: boolean;
-  readonly fleet: Fleet;
+  readonly pool: HostPool;
   readonly inventory: readonly HostView[];
-  readonly lost: ReadonlySet<string>;
-  readonly say: Say;
-  readonly memory: Memory;
+  readonly failedHosts: ReadonlySet<string>;
+  readonly emit: Emit;
+  readonly probeCache: ProbeCache;
   /** resources changed so far, or that would be */
   readonly changed: WeakSet<AnyResource>;
   /** with `--plan`: @throws Refused for a change that is not in it */
-  readonly allow?: (change: ResourceChange) => void;
+  readonly assertPlanned?: (change: ResourceChange) => void;
   /** @throws Interrupted once the operator has asked to stop */
-  pause(): void;
+  throwIfInterrupted(): void;
 }
 
 /** A Context for one role on one host, and what the role has set going with it. */
@@ -57,40 +57,40 @@ interface Worker {
 
 export function contextFor(
   run: RunState,
-  opened: Opened,
+  opened: ConnectedHost,
   { role, dir }: { readonly role: string; readonly dir: string | undefined },
   inquiry: Inquiry = askingAnew,
 ): RoleContext {
   const underWay = underWayIn();
-  const reach = (to: Opened): Reach => reachOf(run, to, { role, home: opened.host, inquiry, underWay });
+  const reach = (to: ConnectedHost): HostHandle => reachOf(run, to, { role, home: opened.host, inquiry, underWay });
   const context: Context = {
     ...reach(opened),
     check: run.check,
     inventory: run.inventory,
-    lost: run.lost,
-    on: (name) => underWay.track({ kind: 'on', host: name }, async () => reach(await run.fleet.open(name))),
+    failedHosts: run.failedHosts,
+    on: (name) => underWay.track({ kind: 'on', host: name }, async () => reach(await run.pool.open(name))),
     factsOfAll: () =>
-      underWay.track({ kind: 'factsOfAll', host: opened.host.name }, () => factsOfAll(run.fleet, run.inventory)),
+      underWay.track({ kind: 'factsOfAll', host: opened.host.name }, () => factsOfAll(run.pool, run.inventory)),
     ...templatesOf(dir),
     note: (text, options) =>
-      run.say({ type: options?.summary ? 'summary' : 'note', host: opened.host.name, role, text }),
+      run.emit({ type: options?.summary ? 'summary' : 'note', host: opened.host.name, role, text }),
   };
   return { context, underWay };
 }
 
-function reachOf(run: RunState, to: Opened, worker: Worker): Reach {
+function reachOf(run: RunState, to: ConnectedHost, worker: Worker): HostHandle {
   const { role, inquiry, underWay } = worker;
   const host = to.host.name;
   const bench = benchFor(run, to, worker);
   const place = (error: unknown, by?: Caller): KonvergeError => {
     const at = by?.();
-    const where: Place = { host, role, ...(at === undefined ? {} : { at }) };
+    const where: ErrorLocation = { host, role, ...(at === undefined ? {} : { at }) };
     return asKonvergeError(error).at(where);
   };
   const refuseTwins = twinGuard();
   function ensure<const Rs extends readonly AnyResource[]>(...resources: Rs): Promise<Outcomes<Rs>>;
   function ensure(...resources: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-    const by = callerOf(ensure);
+    const by = captureCaller(ensure);
     return underWay.track({ kind: 'ensure', host, by }, async () => {
       try {
         refuseTwins(resources);
@@ -108,33 +108,33 @@ function reachOf(run: RunState, to: Opened, worker: Worker): Reach {
       underWay.track({ kind: 'read', host }, () =>
         inquiry
           .read(to, probe.script)
-          .then((result) => parse(probe, result, 'read'))
+          .then((result) => parseProbeResult(probe, result, 'read'))
           .catch((error: unknown) => Promise.reject(place(error))),
       ),
   };
 }
 
-function benchFor(run: RunState, to: Opened, { role, home, inquiry }: Worker): Bench {
+function benchFor(run: RunState, to: ConnectedHost, { role, home, inquiry }: Worker): EnsureContext {
   const host = home.name;
   const on = to.host.name === host ? {} : { on: to.host.name };
   return {
     session: to.session,
     check: run.check,
-    ask: (scripts) => inquiry.ask(to, scripts),
+    probe: (scripts) => inquiry.ask(to, scripts),
     async beforeApply() {
       await inquiry.beforeApply();
-      run.memory.wrote(host, to.host.name);
+      run.probeCache.wrote(host, to.host.name);
     },
-    afterApply: () => run.memory.wrote(host, to.host.name),
+    afterApply: () => run.probeCache.wrote(host, to.host.name),
     changed: run.changed,
-    pause: () => run.pause(),
-    allow: ({ kind, id }) => run.allow?.({ host, role, ...on, kind, id }),
+    throwIfInterrupted: () => run.throwIfInterrupted(),
+    assertPlanned: ({ kind, id }) => run.assertPlanned?.({ host, role, ...on, kind, id }),
     report: (resource, status, changes, ms) => {
       const { kind, id } = resource;
       const told = status === 'changed' ? changes.map(done) : changes;
-      run.say({ type: 'resource', host, role, ...on, kind, id, status, changes: told, ms });
+      run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: told, ms });
     },
-    live: (what, line) => run.say({ type: 'output', host, role, what, line }),
+    reportOutput: (what, line) => run.emit({ type: 'output', host, role, what, line }),
   };
 }
 

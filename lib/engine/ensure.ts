@@ -1,10 +1,10 @@
-import { guardedSeen, refuseOlderApply } from '../compat/apply-form.ts';
+import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-form.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
-import type { AnyResource, Change, Outcome, Seen } from '../resources/contract.ts';
+import type { AnyResource, Change, Outcome, PriorChanges } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
-import { nameOf, parseAll } from './answers.ts';
-import type { Bench } from './bench.ts';
+import { parseStates, resourceTitle } from './answers.ts';
+import type { EnsureContext } from './bench.ts';
 import { writerFor } from './writer.ts';
 
 /**
@@ -13,11 +13,14 @@ import { writerFor } from './writer.ts';
  * changed it. After its apply a resource's own diff must be empty.
  * @throws KonvergeError Refused, ProbeFailed, CommandFailed, DidNotConverge, ConnectionLost, TimedOut, Interrupted
  */
-export async function ensureAll(bench: Bench, resources: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-  bench.pause();
-  const seen: Seen = { changed: (resource) => bench.changed.has(resource) };
+export async function ensureAll(
+  bench: EnsureContext,
+  resources: readonly AnyResource[],
+): Promise<readonly Outcome<unknown>[]> {
+  bench.throwIfInterrupted();
+  const seen: PriorChanges = { changed: (resource) => bench.changed.has(resource) };
   const states = await statesOf(bench, resources);
-  for (const [i, resource] of resources.entries()) refuseOlderApply(resource, { state: states[i] });
+  for (const [i, resource] of resources.entries()) refuseLegacyApply(resource, { state: states[i] });
   for (const [i, resource] of resources.entries()) refuseOn(bench, resource, states[i]);
   const outcomes: Outcome<unknown>[] = [];
   for (const [i, resource] of resources.entries()) {
@@ -29,7 +32,7 @@ export async function ensureAll(bench: Bench, resources: readonly AnyResource[])
       if (resource.gate !== true && changes.length > 0) bench.changed.add(resource);
       bench.report(resource, statusOf(bench, resource, changes), changes, performance.now() - began);
     } catch (error) {
-      const known = asKonvergeError(error).at({ resource: nameOf(resource) });
+      const known = asKonvergeError(error).at({ resource: resourceTitle(resource) });
       bench.report(resource, 'failed', [], performance.now() - began);
       throw known;
     }
@@ -41,40 +44,40 @@ export async function ensureAll(bench: Bench, resources: readonly AnyResource[])
 export const isAsked = (resource: AnyResource, check: boolean): boolean =>
   !check || resource.gate !== true || resource.refuse !== undefined;
 
-async function statesOf(bench: Bench, resources: readonly AnyResource[]): Promise<unknown[]> {
+async function statesOf(bench: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
   const asked = resources.filter((each) => isAsked(each, bench.check));
-  const states = asked.length === 0 ? [] : parseAll(asked, await bench.ask(scriptsOf(asked)));
+  const states = asked.length === 0 ? [] : parseStates(asked, await bench.probe(scriptsOf(asked)));
   return resources.map((each) => states[asked.indexOf(each)]);
 }
 
 /** @throws Refused when the resource says that this host is to be left alone */
-function refuseOn(bench: Bench, resource: AnyResource, state: unknown): void {
+function refuseOn(bench: EnsureContext, resource: AnyResource, state: unknown): void {
   const refusal = resource.refuse?.(state);
   if (refusal === undefined) return;
   bench.report(resource, 'failed', [], 0);
-  throw refusal.at({ resource: nameOf(resource) });
+  throw refusal.at({ resource: resourceTitle(resource) });
 }
 
-function statusOf(bench: Bench, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
+function statusOf(bench: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
   if (changes.length === 0 || resource.gate === true) return 'ok';
   return bench.check ? 'would-change' : 'changed';
 }
 
 async function settle(
-  bench: Bench,
+  bench: EnsureContext,
   resources: readonly AnyResource[],
   states: unknown[],
   i: number,
   changes: readonly Change[],
-  seen: Seen,
+  seen: PriorChanges,
 ): Promise<Outcome<unknown>> {
   const resource = resources[i];
   if (resource === undefined || changes.length === 0) return { status: 'ok', out: undefined };
   if (bench.check) return { status: 'would-change', out: undefined };
-  bench.pause();
+  bench.throwIfInterrupted();
   await bench.beforeApply();
-  if (resource.gate !== true) bench.allow(resource);
-  const after: Seen = { changed: (other) => other === resource || seen.changed(other) };
+  if (resource.gate !== true) bench.assertPlanned(resource);
+  const after: PriorChanges = { changed: (other) => other === resource || seen.changed(other) };
   const next = resources.findIndex((later, k) => k > i && later.diff(states[k], after).length > 0);
   const again = resources.slice(i, next === -1 ? resources.length : next + 1);
   const applied = await applyOnce(bench, resource, states[i], seen, again).finally(() => bench.afterApply());
@@ -94,16 +97,16 @@ interface Applied {
 }
 
 async function applyOnce(
-  bench: Bench,
+  bench: EnsureContext,
   resource: AnyResource,
   state: unknown,
-  seen: Seen,
+  seen: PriorChanges,
   again: readonly AnyResource[],
   retried = false,
 ): Promise<Applied> {
   const writer = writerFor(bench, again);
   try {
-    const out = await resource.apply(writer, state, guardedSeen(resource, seen, state));
+    const out = await resource.apply(writer, state, guardPriorChanges(resource, seen, state));
     const states = writer.states() ?? (await probeAgain(bench, again));
     const outcome = resource.gate === true ? unchanged : ({ status: 'changed', out } as const);
     return { outcome, states, said: writer.said() };
@@ -125,8 +128,8 @@ function touchedBy(error: KonvergeError, wrote: boolean): KonvergeError {
 const scriptsOf = (resources: readonly AnyResource[]): readonly Script[] => resources.map(({ probe }) => probe.script);
 
 /** Never from what is remembered. */
-async function probeAgain({ session }: Bench, resources: readonly AnyResource[]): Promise<unknown[]> {
-  return parseAll(resources, await session.run(scriptsOf(resources), { repeatable: true }));
+async function probeAgain({ session }: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
+  return parseStates(resources, await session.run(scriptsOf(resources), { repeatable: true }));
 }
 
 function notConverged(resource: AnyResource, left: readonly Change[], said: string): KonvergeError {
@@ -140,6 +143,6 @@ function notConverged(resource: AnyResource, left: readonly Change[], said: stri
     fix: isCommand
       ? '`unless` must exit 0 once `run` has done its work: see what it said, and try both by hand'
       : 'something else on the host changes it back, or the host cannot do it; see what it said',
-    place: { resource: nameOf(resource) },
+    place: { resource: resourceTitle(resource) },
   });
 }

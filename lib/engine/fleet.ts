@@ -1,62 +1,64 @@
 import pLimit, { type LimitFunction } from 'p-limit';
-import { type ConnectOptions, connect, localSession } from '../connection/index.ts';
+import { type ConnectOptions, connect, connectLocal } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, type KonvergeError, refused } from '../errors.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
-import { within } from '../task.ts';
-import { ownTurn } from '../turns.ts';
-import { takeLock } from './take-lock.ts';
+import { resolveWithin } from '../task.ts';
+import { yieldToEventLoop } from '../turns.ts';
+import { waitForHostLock } from './take-lock.ts';
 
 /** A host that we are connected to, with its lock held (unless `--check`) and its facts read. */
-export interface Opened {
+export interface ConnectedHost {
   readonly host: Host;
   readonly session: Session;
   readonly facts: Facts;
 }
 
 /** The hosts of a run; each is connected to once, when it is first needed. */
-export interface Fleet {
+export interface HostPool {
   /** @throws KonvergeError Unreachable, ConnectionLost, BecomeFailed, Refused (locked by another run) */
-  open(name: string): Promise<Opened>;
+  open(name: string): Promise<ConnectedHost>;
   /** connected so far */
-  opened(): readonly Session[];
+  sessions(): readonly Session[];
   close(): Promise<void>;
 }
 
 /** A burst of handshakes overruns a bastion's MaxStartups, sshd_config(5), and buys nothing. */
-export const connectsAtOnce = 20;
+export const maxConcurrentConnects = 20;
 /** Milliseconds after which a host that has not answered no longer keeps others from being called. */
 const callMs = 2000;
 /** So many more for one that has, and is slow to let us in: what makes it slow may be shared by all, and more calls only add to it. */
 const loginMs = 8000;
 
-export interface FleetOptions {
+export interface HostPoolOptions {
   readonly check: boolean;
   readonly connection?: ConnectOptions;
-  connected(host: string, ms: number): void;
+  onConnected(host: string, ms: number): void;
   /** something that a killed run left on the host must end first */
-  waiting?(host: string, text: string): void;
+  onWaiting?(host: string, text: string): void;
   /** the operator wants to stop */
-  stopped?(): boolean;
+  isStopRequested?(): boolean;
 }
 
-export function fleetOf(hosts: readonly Host[], options: FleetOptions): Fleet {
-  const pending = new Map<string, Promise<Opened>>();
+export function createHostPool(hosts: readonly Host[], options: HostPoolOptions): HostPool {
+  const pending = new Map<string, Promise<ConnectedHost>>();
   const sessions: Session[] = [];
-  const limit = pLimit(connectsAtOnce);
-  const open = async (host: Host): Promise<Opened> => {
+  const limit = pLimit(maxConcurrentConnects);
+  const open = async (host: Host): Promise<ConnectedHost> => {
     const began = performance.now();
     const { name } = host;
-    const session = await inTurn(limit, (answered) => sessionWith(host, { ...options.connection, answered }));
+    const session = await inTurn(limit, (answered) =>
+      openHostSession(host, { ...options.connection, onHostKey: answered }),
+    );
     sessions.push(session);
     if (!options.check) {
-      const waiting = (text: string): void => options.waiting?.(name, text);
-      await takeLock(session, { waiting, stopped: () => options.stopped?.() ?? false });
+      const waiting = (text: string): void => options.onWaiting?.(name, text);
+      await waitForHostLock(session, { waiting, stopped: () => options.isStopRequested?.() ?? false });
     }
     const facts = await readFacts(session);
-    options.connected(host.name, performance.now() - began);
+    options.onConnected(host.name, performance.now() - began);
     return { host, session, facts };
   };
   return {
@@ -69,10 +71,10 @@ export function fleetOf(hosts: readonly Host[], options: FleetOptions): Fleet {
       pending.set(name, opening);
       return opening;
     },
-    opened: () => sessions,
+    sessions: () => sessions,
     close: async () => {
       await Promise.allSettled(pending.values());
-      await Promise.allSettled(sessions.map((session) => ownTurn().then(() => session.close())));
+      await Promise.allSettled(sessions.map((session) => yieldToEventLoop().then(() => session.close())));
     },
   };
 }
@@ -85,15 +87,15 @@ function inTurn<T>(limit: LimitFunction, work: (answered: () => void) => Promise
       const done = work(() => {
         more = loginMs;
       }).then(resolve, reject);
-      await within(done, callMs);
-      await within(done, more);
+      await resolveWithin(done, callMs);
+      await resolveWithin(done, more);
     });
   });
 }
 
 /** @throws KonvergeError Unreachable, BecomeFailed */
-export function sessionWith(host: Host, options?: ConnectOptions): Promise<Session> {
-  return host.local ? localSession(host) : connect(host, options);
+export function openHostSession(host: Host, options?: ConnectOptions): Promise<Session> {
+  return host.local ? connectLocal(host) : connect(host, options);
 }
 
 async function readFacts(session: Session): Promise<Facts> {

@@ -1,18 +1,18 @@
 import type { HostView } from '../inventory/types.ts';
-import type { Context, Reach } from '../play/role.ts';
+import type { Context, HostHandle } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, CommandResult, Outcome, Outcomes } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
-import { ownTurn } from '../turns.ts';
+import { yieldToEventLoop } from '../turns.ts';
 import { factsOfAll } from './all-facts.ts';
-import { parse } from './answers.ts';
+import { parseProbeResult } from './answers.ts';
 import type { RunState } from './context.ts';
 import { isAsked } from './ensure.ts';
-import type { Opened } from './fleet.ts';
-import type { PreparedPlay, PreparedStepOn } from './prepare.ts';
+import type { ConnectedHost } from './fleet.ts';
+import type { HostStep, PreparedPlay } from './prepare.ts';
 
 interface Question {
-  readonly to: Opened;
+  readonly to: ConnectedHost;
   readonly script: Script;
   readonly answered: (result: CommandResult) => void;
 }
@@ -37,14 +37,14 @@ const oldAfter = 120_000;
  * as this run has written nothing at all. A host that it has written to is being built: there each role asks for itself.
  */
 export async function lookAhead(run: RunState, { play, later }: Now, host: HostView): Promise<void> {
-  const { memory } = run;
+  const { probeCache: memory } = run;
   const since = memory.now();
   const before = memory.foreseen.get(host.name);
   const stands = before !== undefined && before.since === since && performance.now() - before.at < oldAfter;
   if (stands || memory.isWritten(host.name)) return;
   const steps = [play, ...(since === 0 ? later : [])].flatMap((each) => each.stepsOn(host));
   if (steps.length === 0) return;
-  const opened = await run.fleet.open(host.name);
+  const opened = await run.pool.open(host.name);
   memory.foreseen.set(host.name, { since, at: performance.now() });
   await foresee(run, opened, steps);
 }
@@ -54,12 +54,12 @@ export async function lookAhead(run: RunState, { play, later }: Now, host: HostV
  * if every `ensure` found its wish. That is one round trip for all of them, and one more for each question that hangs on an
  * earlier answer. Whatever goes wrong here goes wrong again when the role runs, and is told there.
  */
-async function foresee(run: RunState, opened: Opened, steps: readonly PreparedStepOn[]): Promise<void> {
-  const since = run.memory.now();
+async function foresee(run: RunState, opened: ConnectedHost, steps: readonly HostStep[]): Promise<void> {
+  const since = run.probeCache.now();
   const wants: Wants = { questions: [], opening: new Set() };
   for (const step of steps) {
     step.prepared.run(walking(run, opened, step.dir, wants)).catch(() => undefined);
-    await ownTurn();
+    await yieldToEventLoop();
   }
   for (;;) {
     await Promise.allSettled(wants.opening);
@@ -76,23 +76,23 @@ async function foresee(run: RunState, opened: Opened, steps: readonly PreparedSt
         ),
       ),
     );
-    await ownTurn();
+    await yieldToEventLoop();
   }
 }
 
-async function askAll(run: RunState, to: Opened, questions: readonly Question[], since: number): Promise<void> {
+async function askAll(run: RunState, to: ConnectedHost, questions: readonly Question[], since: number): Promise<void> {
   const scripts = questions.map(({ script }) => script);
-  const results = await run.memory.ask(to, scripts, since);
+  const results = await run.probeCache.ask(to, scripts, since);
   for (const [i, result] of results.entries()) questions[i]?.answered(result);
 }
 
-function walking(run: RunState, opened: Opened, dir: string | undefined, wants: Wants): Context {
-  const reach = (to: Opened): Reach => ({
+function walking(run: RunState, opened: ConnectedHost, dir: string | undefined, wants: Wants): Context {
+  const reach = (to: ConnectedHost): HostHandle => ({
     host: to.host,
     facts: to.facts,
     ensure: ensureAsWished(run, to, wants),
     read: async (probe) =>
-      parse(
+      parseProbeResult(
         probe,
         await new Promise<CommandResult>((answered) => wants.questions.push({ to, script: probe.script, answered })),
         'read',
@@ -102,20 +102,20 @@ function walking(run: RunState, opened: Opened, dir: string | undefined, wants: 
     ...reach(opened),
     check: true,
     inventory: run.inventory,
-    lost: run.lost,
+    failedHosts: run.failedHosts,
     async on(name) {
-      const opening = run.fleet.open(name);
+      const opening = run.pool.open(name);
       wants.opening.add(opening);
       return reach(await opening);
     },
     // Not among what a round waits for: a host that does not answer holds up no question to another one.
-    factsOfAll: () => factsOfAll(run.fleet, run.inventory),
+    factsOfAll: () => factsOfAll(run.pool, run.inventory),
     ...templatesOf(dir),
     note: () => undefined,
   };
 }
 
-function ensureAsWished({ check }: RunState, to: Opened, { questions }: Wants): Reach['ensure'] {
+function ensureAsWished({ check }: RunState, to: ConnectedHost, { questions }: Wants): HostHandle['ensure'] {
   function ensure<const Rs extends readonly AnyResource[]>(...resources: Rs): Promise<Outcomes<Rs>>;
   function ensure(...resources: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
     const asked = resources.filter((each) => isAsked(each, check));

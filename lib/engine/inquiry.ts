@@ -1,14 +1,14 @@
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
-import type { Opened } from './fleet.ts';
-import type { Memory } from './memory.ts';
+import type { ConnectedHost } from './fleet.ts';
+import type { ProbeCache } from './memory.ts';
 
 /** How the questions of one role are answered. */
 export interface Inquiry {
   /** the states of an `ensure` */
-  ask(to: Opened, scripts: readonly Script[]): Promise<readonly CommandResult[]>;
+  ask(to: ConnectedHost, scripts: readonly Script[]): Promise<readonly CommandResult[]>;
   /** undefined = the host answered nothing */
-  read(to: Opened, script: Script): Promise<CommandResult | undefined>;
+  read(to: ConnectedHost, script: Script): Promise<CommandResult | undefined>;
   /** Resolves when the role may go on to change something. */
   beforeApply(): Promise<void>;
 }
@@ -25,7 +25,7 @@ export const askingAnew: Inquiry = {
  * nothing else: before a change, and when the same is read again (as who waits for something does), `giveUp` is called and
  * the role hears no more.
  */
-export function remembering(memory: Memory, since: number, giveUp: () => void): Inquiry {
+export function remembering(memory: ProbeCache, since: number, giveUp: () => void): Inquiry {
   const heard = new Set<string>();
   let isOver = false;
   const end = (): Promise<never> => {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../errors.ts';
-import type { Fleet } from './fleet.ts';
+import type { HostPool } from './fleet.ts';
 
 interface Way {
   readonly check: boolean;
@@ -8,7 +8,7 @@ interface Way {
 }
 
 /** What each host is left with that was still to do something. */
-export const stoppedOnRequest = ({ check, plan }: Way): KonvergeError =>
+export const interruptedByUser = ({ check, plan }: Way): KonvergeError =>
   interrupted('stopped on request', { fix: mendOf(check, plan) });
 
 function mendOf(check: boolean, plan: string | undefined): string {
@@ -16,14 +16,14 @@ function mendOf(check: boolean, plan: string | undefined): string {
   return plan === undefined ? '--resume goes on from here; so does the same command' : 'make a new plan';
 }
 
-export interface Stop {
-  requested(): boolean;
+export interface InterruptHandler {
+  isRequested(): boolean;
   /** as a first Ctrl-C would */
   request(): void;
   /** Aborted when nothing that still goes on may be waited for any longer. */
   readonly abandoned: AbortSignal;
   /** Gives the signals back. */
-  done(): void;
+  dispose(): void;
 }
 
 /** Milliseconds for roles to end, once what they waited for on a host has been stopped. */
@@ -34,7 +34,7 @@ const graceMs = 1000;
  * stopped, with its children, and a role that waits for something else is left alone. Third: the end, at once. A terminal
  * that is closed counts as the first. `tell` is told what happens and what one more would do.
  */
-export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) => void): Stop {
+export function handleInterrupts(fleet: Pick<HostPool, 'sessions'>, tell: (text: string) => void): InterruptHandler {
   let count = 0;
   const abandon = new AbortController();
   const signal = (): void => {
@@ -43,7 +43,7 @@ export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) =
     if (count > 2) process.exit(130);
     tell('stopping what runs on the hosts; Ctrl-C again leaves it behind');
     // A session that cannot be interrupted is closed with the others when the run ends.
-    void Promise.allSettled(fleet.opened().map((session) => session.interrupt()))
+    void Promise.allSettled(fleet.sessions().map((session) => session.interrupt()))
       .then(() => sleep(graceMs))
       .then(() => abandon.abort(interrupted('stopped on request', { fix: 'the same command goes on from here' })));
   };
@@ -52,12 +52,12 @@ export function onInterrupt(fleet: Pick<Fleet, 'opened'>, tell: (text: string) =
   };
   process.on('SIGINT', signal).on('SIGTERM', signal).on('SIGHUP', hangUp);
   return {
-    requested: () => count > 0,
+    isRequested: () => count > 0,
     request: () => {
       count = Math.max(count, 1);
     },
     abandoned: abandon.signal,
-    done: () => {
+    dispose: () => {
       process.off('SIGINT', signal).off('SIGTERM', signal).off('SIGHUP', hangUp);
     },
   };

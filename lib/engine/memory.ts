@@ -1,9 +1,9 @@
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../sh.ts';
-import type { Opened } from './fleet.ts';
+import type { ConnectedHost } from './fleet.ts';
 
 /** What the hosts of one run have said. Its clock counts what the run writes: only that makes an answer old. */
-export interface Memory {
+export interface ProbeCache {
   /** writes so far, on all hosts together */
   now(): number;
   /** Something is written on these hosts, or has just been. */
@@ -15,7 +15,7 @@ export interface Memory {
    * One result for each script: the answer of `since` or later, unless the host has been written to. What is not known is
    * asked in one round trip; what somebody else is asking just now is waited for. @throws as `Session.run`
    */
-  ask(to: Opened, scripts: readonly Script[], since: number): Promise<readonly CommandResult[]>;
+  ask(to: ConnectedHost, scripts: readonly Script[], since: number): Promise<readonly CommandResult[]>;
 }
 
 export interface Foreseen {
@@ -30,7 +30,7 @@ interface Answer {
   readonly result: Promise<CommandResult>;
 }
 
-export function memoryOf(): Memory {
+export function createProbeCache(): ProbeCache {
   let writes = 0;
   const written = new Set<string>();
   const hosts = new Map<string, Map<Script, Answer>>();
@@ -66,7 +66,7 @@ export function memoryOf(): Memory {
 }
 
 /** Asks all of them in one trip, and notes who answers before any has. */
-function askFor(to: Opened, questions: readonly Script[], answers: Map<Script, Answer>, at: number): void {
+function askFor(to: ConnectedHost, questions: readonly Script[], answers: Map<Script, Answer>, at: number): void {
   if (questions.length === 0) return;
   const results = to.session.run(questions, { repeatable: true });
   for (const [i, question] of questions.entries()) {

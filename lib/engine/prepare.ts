@@ -1,17 +1,17 @@
 import { asKonvergeError, badInput, KonvergeError } from '../errors.ts';
-import { blamedVar } from '../inventory/blamed-var.ts';
+import { findVarInMessage } from '../inventory/blamed-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
-import { count } from '../report/duration.ts';
-import { failureText } from '../report/failure.ts';
+import { formatCount } from '../report/duration.ts';
+import { formatFailure } from '../report/failure.ts';
 import { isSameData } from '../same-data.ts';
-import { withOrigin } from './caller.ts';
-import { rehearse } from './rehearse.ts';
+import { withSourceLocation } from './caller.ts';
+import { validateOffline } from './rehearse.ts';
 import { stepsFor } from './select-plays.ts';
 
-export interface PreparedStepOn {
+export interface HostStep {
   readonly role: string;
   readonly dir: string | undefined;
   readonly tags: readonly string[];
@@ -23,7 +23,7 @@ export interface PreparedPlay {
   readonly title: string;
   readonly hosts: readonly HostView[];
   readonly options: PlayOptions;
-  stepsOn(host: HostView): readonly PreparedStepOn[];
+  stepsOn(host: HostView): readonly HostStep[];
 }
 
 /** The same mistake on 500 hosts is one mistake. */
@@ -35,19 +35,19 @@ interface Problem {
 type Problems = Map<string, Problem>;
 
 /** Every var of a host, with the place that it comes from. */
-export type VarsOf = (host: string) => readonly ShownVar[] | undefined;
+export type VarLookup = (host: string) => readonly ShownVar[] | undefined;
 
 interface Preparation {
   readonly inventory: readonly HostView[];
-  readonly varsOf: VarsOf;
-  readonly rehearsed: boolean;
+  readonly varsOf: VarLookup;
+  readonly validate: boolean;
   readonly problems: Problems;
   /** each step as it was prepared for the host before */
   readonly last: Map<Step, Prepared>;
 }
 
 interface Prepared {
-  readonly ready: PreparedStepOn;
+  readonly ready: HostStep;
   /** its rehearsal holds for every host with these vars */
   readonly isForAll: boolean;
 }
@@ -60,14 +60,14 @@ interface Prepared {
 export async function preparePlays(
   plays: readonly Play[],
   inventory: readonly HostView[],
-  varsOf: VarsOf = () => undefined,
-  { rehearsed }: Pick<Preparation, 'rehearsed'> = { rehearsed: true },
+  varsOf: VarLookup = () => undefined,
+  { validate: rehearsed }: Pick<Preparation, 'validate'> = { validate: true },
 ): Promise<readonly PreparedPlay[]> {
   const problems: Problems = new Map();
-  const preparation: Preparation = { inventory, varsOf, rehearsed, problems, last: new Map() };
+  const preparation: Preparation = { inventory, varsOf, validate: rehearsed, problems, last: new Map() };
   const prepared: PreparedPlay[] = [];
   for (const play of plays) {
-    const steps = new Map<string, readonly PreparedStepOn[]>();
+    const steps = new Map<string, readonly HostStep[]>();
     for (const host of play.hosts) {
       steps.set(host.name, await prepareHost(play, host, preparation));
     }
@@ -78,9 +78,9 @@ export async function preparePlays(
   return prepared;
 }
 
-async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly PreparedStepOn[]> {
+async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly HostStep[]> {
   const { varsOf, problems } = preparation;
-  const ready: PreparedStepOn[] = [];
+  const ready: HostStep[] = [];
   for (const step of stepsFor(play, host)) {
     try {
       ready.push(await prepareStep(step, host, preparation));
@@ -97,13 +97,13 @@ async function prepareHost(play: Play, host: HostView, preparation: Preparation)
 async function prepareStep(
   step: Step,
   host: HostView,
-  { inventory, rehearsed, last }: Preparation,
-): Promise<PreparedStepOn> {
+  { inventory, validate: rehearsed, last }: Preparation,
+): Promise<HostStep> {
   const prepared = step.prepare(host, inventory);
   const before = last.get(step);
   const same = isSameData(before?.ready.prepared.vars, prepared.vars) ? before : undefined;
   const ready = same?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
-  const isForAll = same?.isForAll === true || (rehearsed && (await rehearse(prepared, step, host, inventory)));
+  const isForAll = same?.isForAll === true || (rehearsed && (await validateOffline(prepared, step, host, inventory)));
   last.set(step, { ready, isForAll });
   return ready;
 }
@@ -111,9 +111,9 @@ async function prepareStep(
 /** With the line of the var that it complains of, else with that of the role or playbook. */
 function located(error: KonvergeError, vars: readonly ShownVar[] = []): KonvergeError {
   const { role = '' } = error.details.place ?? {};
-  const blamed = error.code === 'BadInput' ? blamedVar(vars, role, error.message) : undefined;
+  const blamed = error.code === 'BadInput' ? findVarInMessage(vars, role, error.message) : undefined;
   const { fix = 'correct what the role or the playbook does there' } = error.details;
-  if (blamed === undefined) return withOrigin(error.with({ fix }));
+  if (blamed === undefined) return withSourceLocation(error.with({ fix }));
   return error.at({ at: blamed.origin }).with({ fix: `correct ${blamed.path} there: ${fix}` });
 }
 
@@ -121,7 +121,7 @@ function throwAll(problems: readonly Problem[]): void {
   const [first] = problems;
   if (first === undefined) return;
   if (problems.length === 1) throw inWords(first);
-  const texts = problems.map((each) => failureText(inWords(each)));
+  const texts = problems.map((each) => formatFailure(inWords(each)));
   throw badInput(`${problems.length} problems, nothing was contacted:\n${texts.join('\n')}`, {
     fix: 'correct them and run again',
   });
@@ -130,6 +130,6 @@ function throwAll(problems: readonly Problem[]): void {
 function inWords({ error, hosts }: Problem): KonvergeError {
   // That no host was touched goes without saying here.
   const { touched: _, ...details } = error.details;
-  const more = hosts.length > 1 ? `; the same on ${count(hosts.length - 1, 'more host')}` : '';
+  const more = hosts.length > 1 ? `; the same on ${formatCount(hosts.length - 1, 'more host')}` : '';
   return new KonvergeError('BadInput', `${error.message}${more}`, { ...details, cause: error });
 }

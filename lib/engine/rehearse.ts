@@ -1,17 +1,17 @@
-import { refuseOlderApply } from '../compat/apply-form.ts';
+import { refuseLegacyApply } from '../compat/apply-form.ts';
 import { asKonvergeError, badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
-import type { Context, PreparedStep, Reach, Step } from '../play/role.ts';
+import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Outcome, Outcomes } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
-import { ownTurn } from '../turns.ts';
-import { callerOf } from './caller.ts';
+import { yieldToEventLoop } from '../turns.ts';
+import { captureCaller } from './caller.ts';
 import { twinGuard } from './twins.ts';
 import { underWayIn } from './unawaited.ts';
 
 /** What a role would do first, on a host with these facts, as far as that can be told without the host. */
-export interface Rehearsal {
+export interface OfflineRun {
   readonly resources: readonly AnyResource[];
   readonly notes: readonly string[];
   /** false = the role never looked at the facts: it does the same on every system */
@@ -25,7 +25,7 @@ export interface Rehearsal {
  * answer. Finds templates that do not render and resources that cannot be made. @throws BadInput, or what the role threw
  * @returns whether that holds for every host with the same vars
  */
-export async function rehearse(
+export async function validateOffline(
   prepared: PreparedStep,
   step: Pick<Step, 'dir'>,
   host: HostView,
@@ -34,7 +34,7 @@ export async function rehearse(
   let isForAll = true;
   for (const facts of [assumedFacts('debian', host), assumedFacts('rhel', host)]) {
     try {
-      const { byFacts, byHost } = await rehearseOn(facts, prepared, step.dir, host, inventory);
+      const { byFacts, byHost } = await runOffline(facts, prepared, step.dir, host, inventory);
       isForAll &&= !byHost;
       if (!byFacts) break;
     } catch (error) {
@@ -50,13 +50,13 @@ export async function rehearse(
 const over = new Error('the rehearsal ends here');
 
 /** The resources that a role would ensure on a host of these facts. */
-export async function rehearseOn(
+export async function runOffline(
   facts: Facts,
   prepared: PreparedStep,
   dir: string | undefined,
   host: HostView,
   inventory: readonly HostView[],
-): Promise<Rehearsal> {
+): Promise<OfflineRun> {
   const resources: AnyResource[] = [];
   const notes: string[] = [];
   const { ensure, ended } = ensureInto(resources, host);
@@ -68,7 +68,7 @@ export async function rehearseOn(
     read: () => Promise.reject(over),
     check: true,
     inventory,
-    lost: new Set(),
+    failedHosts: new Set(),
     on: () => Promise.reject(over),
     factsOfAll: () => Promise.reject(over),
     ...templatesOf(dir),
@@ -98,18 +98,18 @@ const watched = <T extends object>(whole: T, looked: Set<PropertyKey>): T =>
 function ensureInto(
   resources: AnyResource[],
   host: HostView,
-): { readonly ensure: Reach['ensure']; readonly ended: () => Promise<void> } {
+): { readonly ensure: HostHandle['ensure']; readonly ended: () => Promise<void> } {
   const underWay = underWayIn();
   const refuseTwins = twinGuard();
   function ensure<const Rs extends readonly AnyResource[]>(...wished: Rs): Promise<Outcomes<Rs>>;
   function ensure(...wished: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-    const by = callerOf(ensure);
+    const by = captureCaller(ensure);
     return underWay.track({ kind: 'ensure', host: host.name, by }, async () => {
       refuseTwins(wished);
-      for (const resource of wished) refuseOlderApply(resource);
+      for (const resource of wished) refuseLegacyApply(resource);
       resources.push(...wished);
       // As a real one it takes its time, so that a missing await shows.
-      await ownTurn();
+      await yieldToEventLoop();
       return wished.map(() => ({ status: 'would-change', out: undefined }));
     });
   }

@@ -1,20 +1,20 @@
 import { asKonvergeError } from '../errors.ts';
-import { withOrigin } from './caller.ts';
+import { withSourceLocation } from './caller.ts';
 import { contextFor, type RunState } from './context.ts';
-import type { Opened } from './fleet.ts';
+import type { ConnectedHost } from './fleet.ts';
 import { type Inquiry, remembering } from './inquiry.ts';
-import type { PreparedStepOn } from './prepare.ts';
-import type { Say } from './say.ts';
+import type { HostStep } from './prepare.ts';
+import type { Emit } from './say.ts';
 
 /** @throws what the role threw, with its place */
-export async function runRole(run: RunState, opened: Opened, step: PreparedStepOn, inquiry?: Inquiry): Promise<void> {
+export async function runRole(run: RunState, opened: ConnectedHost, step: HostStep, inquiry?: Inquiry): Promise<void> {
   const { context, underWay } = contextFor(run, opened, step, inquiry);
   try {
     await step.prepared.run(context);
     await underWay.ended();
   } catch (error) {
     await underWay.ended().catch(() => undefined);
-    throw withOrigin(asKonvergeError(error).at({ host: opened.host.name, role: step.role }));
+    throw withSourceLocation(asKonvergeError(error).at({ host: opened.host.name, role: step.role }));
   }
 }
 
@@ -23,19 +23,19 @@ export async function runRole(run: RunState, opened: Opened, step: PreparedStepO
  * role would change something, has failed or waits for something: then nothing has been written or said, and it is to be
  * run anew, with questions that are asked when they are put.
  */
-export async function nothingToDo(run: RunState, opened: Opened, step: PreparedStepOn): Promise<boolean> {
+export async function nothingToDo(run: RunState, opened: ConnectedHost, step: HostStep): Promise<boolean> {
   const host = opened.host.name;
-  const foreseen = run.memory.foreseen.get(host);
-  if (foreseen === undefined || run.memory.isWritten(host)) return false;
-  const held: Parameters<Say>[0][] = [];
+  const foreseen = run.probeCache.foreseen.get(host);
+  if (foreseen === undefined || run.probeCache.isWritten(host)) return false;
+  const held: Parameters<Emit>[0][] = [];
   const isDone = await new Promise<boolean>((resolve) => {
-    const inquiry = remembering(run.memory, foreseen.since, () => resolve(false));
-    const silent = { ...run, say: (event: Parameters<Say>[0]) => void held.push(event) };
+    const inquiry = remembering(run.probeCache, foreseen.since, () => resolve(false));
+    const silent = { ...run, emit: (event: Parameters<Emit>[0]) => void held.push(event) };
     runRole(silent, opened, step, inquiry).then(
       () => resolve(true),
       () => resolve(false),
     );
   });
-  if (isDone) for (const event of held) run.say(event);
+  if (isDone) for (const event of held) run.emit(event);
   return isDone;
 }

@@ -1,15 +1,15 @@
-import { explainFileSystem } from '../resources/explain.ts';
+import { suggestFileSystemFix } from '../resources/explain.ts';
 import { redact } from '../secret.ts';
 
 /** The fix for a failed script, chosen by its exit code and output. */
-export function scriptFix(code: number, printed: string): string {
+export function suggestScriptFix(code: number, printed: string): string {
   // A fix may quote a word of the output, and part of a secret would not be masked later.
   const output = redact(printed);
   if (output === '')
     return 'it printed no reason: run the command on the host to find one (--verbose shows it in full)';
   return (
     preflightFixes(output) ??
-    explainFileSystem(output) ??
+    suggestFileSystemFix(output) ??
     (code === 127 ? missingProgram(output) : undefined) ??
     'correct what the output reports, then run again; finished steps are not repeated'
   );

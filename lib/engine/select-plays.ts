@@ -1,6 +1,6 @@
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
-import { selects } from '../select/tags.ts';
+import { matchesTags } from '../select/tags.ts';
 
 export interface Selection {
   readonly tags: readonly string[];
@@ -14,13 +14,13 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
   const selected = plays.map((play) => ({
     ...play,
     hosts: play.hosts.filter((host) => hosts?.has(host.name) ?? true),
-    steps: play.steps.filter((step) => selects([...(play.options.tags ?? []), ...step.tags], tags, skipTags)),
+    steps: play.steps.filter((step) => matchesTags([...(play.options.tags ?? []), ...step.tags], tags, skipTags)),
   }));
-  return withWork(selected);
+  return dropEmptyPlays(selected);
 }
 
 /** Only steps that are for some host, only hosts that some step is for, and only plays that have both. */
-export function withWork<V>(plays: readonly Play<V>[]): readonly Play<V>[] {
+export function dropEmptyPlays<V>(plays: readonly Play<V>[]): readonly Play<V>[] {
   return plays.flatMap((play) => {
     const hosts = play.hosts.filter((host) => stepsFor(play, host).length > 0);
     const steps = play.steps.filter((step) => hosts.some((host) => step.isFor(host)));

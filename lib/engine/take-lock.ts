@@ -17,7 +17,7 @@ export interface Patience {
  * left a command at work on the host, which holds the lock until it is through: that one is waited for, so that the same
  * command can simply be given again. @throws Refused naming the holder
  */
-export async function takeLock(
+export async function waitForHostLock(
   session: Pick<Session, 'lock'>,
   { waiting, stopped, maxMs = 600_000 }: Patience,
 ): Promise<void> {

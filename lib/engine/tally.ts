@@ -13,13 +13,13 @@ interface Count {
 }
 
 /** Counts what is said, per host. */
-export interface Tally {
+export interface RecapCounter {
   show(event: RunEvent): void;
   skip(host: string, count: number): void;
   recap(hosts: readonly string[], trips: ReadonlyMap<string, number>): readonly Recap[];
 }
 
-export function tally(): Tally {
+export function createRecapCounter(): RecapCounter {
   const counts = new Map<string, Count>();
   const of = (host: string): Count => {
     const known = counts.get(host) ?? {

@@ -1,6 +1,6 @@
 import { badInput } from '../errors.ts';
 import type { AnyResource } from '../resources/contract.ts';
-import { nameOf } from './answers.ts';
+import { resourceTitle } from './answers.ts';
 
 /**
  * Watches what one role wishes of one host: two contents for one file would overwrite each other in every run, and every
@@ -12,7 +12,7 @@ export function twinGuard(): (resources: readonly AnyResource[]) => void {
     for (const resource of resources) {
       const { evidence } = resource;
       if (evidence === undefined) continue;
-      const name = nameOf(resource);
+      const name = resourceTitle(resource);
       const earlier = wishes.get(name) ?? evidence.digest;
       if (earlier !== evidence.digest) throw unlike(name);
       wishes.set(name, earlier);

@@ -1,8 +1,8 @@
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import { isSecret, reveal, type Secret } from '../secret.ts';
 import type { Script } from '../sh.ts';
-import { expectCode, parseAll, saidBy } from './answers.ts';
-import type { Bench } from './bench.ts';
+import { assertExitCode, combinedOutput, parseStates } from './answers.ts';
+import type { EnsureContext } from './bench.ts';
 
 /** A Writer that asks the probes of `again` in the same round trip as each write. */
 export interface PiggybackWriter extends Writer {
@@ -16,7 +16,7 @@ export interface PiggybackWriter extends Writer {
 
 const defaultSeconds = 300;
 
-export function writerFor(bench: Bench, again: readonly AnyResource[]): PiggybackWriter {
+export function writerFor(bench: EnsureContext, again: readonly AnyResource[]): PiggybackWriter {
   let probed: readonly CommandResult[] | undefined;
   let wrote = false;
   let said = '';
@@ -25,20 +25,20 @@ export function writerFor(bench: Bench, again: readonly AnyResource[]): Piggybac
     host: bench.session.host,
     wrote: () => wrote,
     said: () => said,
-    states: () => (probed === undefined ? undefined : parseAll(again, probed)),
+    states: () => (probed === undefined ? undefined : parseStates(again, probed)),
     async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
       const what = options.what ?? firstLine(script);
       wrote = true;
       const [result, ...rest] = await bench.session.run([script, ...probes], {
         timeoutMs: (options.timeout ?? defaultSeconds) * 1000,
-        ...(options.secret === true ? {} : { onLine: (line: string) => bench.live(what, line) }),
+        ...(options.secret === true ? {} : { onLine: (line: string) => bench.reportOutput(what, line) }),
         ...(options.stdin === undefined ? {} : { stdin: toBuffer(options.stdin) }),
       });
       if (result === undefined) throw new Error('the session answered nothing');
       probed = rest;
-      said = options.secret === true ? '' : saidBy(result);
+      said = options.secret === true ? '' : combinedOutput(result);
       const told = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
-      expectCode(told, options.okCodes ?? [0], what, script.text);
+      assertExitCode(told, options.okCodes ?? [0], what, script.text);
       return result;
     },
     async upload(localPath, remotePath) {

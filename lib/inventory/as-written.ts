@@ -12,8 +12,8 @@ export interface Written<T extends VarTree> {
  * stands: `1.30` is not 1.3, and 9223372036854775807 has more digits than a number holds. Where it takes no text, such a
  * number is a problem.
  */
-export function asWritten<T extends VarTree>(tree: T, schema: unknown): Written<T>;
-export function asWritten(tree: VarTree, schema: unknown): Written<VarTree> {
+export function preserveNumberLiterals<T extends VarTree>(tree: T, schema: unknown): Written<T>;
+export function preserveNumberLiterals(tree: VarTree, schema: unknown): Written<VarTree> {
   const problems: LocatedProblem[] = [];
   const walk = (node: VarTree, path: VarPath): VarTree => {
     if (node.kind === 'list') return { ...node, items: node.items.map((item, i) => walk(item, [...path, i])) };

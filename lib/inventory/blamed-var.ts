@@ -5,7 +5,7 @@ import type { ShownVar } from './show-vars.ts';
  * vars of the role's section (`containerd.extra` for the role containerd), then among those that stand alone, by being named in
  * the complaint. undefined = nothing that anybody wrote.
  */
-export function blamedVar(vars: readonly ShownVar[], role: string, complaint: string): ShownVar | undefined {
+export function findVarInMessage(vars: readonly ShownVar[], role: string, complaint: string): ShownVar | undefined {
   const section = role.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
   const words = new Set(complaint.match(/[A-Za-z][A-Za-z0-9]*/g));
   const written = vars.filter(({ origin }) => origin !== 'default');

@@ -1,9 +1,9 @@
 import { isIPv4, isIPv6 } from 'node:net';
-import type { Fault } from '../errors.ts';
+import type { Diagnostic } from '../errors.ts';
 import { port } from '../fields.ts';
 import { didYouMean } from '../suggest.ts';
 import type { LocatedProblem } from './located-problem.ts';
-import type { Places } from './places.ts';
+import type { InventoryLocations } from './places.ts';
 import type { Origin } from './tree.ts';
 import type { InventoryDefinition } from './types.ts';
 
@@ -12,9 +12,9 @@ const hostName = /^(?=.{1,63}$)[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-
 const groupName = /^[A-Za-z][A-Za-z0-9_-]*$/;
 
 /** What is wrong with hosts and groups by themselves; most of it cannot even compile, but a file need not be compiled. */
-export function definitionProblems(
+export function checkDefinition(
   { hosts, groups }: InventoryDefinition,
-  { file, of }: Places,
+  { file, of }: InventoryLocations,
 ): readonly LocatedProblem[] {
   const problems: LocatedProblem[] = [];
   const tell = (origin: Origin, message: string, fix: string): void => {
@@ -25,7 +25,7 @@ export function definitionProblems(
   const [addressed, ...more] = names.filter(isAddress);
   if (addressed !== undefined) tell(of(addressed), ...noName(addressed, more.length));
   const owners = new Map<string, string>();
-  for (const [name, { address, ssh, state, patience = 1 }] of Object.entries(hosts)) {
+  for (const [name, { address, ssh, state, timeoutMultiplier: patience = 1 }] of Object.entries(hosts)) {
     if (!hostName.test(name) && !isAddress(name))
       tell(of(name), `'${name}' is no host name`, 'use lower case letters, digits and -');
     const owner = owners.get(address);
@@ -54,8 +54,8 @@ const noName = (address: string, more: number): readonly [string, string] => [
   "name it, and say the address beside the name: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory",
 ];
 
-function groupProblems(group: string, members: readonly string[], hosts: readonly string[]): readonly Fault[] {
-  const told: Fault[] = [];
+function groupProblems(group: string, members: readonly string[], hosts: readonly string[]): readonly Diagnostic[] {
+  const told: Diagnostic[] = [];
   if (group === 'all') told.push({ message: "'all' is every host and cannot be defined", fix: 'leave it out' });
   else if (!groupName.test(group)) told.push({ message: `'${group}' is no group name`, fix: 'use letters and digits' });
   if (hosts.includes(group)) told.push({ message: `'${group}' is a host and a group`, fix: 'rename one of them' });

@@ -4,15 +4,15 @@ import { didYouMean } from '../suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory } from './types.ts';
 
 /** The hosts that are there to stay: what plays and roles see of an inventory. */
-export const staying = <H extends Pick<HostView, 'state'>>(hosts: readonly H[]): readonly H[] =>
+export const withoutLeavingHosts = <H extends Pick<HostView, 'state'>>(hosts: readonly H[]): readonly H[] =>
   hosts.filter(({ state }) => state !== 'leaving');
 
 /** The loaded inventory by the names that a playbook uses; a group of `optional` that is not there is empty. */
-export function clusterOf<G extends string, V>(
+export function createCluster<G extends string, V>(
   inventory: InventoryInput<G, V>,
   optional: readonly NoInfer<G>[] = [],
 ): Cluster<G, V> {
-  const hosts = staying(inventory.hosts);
+  const hosts = withoutLeavingHosts(inventory.hosts);
   return {
     group: (...names) => {
       const present = names.filter((name) => inventory.groups.has(name) || !optional.includes(name));

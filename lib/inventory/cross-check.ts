@@ -2,7 +2,7 @@ import { missingFix } from '../compat/faults.ts';
 import { readFix } from '../compat/mend.ts';
 import type { LoadedHost } from './load-host.ts';
 import type { LocatedNote, LocatedProblem } from './located-problem.ts';
-import type { Places } from './places.ts';
+import type { InventoryLocations } from './places.ts';
 import { type Origin, originAt, treeAt } from './tree.ts';
 import type { InventoryDefinition, Problem } from './types.ts';
 
@@ -10,7 +10,7 @@ import type { InventoryDefinition, Problem } from './types.ts';
 export function crossCheck<V>(
   { vars }: InventoryDefinition<string, V>,
   loaded: readonly LoadedHost<V>[],
-  places: Places,
+  places: InventoryLocations,
 ): { readonly problems: readonly LocatedProblem[]; readonly notes: readonly LocatedNote[] } {
   const problems: LocatedProblem[] = [];
   const notes: LocatedNote[] = [];
@@ -25,7 +25,7 @@ export function crossCheck<V>(
 }
 
 /** Where a check's var was written: for that host, else for the first host that has it. */
-function placeOf<V>({ path, host }: Problem, loaded: readonly LoadedHost<V>[], places: Places): Origin {
+function placeOf<V>({ path, host }: Problem, loaded: readonly LoadedHost<V>[], places: InventoryLocations): Origin {
   if (path.length === 0) return host === undefined ? places.file : places.of(host);
   const own = loaded.find((each) => each.host.name === host);
   const holder = own ?? loaded.find(({ tree }) => treeAt(tree, path) !== undefined) ?? loaded[0];

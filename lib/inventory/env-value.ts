@@ -1,4 +1,4 @@
-import { own } from '../own.ts';
+import { getOwn } from '../own.ts';
 import type { Environment } from '../secrets/index.ts';
 import type { LocatedProblem } from './located-problem.ts';
 import type { LeafTree, Origin, VarPath } from './tree.ts';
@@ -9,7 +9,7 @@ export function envValue(
   env: Environment,
   { origin, path, problems }: { readonly origin: Origin; readonly path: VarPath; readonly problems: LocatedProblem[] },
 ): LeafTree {
-  const value = own(env, name);
+  const value = getOwn(env, name);
   if (value !== undefined && value !== '') return { kind: 'leaf', origin, value, env: name };
   const message = `the environment variable ${name} is ${value === undefined ? 'not set' : 'empty'}`;
   problems.push({ origin, path, message, fix: `export ${name}=… before the run, or remove the line` });

@@ -1,5 +1,5 @@
-export { fromAnsible, recogniseAnsible } from './ansible/from-ansible.ts';
-export { clusterOf, staying } from './cluster.ts';
+export { detectAnsibleInventory, fromAnsible } from './ansible/from-ansible.ts';
+export { createCluster, withoutLeavingHosts } from './cluster.ts';
 export { defineInventory, groupVars } from './define.ts';
 export { type LoadedInventory, loadInventory } from './load.ts';
 export { parseOverrides } from './overrides.ts';

@@ -1,7 +1,7 @@
 import type { core } from 'zod';
-import { own } from '../own.ts';
+import { getOwn } from '../own.ts';
 import { didYouMean } from '../suggest.ts';
-import { isHidden, type LeafTree, type VarTree } from './tree.ts';
+import { isSensitive, type LeafTree, type VarTree } from './tree.ts';
 
 type Issue = core.$ZodIssue;
 
@@ -52,13 +52,13 @@ function withValue(node: VarTree | undefined, said: string): string {
 function ofRule(issue: core.$ZodIssueCustom, node: VarTree | undefined): Words {
   const { mend, fix: said = mend, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
   const fix = typeof said === 'string' ? said : undefined;
-  if (repeats !== true || node?.kind !== 'leaf' || !isHidden(node)) return { message: issue.message, fix };
+  if (repeats !== true || node?.kind !== 'leaf' || !isSensitive(node)) return { message: issue.message, fix };
   return { message: issue.message.replaceAll(`'${String(node.value)}'`, valueText(node)) };
 }
 
 function wrongType(expected: string, node: VarTree | undefined, fits: Fits): Words {
   if (node === undefined) return { message: 'is missing' };
-  const wanted = own(nouns, expected) ?? expected;
+  const wanted = getOwn(nouns, expected) ?? expected;
   if (node.kind !== 'leaf') return { message: `is a ${node.kind} where ${wanted} is wanted` };
   if (node.value === null) {
     return { message: 'has no value', fix: fits(undefined) ? 'give it one, or remove the line' : undefined };
@@ -77,12 +77,12 @@ const nouns: Readonly<Record<string, string>> = {
 };
 
 function kindOf(value: unknown): string {
-  return own(nouns, typeof value) ?? typeof value;
+  return getOwn(nouns, typeof value) ?? typeof value;
 }
 
 /** The same value as it is meant, unless that is wrong as well. */
 function retype(expected: string, leaf: LeafTree, fits: Fits): string | undefined {
-  if (isHidden(leaf)) return undefined;
+  if (isSensitive(leaf)) return undefined;
   const text = leaf.source ?? String(leaf.value);
   if (expected === 'string') return fits(text) ? `write it in quotes: '${text}'` : undefined;
   if (expected === 'boolean' && /^(?:yes|on|y)$/i.test(text)) return 'write true';
@@ -95,7 +95,7 @@ function retype(expected: string, leaf: LeafTree, fits: Fits): string | undefine
 function notOneOf(values: readonly unknown[], node: VarTree | undefined): Words {
   const known = values.map(String);
   const message = `${node?.kind === 'leaf' ? valueText(node) : 'this'} is not one of ${known.join(', ')}`;
-  if (node?.kind !== 'leaf' || isHidden(node)) return { message };
+  if (node?.kind !== 'leaf' || isSensitive(node)) return { message };
   return { message, fix: didYouMean(String(node.value), known) };
 }
 

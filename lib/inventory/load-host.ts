@@ -1,11 +1,20 @@
-import { own as ownOf } from '../own.ts';
+import { getOwn as ownOf } from '../own.ts';
 import { isSameData } from '../same-data.ts';
 import { isSecret } from '../secret.ts';
-import { asWritten } from './as-written.ts';
+import { preserveNumberLiterals } from './as-written.ts';
 import type { LocatedProblem } from './located-problem.ts';
-import type { Places } from './places.ts';
+import type { InventoryLocations } from './places.ts';
 import { noSecret, schemaProblems, typedSecret } from './schema-problem.ts';
-import { isTyped, type MapTree, mapOf, mergeMaps, originAt, plain, type VarPath, type VarTree } from './tree.ts';
+import {
+  isCommandLineLiteral,
+  type MapTree,
+  mergeMaps,
+  originAt,
+  toMapTree,
+  toPlainValue,
+  type VarPath,
+  type VarTree,
+} from './tree.ts';
 import type { Host, InventoryDefinition, InventorySource } from './types.ts';
 
 export interface LoadedHost<V> {
@@ -19,7 +28,7 @@ export interface Layers<G extends string> {
   readonly folder: string;
   readonly groups: ReadonlyMap<G, readonly string[]>;
   readonly layers: ReadonlyMap<string, MapTree>;
-  readonly places: Places;
+  readonly places: InventoryLocations;
   readonly overrides: MapTree | undefined;
 }
 
@@ -37,7 +46,7 @@ export function loadHost<G extends string, V>(
   const own = [...groups].filter(([, members]) => members.includes(name)).map(([group]) => group);
   const files = ['all', ...own].map((group) => layers.get(group));
   const read = source?.varsOf(name, folder);
-  const stack = [...files, read, mapOf(entry.vars ?? {}, places.of(name)), overrides];
+  const stack = [...files, read, toMapTree(entry.vars ?? {}, places.of(name)), overrides];
   const base: MapTree = layers.get('all') ?? { kind: 'map', origin: places.file, entries: new Map() };
   const tree = stack.reduce<MapTree>((under, over) => (over === undefined ? under : mergeMaps(under, over)), base);
   const given = entry.vars ?? {};
@@ -47,9 +56,12 @@ export function loadHost<G extends string, V>(
   const parsed = known ?? parseVars(tree, vars, name, (problem) => withWayOut(problem, source, read));
   if ('problems' in parsed) return parsed;
   if (key !== undefined) byGroups.set(key, { given, vars: parsed.vars });
-  const { address, ssh = {}, become = { method: 'auto' }, local = false, state, patience } = entry;
+  const { address, ssh = {}, become = { method: 'auto' }, local = false, state, timeoutMultiplier: patience } = entry;
   const host = { name, address, groups: own, vars: parsed.vars, ssh, become, local };
-  const more = { ...(state === undefined ? {} : { state }), ...(patience === undefined ? {} : { patience }) };
+  const more = {
+    ...(state === undefined ? {} : { state }),
+    ...(patience === undefined ? {} : { timeoutMultiplier: patience, patience }),
+  };
   return { host: { ...host, ...more }, tree };
 }
 
@@ -59,9 +71,9 @@ function parseVars<V>(
   host: string,
   explained: (problem: LocatedProblem) => LocatedProblem,
 ): { readonly vars: V } | { readonly problems: readonly LocatedProblem[] } {
-  const written = asWritten(tree, schema);
+  const written = preserveNumberLiterals(tree, schema);
   if (written.problems.length > 0) return { problems: written.problems.map((problem) => ({ ...problem, host })) };
-  const parsed = schema.safeParse(plain(written.tree));
+  const parsed = schema.safeParse(toPlainValue(written.tree));
   if (!parsed.success) return { problems: schemaProblems(parsed.error.issues, tree, schema, host).map(explained) };
   const exposed = exposedSecrets(parsed.data, tree, []);
   return exposed.length > 0 ? { problems: exposed.map((problem) => ({ ...problem, host })) } : { vars: parsed.data };
@@ -74,7 +86,9 @@ function parseVars<V>(
 function exposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readonly LocatedProblem[] {
   if (vars === undefined) return [];
   if (isSecret(vars)) {
-    return tree.kind === 'leaf' && isTyped(tree) ? [{ origin: tree.origin, path, ...typedSecret(path) }] : [];
+    return tree.kind === 'leaf' && isCommandLineLiteral(tree)
+      ? [{ origin: tree.origin, path, ...typedSecret(path) }]
+      : [];
   }
   if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...noSecret }] : [];
   const children = tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];

@@ -1,11 +1,11 @@
 import { dirname, resolve } from 'node:path';
-import { type Environment, openerFor } from '../secrets/index.ts';
-import { definitionProblems } from './check-definition.ts';
+import { createDecryptor, type Environment } from '../secrets/index.ts';
+import { checkDefinition } from './check-definition.ts';
 import { crossCheck } from './cross-check.ts';
 import { type ByGroups, type Layers, type LoadedHost, loadHost, partAt } from './load-host.ts';
-import { inventoryError, type LocatedProblem, problemTexts } from './located-problem.ts';
-import { displayIn, placesIn } from './places.ts';
-import { type ShownVar, shownVars } from './show-vars.ts';
+import { formatProblems, inventoryError, type LocatedProblem } from './located-problem.ts';
+import { findLocations, pathFormatter } from './places.ts';
+import { listVars, type ShownVar } from './show-vars.ts';
 import type { MapTree, VarPath } from './tree.ts';
 import type { Inventory, InventoryDefinition } from './types.ts';
 import { readVarsFolder } from './vars-folder.ts';
@@ -37,8 +37,8 @@ export async function loadInventory<G extends string, V>(
   definition: InventoryDefinition<G, V>,
   options: LoadOptions,
 ): Promise<LoadedInventory<G, V>> {
-  const display = displayIn(options.cwd ?? process.cwd());
-  const places = definition.source?.places ?? placesIn(options.file, display);
+  const display = pathFormatter(options.cwd ?? process.cwd());
+  const places = definition.source?.places ?? findLocations(options.file, display);
   const groups = new Map<G, readonly string[]>();
   for (const group in definition.groups) groups.set(group, definition.groups[group]);
   const env = options.env ?? process.env;
@@ -46,7 +46,7 @@ export async function loadInventory<G extends string, V>(
   const folder = await readVarsFolder(path, {
     groups: [...groups.keys()],
     env,
-    open: openerFor(env),
+    open: createDecryptor(env),
     display,
   });
   const layers = { groups, folder: path, layers: folder.layers, places, overrides: options.overrides };
@@ -54,7 +54,7 @@ export async function loadInventory<G extends string, V>(
   const all = found.loaded.length + found.failed;
   // The cross-checks speak of the cluster as a whole; with a host missing they would tell untruths.
   const cross = found.failed === 0 ? crossCheck(definition, found.loaded, places) : { problems: [], notes: [] };
-  const problems = [definitionProblems(definition, places), folder.problems, found.problems, cross.problems].flat();
+  const problems = [checkDefinition(definition, places), folder.problems, found.problems, cross.problems].flat();
   if (problems.length > 0) throw inventoryError(problems, all);
   const byName = new Map(found.loaded.map((each) => [each.host.name, each]));
   const valueAt = (host: string, at: VarPath): unknown => partAt(byName.get(host)?.host.vars, at);
@@ -63,10 +63,10 @@ export async function loadInventory<G extends string, V>(
     hosts: found.loaded.map(({ host }) => host),
     groups,
     folder: dirname(options.file),
-    notes: problemTexts([...foreign, ...cross.notes], all),
+    notes: formatProblems([...foreign, ...cross.notes], all),
     showVars: (name) => {
       const shown = byName.get(name);
-      return shown === undefined ? undefined : shownVars(shown.host.vars, shown.tree);
+      return shown === undefined ? undefined : listVars(shown.host.vars, shown.tree);
     },
   };
 }

@@ -1,5 +1,5 @@
-import { type Fault, KonvergeError } from '../errors.ts';
-import { type Origin, originText, type VarPath } from './tree.ts';
+import { type Diagnostic, KonvergeError } from '../errors.ts';
+import { formatOrigin, type Origin, type VarPath } from './tree.ts';
 
 /** Something worth telling, with the place it is about. */
 export interface LocatedNote {
@@ -11,7 +11,7 @@ export interface LocatedNote {
 }
 
 /** A reason to stop, with the place it is to be mended at, and how. */
-export type LocatedProblem = LocatedNote & Fault;
+export type LocatedProblem = LocatedNote & Diagnostic;
 
 interface Folded extends LocatedNote {
   readonly hosts: readonly string[];
@@ -29,14 +29,14 @@ export function inventoryError(problems: readonly LocatedProblem[], all: number)
 }
 
 /** Each problem as the operator reads it: `FILE:LINE:COLUMN  path: message`, and below it how to mend it. */
-export function problemTexts(problems: readonly LocatedNote[], all: number): readonly string[] {
+export function formatProblems(problems: readonly LocatedNote[], all: number): readonly string[] {
   return problemLines(fold(problems), all);
 }
 
 function problemLines(problems: readonly Folded[], all: number): readonly string[] {
   return problems.map(({ origin, path, message, fix, hosts }) => {
     const where = path.length === 0 ? '' : `${path.join('.')}: `;
-    const line = `  ${originText(origin)}  ${where}${message}${hostsText(hosts, all)}`;
+    const line = `  ${formatOrigin(origin)}  ${where}${message}${hostsText(hosts, all)}`;
     return fix === undefined ? line : `${line}\n      fix: ${fix}`;
   });
 }
@@ -44,7 +44,7 @@ function problemLines(problems: readonly Folded[], all: number): readonly string
 function fold(problems: readonly LocatedNote[]): readonly Folded[] {
   const byText = new Map<string, Folded>();
   for (const problem of problems) {
-    const key = JSON.stringify([originText(problem.origin), problem.path, problem.message, problem.fix]);
+    const key = JSON.stringify([formatOrigin(problem.origin), problem.path, problem.message, problem.fix]);
     const before = byText.get(key);
     const own = problem.host === undefined ? [] : [problem.host];
     byText.set(key, { ...problem, hosts: [...new Set([...(before?.hosts ?? []), ...own])] });

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { badInput } from '../errors.ts';
-import { type Environment, type Opener, openerFor } from '../secrets/index.ts';
+import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
 import { inventoryError } from './located-problem.ts';
-import { type MapTree, mapOf, mergeMaps, type Origin, type VarTree } from './tree.ts';
+import { type MapTree, mergeMaps, type Origin, toMapTree, type VarTree } from './tree.ts';
 import { readVarsFile, type VarsFileContext } from './vars-file.ts';
 import { readValue } from './yaml-tree.ts';
 
@@ -18,13 +18,13 @@ const nothing: MapTree = { kind: 'map', origin: { file: '-e' }, entries: new Map
  * @throws BadInput
  */
 export async function parseOverrides(given: readonly string[], env: Environment = process.env): Promise<MapTree> {
-  const open = openerFor(env);
+  const open = createDecryptor(env);
   const trees: MapTree[] = [];
   for (const text of given) trees.push(await parseOne(text, env, open));
   return trees.reduce(mergeMaps, nothing);
 }
 
-async function parseOne(text: string, env: Environment, open: Opener): Promise<MapTree> {
+async function parseOne(text: string, env: Environment, open: Decryptor): Promise<MapTree> {
   if (text.startsWith('@')) {
     const file = text.slice(1);
     return checked(await contentOf(file), { file, env, open });
@@ -73,7 +73,7 @@ function placed(tree: VarTree, origin: Origin): VarTree {
 async function checked(bytes: Buffer, context: VarsFileContext): Promise<MapTree> {
   const { tree, problems } = await readVarsFile(bytes, context);
   if (problems.length > 0) throw inventoryError(problems, 0);
-  return tree ?? mapOf({}, { file: context.file });
+  return tree ?? toMapTree({}, { file: context.file });
 }
 
 async function contentOf(path: string): Promise<Buffer> {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isAbsolute, relative } from 'node:path';
 import type { Origin } from './tree.ts';
 
-export interface Places {
+export interface InventoryLocations {
   /** the inventory file */
   readonly file: Origin;
   /** where a host or group is named in it */
@@ -10,7 +10,7 @@ export interface Places {
 }
 
 /** Where hosts and groups are named in the inventory file. */
-export function placesIn(file: string, display: (path: string) => string): Places {
+export function findLocations(file: string, display: (path: string) => string): InventoryLocations {
   const shown = display(file);
   const lines = textOf(file).split('\n');
   const keys = lines.map(keyOf);
@@ -43,7 +43,7 @@ function textOf(file: string): string {
 }
 
 /** Paths below `cwd` relative to it, others as they are. */
-export function displayIn(cwd: string): (path: string) => string {
+export function pathFormatter(cwd: string): (path: string) => string {
   return (path) => {
     const below = relative(cwd, path);
     return below.startsWith('..') || isAbsolute(below) ? path : below;

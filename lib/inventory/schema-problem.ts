@@ -1,9 +1,9 @@
 import type { core } from 'zod';
-import type { Fault } from '../errors.ts';
+import type { Diagnostic } from '../errors.ts';
 import { closest, didYouMean } from '../suggest.ts';
 import { wordsOf } from './issue-words.ts';
 import type { LocatedProblem } from './located-problem.ts';
-import { fitsAt, keysAt, nameItself, pathsOf } from './schema-shape.ts';
+import { findKeyPaths, isValidAt, keysAt, nameItself } from './schema-shape.ts';
 import { originAt, treeAt, type VarPath, type VarTree } from './tree.ts';
 import { requestAt } from './wished.ts';
 
@@ -32,11 +32,11 @@ export function schemaProblems(
     if (node === undefined && meant.has(path.join('.'))) return [];
     // Of a map of free names it may be the name that is wrong.
     const at = issue.code === 'invalid_key' ? [...path.slice(0, -1), nameItself] : path;
-    const { message, fix } = wordsOf(issue, node, (value) => fitsAt(schema, at, value));
+    const { message, fix } = wordsOf(issue, node, (value) => isValidAt(schema, at, value));
     return [problem(path, { message, fix: fix ?? requestAt(schema, at) })];
   });
 
-  function problem(path: VarPath, { message, fix }: Fault): LocatedProblem {
+  function problem(path: VarPath, { message, fix }: Diagnostic): LocatedProblem {
     return { origin: originAt(tree, path), path, message, host, fix };
   }
 }
@@ -82,10 +82,10 @@ function unfold(issue: Issue): readonly Issue[] {
 
 const isShape = ({ code }: Issue): boolean => code === 'invalid_type' || code === 'invalid_value';
 
-function unknownKey(key: string, path: VarPath, schema: unknown): Fault {
+function unknownKey(key: string, path: VarPath, schema: unknown): Diagnostic {
   const known = keysAt(schema, path) ?? [];
   const near = didYouMean(key, known);
-  const elsewhere = pathsOf(schema, key).map((at) => at.join('.'));
+  const elsewhere = findKeyPaths(schema, key).map((at) => at.join('.'));
   const moved = elsewhere.length === 0 ? undefined : `there is ${elsewhere.slice(0, 3).join(', ')}`;
   return { message: 'no such var', fix: near ?? moved ?? `known here: ${known.join(', ')}` };
 }

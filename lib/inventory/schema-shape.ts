@@ -16,7 +16,7 @@ export function descriptionAt(schema: unknown, path: readonly PropertyKey[]): st
 }
 
 /** Whether the var at `path` may have this value; undefined = it may be left out. */
-export function fitsAt(schema: unknown, path: readonly PropertyKey[], value: unknown): boolean {
+export function isValidAt(schema: unknown, path: readonly PropertyKey[], value: unknown): boolean {
   return wrapped(schema, path).some((each) => each instanceof z.ZodType && each.safeParse(value).success);
 }
 
@@ -27,12 +27,16 @@ export function takesTextOrNumber(schema: unknown, path: readonly PropertyKey[])
 }
 
 /** Every place below `schema` whose last key is `key`: where a misplaced var belongs. */
-export function pathsOf(schema: unknown, key: string, under: readonly string[] = []): readonly (readonly string[])[] {
+export function findKeyPaths(
+  schema: unknown,
+  key: string,
+  under: readonly string[] = [],
+): readonly (readonly string[])[] {
   return unwrap(schema).flatMap((each) => {
     if (!(each instanceof z.ZodObject)) return [];
     return Object.entries(each.shape).flatMap(([name, child]) => {
       const path = [...under, name];
-      return [...(name === key ? [path] : []), ...pathsOf(child, key, path)];
+      return [...(name === key ? [path] : []), ...findKeyPaths(child, key, path)];
     });
   });
 }

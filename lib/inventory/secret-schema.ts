@@ -1,5 +1,5 @@
 import { type ZodType, z } from 'zod';
-import type { Fault } from '../errors.ts';
+import type { Diagnostic } from '../errors.ts';
 import { isSecret, reveal, type Secret, secret } from '../secret.ts';
 
 export interface SecretLimits {
@@ -25,7 +25,7 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
     .meta({ type: 'string' });
 }
 
-function problemOf(text: unknown, { min = 1, max = Infinity }: SecretLimits): Fault | undefined {
+function problemOf(text: unknown, { min = 1, max = Infinity }: SecretLimits): Diagnostic | undefined {
   const fix = 'write text, encrypted or from the environment: node_modules/konverge/docs/secrets.md';
   if (text === undefined) return { message: 'is missing', fix };
   if (typeof text === 'number') return { message: 'is a number where text is wanted', fix: 'write it in quotes' };

@@ -1,5 +1,5 @@
 import { isSecret, redact } from '../secret.ts';
-import { isHidden, originText, treeAt, type VarPath, type VarTree } from './tree.ts';
+import { formatOrigin, isSensitive, treeAt, type VarPath, type VarTree } from './tree.ts';
 
 export interface ShownVar {
   /** `sysctl.net.ipv4.ip_forward` */
@@ -11,18 +11,18 @@ export interface ShownVar {
 }
 
 /** Every leaf of the parsed vars; a list is one leaf. */
-export function shownVars(vars: unknown, tree: VarTree): readonly ShownVar[] {
+export function listVars(vars: unknown, tree: VarTree): readonly ShownVar[] {
   return leaves(vars, []).map(([path, value]) => {
     const node = treeAt(tree, path);
     // What was kept out of sight was so for a reason, whatever the schema says of it.
-    const hidden = node !== undefined && isHidden(node);
+    const hidden = node !== undefined && isSensitive(node);
     const shown = hidden ? '"•••••"' : redact(JSON.stringify(value) ?? 'undefined');
     return { path: path.join('.'), value: shown, origin: node === undefined ? 'default' : shownOrigin(node) };
   });
 }
 
 function shownOrigin(node: VarTree): string {
-  const place = originText(node.origin);
+  const place = formatOrigin(node.origin);
   if (node.kind !== 'leaf') return place;
   if (node.env !== undefined) return `${place} (!env ${node.env})`;
   if (node.age !== undefined) return `${place} (${node.age === 'value' ? '!age' : 'encrypted file'})`;

@@ -38,13 +38,13 @@ export interface LeafTree {
 }
 
 /** Whether this, or anything in it, was kept out of sight where it was written. */
-export function isHidden(tree: VarTree): boolean {
+export function isSensitive(tree: VarTree): boolean {
   if (tree.kind === 'leaf') return tree.env !== undefined || tree.age !== undefined;
-  return tree.kind === 'list' ? tree.items.some(isHidden) : [...tree.entries.values()].some(isHidden);
+  return tree.kind === 'list' ? tree.items.some(isSensitive) : [...tree.entries.values()].some(isSensitive);
 }
 
 /** Whether it stands on the command line itself, where all users of this machine can read it. */
-export const isTyped = ({ origin, env, age }: LeafTree): boolean =>
+export const isCommandLineLiteral = ({ origin, env, age }: LeafTree): boolean =>
   /^-e(?: |$)/.test(origin.file) && env === undefined && age === undefined;
 
 /** Vars with the place of every key. `origin` is where the key (or list item) stands. */
@@ -63,10 +63,10 @@ export function mergeMaps(under: MapTree, over: MapTree): MapTree {
 }
 
 /** The plain value, for a schema to parse. */
-export function plain(tree: VarTree): unknown {
+export function toPlainValue(tree: VarTree): unknown {
   if (tree.kind === 'leaf') return tree.value;
-  if (tree.kind === 'list') return tree.items.map(plain);
-  return Object.fromEntries([...tree.entries].map(([key, child]) => [key, plain(child)]));
+  if (tree.kind === 'list') return tree.items.map(toPlainValue);
+  return Object.fromEntries([...tree.entries].map(([key, child]) => [key, toPlainValue(child)]));
 }
 
 /** undefined when nothing was written at `path`. */
@@ -88,18 +88,18 @@ export function originAt(tree: VarTree, path: VarPath): Origin {
 }
 
 /** Any plain value as a tree whose every part stems from `origin`. */
-export function treeOf(value: unknown, origin: Origin): VarTree {
-  if (Array.isArray(value)) return { kind: 'list', origin, items: value.map((item) => treeOf(item, origin)) };
-  return isPlainObject(value) ? mapOf(value, origin) : { kind: 'leaf', origin, value };
+export function toVarTree(value: unknown, origin: Origin): VarTree {
+  if (Array.isArray(value)) return { kind: 'list', origin, items: value.map((item) => toVarTree(item, origin)) };
+  return isPlainObject(value) ? toMapTree(value, origin) : { kind: 'leaf', origin, value };
 }
 
-export function mapOf(value: Readonly<Record<string, unknown>>, origin: Origin): MapTree {
+export function toMapTree(value: Readonly<Record<string, unknown>>, origin: Origin): MapTree {
   const given = Object.entries(value).filter(([, child]) => child !== undefined);
-  return { kind: 'map', origin, entries: new Map(given.map(([key, child]) => [key, treeOf(child, origin)])) };
+  return { kind: 'map', origin, entries: new Map(given.map(([key, child]) => [key, toVarTree(child, origin)])) };
 }
 
 /** `group_vars/all.yaml:12:3` */
-export function originText({ file, line, column }: Origin): string {
+export function formatOrigin({ file, line, column }: Origin): string {
   return [file, line, column].filter((part) => part !== undefined).join(':');
 }
 

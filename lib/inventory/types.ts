@@ -2,7 +2,7 @@ import type { ZodType } from 'zod';
 import type { OptionalFix } from '../compat/mend.ts';
 import type { Secret } from '../secret.ts';
 import type { LocatedNote } from './located-problem.ts';
-import type { Places } from './places.ts';
+import type { InventoryLocations } from './places.ts';
 import type { MapTree, VarPath } from './tree.ts';
 
 /** How a host is reached, where it differs from ssh_config(5) and the defaults. */
@@ -44,7 +44,7 @@ export interface HostEntry {
   /** `leaving`: still named, and no part of the cluster any more; see `Cluster.leaving` */
   readonly state?: HostState;
   /** of a slow machine: everything is given so many times the time that it has elsewhere. A whole number; default 1 */
-  readonly patience?: number;
+  readonly timeoutMultiplier?: number;
   /** wins over every group's vars; checked by the same schema */
   readonly vars?: Readonly<Record<string, unknown>>;
 }
@@ -58,7 +58,7 @@ export interface HostView<V = unknown> {
   readonly address: string;
   readonly groups: readonly string[];
   readonly state?: HostState;
-  readonly patience?: number;
+  readonly timeoutMultiplier?: number;
   readonly vars: V;
 }
 
@@ -105,7 +105,7 @@ export interface LoadedVars {
 
 /** What another tool's inventory says besides hosts and groups. */
 export interface InventorySource {
-  readonly places: Places;
+  readonly places: InventoryLocations;
   /** what is worth telling of it */
   notes(loaded: LoadedVars): readonly LocatedNote[];
   /** how a var of it gets out of the way that has the name of one of ours and is meant for somebody else */

@@ -1,4 +1,4 @@
-import type { Opener } from '../secrets/index.ts';
+import type { Decryptor } from '../secrets/index.ts';
 import type { LocatedProblem } from './located-problem.ts';
 import type { LeafTree, MapTree, VarPath, VarTree } from './tree.ts';
 
@@ -8,13 +8,13 @@ export interface Unlocked {
 }
 
 /** The same vars with every `!age` value decrypted: it is a Secret. What cannot be decrypted is a problem. */
-export async function unlock(tree: MapTree, open: Opener): Promise<Unlocked> {
+export async function unlock(tree: MapTree, open: Decryptor): Promise<Unlocked> {
   const problems: LocatedProblem[] = [];
   return { tree: await unlockMap(tree, [], { open, problems }), problems };
 }
 
 interface Unlocking {
-  readonly open: Opener;
+  readonly open: Decryptor;
   readonly problems: LocatedProblem[];
 }
 

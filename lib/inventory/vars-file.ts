@@ -1,14 +1,14 @@
 import { reveal } from '../secret.ts';
-import { type Environment, isAgeFile, type Opener } from '../secrets/index.ts';
+import { type Decryptor, type Environment, isAgeFile } from '../secrets/index.ts';
 import { unlock } from './unlock.ts';
 import type { VarsText } from './yaml-tree.ts';
-import { readVars } from './yaml-tree.ts';
+import { parseVarsYaml } from './yaml-tree.ts';
 
 export interface VarsFileContext {
   /** the file's name as printed */
   readonly file: string;
   readonly env: Environment;
-  readonly open: Opener;
+  readonly open: Decryptor;
 }
 
 /** The vars of one file, whatever of it is encrypted: single values, or all of it. Lines are those of the plain text. */
@@ -20,7 +20,7 @@ export async function readVarsFile(bytes: Buffer, { file, env, open }: VarsFileC
     return problemOf(file, 'is not encrypted, whatever its name says', 'take .age off its name, and encrypt it');
   }
   const text = typeof plain.text === 'string' ? plain.text : reveal(plain.text);
-  const read = readVars(text, file, env, { encrypted });
+  const read = parseVarsYaml(text, file, env, { encrypted });
   if (read.tree === undefined) return read;
   const { tree, problems } = await unlock(read.tree, open);
   return { tree, problems: [...read.problems, ...problems] };

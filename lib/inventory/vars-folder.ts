@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Environment, Opener } from '../secrets/index.ts';
+import type { Decryptor, Environment } from '../secrets/index.ts';
 import { didYouMean } from '../suggest.ts';
 import type { LocatedProblem } from './located-problem.ts';
 import type { MapTree } from './tree.ts';
@@ -15,7 +15,7 @@ export interface VarsFolder {
 export interface FolderOptions {
   readonly groups: readonly string[];
   readonly env: Environment;
-  readonly open: Opener;
+  readonly open: Decryptor;
   /** how a path is printed */
   readonly display: (path: string) => string;
 }

@@ -1,4 +1,4 @@
-import { own } from '../own.ts';
+import { getOwn } from '../own.ts';
 
 const mends: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'indent with spaces, YAML knows no tabs',
@@ -13,4 +13,4 @@ const mends: Readonly<Record<string, string>> = {
 
 /** What to do about an error or warning of the yaml package (its `code`). */
 export const syntaxMend = (code: string): string =>
-  own(mends, code) ?? 'correct the line, or the one above it: quotes, colons and indentation';
+  getOwn(mends, code) ?? 'correct the line, or the one above it: quotes, colons and indentation';

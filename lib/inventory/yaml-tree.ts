@@ -1,11 +1,11 @@
 import type { Pair, Scalar, ScalarTag, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
 import type { Environment } from '../secrets/index.ts';
-import { yamlDocument } from '../yaml.ts';
+import { parseYamlDocument } from '../yaml.ts';
 import { envValue } from './env-value.ts';
 import type { LocatedNote, LocatedProblem } from './located-problem.ts';
 import type { MapTree, Origin, VarPath, VarTree } from './tree.ts';
-import { originText } from './tree.ts';
+import { formatOrigin } from './tree.ts';
 import { type Aliases, newAliases } from './yaml-aliases.ts';
 import { syntaxMend } from './yaml-mend.ts';
 
@@ -50,7 +50,7 @@ const tags = { own: [envTag, ageTag], ansible: [envTag, vaultTag, unsafeTag], no
  * and `!age`, whose values are still locked. Every key keeps its place. A key given twice, an unknown tag and an unset
  * environment variable are problems. Of a text that was `encrypted` no problem repeats anything but keys.
  */
-export function readVars(text: string, file: string, env: Environment, options: ReadingOptions = {}): VarsText {
+export function parseVarsYaml(text: string, file: string, env: Environment, options: ReadingOptions = {}): VarsText {
   const top: Origin = { file, line: 1, column: 1 };
   const { tree, problems } = readTree(text, top, env, options);
   if (tree === undefined || tree.kind === 'map') return { tree, problems };
@@ -76,7 +76,7 @@ interface Read {
 function readTree(text: string, top: Origin, env: Environment, options: ReadingOptions): Read {
   const { encrypted = false, dialect = 'own', notes } = options;
   const lines = new LineCounter();
-  const document = yamlDocument(text, {
+  const document = parseYamlDocument(text, {
     merge: true,
     uniqueKeys: false,
     lineCounter: lines,
@@ -149,7 +149,7 @@ function addOwn(own: Map<string, VarTree>, pair: Pair, at: Origin, path: VarPath
     own.set(key, nodeTree(pair.value, at, [...path, key], reading));
     return;
   }
-  const twice = `is given twice, first at ${originText(first.origin)}`;
+  const twice = `is given twice, first at ${formatOrigin(first.origin)}`;
   const told = { origin: at, path: [...path, key], fix: 'keep the one you mean' };
   if (reading.notes === undefined) {
     reading.problems.push({ ...told, message: `${twice}; one of the two would be lost silently` });

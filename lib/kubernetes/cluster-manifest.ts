@@ -10,11 +10,16 @@ import {
   refused,
   sh,
 } from '../index.ts';
-import { both } from './ask-hosts.ts';
-import { apiOf, healthyControlPlane, initCandidate, type Whereabouts } from './control-planes.ts';
-import { documentsIn, inTurns } from './documents.ts';
+import { awaitBoth } from './ask-hosts.ts';
+import {
+  type ControlPlaneAccess,
+  findHealthyControlPlane,
+  findInitCandidate,
+  hostApiServer,
+} from './control-planes.ts';
+import { parseDocumentsAsync, parseDocumentsCached } from './documents.ts';
 import { adminConf } from './paths.ts';
-import { definitionsServed } from './rollout.ts';
+import { waitForCrds } from './rollout.ts';
 
 interface KubernetesObject {
   readonly kind: string;
@@ -39,17 +44,21 @@ export interface ClusterManifest {
  * The cluster has all objects of a manifest, definitions first. Every control plane keeps the text, so that each can act; the
  * first healthy one does. true = it was this host. @throws Refused when none is healthy
  */
-export async function applyFromOne(context: Context, vars: Whereabouts, wish: ClusterManifest): Promise<boolean> {
+export async function applyClusterManifest(
+  context: Context,
+  vars: ControlPlaneAccess,
+  wish: ClusterManifest,
+): Promise<boolean> {
   await context.ensure(withImages(wish));
   // The first control plane is nearly always the one. It asks at once, so that the text is parsed while other answers are on their way.
-  const isFirst = initCandidate(context, vars) === context.host.name;
+  const isFirst = findInitCandidate(context, vars) === context.host.name;
   const text = (): Promise<Buffer> => context.read(contentOf(wish.path));
-  const [early, speaker] = await both(
+  const [early, speaker] = await awaitBoth(
     isFirst ? text() : Promise.resolve(undefined),
-    healthyControlPlane(context, vars),
+    findHealthyControlPlane(context, vars),
   );
   const healthy = speaker?.host.name;
-  const actor = healthy ?? (context.check ? initCandidate(context, vars) : undefined);
+  const actor = healthy ?? (context.check ? findInitCandidate(context, vars) : undefined);
   if (actor === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
       fix: `${wish.name} is installed into a running cluster: look at the plays before this one`,
@@ -62,7 +71,7 @@ export async function applyFromOne(context: Context, vars: Whereabouts, wish: Cl
     await plan(context, wish.name, healthy === undefined ? {} : { dependsOn: `${wish.kept.kind} ${wish.kept.id}` });
     return false;
   }
-  await apply(context, vars, wish.name, wish.objects(await documentsIn(kept)));
+  await apply(context, vars, wish.name, wish.objects(await parseDocumentsCached(kept)));
   return true;
 }
 
@@ -71,15 +80,15 @@ const withImages = ({ kept, text, sha256, objects }: ClusterManifest): AnyResour
   ...kept,
   needs: {
     ...kept.needs,
-    images: async (from) => imagesIn(objects(await inTurns(text ?? (await from.text(sha256))))),
+    images: async (from) => collectImages(objects(await parseDocumentsAsync(text ?? (await from.text(sha256))))),
   },
 });
 
 /** The images of all containers, wherever in an object they are. */
-export function imagesIn(value: unknown): readonly string[] {
+export function collectImages(value: unknown): readonly string[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, below]: [string, unknown]) =>
-    key === 'image' && typeof below === 'string' ? [imageName(below)] : imagesIn(below),
+    key === 'image' && typeof below === 'string' ? [imageName(below)] : collectImages(below),
   );
 }
 
@@ -97,7 +106,7 @@ async function plan(context: Context, name: string, depends: Pick<Change, 'depen
 
 async function apply(
   context: Context,
-  vars: Whereabouts,
+  vars: ControlPlaneAccess,
   name: string,
   objects: readonly KubernetesObject[],
 ): Promise<void> {
@@ -109,7 +118,7 @@ async function apply(
       ? []
       : [
           manifest(`${name}-crds`, { kubeconfig: adminConf, documents: definitions }),
-          definitionsServed(names, apiOf(context.host, vars)),
+          waitForCrds(names, hostApiServer(context.host, vars)),
         ]),
     manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
   );

@@ -1,13 +1,13 @@
-import { type Probe, patiently, sh } from '../index.ts';
-import { podEtcdctl } from './etcd/etcdctl.ts';
+import { type Probe, scaledTimeout, sh } from '../index.ts';
+import { defineStackedEtcdctl } from './etcd/etcdctl.ts';
 import { type EtcdMember, parseMembers } from './etcd/members.ts';
 import type { ApiServer } from './kubectl.ts';
-import { type NodeView, nodesTemplate, parseNode } from './node-view.ts';
+import { type NodeSummary, nodesTemplate, parseNode } from './node-view.ts';
 import { caFile } from './paths.ts';
 
 /** What the cluster says of one host, asked on a healthy control plane. */
-export interface ClusterWitness {
-  readonly node: NodeView | undefined;
+export interface ClusterMembership {
+  readonly node: NodeSummary | undefined;
   /** every member; undefined when etcd was not asked */
   readonly members: readonly EtcdMember[] | undefined;
   /** hex sha256 of the CA certificate */
@@ -16,7 +16,7 @@ export interface ClusterWitness {
   readonly caPem: string;
 }
 
-export interface Question {
+export interface MembershipQuery {
   /** name of the Node that is asked about */
   readonly about: string;
   /** the control plane that is asked */
@@ -25,17 +25,17 @@ export interface Question {
 }
 
 /** Read-only; fails (ProbeFailed) when the API or etcd does not answer, since silence must not pass for "no". */
-export function clusterWitness({ about, via, etcd }: Question): Probe<ClusterWitness> {
+export function membershipProbe({ about, via, etcd }: MembershipQuery): Probe<ClusterMembership> {
   // The same words for every host, so that a run asks once for all of them. Variables and not files: a probe leaves no trace.
   // Right after init (or a restart) the API is ready before the kubelet has shown it etcd's pod.
   const members = sh`n=0
 until members=$(e member list -w json 2>/dev/null); do
-  n=$((n + 1)); [ $n -lt ${patiently(20)} ] || { e member list -w json; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { e member list -w json; exit 1; }
   sleep 2
 done
 health=$(e endpoint health --cluster -w json 2>/dev/null)`;
   return {
-    script: sh`${podEtcdctl(via)}
+    script: sh`${defineStackedEtcdctl(via)}
 nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
 members= health=
 ${etcd ? members : sh`:`}
@@ -48,7 +48,7 @@ cat ${caFile}`,
   };
 }
 
-function parseCluster(text: string, about: string, etcd: boolean): ClusterWitness {
+function parseCluster(text: string, about: string, etcd: boolean): ClusterMembership {
   const parts = new Map<string, string>();
   for (const part of text.split(/^@@ /m).slice(1)) {
     const end = part.indexOf('\n');

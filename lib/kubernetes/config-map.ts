@@ -2,7 +2,7 @@ import { command, type Resource, sh } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** The ConfigMap `name` of kube-system says `text` under `key`; its other keys stay. The end of the last line does not count. */
-export const configMapHas = (name: string, key: string, text: string, api: ApiServer): Resource<unknown> =>
+export const configMapEntry = (name: string, key: string, text: string, api: ApiServer): Resource<unknown> =>
   command(`ConfigMap ${name}`, {
     changes: [{ path: key, from: 'not as wished', to: 'as wished' }],
     unless: sh`${defineKubectl(api)}

@@ -1,9 +1,9 @@
-import { type EtcdMember, nameOf, peerUrlOf } from './etcd/members.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl } from './etcd/members.ts';
 import type { FileState, HostRole } from './host-witness.ts';
-import type { NodeView } from './node-view.ts';
+import type { NodeSummary } from './node-view.ts';
 
 /** The four witnesses of a host that is to be part of the cluster, put side by side. */
-export interface Witnesses {
+export interface JoinState {
   readonly role: HostRole;
   readonly name: string;
   /** the address that the inventory gives it */
@@ -16,7 +16,7 @@ export interface Witnesses {
   /** whether its CA is the cluster's; undefined = it has none */
   readonly sameCluster: boolean | undefined;
   readonly kubelet: 'healthy' | 'unhealthy' | 'stopped';
-  readonly node: NodeView | undefined;
+  readonly node: NodeSummary | undefined;
   /** of etcd; undefined = it is external, and no member belongs to an API server */
   readonly members: readonly EtcdMember[] | undefined;
 }
@@ -34,29 +34,29 @@ export type JoinStep =
   | 'end-cordon'
   | 'mark';
 
-export type Decision =
+export type JoinDecision =
   | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }
   | { readonly refuse: string; readonly fix: string };
 
-const done: Decision = { steps: [], why: 'joined' };
+const done: JoinDecision = { steps: [], why: 'joined' };
 
 /**
  * What is to be done about a host, from the four witnesses: its files, its kubelet, its Node, its etcd member. Pure.
  * Every state that a killed run or a rebuilt machine leaves leads back to "joined"; what might be somebody's healthy
  * cluster or data is refused, never cleared.
  */
-export function decide(w: Witnesses): Decision {
-  const member = memberOf(w);
+export function decideJoin(w: JoinState): JoinDecision {
+  const member = findEtcdMember(w);
   return refusal(w, member) ?? (w.files === 'all' ? settled(w, member) : unsettled(w, member));
 }
 
 /** By peer URL or by name: a member that never started has no name. */
-export function memberOf({ name, address, members }: Pick<Witnesses, 'name' | 'address' | 'members'>) {
-  return members?.find((each) => each.peerUrls.includes(peerUrlOf(address)) || each.name === name);
+export function findEtcdMember({ name, address, members }: Pick<JoinState, 'name' | 'address' | 'members'>) {
+  return members?.find((each) => each.peerUrls.includes(etcdPeerUrl(address)) || each.name === name);
 }
 
-function refusal(w: Witnesses, member: EtcdMember | undefined): Decision | undefined {
-  if (member !== undefined && member.peerUrls.length > 0 && !member.peerUrls.includes(peerUrlOf(w.address))) {
+function refusal(w: JoinState, member: EtcdMember | undefined): JoinDecision | undefined {
+  if (member !== undefined && member.peerUrls.length > 0 && !member.peerUrls.includes(etcdPeerUrl(w.address))) {
     return {
       refuse: `etcd knows ${w.name} at ${member.peerUrls.join(', ')}, the inventory at ${w.address}`,
       fix: 'give the host its old address in the inventory, or remove that etcd member and the host first',
@@ -85,7 +85,7 @@ function refusal(w: Witnesses, member: EtcdMember | undefined): Decision | undef
 }
 
 /** A host that is bare, or on which kubeadm died, or that was reset half-way. */
-function unsettled(w: Witnesses, member: EtcdMember | undefined): Decision {
+function unsettled(w: JoinState, member: EtcdMember | undefined): JoinDecision {
   const bare = w.files === 'none' && !w.etcdData && !w.abandoned;
   const steps: JoinStep[] = [];
   // A kubelet that still reports from a bare host is either the echo of the old one, or another machine of that name.
@@ -97,15 +97,15 @@ function unsettled(w: Witnesses, member: EtcdMember | undefined): Decision {
   return { steps, why: reason(w, member, bare) };
 }
 
-function reason(w: Witnesses, member: EtcdMember | undefined, bare: boolean): string {
+function reason(w: JoinState, member: EtcdMember | undefined, bare: boolean): string {
   if (!bare) return 'a join or reset broke off here';
   if (w.node !== undefined) return 'the machine was built anew under its old name';
-  if (member !== undefined) return `etcd still lists ${nameOf(member)}, but the host is bare`;
+  if (member !== undefined) return `etcd still lists ${describeMember(member)}, but the host is bare`;
   return 'the host is bare';
 }
 
 /** Every file is there. */
-function settled(w: Witnesses, member: EtcdMember | undefined): Decision {
+function settled(w: JoinState, member: EtcdMember | undefined): JoinDecision {
   if (w.abandoned) return unsettled(w, member);
   const controlPlane = w.role === 'control-plane';
   if (controlPlane && w.members !== undefined && member === undefined) {

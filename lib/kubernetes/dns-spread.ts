@@ -1,9 +1,9 @@
 import { type Change, planned, type Resource, sh } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { readRows, rowsOf, sharing } from './listing.ts';
+import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 
 /** Where the cluster's DNS runs, and where it could. */
-export interface DnsPlaces {
+export interface DnsPlacement {
   /** Nodes that are Ready and take pods */
   readonly nodes: readonly string[];
   /** pods of CoreDNS that are there to stay, each with its Node */
@@ -17,14 +17,14 @@ const id = 'on more than one Node';
 const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'on several' }];
 
 /** For `--check` before there is a cluster. */
-export const dnsSpreadLater = (): Resource<undefined> => planned(kind, id, changes);
+export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, changes);
 
 const annotation = 'konverge/dns-spread';
 const ready = '{.status.conditions[?(@.type=="Ready")].status}';
 const template = [
-  rowsOf('Node', `{.metadata.name}|${ready}|{.spec.unschedulable}`),
+  jsonpathRows('Node', `{.metadata.name}|${ready}|{.spec.unschedulable}`),
   `{range .items[?(@.metadata.name=="coredns")]}{.metadata.annotations.${annotation}}{end}{"\\n"}`,
-  rowsOf('Pod', '{.metadata.labels.k8s-app}|{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}'),
+  jsonpathRows('Pod', '{.metadata.labels.k8s-app}|{.metadata.name}|{.spec.nodeName}|{.metadata.deletionTimestamp}'),
 ].join('{"@@\\n"}');
 
 /**
@@ -32,13 +32,13 @@ const template = [
  * deleted, and the scheduler puts the next one elsewhere (kubeadm gives them an anti-affinity); the others go on answering. Where
  * it comes back to the same Node, that is the cluster's wish: it is tried once for the Nodes that there are. `verify` tells.
  */
-export function dnsSpread(api: ApiServer): Resource<DnsPlaces> {
+export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows: template };
   return {
     kind,
     id,
     probe: {
-      script: sharing(
+      script: withSharedListing(
         listing,
         sh`${readRows(listing)}
 printf '%s\n' "$rows"`,
@@ -59,12 +59,12 @@ k -n kube-system annotate --overwrite deployment coredns ${`${annotation}=${name
   };
 }
 
-const namesOf = ({ nodes }: DnsPlaces): string => nodes.toSorted().join(',');
+const namesOf = ({ nodes }: DnsPlacement): string => nodes.toSorted().join(',');
 
-const isTogether = ({ nodes, pods }: DnsPlaces): boolean =>
+const isTogether = ({ nodes, pods }: DnsPlacement): boolean =>
   nodes.length > 1 && pods.length > 1 && new Set(pods.map(({ node }) => node)).size === 1 && pods[0]?.node !== '';
 
-function placesIn(text: string): DnsPlaces {
+function placesIn(text: string): DnsPlacement {
   const [nodes = [], [tried = ''] = [], pods = []] = text
     .split(/^@@$/m)
     .map((part) => part.split('\n').filter((line) => line !== ''));

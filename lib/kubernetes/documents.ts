@@ -2,10 +2,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { manifestDocuments } from '../index.ts';
 
 /** The documents of a manifest, as kubectl reads them; empty ones are left out. @throws BadInput when it is no YAML */
-export const documentsOf = (text: string): readonly unknown[] => [...manifestDocuments(text)];
+export const parseDocuments = (text: string): readonly unknown[] => [...manifestDocuments(text)];
 
 /** The same, and other hosts need not wait for more than one of them. */
-export async function inTurns(text: string): Promise<readonly unknown[]> {
+export async function parseDocumentsAsync(text: string): Promise<readonly unknown[]> {
   const read: unknown[] = [];
   for (const document of manifestDocuments(text)) {
     read.push(document);
@@ -17,8 +17,8 @@ export async function inTurns(text: string): Promise<readonly unknown[]> {
 const known = new WeakMap<Buffer, Promise<readonly unknown[]>>();
 
 /** A role that is foreseen is given the same answer again when it runs: it is read once. */
-export function documentsIn(answer: Buffer): Promise<readonly unknown[]> {
-  const documents = known.get(answer) ?? inTurns(answer.toString('utf8'));
+export function parseDocumentsCached(answer: Buffer): Promise<readonly unknown[]> {
+  const documents = known.get(answer) ?? parseDocumentsAsync(answer.toString('utf8'));
   known.set(answer, documents);
   return documents;
 }

@@ -1,6 +1,6 @@
-import { gate, type Probe, patiently, type Resource, type Script, sh } from '../index.ts';
-import { type ClusterSettings, endpointOf } from './kubeadm/settings.ts';
-import { definePeek } from './kubectl.ts';
+import { type Probe, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
+import { type ClusterSettings, formatEndpoint } from './kubeadm/settings.ts';
+import { defineCurlAsKubelet } from './kubectl.ts';
 import { adminConf } from './paths.ts';
 
 /** `silent`: no connection; `open`: the load balancer takes connections, nothing is behind it; `api`: an API answers. */
@@ -9,9 +9,9 @@ export type EndpointState = 'silent' | 'open' | 'api';
 // kubectl is the one program that is certainly there and can tell these apart; --token keeps it from asking for a name.
 // What it says of a connection that was never made is told from what it says of one that was made and then closed.
 function knock(endpoint: string): Script {
-  return sh`${definePeek}
-peek https://${endpoint}/readyz >/dev/null && said=ok || said=$(timeout ${patiently(25)} kubectl --kubeconfig /dev/null --server https://${endpoint} --insecure-skip-tls-verify \
-  --token none --request-timeout=${patiently(10)}s get --raw /readyz 2>&1 </dev/null) && said=ok
+  return sh`${defineCurlAsKubelet}
+peek https://${endpoint}/readyz >/dev/null && said=ok || said=$(timeout ${scaledTimeout(25)} kubectl --kubeconfig /dev/null --server https://${endpoint} --insecure-skip-tls-verify \
+  --token none --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && said=ok
 case $said in
   ok | *nauthorized* | *'logged in'* | *orbidden* | *'Error from server'*) state=api ;;
   *'was refused'* | *'dial tcp'* | *'no route'* | *'no such host'* | *xceeded* | *imeout* | '') state=silent ;;
@@ -19,9 +19,9 @@ case $said in
 esac`;
 }
 
-export function endpointState(settings: ClusterSettings): Probe<EndpointState> {
+export function endpointStateProbe(settings: ClusterSettings): Probe<EndpointState> {
   return {
-    script: sh`${knock(endpointOf(settings))}
+    script: sh`${knock(formatEndpoint(settings))}
 echo "$state"`,
     parse(out) {
       const state = out.toString('utf8').trim();
@@ -31,9 +31,9 @@ echo "$state"`,
 }
 
 /** Waits until the load balancer in front of the API takes connections from this host. */
-export function endpointOpen(settings: ClusterSettings): Resource<unknown> {
-  const endpoint = endpointOf(settings);
-  return gate(`${endpoint} takes connections`, {
+export function waitForEndpointOpen(settings: ClusterSettings): Resource<unknown> {
+  const endpoint = formatEndpoint(settings);
+  return waitFor(`${endpoint} takes connections`, {
     until: sh`${knock(endpoint)}
 [ "$state" != silent ] || { echo "$said"; exit 1; }`,
     seconds: 60,
@@ -42,9 +42,9 @@ export function endpointOpen(settings: ClusterSettings): Resource<unknown> {
 }
 
 /** Waits until the API answers through the load balancer, as this host’s own admin.conf names it. */
-export function endpointReady(settings: ClusterSettings): Resource<unknown> {
-  return gate(`the API is ready at ${endpointOf(settings)}`, {
-    until: sh`timeout ${patiently(15)} kubectl --kubeconfig ${adminConf} --request-timeout=${patiently(10)}s get --raw /readyz >/dev/null`,
+export function waitForEndpointReady(settings: ClusterSettings): Resource<unknown> {
+  return waitFor(`the API is ready at ${formatEndpoint(settings)}`, {
+    until: sh`timeout ${scaledTimeout(15)} kubectl --kubeconfig ${adminConf} --request-timeout=${scaledTimeout(10)}s get --raw /readyz >/dev/null`,
     seconds: 120,
     fix: 'the API server answers by itself, but not through the load balancer: look at the health of haproxy’s backends',
   });

@@ -1,15 +1,15 @@
 import { command, type Resource, sh } from '../index.ts';
-import type { Question } from './cluster-witness.ts';
+import type { MembershipQuery } from './cluster-witness.ts';
 import { defineKubectl } from './kubectl.ts';
 
-type Via = Question['via'];
+type Via = MembershipQuery['via'];
 
 /**
  * The API has forgotten the host: its Node and every pod that ran there. Left alone they would be collected only after the
  * host is back, which would take them for its own; and kubeadm takes etcd's endpoints from the pods of static manifests.
  * The caller knows that none of them runs any more.
  */
-export function nodeForgotten(name: string, via: Via): Resource<unknown> {
+export function deleteNode(name: string, via: Via): Resource<unknown> {
   const pods = sh`--all-namespaces --field-selector spec.nodeName=${name}`;
   return command(`Node ${name} and its pods deleted`, {
     unless: sh`${defineKubectl(via)}

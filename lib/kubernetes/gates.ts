@@ -1,16 +1,16 @@
-import { gate, type HostView, patiently, type Resource, type Script, sh } from '../index.ts';
-import type { Question } from './cluster-witness.ts';
-import { peerUrlOf } from './etcd/members.ts';
-import { type ApiServer, defineKubectl, readyz } from './kubectl.ts';
+import { type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
+import type { MembershipQuery } from './cluster-witness.ts';
+import { etcdPeerUrl } from './etcd/members.ts';
+import { type ApiServer, checkApiReady, defineKubectl } from './kubectl.ts';
 import { nodeTemplate } from './node-view.ts';
 import { kubeletConf } from './paths.ts';
 
-type Via = Question['via'];
+type Via = MembershipQuery['via'];
 
 /** Waits until the API server of this control plane itself, not the load balancer, says that it is ready. */
-export function apiReady(name: string, server: ApiServer): Resource<unknown> {
-  return gate(`the API server of ${name} is ready`, {
-    until: readyz(server),
+export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
+  return waitFor(`the API server of ${name} is ready`, {
+    until: checkApiReady(server),
     seconds: 180,
     fix: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
@@ -20,11 +20,11 @@ export function apiReady(name: string, server: ApiServer): Resource<unknown> {
  * Waits until the member of `host` votes, every member is healthy (or full), and all agree on one leader. `etcdctl` defines the shell
  * function `e` where it is asked; `log` is the command that shows what the member says.
  */
-export function etcdSettled(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
-  return gate(`etcd is whole with ${host.name}`, {
+export function waitForEtcdMember(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
+  return waitFor(`etcd is whole with ${host.name}`, {
     until: sh`${etcdctl}
 list=$(e member list) || { echo "etcd does not list its members"; exit 1; }
-case $list in *${peerUrlOf(host.address)}*) ;; *) echo "no member at ${peerUrlOf(host.address)}"; exit 1 ;; esac
+case $list in *${etcdPeerUrl(host.address)}*) ;; *) echo "no member at ${etcdPeerUrl(host.address)}"; exit 1 ;; esac
 waiting=$(printf '%s\n' "$list" | grep -v ', started, .*, false$') && { echo "not a voting member yet: $waiting"; exit 1; }
 if ! said=$(e endpoint health --cluster 2>&1); then
   # A full etcd takes no writes, and is whole for all that.
@@ -39,9 +39,9 @@ leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort
 }
 
 /** Waits until the host’s Node is registered with the address of the inventory. Ready comes with the network. */
-export function nodeRegistered(host: HostView): Resource<unknown> {
-  return gate(`Node ${host.name} is registered as ${host.address}`, {
-    until: sh`node=$(timeout ${patiently(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${patiently(10)}s get node ${host.name} \
+export function waitForNodeRegistered(host: HostView): Resource<unknown> {
+  return waitFor(`Node ${host.name} is registered as ${host.address}`, {
+    until: sh`node=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${host.name} \
   -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
     seconds: 120,
@@ -50,8 +50,8 @@ case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, r
 }
 
 /** Waits until the API has noticed that the kubelet of a machine that was built anew is gone. Asked on `via`. */
-export function nodeNotReady(name: string, via: Via): Resource<unknown> {
-  return gate(`the old Node ${name} is no longer Ready`, {
+export function waitForNodeNotReady(name: string, via: Via): Resource<unknown> {
+  return waitFor(`the old Node ${name} is no longer Ready`, {
     until: sh`${defineKubectl(via)}
 node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*) echo "it still reports as Ready: $node"; exit 1 ;; esac`,

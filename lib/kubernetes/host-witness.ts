@@ -1,21 +1,21 @@
-import { type Probe, patiently, type Script, sh } from '../index.ts';
+import { type Probe, type Script, scaledTimeout, sh } from '../index.ts';
 import type { Topology } from './kubeadm/settings.ts';
-import { type ApiServer, defineKubectl, definePeek } from './kubectl.ts';
-import { type NodeView, nodeTemplate, parseNode } from './node-view.ts';
+import { type ApiServer, defineCurlAsKubelet, defineKubectl } from './kubectl.ts';
+import { type NodeSummary, nodeTemplate, parseNode } from './node-view.ts';
 import {
   adminConf,
   bootstrapConf,
   caFile,
   controlPlaneManifests,
   etcdManifest,
-  initMark,
+  initMarker,
   kubeletConf,
   kubeletConfig,
-  resetMark,
+  resetMarker,
 } from './paths.ts';
 
 /** What one host says of itself: the files kubeadm leaves, the kubelet, its own API server. */
-export interface HostWitness {
+export interface KubeadmState {
   /** those of kubeadm's files that are there, in full */
   readonly files: ReadonlySet<string>;
   /** KiB in etcd's data directory, when it holds a member */
@@ -30,7 +30,7 @@ export interface HostWitness {
   /** kubeadm has stored its configuration in the cluster: init got that far */
   readonly configured: boolean;
   /** its own Node, asked with the kubelet's own credentials; undefined = none, or it could not ask */
-  readonly node: NodeView | undefined;
+  readonly node: NodeSummary | undefined;
   readonly initUnfinished: boolean;
   readonly resetUnfinished: boolean;
 }
@@ -51,7 +51,7 @@ const known = [
  * One script that only reads; every answer is a line of its own. Without kubectl only the files and the kubelet speak. `dataDir` undefined:
  * kubeadm runs no etcd here.
  */
-export function hostWitness(name: string, server: ApiServer, dataDir: string | undefined): Probe<HostWitness> {
+export function kubeadmStateProbe(name: string, server: ApiServer, dataDir: string | undefined): Probe<KubeadmState> {
   return { script: lookAround(name, server, dataDir), parse: (out) => parseWitness(out.toString('utf8')) };
 }
 
@@ -63,12 +63,12 @@ ${dataDir === undefined ? sh`:` : sh`[ ! -d ${dataDir}/member ] || echo "data $(
 server=
 [ ! -f ${kubeletConf} ] || server=$(sed -n 's/^ *server: *//p' ${kubeletConf})
 [ -z "$server" ] || echo "server $server"
-[ ! -e ${initMark} ] || echo unfinished init
-[ ! -e ${resetMark} ] || echo unfinished reset
-${definePeek}
+[ ! -e ${initMarker} ] || echo unfinished init
+[ ! -e ${resetMarker} ] || echo unfinished reset
+${defineCurlAsKubelet}
 if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
   if peek http://127.0.0.1:10248/healthz >/dev/null ||
-    timeout ${patiently(10)} kubectl --kubeconfig /dev/null --server http://127.0.0.1:10248 --request-timeout=${patiently(5)}s get --raw /healthz \
+    timeout ${scaledTimeout(10)} kubectl --kubeconfig /dev/null --server http://127.0.0.1:10248 --request-timeout=${scaledTimeout(5)}s get --raw /healthz \
       >/dev/null 2>&1
   then echo kubelet healthy
   else echo kubelet unhealthy
@@ -76,8 +76,8 @@ if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
 fi
 command -v kubectl >/dev/null 2>&1 || exit 0
 if [ -f ${kubeletConf} ]; then
-  node=$(peek "$server"${`/api/v1/nodes/${name}?pretty=false`}) || node=$(timeout ${patiently(15)} kubectl --kubeconfig ${kubeletConf} \
-    --request-timeout=${patiently(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
+  node=$(peek "$server"${`/api/v1/nodes/${name}?pretty=false`}) || node=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} \
+    --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
   printf 'node %s\n' "$node"
 fi
 ${ownApi(server)}
@@ -85,8 +85,10 @@ exit 0`;
 }
 
 /** The same of its API server alone, which many want to know of many. */
-export const apiWitness = (server: ApiServer): Probe<Pick<HostWitness, 'api' | 'configured' | 'initUnfinished'>> => ({
-  script: sh`[ ! -e ${initMark} ] || echo unfinished init
+export const apiStateProbe = (
+  server: ApiServer,
+): Probe<Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>> => ({
+  script: sh`[ ! -e ${initMarker} ] || echo unfinished init
 command -v kubectl >/dev/null 2>&1 || exit 0
 ${ownApi(server)}
 exit 0`,
@@ -108,7 +110,7 @@ const ownApi = ({ address, port }: ApiServer): Script => sh`if [ -f ${adminConf}
   fi
 fi`;
 
-function parseWitness(text: string): HostWitness {
+function parseWitness(text: string): KubeadmState {
   const said = text.split('\n').map((line) => {
     const [word = '', ...rest] = line.split(' ');
     return { word, rest: rest.join(' ').trim() };
@@ -143,7 +145,11 @@ const controlPlaneFiles = (topology: Topology): readonly string[] => {
 const ownAuthority = /^\/etc\/kubernetes\/pki\/(etcd\/)?(ca|front-proxy-ca|sa)\.(crt|key|pub)$/;
 
 /** `none`; `some`: it never had a kubelet.conf; `kubelet`: it has one, but something is missing; `all`: complete. */
-export function fileState(files: ReadonlySet<string>, role: HostRole, topology: Topology = 'stacked'): FileState {
+export function classifyKubeadmFiles(
+  files: ReadonlySet<string>,
+  role: HostRole,
+  topology: Topology = 'stacked',
+): FileState {
   const wanted = role === 'worker' ? workerFiles : controlPlaneFiles(topology);
   if (wanted.every((path) => files.has(path))) return 'all';
   if (files.has(kubeletConf)) return 'kubelet';
@@ -151,6 +157,6 @@ export function fileState(files: ReadonlySet<string>, role: HostRole, topology: 
 }
 
 /** Nothing but a CA, which the operator may have put there for the first init to use. */
-export function onlyAuthority(files: ReadonlySet<string>): boolean {
+export function hasOnlyCaFiles(files: ReadonlySet<string>): boolean {
   return [...files].every((path) => ownAuthority.test(path));
 }

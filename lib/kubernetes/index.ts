@@ -1,94 +1,276 @@
 /** What kubeadm-init, kubeadm-join and the roles after them share. No role of its own. */
-export { type Answer, askHosts, both, ifReachable, othersOf, reachOf } from './ask-hosts.ts';
+export {
+  awaitBoth,
+  awaitBoth as both,
+  type HostQueryResult,
+  type HostQueryResult as Answer,
+  ifReachable,
+  listOtherHosts,
+  listOtherHosts as othersOf,
+  queryHosts,
+  queryHosts as askHosts,
+  tryConnect,
+  tryConnect as reachOf,
+} from './ask-hosts.ts';
 export { caCertHash } from './ca-hash.ts';
-export { applyFromOne, type ClusterManifest } from './cluster-manifest.ts';
-export { type ClusterWitness, clusterWitness } from './cluster-witness.ts';
-export { configMapHas } from './config-map.ts';
 export {
-  apiOf,
-  controlPlanesOf,
-  healthyControlPlane,
+  applyClusterManifest,
+  applyClusterManifest as applyFromOne,
+  type ClusterManifest,
+} from './cluster-manifest.ts';
+export {
+  type ClusterMembership,
+  type ClusterMembership as ClusterWitness,
+  membershipProbe,
+  membershipProbe as clusterWitness,
+} from './cluster-witness.ts';
+export { configMapEntry, configMapEntry as configMapHas } from './config-map.ts';
+export {
+  type ControlPlaneAccess,
+  type ControlPlaneAccess as Whereabouts,
+  checkHostInGroup,
+  checkHostInGroup as onlyIn,
+  controlPlaneTarget,
+  controlPlaneTarget as viaOf,
+  findHealthyControlPlane,
+  findHealthyControlPlane as healthyControlPlane,
+  findInitCandidate,
+  findInitCandidate as initCandidate,
+  getHostRole,
+  getHostRole as roleOf,
   healthyControlPlanes,
-  initCandidate,
-  isHealthy,
-  onlyIn,
-  roleOf,
-  viaOf,
-  type Whereabouts,
-  witnessOf,
+  hostApiServer,
+  hostApiServer as apiOf,
+  isHealthyControlPlane,
+  isHealthyControlPlane as isHealthy,
+  listControlPlanes,
+  listControlPlanes as controlPlanesOf,
+  readKubeadmState,
+  readKubeadmState as witnessOf,
 } from './control-planes.ts';
-export { type Decision, decide, type JoinStep, memberOf, type Witnesses } from './decide.ts';
-export { dnsSpread, dnsSpreadLater } from './dns-spread.ts';
-export { documentsOf } from './documents.ts';
-export { type DrainOptions, drainable, drained, drainOutlook } from './drain/drained.ts';
-export { type Cordon, cordonReturned } from './drain/lease.ts';
-export { type EndpointState, endpointOpen, endpointReady, endpointState } from './endpoint.ts';
-export { etcdAccess } from './etcd/access.ts';
-export { clientEtcdctl, etcdctlPath, podEtcdctl } from './etcd/etcdctl.ts';
-export { ledByAnother } from './etcd/hand-over.ts';
-export { memberPromoted, memberRemoved } from './etcd/member-changes.ts';
 export {
+  decideJoin,
+  decideJoin as decide,
+  findEtcdMember,
+  findEtcdMember as memberOf,
+  type JoinDecision,
+  type JoinDecision as Decision,
+  type JoinState,
+  type JoinState as Witnesses,
+  type JoinStep,
+} from './decide.ts';
+export { dnsSpread, plannedDnsSpread, plannedDnsSpread as dnsSpreadLater } from './dns-spread.ts';
+export { parseDocuments, parseDocuments as documentsOf } from './documents.ts';
+export {
+  type DrainOptions,
+  drainedNode,
+  drainedNode as drained,
+  drainPrecondition,
+  drainPrecondition as drainable,
+  drainPreviewProbe,
+  drainPreviewProbe as drainOutlook,
+} from './drain/drained.ts';
+export { type Cordon, uncordonedNode, uncordonedNode as cordonReturned } from './drain/lease.ts';
+export {
+  type EndpointState,
+  endpointStateProbe,
+  endpointStateProbe as endpointState,
+  waitForEndpointOpen,
+  waitForEndpointOpen as endpointOpen,
+  waitForEndpointReady,
+  waitForEndpointReady as endpointReady,
+} from './endpoint.ts';
+export { etcdClientOptions, etcdClientOptions as etcdAccess } from './etcd/access.ts';
+export {
+  defineExternalEtcdctl,
+  defineExternalEtcdctl as clientEtcdctl,
+  defineStackedEtcdctl,
+  defineStackedEtcdctl as podEtcdctl,
+  etcdctlPath,
+} from './etcd/etcdctl.ts';
+export { transferLeadership, transferLeadership as ledByAnother } from './etcd/hand-over.ts';
+export {
+  promoteEtcdMember,
+  promoteEtcdMember as memberPromoted,
+  removeEtcdMember,
+  removeEtcdMember as memberRemoved,
+} from './etcd/member-changes.ts';
+export {
+  checkMemberRemoval,
+  checkMemberRemoval as removal,
+  describeMember,
+  describeMember as nameOf,
   type EtcdMember,
-  nameOf,
-  parseBigJson,
+  etcdPeerUrl,
+  etcdPeerUrl as peerUrlOf,
+  parseEtcdJson,
+  parseEtcdJson as parseBigJson,
   parseMembers,
-  peerUrlOf,
-  quorumOf,
-  type RemovalSum,
-  removal,
+  quorumSize,
+  quorumSize as quorumOf,
+  type RemovalCheck,
+  type RemovalCheck as RemovalSum,
 } from './etcd/members.ts';
-export { etcdPrograms, withEtcdPrograms } from './etcd/programs.ts';
+export {
+  defineEtcdTools,
+  defineEtcdTools as etcdPrograms,
+  installEtcdTools,
+  installEtcdTools as withEtcdPrograms,
+} from './etcd/programs.ts';
 export type { MemberStatus } from './etcd/status.ts';
-export { type EtcdView, etcdFindings, etcdView, lagOf, leaderOf } from './etcd/view.ts';
-export { nodeForgotten } from './forget.ts';
-export { apiReady, etcdSettled, nodeNotReady, nodeRegistered } from './gates.ts';
-export { fileState, type HostRole, type HostWitness, hostWitness, onlyAuthority } from './host-witness.ts';
-export { initConfig, joinConfig } from './kubeadm/config.ts';
+export {
+  type EtcdState,
+  type EtcdState as EtcdView,
+  etcdStateProbe,
+  etcdStateProbe as etcdView,
+  findEtcdProblems,
+  findEtcdProblems as etcdFindings,
+  findLeader,
+  findLeader as leaderOf,
+  raftLag,
+  raftLag as lagOf,
+} from './etcd/view.ts';
+export { deleteNode, deleteNode as nodeForgotten } from './forget.ts';
+export {
+  waitForApiServer,
+  waitForApiServer as apiReady,
+  waitForEtcdMember,
+  waitForEtcdMember as etcdSettled,
+  waitForNodeNotReady,
+  waitForNodeNotReady as nodeNotReady,
+  waitForNodeRegistered,
+  waitForNodeRegistered as nodeRegistered,
+} from './gates.ts';
+export {
+  classifyKubeadmFiles,
+  classifyKubeadmFiles as fileState,
+  type HostRole,
+  hasOnlyCaFiles,
+  hasOnlyCaFiles as onlyAuthority,
+  type KubeadmState,
+  type KubeadmState as HostWitness,
+  kubeadmStateProbe,
+  kubeadmStateProbe as hostWitness,
+} from './host-witness.ts';
+export {
+  buildInitConfig,
+  buildInitConfig as initConfig,
+  buildJoinConfig,
+  buildJoinConfig as joinConfig,
+} from './kubeadm/config.ts';
 export type { Machine } from './kubeadm/config-input.ts';
-export { resetHost, resettable } from './kubeadm/reset.ts';
+export { resetHost, resetPrecondition, resetPrecondition as resettable } from './kubeadm/reset.ts';
 export {
   type ClusterSettings,
   clusterShape,
   type ExternalEtcd,
-  endpointOf,
+  etcdTopology,
+  etcdTopology as topologyOf,
   externalEtcdSchema,
+  formatEndpoint,
+  formatEndpoint as endpointOf,
   kubeadmSettings,
-  memberDataOf,
+  stackedEtcdDataDir,
+  stackedEtcdDataDir as memberDataOf,
   type Taint,
   type Topology,
-  topologyOf,
 } from './kubeadm/settings.ts';
-export { validated } from './kubeadm/validated.ts';
-export { type ApiServer, defineKubectl, definePeek, kubeletWell } from './kubectl.ts';
-export { readRows, rowsOf, sharing } from './listing.ts';
-export { type NodeView, nodeRows, nodesTemplate, nodeTemplate, parseNode } from './node-view.ts';
+export { validateKubeadmConfig, validateKubeadmConfig as validated } from './kubeadm/validated.ts';
+export {
+  type ApiServer,
+  checkKubeletHealth,
+  checkKubeletHealth as kubeletWell,
+  defineCurlAsKubelet,
+  defineCurlAsKubelet as definePeek,
+  defineKubectl,
+} from './kubectl.ts';
+export {
+  jsonpathRows,
+  jsonpathRows as rowsOf,
+  readRows,
+  withSharedListing,
+  withSharedListing as sharing,
+} from './listing.ts';
+export {
+  type NodeSummary,
+  type NodeSummary as NodeView,
+  nodeRows,
+  nodesTemplate,
+  nodeTemplate,
+  parseNode,
+} from './node-view.ts';
 export {
   adminConf,
   bootstrapConf,
   caFile,
   controlPlaneManifests,
   criSocket,
-  etcdData,
+  defaultEtcdDataDir,
+  defaultEtcdDataDir as etcdData,
   etcdManifest,
-  initMark,
+  initMarker,
+  initMarker as initMark,
   kubeletClientFile,
   kubeletConf,
   kubeletConfig,
-  ownFolder,
-  upgradeMark,
+  markerDir,
+  markerDir as ownFolder,
+  upgradeMarker,
+  upgradeMarker as upgradeMark,
 } from './paths.ts';
-export { type Duties, isPort, type Port, port, portSchema, portsOf } from './ports.ts';
-export { kubeletReports } from './reports.ts';
-export { definitionsServed, nodesReady, rolledOut } from './rollout.ts';
-export { controlPlaneParts, lastWords, manifestOf, processOf, replaced, type StaticPod } from './static-pod.ts';
-export { addonsLag, type UpgradeStep, upgradeStep } from './upgrade/decide-upgrade.ts';
 export {
-  type Component,
-  imageVersion,
-  type RunningCluster,
-  recordedVersion,
-  runningCluster,
+  definePort,
+  definePort as port,
+  includesTcpPort,
+  includesTcpPort as isPort,
+  type NodeRoles,
+  type NodeRoles as Duties,
+  type Port,
+  portSchema,
+  requiredPorts,
+  requiredPorts as portsOf,
+} from './ports.ts';
+export { kubeletHeartbeatProbe, kubeletHeartbeatProbe as kubeletReports } from './reports.ts';
+export {
+  waitForCrds,
+  waitForCrds as definitionsServed,
+  waitForNodesReady,
+  waitForNodesReady as nodesReady,
+  waitForRollout,
+  waitForRollout as rolledOut,
+} from './rollout.ts';
+export {
+  controlPlaneComponents,
+  controlPlaneComponents as controlPlaneParts,
+  printCrashLogs,
+  printCrashLogs as lastWords,
+  printStaticPodPid,
+  printStaticPodPid as processOf,
+  replaceStaticPod,
+  replaceStaticPod as replaced,
+  type StaticPod,
+  staticPodManifestPath,
+  staticPodManifestPath as manifestOf,
+} from './static-pod.ts';
+export {
+  decideUpgradeStep,
+  decideUpgradeStep as upgradeStep,
+  needsAddonUpgrade,
+  needsAddonUpgrade as addonsLag,
+  type UpgradeStep,
+} from './upgrade/decide-upgrade.ts';
+export {
+  type ClusterVersions,
+  type ClusterVersions as RunningCluster,
+  type ControlPlanePod,
+  type ControlPlanePod as Component,
+  clusterVersionsProbe,
+  clusterVersionsProbe as runningCluster,
+  configuredVersion,
+  configuredVersion as recordedVersion,
+  parseImageVersion,
+  parseImageVersion as imageVersion,
 } from './upgrade/running.ts';
 export { compareReleases, type Hindrance, skewHindrances } from './upgrade/skew.ts';
 export { atLeast, minorOf } from './version.ts';
-export { withFields } from './with-fields.ts';
+export { mergeConfigFields, mergeConfigFields as withFields } from './with-fields.ts';

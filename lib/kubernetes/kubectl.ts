@@ -1,4 +1,4 @@
-import { patiently, type Script, sh } from '../index.ts';
+import { type Script, scaledTimeout, sh } from '../index.ts';
 import { adminConf, caFile, kubeletClientFile } from './paths.ts';
 
 /** The API server of one control plane itself, not the load balancer: what is asked is what that host answers. */
@@ -12,9 +12,9 @@ export interface ApiServer {
  * lets read /readyz and /version. curl starts in a tenth of kubectl's time. It fails where there is no curl, no such certificate
  * or no good answer: then kubectl is asked, and says why.
  */
-export const definePeek = sh`peek() {
+export const defineCurlAsKubelet = sh`peek() {
   [ -r ${kubeletClientFile} ] && command -v curl >/dev/null || return
-  curl -fsS --noproxy '*' --connect-timeout ${patiently(3)} --max-time ${patiently(10)} --cacert ${caFile} --cert ${kubeletClientFile} --fail-early "$@" 2>/dev/null
+  curl -fsS --noproxy '*' --connect-timeout ${scaledTimeout(3)} --max-time ${scaledTimeout(10)} --cacert ${caFile} --cert ${kubeletClientFile} --fail-early "$@" 2>/dev/null
 }`;
 
 /**
@@ -23,18 +23,18 @@ export const definePeek = sh`peek() {
  */
 export function defineKubectl({ address, port }: ApiServer, seconds = 30): Script {
   const server = `https://${address}:${port}`;
-  return sh`${definePeek}
+  return sh`${defineCurlAsKubelet}
 k() {
   [ "$1 $2" != 'get --raw' ] || ! peek ${server}"$3" || return 0
-  timeout ${patiently(seconds)} kubectl --kubeconfig ${adminConf} --server ${server} --request-timeout=${patiently(20)}s "$@"
+  timeout ${scaledTimeout(seconds)} kubectl --kubeconfig ${adminConf} --server ${server} --request-timeout=${scaledTimeout(20)}s "$@"
 }`;
 }
 
 /** Exits 0 when the host's kubelet says that it is well. */
-export const kubeletWell: Script = sh`[ "$(curl -s --noproxy '*' --max-time ${patiently(3)} http://127.0.0.1:10248/healthz)" = ok ]`;
+export const checkKubeletHealth: Script = sh`[ "$(curl -s --noproxy '*' --max-time ${scaledTimeout(3)} http://127.0.0.1:10248/healthz)" = ok ]`;
 
 /** Exits 0 when this API server, asked directly, says that it is ready; says what it answered when not. */
-export function readyz(server: ApiServer): Script {
+export function checkApiReady(server: ApiServer): Script {
   return sh`${defineKubectl(server)}
 k get --raw /readyz >/dev/null`;
 }

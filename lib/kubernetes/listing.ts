@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { answersApart, type Joint, kindOf, lines, type Resource, type Script, sh } from '../index.ts';
+import { batchable, lines, type ProbeBatch, type Resource, type Script, sh, splitOutput } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** What a question wants to know of all objects of some kinds. */
@@ -13,7 +13,7 @@ export interface Listing {
 }
 
 /** A line for each object of this kind. */
-export const rowsOf = (kind: string, fields: string): string =>
+export const jsonpathRows = (kind: string, fields: string): string =>
   `{range .items[?(@.kind=="${kind}")]}${fields}{"\\n"}{end}`;
 
 /** Afterwards `$rows` holds them, or the script has ended with 1. */
@@ -38,12 +38,12 @@ const byPlace = new Map<string, (asked: Asked) => Script>();
  * A question that begins with `readRows(listing)`. For all such of one trip one kubectl is started, which is most of what they cost in a
  * small cluster, and each kind is listed once, which is most of it in a large one.
  */
-export function sharing(listing: Listing, question: Script): Script {
+export function withSharedListing(listing: Listing, question: Script): Script {
   const { api, namespace } = listing;
   const place = `${api.address} ${api.port} ${namespace}`;
   const ask =
     byPlace.get(place) ??
-    kindOf<Asked>(
+    batchable<Asked>(
       (asked) => asked.question,
       (all) => together(listing, all),
     );
@@ -52,12 +52,12 @@ export function sharing(listing: Listing, question: Script): Script {
 }
 
 /** The same for the probe of a resource, as a gate. */
-export const sharingProbe = <State>(listing: Listing, resource: Resource<State>): Resource<State> => ({
+export const withSharedListingProbe = <State>(listing: Listing, resource: Resource<State>): Resource<State> => ({
   ...resource,
-  probe: { ...resource.probe, script: sharing(listing, resource.probe.script) },
+  probe: { ...resource.probe, script: withSharedListing(listing, resource.probe.script) },
 });
 
-function together({ api, namespace }: Listing, all: readonly Asked[]): Joint {
+function together({ api, namespace }: Listing, all: readonly Asked[]): ProbeBatch {
   const mark = randomBytes(16).toString('hex');
   const kinds = [...new Set(all.flatMap(({ listing }) => listing.kinds))];
   const rows = all.map(({ listing }, i) => `{"${mark} ${i}\\n"}${listing.rows}{"\\n"}`).join('');
@@ -68,5 +68,5 @@ function together({ api, namespace }: Listing, all: readonly Asked[]): Joint {
   );
   const first = sh`${defineKubectl(api)}
 if all_rows=$(${get({ api, namespace, kinds, rows })} 2>/dev/null); then rows_are=known; else rows_are=denied; fi`;
-  return { script: lines(first, ...each), answers: (out) => answersApart(out, mark, all.length) };
+  return { script: lines(first, ...each), answers: (out) => splitOutput(out, mark, all.length) };
 }

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { cordonAnnotation } from './drain/lease.ts';
-import { rowsOf } from './listing.ts';
+import { jsonpathRows } from './listing.ts';
 
 /** What a Node object says, as far as joining and verifying need it. */
-export interface NodeView {
+export interface NodeSummary {
   readonly name: string;
   readonly ready: boolean;
   readonly internalIP: string | undefined;
@@ -31,7 +31,7 @@ const fields = [
 /** kubectl -o value for one Node: one line, fields parted by `|`. jsonpath, since a whole Node is 15 KiB of JSON. */
 export const nodeTemplate = `jsonpath=${fields.join('|')}`;
 /** The same for each Node in a list, within a template: other kinds may be in it too. */
-export const nodeRows = rowsOf('Node', fields.join('|'));
+export const nodeRows = jsonpathRows('Node', fields.join('|'));
 export const nodesTemplate = `jsonpath=${nodeRows}`;
 
 const condition = z.object({ type: z.string(), status: z.string() });
@@ -61,7 +61,7 @@ function asLine(json: string): string {
 }
 
 /** One line of `nodeTemplate`, or a Node in JSON; undefined when it holds no Node. */
-export function parseNode(text: string): NodeView | undefined {
+export function parseNode(text: string): NodeSummary | undefined {
   const line = text.startsWith('{') ? asLine(text) : text;
   const [name = '', ready, address = '', version = '', labels = '', network, lease = ''] = line.trim().split('|');
   if (name === '') return undefined;

@@ -8,11 +8,11 @@ export const kubeletClientFile = '/var/lib/kubelet/pki/kubelet-client-current.pe
 export const kubeletConfig = '/var/lib/kubelet/config.yaml';
 
 /** Notes to the next run. Nothing in here is a secret; `kubeadm reset` leaves it alone. */
-export const ownFolder = '/etc/kubernetes/konverge';
+export const markerDir = '/etc/kubernetes/konverge';
 /** there while `kubeadm init` has begun and not ended well */
-export const initMark = `${ownFolder}/init.unfinished`;
+export const initMarker = `${markerDir}/init.unfinished`;
 /** there while a reset has begun and not ended well */
-export const resetMark = `${ownFolder}/reset.unfinished`;
+export const resetMarker = `${markerDir}/reset.unfinished`;
 
 /** of the member that kubeadm runs beside an API server */
 export const etcdManifest = '/etc/kubernetes/manifests/etcd.yaml';
@@ -25,9 +25,9 @@ export const controlPlaneManifests = [
 ] as const;
 
 /** where a member of etcd keeps its data, unless told otherwise */
-export const etcdData = '/var/lib/etcd';
+export const defaultEtcdDataDir = '/var/lib/etcd';
 
 /** where containerd listens, as the CRI writes it */
 export const criSocket = 'unix:///run/containerd/containerd.sock';
 /** Holds a version from the first `kubeadm upgrade` to it on this control plane, until one has come to its end. */
-export const upgradeMark = `${ownFolder}/upgrade.unfinished`;
+export const upgradeMarker = `${markerDir}/upgrade.unfinished`;

@@ -14,7 +14,7 @@ export const portSchema = z.strictObject({
 export type Port = z.output<typeof portSchema>;
 
 /** What a host is in the cluster, as far as its ports depend on it. */
-export interface Duties {
+export interface NodeRoles {
   readonly controlPlane: boolean;
   /** a Node of the cluster: more than a host of an external etcd */
   readonly node: boolean;
@@ -29,18 +29,18 @@ export interface Duties {
   readonly network: readonly Port[];
 }
 
-export const port = (what: string, owner: string, askedBy: Port['askedBy'] = 'itself'): Port => ({
+export const definePort = (what: string, owner: string, askedBy: Port['askedBy'] = 'itself'): Port => ({
   what,
   owner,
   askedBy,
 });
 
 /** All that Kubernetes listens on: https://kubernetes.io/docs/reference/networking/ports-and-protocols/ */
-export function portsOf(duties: Duties): readonly Port[] {
+export function requiredPorts(duties: NodeRoles): readonly Port[] {
   return [
     ...(duties.node ? [...onNodes, ...duties.network] : []),
     ...(duties.node
-      ? ['tcp', 'udp'].map((protocol) => port(`${duties.nodePorts}/${protocol}`, 'NodePorts', 'anyone'))
+      ? ['tcp', 'udp'].map((protocol) => definePort(`${duties.nodePorts}/${protocol}`, 'NodePorts', 'anyone'))
       : []),
     ...(duties.controlPlane ? onControlPlanes(duties) : []),
     ...(duties.etcd ? onMembers : []),
@@ -48,36 +48,36 @@ export function portsOf(duties: Duties): readonly Port[] {
 }
 
 const onNodes: readonly Port[] = [
-  port('10250/tcp', 'kubelet', 'hosts'),
-  port('10248/tcp', 'kubelet'),
-  port('10249/tcp', 'kube-proxy'),
+  definePort('10250/tcp', 'kubelet', 'hosts'),
+  definePort('10248/tcp', 'kubelet'),
+  definePort('10249/tcp', 'kube-proxy'),
   // Its health, which load balancers ask.
-  port('10256/tcp', 'kube-proxy', 'anyone'),
+  definePort('10256/tcp', 'kube-proxy', 'anyone'),
 ];
 
-function onControlPlanes({ apiPort, balancer }: Duties): readonly Port[] {
+function onControlPlanes({ apiPort, balancer }: NodeRoles): readonly Port[] {
   return [
-    port(`${apiPort}/tcp`, 'kube-apiserver', 'anyone'),
-    port('10257/tcp', 'kube-controller-manager', 'hosts'),
-    port('10259/tcp', 'kube-scheduler', 'hosts'),
+    definePort(`${apiPort}/tcp`, 'kube-apiserver', 'anyone'),
+    definePort('10257/tcp', 'kube-controller-manager', 'hosts'),
+    definePort('10259/tcp', 'kube-scheduler', 'hosts'),
     ...(balancer === undefined
       ? []
       : [
-          port(`${balancer.port}/tcp`, 'haproxy', 'anyone'),
-          port(`${balancer.livenessPort}/tcp`, 'haproxy'),
-          port('vrrp', 'keepalived', 'hosts'),
+          definePort(`${balancer.port}/tcp`, 'haproxy', 'anyone'),
+          definePort(`${balancer.livenessPort}/tcp`, 'haproxy'),
+          definePort('vrrp', 'keepalived', 'hosts'),
         ]),
   ];
 }
 
 const onMembers: readonly Port[] = [
-  port('2379/tcp', 'etcd', 'hosts'),
-  port('2380/tcp', 'etcd', 'hosts'),
-  port('2381/tcp', 'etcd'),
+  definePort('2379/tcp', 'etcd', 'hosts'),
+  definePort('2380/tcp', 'etcd', 'hosts'),
+  definePort('2381/tcp', 'etcd'),
 ];
 
 /** Whether a TCP port is the one, or in the range, that is meant. */
-export function isPort({ what }: Port, number: number): boolean {
+export function includesTcpPort({ what }: Port, number: number): boolean {
   const [, low, high] = /^(\d+)(?:-(\d+))?\/tcp$/.exec(what) ?? [];
   return low !== undefined && number >= Number(low) && number <= Number(high ?? low);
 }

@@ -6,7 +6,7 @@ import { type ApiServer, defineKubectl } from './kubectl.ts';
  * this takes to say no. The Node itself says so a minute late, and later where a backup was restored.
  * Source: https://kubernetes.io/docs/concepts/architecture/leases/#node-heart-beats
  */
-export const kubeletReports = (name: string, via: ApiServer): Probe<boolean> => ({
+export const kubeletHeartbeatProbe = (name: string, via: ApiServer): Probe<boolean> => ({
   script: sh`${defineKubectl(via)}
 lease() {
   k -n kube-node-lease get lease ${name} --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'

@@ -1,7 +1,7 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
-import { gate, type Resource, type Script, sh } from '../index.ts';
+import { type Resource, type Script, sh, waitFor } from '../index.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
-import { readRows, rowsOf, sharingProbe } from './listing.ts';
+import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 
 const established = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Established")].status} {end}`;
 
@@ -9,7 +9,7 @@ const established = `jsonpath={range .items[*]}{.metadata.name}={.status.conditi
  * Waits until the API serves these CustomResourceDefinitions. Asked for by a list on stdin: for names in its arguments,
  * kubectl holds itself back for seconds, and `kubectl wait` does too.
  */
-export function definitionsServed(names: readonly string[], api: ApiServer): Resource<unknown> {
+export function waitForCrds(names: readonly string[], api: ApiServer): Resource<unknown> {
   const asked = {
     apiVersion: 'v1',
     kind: 'List',
@@ -19,7 +19,7 @@ export function definitionsServed(names: readonly string[], api: ApiServer): Res
       metadata: { name },
     })),
   };
-  return gate('the resource definitions are served', {
+  return waitFor('the resource definitions are served', {
     until: sh`${defineKubectl(api)}
 if ( ${discovered(names, api)}
 ); then exit 0; fi
@@ -67,13 +67,13 @@ const counts = [
 ].join(',');
 
 /** Waits until the controller of each workload has seen its latest version and every pod of it is up to date and available. */
-export function rolledOut(rollout: Rollout, api: ApiServer): Resource<unknown> {
+export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
   const { namespace, workloads, seconds } = rollout;
   const fix = readFix(rollout);
   const titles = workloads.map((what) =>
     what.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
   );
-  const rows = rowsOf('DaemonSet', counts) + rowsOf('Deployment', counts);
+  const rows = jsonpathRows('DaemonSet', counts) + jsonpathRows('Deployment', counts);
   const listing = { api, namespace, kinds: ['daemonsets', 'deployments'], rows };
   const until = sh`${readRows(listing)}
 done_with() {
@@ -90,16 +90,16 @@ code=0
 for title in ${titles}; do printf '%s\n' "$rows" | done_with "$title" || code=1; done
 exit $code`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
-  return sharingProbe(listing, gate(id, { until, seconds, fix }));
+  return withSharedListingProbe(listing, waitFor(id, { until, seconds, fix }));
 }
 
 /** Waits until every Node that is registered is Ready, which it becomes by its network. */
-export function nodesReady(seconds: number, api: ApiServer): Resource<unknown> {
+export function waitForNodesReady(seconds: number, api: ApiServer): Resource<unknown> {
   const ready = '.status.conditions[?(@.type=="Ready")]';
-  const rows = rowsOf('Node', `{.metadata.name}: Ready={${ready}.status} {${ready}.reason}`);
+  const rows = jsonpathRows('Node', `{.metadata.name}: Ready={${ready}.status} {${ready}.reason}`);
   const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
   const until = sh`${readRows(listing)}
 ! printf '%s\n' "$rows" | grep -v ': Ready=True '`;
   const fix = 'look at `kubectl describe node` of one of them, and at the pods of the network plugin';
-  return sharingProbe(listing, gate('every Node is Ready', { until, seconds, fix }));
+  return withSharedListingProbe(listing, waitFor('every Node is Ready', { until, seconds, fix }));
 }

@@ -7,7 +7,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * The configuration `text` of a kubelet or kube-proxy with these fields; all others stay. The text itself when it has them already,
  * however a value is written: kubeadm writes `1m` as `1m0s`. @see https://kubernetes.io/docs/reference/config-api/kubelet-config.v1beta1/
  */
-export function withFields(text: string, fields: Fields): string {
+export function mergeConfigFields(text: string, fields: Fields): string {
   const document = parseDocument(text);
   const missing = missingFrom(document.toJS(), fields, []);
   if (missing.length === 0) return text;

@@ -1,9 +1,9 @@
 import type { ZodType, z } from 'zod';
 import { asFault } from '../compat/faults.ts';
-import { badInput, type Fault, type KonvergeError, type Place } from '../errors.ts';
+import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError } from '../errors.ts';
 import type { LocatedProblem } from '../inventory/located-problem.ts';
 import { schemaProblems } from '../inventory/schema-problem.ts';
-import { treeOf } from '../inventory/tree.ts';
+import { toVarTree } from '../inventory/tree.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, PreparedStep, Role, RoleDefinition, Step } from './role.ts';
 
@@ -53,8 +53,8 @@ function prepare<S extends ZodType>(
   const parsed = definition.vars.safeParse(input);
   const { name } = definition;
   if (!parsed.success) {
-    const found = schemaProblems(parsed.error.issues, treeOf(input, { file: name }), definition.vars, host.name);
-    const named = ({ path, message, fix }: LocatedProblem): Fault => ({
+    const found = schemaProblems(parsed.error.issues, toVarTree(input, { file: name }), definition.vars, host.name);
+    const named = ({ path, message, fix }: LocatedProblem): Diagnostic => ({
       message: `vars of role ${name}: ${[path.join('.'), message].filter(Boolean).join(': ')}`,
       fix,
     });
@@ -67,7 +67,7 @@ function prepare<S extends ZodType>(
 }
 
 /** All that is wrong at once, and below it how to mend each. */
-const refusal = (faults: readonly Fault[], place: Place): KonvergeError =>
+const refusal = (faults: readonly Diagnostic[], place: ErrorLocation): KonvergeError =>
   badInput(faults.map(({ message }) => message).join('\n'), {
     place,
     fix: [...new Set(faults.map(({ fix }) => fix))].join('\n'),

@@ -6,7 +6,7 @@ import type { Facts } from '../resources/facts/facts.ts';
 import type { Secret } from '../secret.ts';
 
 /** Reaches one host: all that a role can do to it. */
-export interface Reach {
+export interface HostHandle {
   readonly host: HostView;
   readonly facts: Facts;
   /** One round trip when all is as wished. See docs/engine.md for what it does when not. */
@@ -22,15 +22,15 @@ export interface HostFacts extends Pick<HostView, 'name' | 'address'> {
 }
 
 /** What a role is given. */
-export interface Context extends Reach {
+export interface Context extends HostHandle {
   /** true under `--check`: `ensure` changes nothing, values made on a host are undefined */
   readonly check: boolean;
   /** every host of the inventory that is there to stay, in order, whether or not this run was limited */
   readonly inventory: readonly HostView[];
   /** names of hosts that this run has lost (unreachable or failed) */
-  readonly lost: ReadonlySet<string>;
+  readonly failedHosts: ReadonlySet<string>;
   /** another host of the inventory; connects when needed. @throws Unreachable */
-  readonly on: (host: string) => Promise<Reach>;
+  readonly on: (host: string) => Promise<HostHandle>;
   /** of every host of `inventory`, this one too; connects to all of them */
   readonly factsOfAll: () => Promise<readonly HostFacts[]>;
   /** Renders `templates/NAME` of the role. @throws on undefined, null, objects, and on a Secret (use secretTemplate) */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { contentOf } from '../content-of.ts';
+import { tryReadFile } from '../content-of.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const isInstalled = house.includes('/node_modules/');
@@ -12,7 +12,7 @@ const isInstalled = house.includes('/node_modules/');
  * all that is in the folders of the roles (templates). Two runs of unchanged files have the same. Other packages are not
  * read. konverge itself is, because two commits can have one version: its sources in a clone, its build when installed.
  */
-export function codeOf(program: string, roleFolders: Iterable<string>): string {
+export function fingerprintCode(program: string, roleFolders: Iterable<string>): string {
   const found = new Map<string, string>();
   follow(program, found);
   if (isInstalled) addFile(join(house, 'dist/built.cjs'), found);
@@ -25,7 +25,7 @@ export function codeOf(program: string, roleFolders: Iterable<string>): string {
 /** false = there is no such file */
 function follow(path: string, found: Map<string, string>): boolean {
   if (found.has(path)) return true;
-  const text = contentOf(path);
+  const text = tryReadFile(path);
   if (text === undefined) return false;
   found.set(path, digestOf(text));
   for (const specifier of pathsIn(text.toString('utf8'))) followImport(specifier, dirname(path), found);
@@ -60,7 +60,7 @@ function addFolder(folder: string, found: Map<string, string>): void {
 }
 
 function addFile(file: string, found: Map<string, string>): void {
-  const content = contentOf(file);
+  const content = tryReadFile(file);
   if (content !== undefined) found.set(file, digestOf(content));
 }
 

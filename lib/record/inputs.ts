@@ -1,6 +1,6 @@
-import type { PreparedStepOn } from '../engine/prepare.ts';
+import type { HostStep } from '../engine/prepare.ts';
 import type { HostView } from '../inventory/types.ts';
-import { version } from '../version.ts';
+import { konvergeVersion } from '../version.ts';
 import { fingerprint } from './fingerprint.ts';
 
 /** What all roles of a run have in common. */
@@ -17,8 +17,8 @@ export interface Surroundings {
 export function inputsWith(
   salt: string,
   { inventory, code }: Surroundings,
-): (step: Pick<PreparedStepOn, 'prepared'>) => string {
+): (step: Pick<HostStep, 'prepared'>) => string {
   const hosts = inventory.map(({ name, address, groups, state }) => ({ name, address, groups, state }));
-  const shared = fingerprint(salt, { version, hosts, code });
+  const shared = fingerprint(salt, { version: konvergeVersion, hosts, code });
   return ({ prepared }) => fingerprint(salt, [shared, prepared.vars]);
 }

@@ -1,41 +1,41 @@
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { asKonvergeError } from '../errors.ts';
 import type { RunEvent } from '../report/events.ts';
-import { tell } from '../report/index.ts';
+import { printToStderr } from '../report/index.ts';
 import { formatVersions } from '../stored-format.ts';
-import { version } from '../version.ts';
+import { konvergeVersion } from '../version.ts';
 import { newSalt } from './fingerprint.ts';
 import { inputsWith, type Surroundings } from './inputs.ts';
-import { type Done, type Journal, journalFolder, newJournal, type PastRun } from './journal.ts';
-import { numbered, type Rest } from './resume.ts';
-import type { TypedSelection } from './selection.ts';
-import { type Standing, standings } from './standing.ts';
+import { type CompletedRole, createJournal, type Journal, journalDirectory, type PastRun } from './journal.ts';
+import { numbered, type RemainingWork } from './resume.ts';
+import type { SelectionFlags } from './selection.ts';
+import { type HostProgress, standings } from './standing.ts';
 
 export interface KeeperOptions extends Surroundings {
   readonly playbook: string;
   readonly inventoryFile: string;
-  readonly selection: TypedSelection;
+  readonly selection: SelectionFlags;
   readonly flags: { readonly plan: string | undefined };
   /** the run that this one goes on with, and what it takes over from it */
-  readonly resumed?: Resumed | undefined;
+  readonly resumed?: ResumedRun | undefined;
 }
 
-export interface Resumed extends Omit<Rest, 'plays'> {
+export interface ResumedRun extends Omit<RemainingWork, 'plays'> {
   readonly run: PastRun;
 }
 
-export interface Keeper {
+export interface JournalRecorder {
   show(event: RunEvent): void;
   /** the operator does not want this role: it stays to be done by `--resume` */
-  leaveOut(play: string, role: string): void;
+  markSkipped(play: string, role: string): void;
   /** where each host stands */
-  standings(): readonly Standing[];
+  progress(): readonly HostProgress[];
   /** The run has ended: where every role is done, the journal says so. true = `--resume` can go on with it */
   end(): boolean;
 }
 
 /** Keeps the journal of a run. A journal that cannot be written is no reason not to run: it is told, once. */
-export function keeperOf(plays: readonly PreparedPlay[], options: KeeperOptions): Keeper {
+export function createJournalRecorder(plays: readonly PreparedPlay[], options: KeeperOptions): JournalRecorder {
   const salt = options.resumed?.run.salt ?? newSalt();
   const due = dueOf(plays, options, salt);
   const underWay = new Map<string, string>();
@@ -48,7 +48,7 @@ export function keeperOf(plays: readonly PreparedPlay[], options: KeeperOptions)
     } catch (error) {
       journal = undefined;
       const why = asKonvergeError(error).message;
-      tell(`no journal is kept, so --resume will not know this run: ${why}`);
+      printToStderr(`no journal is kept, so --resume will not know this run: ${why}`);
     }
   };
   attempt(() => {
@@ -64,8 +64,8 @@ export function keeperOf(plays: readonly PreparedPlay[], options: KeeperOptions)
       const [done] = at < 0 ? [] : left.splice(at, 1);
       if (done !== undefined) attempt(() => journal?.add(done));
     },
-    leaveOut: (play, role) => leftOut.add(nameOf(play, role)),
-    standings: () => standings(due, underWay, ({ play, role }) => leftOut.has(nameOf(play, role))),
+    markSkipped: (play, role) => leftOut.add(nameOf(play, role)),
+    progress: () => standings(due, underWay, ({ play, role }) => leftOut.has(nameOf(play, role))),
     end() {
       const isDone = [...due.values()].every((left) => left.length === 0);
       if (isDone) attempt(() => journal?.end());
@@ -79,17 +79,34 @@ function begin(options: KeeperOptions, salt: string, hosts: readonly string[]): 
   const plan = flags.plan === undefined ? {} : { plan: flags.plan };
   const at = new Date().toISOString();
   const v = formatVersions.journal;
-  const header = { v, type: 'run', playbook, inventory, selection, at, version, hosts, ...plan, salt } as const;
-  return newJournal(journalFolder(inventory), header, resumed?.carried ?? []);
+  const header = {
+    v,
+    type: 'run',
+    playbook,
+    inventory,
+    selection,
+    at,
+    version: konvergeVersion,
+    hosts,
+    ...plan,
+    salt,
+  } as const;
+  return createJournal(journalDirectory(inventory), header, resumed?.completedRoles ?? []);
 }
 
 /** What the run is to do: host → its roles, in their order. */
-function dueOf(plays: readonly PreparedPlay[], options: KeeperOptions, salt: string): ReadonlyMap<string, Done[]> {
+function dueOf(
+  plays: readonly PreparedPlay[],
+  options: KeeperOptions,
+  salt: string,
+): ReadonlyMap<string, CompletedRole[]> {
   const inputsOf = inputsWith(salt, options);
   const carried = new Map<string, number>();
-  const keyOf = (key: Pick<Done, 'host' | 'play' | 'role'>): string => JSON.stringify([key.host, key.play, key.role]);
-  for (const done of options.resumed?.carried ?? []) carried.set(keyOf(done), (carried.get(keyOf(done)) ?? 0) + 1);
-  const due = new Map<string, Done[]>();
+  const keyOf = (key: Pick<CompletedRole, 'host' | 'play' | 'role'>): string =>
+    JSON.stringify([key.host, key.play, key.role]);
+  for (const done of options.resumed?.completedRoles ?? [])
+    carried.set(keyOf(done), (carried.get(keyOf(done)) ?? 0) + 1);
+  const due = new Map<string, CompletedRole[]>();
   for (const play of plays) {
     for (const host of play.hosts) {
       const left = due.get(host.name) ?? [];

@@ -11,7 +11,7 @@ import {
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../errors.ts';
-import { newerFormat } from '../stored-format.ts';
+import { checkFormatVersion } from '../stored-format.ts';
 import { selectionSchema } from './selection.ts';
 
 const headerSchema = z.object({
@@ -46,29 +46,29 @@ const lineSchema = z.discriminatedUnion('type', [
 
 export type JournalHeader = z.infer<typeof headerSchema>;
 /** A role that is done on a host. */
-export type Done = Omit<z.infer<typeof doneSchema>, 'type'>;
+export type CompletedRole = Omit<z.infer<typeof doneSchema>, 'type'>;
 
 export interface PastRun extends JournalHeader {
-  readonly done: readonly Done[];
+  readonly done: readonly CompletedRole[];
   /** when everything was done; undefined = the run broke off */
   readonly completed: string | undefined;
 }
 
 export interface Journal {
-  add(done: Done): void;
+  add(done: CompletedRole): void;
   end(): void;
 }
 
 const kept = 20;
 
 /** `.konverge` beside the inventory. */
-export const journalFolder = (inventoryFile: string): string => join(dirname(inventoryFile), '.konverge', 'runs');
+export const journalDirectory = (inventoryFile: string): string => join(dirname(inventoryFile), '.konverge', 'runs');
 
 /**
  * The journal of a run that begins: one line a role that is done, written at once, so that whatever kills the run loses the
  * role under way and nothing else. Readable for its owner alone; git never sees it. @throws what the file system says
  */
-export function newJournal(folder: string, header: JournalHeader, carried: readonly Done[]): Journal {
+export function createJournal(folder: string, header: JournalHeader, carried: readonly CompletedRole[]): Journal {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   writeFileSync(join(folder, '..', '.gitignore'), '*\n', { mode: 0o600 });
   const path = join(folder, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${process.pid}.jsonl`);
@@ -84,12 +84,12 @@ export function newJournal(folder: string, header: JournalHeader, carried: reado
 }
 
 /** The last run of this playbook on this inventory; undefined = there is no journal of one. @throws BadInput for a newer format */
-export function lastRun(folder: string, playbook: string, inventory: string): PastRun | undefined {
+export function readLastRun(folder: string, playbook: string, inventory: string): PastRun | undefined {
   for (const name of files(folder).toReversed()) {
     const path = join(folder, name);
     const text = readFileSync(path, 'utf8');
     // It may be of this playbook, and then an older journal no longer tells what is done.
-    const newer = newerFormat('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
+    const newer = checkFormatVersion('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
     if (newer !== undefined) throw badInput(newer.message, { fix: `${newer.fix}, or run without --resume` });
     const run = parseRun(text);
     if (run?.playbook === playbook && run.inventory === inventory) return run;

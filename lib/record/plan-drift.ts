@@ -1,22 +1,22 @@
 import type { ResourceChange } from '../engine/context.ts';
-import { type Details, type KonvergeError, refused } from '../errors.ts';
-import { versionChange } from '../stored-format.ts';
-import type { Plan, Planned } from './plan-file.ts';
+import { type ErrorDetails, type KonvergeError, refused } from '../errors.ts';
+import { describeVersionChange } from '../stored-format.ts';
+import type { Plan, PlannedChange } from './plan-file.ts';
 
 type Expected = Pick<Plan, 'changes' | 'konverge'>;
 
 /** After an update the cause may be konverge and not the host, so the message names both versions. */
-function refusal({ konverge }: Expected, message: string, details: Pick<Details, 'place'> = {}): KonvergeError {
-  const updated = versionChange('the plan', konverge);
+function refusal({ konverge }: Expected, message: string, details: Pick<ErrorDetails, 'place'> = {}): KonvergeError {
+  const updated = describeVersionChange('the plan', konverge);
   const fix = `${updated === undefined ? 'look at what changed there, then make a new plan' : 'make a new plan with this version'}: --check --out FILE`;
   return refused(updated === undefined ? message : `${message}; ${updated}`, { ...details, fix, touched: false });
 }
 
 /** How the hosts differ from the plan, by host: what is planned against what a check finds now. */
-export function driftOf(plan: Expected, now: readonly Planned[]): ReadonlyMap<string, KonvergeError> {
+export function driftOf(plan: Expected, now: readonly PlannedChange[]): ReadonlyMap<string, KonvergeError> {
   const planned = plan.changes;
   const drift = new Map<string, KonvergeError>();
-  const tell = (of: Planned, message: string): void => {
+  const tell = (of: PlannedChange, message: string): void => {
     const place = { host: of.host, role: of.role, resource: nameOf(of) };
     if (!drift.has(of.host)) drift.set(of.host, refusal(plan, message, { place }));
   };
@@ -50,5 +50,5 @@ export function planGuard(plan: Expected): (change: ResourceChange) => void {
 
 const nameOf = ({ kind, id }: ResourceChange): string => `${kind} ${id}`;
 const keyOf = ({ host, on, role, kind, id }: ResourceChange): string => JSON.stringify([host, on, role, kind, id]);
-const words = ({ changes }: Planned): string =>
+const words = ({ changes }: PlannedChange): string =>
   changes.map(({ path, from, to }) => `${path} ${from ?? 'absent'} → ${to ?? 'absent'}`).join(', ');

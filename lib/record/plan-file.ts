@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { printableJson } from '../control-codes.ts';
 import { badInput } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
-import { own } from '../own.ts';
+import { getOwn } from '../own.ts';
 import type { RunEvent } from '../report/events.ts';
-import { formatVersions, newerFormat, versionChange } from '../stored-format.ts';
-import { version } from '../version.ts';
+import { checkFormatVersion, describeVersionChange, formatVersions } from '../stored-format.ts';
+import { konvergeVersion } from '../version.ts';
 import { fingerprint, newSalt } from './fingerprint.ts';
-import { selectionSchema, type TypedSelection } from './selection.ts';
+import { type SelectionFlags, selectionSchema } from './selection.ts';
 
 const changeSchema = z.object({ path: z.string(), from: z.string().optional(), to: z.string().optional() });
 
@@ -23,7 +23,7 @@ const plannedSchema = z.object({
   id: z.string(),
   changes: z.array(changeSchema).readonly(),
 });
-export type Planned = z.infer<typeof plannedSchema>;
+export type PlannedChange = z.infer<typeof plannedSchema>;
 
 const planSchema = z.object({
   konvergePlan: z.literal(1),
@@ -41,12 +41,12 @@ export type Plan = z.infer<typeof planSchema>;
 
 export interface PlanOrigin {
   readonly playbook: string;
-  readonly selection: TypedSelection;
+  readonly selection: SelectionFlags;
   readonly hosts: readonly HostView[];
 }
 
 /** Gathers what a `--check` says would change. */
-export function plannedIn(events: readonly RunEvent[]): readonly Planned[] {
+export function collectPlannedChanges(events: readonly RunEvent[]): readonly PlannedChange[] {
   return events.flatMap((event) => {
     if (event.type !== 'resource' || event.status !== 'would-change') return [];
     const { host, on, role, kind, id } = event;
@@ -60,7 +60,7 @@ export function plannedIn(events: readonly RunEvent[]): readonly Planned[] {
 }
 
 /** Nobody wants to learn after the check that its plan cannot be kept. @throws BadInput */
-export function refuseUnwritable(path: string): void {
+export function assertPlanWritable(path: string): void {
   try {
     const known = statSync(path, { throwIfNoEntry: false });
     if (known?.isDirectory() === true) throw new Error('it is a directory');
@@ -79,13 +79,13 @@ function unwritable(path: string, cause: unknown): Error {
 }
 
 /** Writes the plan, for its owner alone (0600). @throws BadInput when it cannot be written */
-export function writePlan(path: string, origin: PlanOrigin, changes: readonly Planned[]): void {
+export function writePlan(path: string, origin: PlanOrigin, changes: readonly PlannedChange[]): void {
   const salt = newSalt();
   const { playbook, selection, hosts } = origin;
   const vars = Object.fromEntries(hosts.map((host) => [host.name, fingerprint(salt, host.vars)]));
   const plan: Plan = {
     konvergePlan: formatVersions.plan,
-    konverge: version,
+    konverge: konvergeVersion,
     playbook,
     made: new Date().toISOString(),
     selection,
@@ -103,7 +103,7 @@ export function writePlan(path: string, origin: PlanOrigin, changes: readonly Pl
 /** @throws BadInput when it is not a plan, has a newer format, or is for another playbook */
 export function readPlan(path: string, playbook: string): Plan {
   const { text, json } = parse(path);
-  const newer = newerFormat('plan', `--plan ${path}`, text);
+  const newer = checkFormatVersion('plan', `--plan ${path}`, text);
   if (newer !== undefined)
     throw badInput(newer.message, { fix: `${newer.fix}, or make a new plan: --check --out FILE` });
   const plan = planSchema.safeParse(json);
@@ -129,12 +129,14 @@ function parse(path: string): { readonly text: string; readonly json: unknown } 
 }
 
 /** The plan speaks of these hosts with these vars. @throws BadInput naming the hosts */
-export function refuseOtherVars({ salt, vars, konverge }: Plan, hosts: readonly HostView[]): void {
-  const other = hosts.filter((host) => own(vars, host.name) !== fingerprint(salt, host.vars)).map((host) => host.name);
+export function assertPlanVarsMatch({ salt, vars, konverge }: Plan, hosts: readonly HostView[]): void {
+  const other = hosts
+    .filter((host) => getOwn(vars, host.name) !== fingerprint(salt, host.vars))
+    .map((host) => host.name);
   const gone = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
   if (other.length + gone.length === 0) return;
   const message = `the vars of ${[...other, ...gone].join(', ')} are not those that the plan was made with`;
-  const updated = versionChange('the plan', konverge);
+  const updated = describeVersionChange('the plan', konverge);
   if (updated === undefined) {
     throw badInput(message, { fix: 'give the same -e as then, or make a new plan with --check --out FILE' });
   }

@@ -1,12 +1,12 @@
-import type { PreparedPlay, PreparedStepOn } from '../engine/prepare.ts';
+import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
 import { badInput } from '../errors.ts';
-import { versionChange } from '../stored-format.ts';
-import { version } from '../version.ts';
+import { describeVersionChange } from '../stored-format.ts';
+import { konvergeVersion } from '../version.ts';
 import { inputsWith, type Surroundings } from './inputs.ts';
-import type { Done, PastRun } from './journal.ts';
+import type { CompletedRole, PastRun } from './journal.ts';
 
 /** @throws BadInput when there is nothing to go on with */
-export function unfinished(run: PastRun | undefined, playbook: string): PastRun {
+export function requireResumableRun(run: PastRun | undefined, playbook: string): PastRun {
   if (run === undefined) {
     throw badInput(`--resume: no run of ${playbook} on this inventory is known here`, {
       fix: 'run it without --resume: what is as wished is left alone anyway',
@@ -28,27 +28,31 @@ export function unfinished(run: PastRun | undefined, playbook: string): PastRun 
   return run;
 }
 
-export interface Rest {
+export interface RemainingWork {
   readonly plays: readonly PreparedPlay[];
   /** what the last run did, and is not done again */
-  readonly carried: readonly Done[];
+  readonly completedRoles: readonly CompletedRole[];
   /** host → its first role that is given something else now: from that role on everything runs */
-  readonly altered: ReadonlyMap<string, string>;
+  readonly firstChangedRoles: ReadonlyMap<string, string>;
 }
 
 /** What the last run has left to do: all but the roles that are done, given the same and none before them altered. */
-export function restOf(plays: readonly PreparedPlay[], run: PastRun, surroundings: Surroundings): Rest {
-  const carried: Done[] = [];
+export function findRemainingWork(
+  plays: readonly PreparedPlay[],
+  run: PastRun,
+  surroundings: Surroundings,
+): RemainingWork {
+  const carried: CompletedRole[] = [];
   const altered = new Map<string, string>();
   const inputsOf = inputsWith(run.salt, surroundings);
   const rest = plays.map((play) => {
-    const steps = new Map<string, readonly PreparedStepOn[]>();
+    const steps = new Map<string, readonly HostStep[]>();
     for (const host of play.hosts) {
       const left = numbered(play.stepsOn(host)).filter(({ step, nth }) => {
         const inputs = inputsOf(step);
         const key = { host: host.name, play: play.title, role: step.role, nth };
         const before = run.done.find((done) => isSame(done, key));
-        const isOther = before !== undefined && (run.version !== version || before.inputs !== inputs);
+        const isOther = before !== undefined && (run.version !== konvergeVersion || before.inputs !== inputs);
         if (isOther && !altered.has(host.name)) altered.set(host.name, step.role);
         if (before === undefined || altered.has(host.name)) return true;
         carried.push({ ...key, inputs });
@@ -61,16 +65,16 @@ export function restOf(plays: readonly PreparedPlay[], run: PastRun, surrounding
     }
     return { ...play, stepsOn: (host: { readonly name: string }) => steps.get(host.name) ?? [] };
   });
-  return { plays: rest, carried, altered };
+  return { plays: rest, completedRoles: carried, firstChangedRoles: altered };
 }
 
 /** What `--resume` tells of each host that the last run got somewhere with. */
-export function restNotes({
-  carried,
-  altered,
+export function buildResumeNotes({
+  completedRoles: carried,
+  firstChangedRoles: altered,
   run,
-}: Omit<Rest, 'plays'> & { readonly run: PastRun }): readonly { host: string; text: string }[] {
-  const updated = versionChange('the last run', run.version);
+}: Omit<RemainingWork, 'plays'> & { readonly run: PastRun }): readonly { host: string; text: string }[] {
+  const updated = describeVersionChange('the last run', run.version);
   const counts = new Map([...altered.keys()].map((host) => [host, 0]));
   for (const { host } of carried) counts.set(host, (counts.get(host) ?? 0) + 1);
   return [...counts].map(([host, count]) => {
@@ -83,8 +87,8 @@ export function restNotes({
 }
 
 /** Each step with how many of the same role stand before it. */
-export const numbered = (steps: readonly PreparedStepOn[]) =>
+export const numbered = (steps: readonly HostStep[]) =>
   steps.map((step, i) => ({ step, nth: steps.slice(0, i).filter(({ role }) => role === step.role).length }));
 
-const isSame = (a: Omit<Done, 'inputs'>, b: Omit<Done, 'inputs'>): boolean =>
+const isSame = (a: Omit<CompletedRole, 'inputs'>, b: Omit<CompletedRole, 'inputs'>): boolean =>
   a.host === b.host && a.play === b.play && a.role === b.role && a.nth === b.nth;

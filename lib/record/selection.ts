@@ -10,10 +10,10 @@ export const selectionSchema = z.object({
   limit: z.string().optional(),
   startAt: z.string().optional(),
 });
-export type TypedSelection = z.infer<typeof selectionSchema>;
+export type SelectionFlags = z.infer<typeof selectionSchema>;
 
 /** The plays from the first step of `role` on. @throws BadInput when no play has it */
-export function startingAt<V>(plays: readonly Play<V>[], role: string | undefined): readonly Play<V>[] {
+export function startAtRole<V>(plays: readonly Play<V>[], role: string | undefined): readonly Play<V>[] {
   if (role === undefined) return plays;
   const at = plays.findIndex((play) => play.steps.some((step) => step.role === role));
   const first = plays[at];
@@ -29,7 +29,7 @@ export function startingAt<V>(plays: readonly Play<V>[], role: string | undefine
 }
 
 /** Flags of selection beside one that brings a selection of its own (`--plan`, `--resume`). @throws BadInput */
-export function refuseSelection(flag: string, typed: TypedSelection): void {
+export function assertNoSelectionFlags(flag: string, typed: SelectionFlags): void {
   const given = [
     ...(typed.tags.length > 0 ? ['--tags'] : []),
     ...(typed.skipTags.length > 0 ? ['--skip-tags'] : []),

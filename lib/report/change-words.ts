@@ -1,7 +1,7 @@
 import type { Change } from '../resources/contract.ts';
-import { count } from './duration.ts';
+import { formatCount } from './duration.ts';
 import { oneLine } from './printable.ts';
-import { cut } from './width.ts';
+import { truncateToWidth } from './width.ts';
 
 const longest = 60;
 
@@ -9,7 +9,7 @@ const longest = 60;
 const maxListLength = 160;
 
 /** `content, mode 0600 → 0644`, and what it depends on */
-export const changeWords = (changes: readonly Change[]): string => changes.map(words).join(', ') + condition(changes);
+export const formatChanges = (changes: readonly Change[]): string => changes.map(words).join(', ') + condition(changes);
 
 export interface ChangeList {
   /** for the resource's own line */
@@ -19,23 +19,24 @@ export interface ChangeList {
 }
 
 /** The changes for a terminal. A long list is counted and its first few are named; with `all`, each gets its own line. */
-export function changeList(changes: readonly Change[], all: boolean): ChangeList {
+export function summarizeChanges(changes: readonly Change[], all: boolean): ChangeList {
   const each = changes.map(words);
-  if (each.length < 2 || each.join(', ').length <= maxListLength) return { summary: changeWords(changes), details: [] };
-  const total = count(each.length, 'change');
+  if (each.length < 2 || each.join(', ').length <= maxListLength)
+    return { summary: formatChanges(changes), details: [] };
+  const total = formatCount(each.length, 'change');
   if (all) return { summary: total + condition(changes), details: each };
   const first = each.slice(0, 3).filter((_, i) => i === 0 || each.slice(0, i + 1).join(', ').length <= maxListLength);
-  const named = `${cut(first.join(', '), maxListLength)} and ${each.length - first.length} more`;
+  const named = `${truncateToWidth(first.join(', '), maxListLength)} and ${each.length - first.length} more`;
   return { summary: `${total}: ${named} (--diff lists all)${condition(changes)}`, details: [] };
 }
 
 function condition(changes: readonly Change[]): string {
-  const depends = dependency(changes);
+  const depends = findDependency(changes);
   return depends === undefined ? '' : ` (depends on ${oneLine(depends)})`;
 }
 
 /** What decides whether a resource is changed at all: `unit containerd.service`; undefined = it is. */
-export function dependency(changes: readonly Change[]): string | undefined {
+export function findDependency(changes: readonly Change[]): string | undefined {
   const reasons = changes.flatMap(({ dependsOn }) => dependsOn ?? []);
   return reasons.length === changes.length ? [...new Set(reasons)].join(' and ') : undefined;
 }
@@ -47,4 +48,5 @@ function words({ path, from, to }: Change): string {
   return isSum || (from === undefined && to === undefined) ? name : `${name} ${value(from)} → ${value(to)}`;
 }
 
-const value = (text: string | undefined): string => (text === undefined ? 'absent' : cut(oneLine(text), longest));
+const value = (text: string | undefined): string =>
+  text === undefined ? 'absent' : truncateToWidth(oneLine(text), longest);

@@ -53,13 +53,13 @@ const range = (start: number, length: number): string =>
   length === 1 ? String(start) : `${length === 0 ? start - 1 : start},${length}`;
 
 /** One text and everything that has it. */
-export interface Folded<T> {
+export interface TextGroup<T> {
   readonly text: string;
   readonly of: readonly T[];
 }
 
 /** Equal texts made one, in the order in which they first came. */
-export function fold<T>(entries: readonly { readonly text: string; readonly of: T }[]): readonly Folded<T>[] {
+export function groupByText<T>(entries: readonly { readonly text: string; readonly of: T }[]): readonly TextGroup<T>[] {
   const byText = new Map<string, T[]>();
   for (const { text, of } of entries) byText.set(text, [...(byText.get(text) ?? []), of]);
   return [...byText].map(([text, of]) => ({ text, of }));

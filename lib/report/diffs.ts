@@ -1,4 +1,4 @@
-import { fold, unifiedDiff } from './diff-text.ts';
+import { groupByText, unifiedDiff } from './diff-text.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
@@ -21,14 +21,14 @@ export interface Diffs {
  * A role's diffs are shown when no host that has begun the play is still before the end of that role, so in a play with
  * one host, or one at a time, after each role. What is left comes at the end of the play or of the run.
  */
-export function diffs(paint: Paint): Diffs {
+export function createDiffBuffer(paint: Paint): Diffs {
   let kept: readonly Entry[] = [];
   const begun = new Set<string>();
   const ended = new Map<string, Set<string>>();
   const flush = (isDue: (entry: Entry) => boolean): readonly string[] => {
     const due = kept.filter(isDue);
     kept = kept.filter((entry) => !due.includes(entry));
-    return fold(due).flatMap(({ text, of }) => block(text, of, paint));
+    return groupByText(due).flatMap(({ text, of }) => block(text, of, paint));
   };
   const isOver = ({ role }: Entry): boolean => [...begun].every((host) => ended.get(role)?.has(host) ?? false);
   return {
@@ -47,7 +47,7 @@ export function diffs(paint: Paint): Diffs {
 }
 
 /** The diffs of one resource, each with its headers. `line` and `block` are named `PATH: WHAT`; the file is the path. */
-export function diffsOf({ id, changes }: Pick<Event<'resource'>, 'id' | 'changes'>): readonly string[] {
+export function formatResourceDiffs({ id, changes }: Pick<Event<'resource'>, 'id' | 'changes'>): readonly string[] {
   const path = id.split(': ', 1)[0] ?? id;
   return changes.flatMap(({ from, text, to }) => {
     if (text === undefined) return [];
@@ -59,7 +59,7 @@ export function diffsOf({ id, changes }: Pick<Event<'resource'>, 'id' | 'changes
 }
 
 const entries = (event: Event<'resource'>): readonly Entry[] =>
-  diffsOf(event).map((text) => ({ role: event.role, text, of: event.on ?? event.host }));
+  formatResourceDiffs(event).map((text) => ({ role: event.role, text, of: event.on ?? event.host }));
 
 function block(text: string, hosts: readonly string[], paint: Paint): readonly string[] {
   const lines = text.split('\n').map((line) => `    ${paintDiff(line, paint)}`);

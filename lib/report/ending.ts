@@ -1,8 +1,8 @@
 import type { KonvergeError } from '../errors.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
-import { profiler } from './profile.ts';
-import { recapText } from './recap.ts';
+import { createProfiler } from './profile.ts';
+import { formatRecap } from './recap.ts';
 
 export interface EndingOptions {
   readonly paint: Paint;
@@ -13,7 +13,7 @@ export interface EndingOptions {
 /** Gathers what the end of a run is told from: feed it every event; at `run-end` it returns the text, before that ''. */
 export function ending({ paint, verbose, profile }: EndingOptions): (event: RunEvent) => string {
   const failures: KonvergeError[] = [];
-  const times = profiler();
+  const times = createProfiler();
   const roles = new Set<string>();
   const summaries = new Set<string>();
   let check = false;
@@ -28,7 +28,7 @@ export function ending({ paint, verbose, profile }: EndingOptions): (event: RunE
     const summary = roles.size === 1 ? [...summaries] : [];
     return (
       (profile ? times.text(paint) : '') +
-      recapText({ recap, failures, check, exitCode, ms, summary }, { verbose, paint })
+      formatRecap({ recap, failures, check, exitCode, ms, summary }, { verbose, paint })
     );
   };
 }

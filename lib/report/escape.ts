@@ -11,7 +11,7 @@ const entities: Readonly<Record<string, string>> = {
 };
 
 /** Text as it may stand in an element or a quoted attribute of HTML and XML. Half a surrogate pair becomes U+FFFD. */
-export function escape(text: string): string {
+export function escapeMarkup(text: string): string {
   const whole = Buffer.from(printable(text), 'utf8').toString('utf8').replaceAll(unfit, '');
   return whole.replaceAll(/[&<>"']/g, (char) => entities[char] ?? char);
 }

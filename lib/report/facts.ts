@@ -3,7 +3,7 @@ import type { Paint } from './paint.ts';
 import { printable } from './printable.ts';
 
 /** The facts of one host as a person reads them: a heading, one line a fact. Ends with a newline. */
-export function factsText(host: string, facts: Facts, paint: Paint): string {
+export function formatFacts(host: string, facts: Facts, paint: Paint): string {
   const rows = factRows(facts).flatMap(([name, values]) =>
     values.map((value, i) =>
       `  ${paint('dim', (i === 0 ? name : '').padEnd(nameWidth))}  ${printable(value)}`.trimEnd(),

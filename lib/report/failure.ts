@@ -1,8 +1,8 @@
-import type { Details, KonvergeError } from '../errors.ts';
-import { inSources } from '../stack.ts';
+import type { ErrorDetails, KonvergeError } from '../errors.ts';
+import { mapStackToSources } from '../stack.ts';
 import { noPaint, type Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
-import { causeIn, relevantLines, shortened } from './relevant-output.ts';
+import { findCause, selectRelevantLines, truncateMiddle } from './relevant-output.ts';
 
 export interface FailureOptions {
   /** also the script, the whole output, stacks and causes */
@@ -16,7 +16,7 @@ const labelWidth = 'command:'.length;
 const maxCommandLength = 160;
 
 /** One failure: where and why, then the command, its relevant output and the fix. No newline at the end. */
-export function failureText(error: KonvergeError, options: FailureOptions = {}): string {
+export function formatFailure(error: KonvergeError, options: FailureOptions = {}): string {
   const { verbose = false, paint = noPaint, hosts } = options;
   const { ran, said, fix, place } = error.details;
   // A message may list several problems, one per line.
@@ -24,8 +24,8 @@ export function failureText(error: KonvergeError, options: FailureOptions = {}):
   return [
     paint('red', `✖ ${lineOf(error, first, hosts)}`),
     ...more,
-    ...field('command', linesOf(commandLine(error.details, verbose ? 'below' : 'see --verbose')), paint),
-    ...field('output', verbose ? linesOf(said) : relevantLines(linesOf(said)), paint),
+    ...field('command', linesOf(formatCommand(error.details, verbose ? 'below' : 'see --verbose')), paint),
+    ...field('output', verbose ? linesOf(said) : selectRelevantLines(linesOf(said)), paint),
     ...field('from', linesOf(place?.at), paint),
     ...field('fix', linesOf(fix), paint),
     ...(verbose && isScript(ran) ? field('script', linesOf(ran), paint) : []),
@@ -40,24 +40,24 @@ export function isScript(ran: string | undefined): boolean {
 }
 
 /** What was run, in one short line. `where` tells the reader how to find the whole script. */
-export function commandLine({ command, ran }: Details, where: string): string | undefined {
+export function formatCommand({ command, ran }: ErrorDetails, where: string): string | undefined {
   if (!isScript(ran)) return ran ?? command;
   const [first = '', ...more] = linesOf(ran);
-  if (more.length === 0) return `${shortened(first, maxCommandLength)} (in full: ${where})`;
+  if (more.length === 0) return `${truncateMiddle(first, maxCommandLength)} (in full: ${where})`;
   const size = `script of ${more.length + 1} lines`;
   return command === undefined
     ? `a shell ${size} (${where})`
-    : `${shortened(oneLine(command), maxCommandLength)} (${size}, ${where})`;
+    : `${truncateMiddle(oneLine(command), maxCommandLength)} (${size}, ${where})`;
 }
 
 /** The message in one line. One that only gives an exit code is followed by the cause that the output names. */
-export function withCause(message: string, { said }: Details): string {
-  const cause = /\(exit \d+(, [\d.]+ s)?\)$/.test(message) ? causeIn(linesOf(said)) : undefined;
+export function withCause(message: string, { said }: ErrorDetails): string {
+  const cause = /\(exit \d+(, [\d.]+ s)?\)$/.test(message) ? findCause(linesOf(said)) : undefined;
   return cause === undefined ? message : `${message}: ${oneLine(cause)}`;
 }
 
 /** `mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing` */
-export const failureLine = (error: KonvergeError): string => lineOf(error, error.message);
+export const formatFailureLine = (error: KonvergeError): string => lineOf(error, error.message);
 
 /** A session names its host, as it may tell its error alone; where the host stands already, once is enough. */
 export const withoutHost = (message: string, host: string | undefined): string =>
@@ -91,7 +91,7 @@ function field(name: string, lines: readonly string[], paint: Paint): readonly s
 
 function reasons(error: unknown, depth = 0): readonly string[] {
   if (!(error instanceof Error) || depth > 4) return [];
-  const stack = printable(inSources(error.stack ?? `${error.name}: ${error.message}`))
+  const stack = printable(mapStackToSources(error.stack ?? `${error.name}: ${error.message}`))
     .trim()
     .split('\n');
   return [...field(depth === 0 ? 'stack' : 'cause', stack, noPaint), ...reasons(error.cause, depth + 1)];

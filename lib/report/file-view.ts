@@ -4,7 +4,7 @@ import { redact } from '../secret.ts';
 import type { RunEvent, View } from './events.ts';
 
 /** What becomes a file at the end of a run. */
-export interface Document {
+export interface ReportDocument {
   show(event: RunEvent): void;
   /** The whole file. */
   text(): string;
@@ -14,7 +14,7 @@ export interface Document {
  * Writes the document when the view is closed, whole or not at all: a reader never finds half of it.
  * @throws BadInput at once when the file cannot be written, as nobody wants to learn that after an hour.
  */
-export function fileView(path: string, document: Document): View {
+export function createFileView(path: string, document: ReportDocument): View {
   const part = `${path}.part`;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) throw new Error('it is a directory');

@@ -1,14 +1,14 @@
 import type { View } from './events.ts';
-import { fileView } from './file-view.ts';
-import { htmlDocument } from './html/page.ts';
-import { junitDocument } from './junit.ts';
+import { createFileView } from './file-view.ts';
+import { createHtmlDocument } from './html/page.ts';
+import { createJunitDocument } from './junit.ts';
 
 // What most runs do not write: loaded when it is asked for.
 
 /** `--junit FILE`. @throws BadInput when the file cannot be written */
-export const junitView = (path: string): View => fileView(path, junitDocument());
+export const createJunitView = (path: string): View => createFileView(path, createJunitDocument());
 
 /** `--report FILE.html`. @throws BadInput when the file cannot be written */
-export const htmlView = (path: string): View => fileView(path, htmlDocument());
+export const createHtmlView = (path: string): View => createFileView(path, createHtmlDocument());
 
-export { logView } from './log-view.ts';
+export { createLogView } from './log-view.ts';

@@ -1,7 +1,7 @@
 import { type Board, type HostState, isLost, type Row } from './board.ts';
-import { clock, count } from './duration.ts';
+import { formatCount, formatElapsed } from './duration.ts';
 import type { Paint, Style } from './paint.ts';
-import { cells, fit, padEnd, padStart, type Segment } from './width.ts';
+import { displayWidth, fitSegments, padEnd, padStart, type Segment } from './width.ts';
 
 export interface FrameSize {
   readonly columns: number;
@@ -21,18 +21,18 @@ const symbols: Readonly<Record<HostState, readonly [string, Style]>> = {
 const rank: Readonly<Record<HostState, number>> = { failed: 0, unreachable: 0, running: 1, waiting: 2, done: 3 };
 
 /** The picture of a run at `now` (milliseconds on the events' clock): a title, labels, one line a host, failures first. */
-export function frame(board: Board, now: number, size: FrameSize, paint: Paint): readonly string[] {
+export function renderFrame(board: Board, now: number, size: FrameSize, paint: Paint): readonly string[] {
   const rows = [...board.rows.values()];
   const room = Math.max(1, size.lines) - 2;
   const shown = choose(rows, room);
-  const widest = Math.max(4, ...shown.map(({ host }) => cells(host)));
+  const widest = Math.max(4, ...shown.map(({ host }) => displayWidth(host)));
   const lines = [
     title(board, rows, now),
     ...(room > 0 ? [labels(widest)] : []),
     ...shown.map((row) => line(row, widest, now)),
     ...(room > 0 && shown.length < rows.length ? [rest(rows, shown)] : []),
   ];
-  return lines.map((segments) => fit(segments, size.columns, paint));
+  return lines.map((segments) => fitSegments(segments, size.columns, paint));
 }
 
 function choose(rows: readonly Row[], room: number): readonly Row[] {
@@ -49,9 +49,9 @@ function title({ play }: Board, rows: readonly Row[], now: number): readonly Seg
   const lost = rows.filter((row) => isLost(row)).length;
   return [
     { text: play, style: 'bold' },
-    { text: `  ${done} of ${count(rows.length, 'host')} done` },
+    { text: `  ${done} of ${formatCount(rows.length, 'host')} done` },
     { text: lost > 0 ? `  ${lost} failed` : '', style: 'red' },
-    { text: `  ${clock(now)}`, style: 'dim' },
+    { text: `  ${formatElapsed(now)}`, style: 'dim' },
   ];
 }
 
@@ -62,7 +62,7 @@ const labels = (widest: number): readonly Segment[] => [
 function line(row: Row, widest: number, now: number): readonly Segment[] {
   const [symbol, style] = symbols[row.state];
   const isRunning = row.state === 'running';
-  const time = isRunning ? clock(now - row.since) : '';
+  const time = isRunning ? formatElapsed(now - row.since) : '';
   const turning = spinner[Math.floor(now / 100) % spinner.length] ?? '';
   return [
     { text: isRunning ? turning : symbol, style },
@@ -87,5 +87,5 @@ function rest(rows: readonly Row[], shown: readonly Row[]): readonly Segment[] {
     const many = hidden.filter((row) => row.state === state).length;
     return many === 0 ? [] : [`${many} ${state}`];
   });
-  return [{ text: `  … ${count(hidden.length, 'more host')}: ${states.join(', ')}`, style: 'dim' }];
+  return [{ text: `  … ${formatCount(hidden.length, 'more host')}: ${states.join(', ')}`, style: 'dim' }];
 }

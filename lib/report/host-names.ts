@@ -7,7 +7,7 @@ interface Numbered {
 }
 
 /** Names in their order, numbered ones that follow each other as one: `mn01`, `wn001–wn497`. */
-export function foldedNames(names: readonly string[]): readonly string[] {
+export function collapseHostRanges(names: readonly string[]): readonly string[] {
   const folded: string[] = [];
   for (let i = 0; i < names.length; ) {
     let end = i + 1;

@@ -1,17 +1,17 @@
 import type { View } from './events.ts';
-import { jsonView } from './json.ts';
-import { liveView } from './live.ts';
-import { type Out, outletTo } from './outlet.ts';
-import { painter } from './paint.ts';
-import { plainView } from './plain.ts';
+import { createJsonView } from './json.ts';
+import { createLiveView } from './live.ts';
+import { createOutputWriter, type OutputStream } from './outlet.ts';
+import { createPainter } from './paint.ts';
+import { createPlainView } from './plain.ts';
 
 export type { Recap, ResourceStatus, RunEvent, View } from './events.ts';
 export { eventSchemaVersion } from './events.ts';
-export { type FailureOptions, failureText } from './failure.ts';
-export type { Out } from './outlet.ts';
-export { type Paint, painter } from './paint.ts';
+export { type FailureOptions, formatFailure } from './failure.ts';
+export type { OutputStream } from './outlet.ts';
+export { createPainter, type Paint } from './paint.ts';
 export { printable } from './printable.ts';
-export { tell } from './tell.ts';
+export { printToStderr } from './tell.ts';
 
 export interface ViewOptions {
   readonly json: boolean;
@@ -20,24 +20,24 @@ export interface ViewOptions {
   readonly diff: boolean;
   readonly check: boolean;
   readonly profile?: boolean;
-  readonly stdout: Out;
+  readonly stdout: OutputStream;
   readonly env?: NodeJS.ProcessEnv;
 }
 
 /** JSON when asked for; rows on a terminal that can show them; lines everywhere else. */
-export function viewFor(options: ViewOptions): View {
+export function createView(options: ViewOptions): View {
   const { json, plain, verbose, diff, check, profile = false, stdout, env = process.env } = options;
-  const outlet = outletTo(stdout);
-  if (json) return jsonView(outlet);
-  const paint = painter(stdout, env);
+  const outlet = createOutputWriter(stdout);
+  if (json) return createJsonView(outlet);
+  const paint = createPainter(stdout, env);
   const text = { paint, verbose, diff, profile };
   const canDraw = stdout.isTTY === true && (stdout.columns ?? 0) > 0 && env['TERM'] !== 'dumb';
-  if (plain || !canDraw) return plainView(outlet, text);
-  return liveView(stdout, outlet, { ...text, changes: verbose || diff || check });
+  if (plain || !canDraw) return createPlainView(outlet, text);
+  return createLiveView(stdout, outlet, { ...text, changes: verbose || diff || check });
 }
 
 /** Every view is shown everything; closed when all are. */
-export function tee(views: readonly View[]): View {
+export function combineViews(views: readonly View[]): View {
   return {
     show: (event) => {
       for (const view of views) view.show(event);

@@ -3,18 +3,18 @@ import { KonvergeError } from '../errors.ts';
 import { redact } from '../secret.ts';
 import { eventSchemaVersion, type RunEvent, type View } from './events.ts';
 import type { ExecEvent } from './exec/events.ts';
-import type { Outlet } from './outlet.ts';
+import type { OutputWriter } from './outlet.ts';
 
 /** One event a line (JSON Lines), each with the schema's version; see docs/events.md. */
-export function jsonView(outlet: Outlet): View {
+export function createJsonView(outlet: OutputWriter): View {
   return {
-    show: (event) => outlet.write(`${jsonOf(event)}\n`),
+    show: (event) => outlet.write(`${serializeEvent(event)}\n`),
     close: () => outlet.drained(),
   };
 }
 
 /** An event as one line of JSON. Strings are masked one by one: escaped, a secret would not be found in the line. */
-export function jsonOf(event: RunEvent | ExecEvent): string {
+export function serializeEvent(event: RunEvent | ExecEvent): string {
   const json = JSON.stringify({ v: eventSchemaVersion, ...event }, (_key, value: unknown) => {
     if (value instanceof KonvergeError) return plainError(value);
     return typeof value === 'string' ? redact(value) : value;

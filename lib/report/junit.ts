@@ -1,9 +1,9 @@
 import { isUnreachable, type KonvergeError } from '../errors.ts';
-import { changeWords } from './change-words.ts';
-import { escape } from './escape.ts';
+import { formatChanges } from './change-words.ts';
+import { escapeMarkup } from './escape.ts';
 import type { RunEvent } from './events.ts';
-import { failureLine, failureText } from './failure.ts';
-import type { Document } from './file-view.ts';
+import { formatFailure, formatFailureLine } from './failure.ts';
+import type { ReportDocument } from './file-view.ts';
 
 interface Case {
   readonly name: string;
@@ -20,7 +20,7 @@ interface Case {
  * JUnit XML as CI systems read it (the schema of Jenkins' xunit plugin): a suite a host, a case a resource. A change is
  * a case that passed and says what changed; a host that could not be reached is an error, everything else a failure.
  */
-export function junitDocument(began = new Date()): Document {
+export function createJunitDocument(began = new Date()): ReportDocument {
   const hosts = new Map<string, Case[]>();
   let name = 'konverge';
   let ms = 0;
@@ -42,7 +42,7 @@ export function junitDocument(began = new Date()): Document {
       const all = [...hosts.values()].flat();
       return [
         '<?xml version="1.0" encoding="UTF-8"?>',
-        `<testsuites name="${escape(name)}" ${counts(all)} time="${seconds(ms)}">`,
+        `<testsuites name="${escapeMarkup(name)}" ${counts(all)} time="${seconds(ms)}">`,
         ...suites,
         '</testsuites>\n',
       ].join('\n');
@@ -51,7 +51,8 @@ export function junitDocument(began = new Date()): Document {
 }
 
 function caseOf({ role, kind, id, ms, status, changes }: Extract<RunEvent, { type: 'resource' }>): Case {
-  const said = status === 'changed' || status === 'would-change' ? { said: `${status}: ${changeWords(changes)}` } : {};
+  const said =
+    status === 'changed' || status === 'would-change' ? { said: `${status}: ${formatChanges(changes)}` } : {};
   return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', ...said };
 }
 
@@ -67,7 +68,7 @@ function fail(cases: Case[], { error, host, play = '' }: Extract<RunEvent, { typ
 function suite(host: string, cases: readonly Case[], began: Date): string {
   const stamp = began.toISOString().slice(0, 19);
   const ms = cases.reduce((sum, each) => sum + each.ms, 0);
-  const name = escape(host);
+  const name = escapeMarkup(host);
   return [
     `  <testsuite name="${name}" hostname="${name}" timestamp="${stamp}" ${counts(cases)} time="${seconds(ms)}">`,
     ...cases.map((each) => testcase(each, host)),
@@ -76,16 +77,16 @@ function suite(host: string, cases: readonly Case[], began: Date): string {
 }
 
 function testcase({ name, role, ms, failed, error, unreachable, said }: Case, host: string): string {
-  const open = `    <testcase classname="${escape(`${host}.${role}`)}" name="${escape(name)}" time="${seconds(ms)}"`;
+  const open = `    <testcase classname="${escapeMarkup(`${host}.${role}`)}" name="${escapeMarkup(name)}" time="${seconds(ms)}"`;
   if (failed) return `${open}>${reason(error, unreachable)}</testcase>`;
-  return said === undefined ? `${open}/>` : `${open}><system-out>${escape(said)}</system-out></testcase>`;
+  return said === undefined ? `${open}/>` : `${open}><system-out>${escapeMarkup(said)}</system-out></testcase>`;
 }
 
 function reason(error: KonvergeError | undefined, unreachable = false): string {
   if (error === undefined) return '<failure/>';
   const tag = unreachable ? 'error' : 'failure';
-  const attributes = `type="${escape(error.code)}" message="${escape(failureLine(error))}"`;
-  return `<${tag} ${attributes}>${escape(failureText(error, { verbose: false }))}</${tag}>`;
+  const attributes = `type="${escapeMarkup(error.code)}" message="${escapeMarkup(formatFailureLine(error))}"`;
+  return `<${tag} ${attributes}>${escapeMarkup(formatFailure(error, { verbose: false }))}</${tag}>`;
 }
 
 function counts(cases: readonly Case[]): string {

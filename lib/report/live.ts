@@ -1,7 +1,7 @@
 import { ending } from './ending.ts';
 import type { View } from './events.ts';
-import { narrator } from './narrator.ts';
-import type { Out, Outlet } from './outlet.ts';
+import { createLineFormatter } from './narrator.ts';
+import type { OutputStream, OutputWriter } from './outlet.ts';
 import { picture } from './picture.ts';
 import type { TextOptions } from './plain.ts';
 import { tickUntil } from './tick-renderer.ts';
@@ -12,9 +12,9 @@ export interface LiveOptions extends TextOptions {
 }
 
 /** One row a host at the bottom of a terminal, redrawn ten times a second; at the end the recap in its place. */
-export function liveView(out: Out, outlet: Outlet, options: LiveOptions): View {
+export function createLiveView(out: OutputStream, outlet: OutputWriter, options: LiveOptions): View {
   const drawn = picture(out, outlet, options.paint);
-  const tell = narrator(options);
+  const tell = createLineFormatter(options);
   const end = ending(options);
   const over = signal();
   let ticking = Promise.resolve();

@@ -1,14 +1,14 @@
 import { appendFileSync, closeSync, openSync } from 'node:fs';
 import { badInput } from '../errors.ts';
 import type { View } from './events.ts';
-import { jsonView } from './json.ts';
-import { outletTo } from './outlet.ts';
+import { createJsonView } from './json.ts';
+import { createOutputWriter } from './outlet.ts';
 
 /**
  * Every event as one line of JSON, appended as it comes: what a killed run did stays readable, and one file can hold
  * many runs. @throws BadInput at once when the file cannot be written
  */
-export function logView(path: string): View {
+export function createLogView(path: string): View {
   try {
     // Diffs of an operator's files are nobody else's business.
     closeSync(openSync(path, 'a', 0o600));
@@ -16,8 +16,8 @@ export function logView(path: string): View {
     const why = cause instanceof Error ? cause.message : String(cause);
     throw badInput(`cannot write '${path}': ${why}`, { cause, fix: 'name a file in a folder that exists' });
   }
-  return jsonView(
-    outletTo({
+  return createJsonView(
+    createOutputWriter({
       write: (text, done) => {
         appendFileSync(path, text);
         done?.();

@@ -1,12 +1,12 @@
-import { changeList, dependency } from './change-words.ts';
-import { diffs } from './diffs.ts';
-import { count, duration } from './duration.ts';
+import { findDependency, summarizeChanges } from './change-words.ts';
+import { createDiffBuffer } from './diffs.ts';
+import { formatCount, formatDuration } from './duration.ts';
 import type { RunEvent } from './events.ts';
-import { failureLine } from './failure.ts';
+import { formatFailureLine } from './failure.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 
-export interface NarratorOptions {
+export interface LineFormatterOptions {
   readonly paint: Paint;
   /** what was found as wished, connections and live output are told too */
   readonly verbose: boolean;
@@ -18,9 +18,9 @@ export interface NarratorOptions {
 type Event<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
 
 /** Tells a run as lines of text, event by event. What tells of one host names it, as hosts run side by side. */
-export function narrator(options: NarratorOptions): (event: RunEvent) => readonly string[] {
+export function createLineFormatter(options: LineFormatterOptions): (event: RunEvent) => readonly string[] {
   const { paint, diff, changes = true } = options;
-  const kept = diff ? diffs(paint) : undefined;
+  const kept = diff ? createDiffBuffer(paint) : undefined;
   let begun = new Set<string>();
   return (event) => {
     if (event.type === 'play-start') begun = new Set();
@@ -32,20 +32,20 @@ export function narrator(options: NarratorOptions): (event: RunEvent) => readonl
   };
 }
 
-function tell(event: RunEvent, isFirst: boolean, options: NarratorOptions): readonly string[] {
+function tell(event: RunEvent, isFirst: boolean, options: LineFormatterOptions): readonly string[] {
   const { paint, verbose } = options;
   switch (event.type) {
     case 'run-start':
       return [
-        paint('bold', `${oneLine(event.playbook)}: ${count(event.hosts.length, 'host')}`) +
+        paint('bold', `${oneLine(event.playbook)}: ${formatCount(event.hosts.length, 'host')}`) +
           (event.check ? ', check only: nothing is changed' : ''),
       ];
     case 'play-start':
-      return ['', paint('bold', `${oneLine(event.play)} (${count(event.hosts.length, 'host')})`)];
+      return ['', paint('bold', `${oneLine(event.play)} (${formatCount(event.hosts.length, 'host')})`)];
     case 'role-start':
       return isFirst ? [paint('dim', `— ${event.role}`)] : [];
     case 'host-connected':
-      return verbose ? [`  ${event.host}: connected (${duration(event.ms)})`] : [];
+      return verbose ? [`  ${event.host}: connected (${formatDuration(event.ms)})`] : [];
     case 'resource':
       return resource(event, options);
     case 'note':
@@ -55,21 +55,21 @@ function tell(event: RunEvent, isFirst: boolean, options: NarratorOptions): read
     case 'output':
       return verbose ? [paint('dim', `  ${where(event)} · ${oneLine(event.what)} | ${oneLine(event.line)}`)] : [];
     case 'host-failed':
-      return [paint('red', `✖ ${failureLine(event.error.at({ host: event.host }))}`)];
+      return [paint('red', `✖ ${formatFailureLine(event.error.at({ host: event.host }))}`)];
     default:
       return [];
   }
 }
 
 /** A failed resource is not told here: its `host-failed` says the same and more. */
-function resource(event: Event<'resource'>, { paint, verbose, diff }: NarratorOptions): readonly string[] {
+function resource(event: Event<'resource'>, { paint, verbose, diff }: LineFormatterOptions): readonly string[] {
   const { status, kind, id, changes, ms } = event;
   const what = `${where(event)} · ${kind} ${oneLine(id)}`;
-  if (status === 'ok') return verbose ? [paint('green', `✔ ${what}: as wished (${duration(ms)})`)] : [];
+  if (status === 'ok') return verbose ? [paint('green', `✔ ${what}: as wished (${formatDuration(ms)})`)] : [];
   if (status !== 'changed' && status !== 'would-change') return [];
-  const { summary, details } = changeList(changes, verbose || diff);
-  const would = dependency(changes) === undefined ? 'would change' : 'may change';
-  const told = status === 'changed' ? `${summary} (${duration(ms)})` : `${would}: ${summary}`;
+  const { summary, details } = summarizeChanges(changes, verbose || diff);
+  const would = findDependency(changes) === undefined ? 'would change' : 'may change';
+  const told = status === 'changed' ? `${summary} (${formatDuration(ms)})` : `${would}: ${summary}`;
   return [paint('yellow', `± ${what}: ${told}`), ...details.map((line) => `    ${line}`)];
 }
 

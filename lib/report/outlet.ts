@@ -1,7 +1,7 @@
 import { redact } from '../secret.ts';
 
 /** Where a view writes: a terminal, a pipe or a file. */
-export interface Out {
+export interface OutputStream {
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;
   readonly rows?: number | undefined;
@@ -10,7 +10,7 @@ export interface Out {
   off?(event: 'error', listener: (error: Error) => void): unknown;
 }
 
-export interface Outlet {
+export interface OutputWriter {
   write(text: string): void;
   /** All that was written has left; nothing is written after it. */
   drained(): Promise<void>;
@@ -20,7 +20,7 @@ export interface Outlet {
  * The last door before the terminal: known secrets are masked once more. A reader that has gone (`| head`) is no reason
  * to end a run in the middle of a change, so the rest is dropped.
  */
-export function outletTo(out: Out): Outlet {
+export function createOutputWriter(out: OutputStream): OutputWriter {
   let gone = false;
   const onError = (): void => {
     gone = true;

@@ -1,9 +1,9 @@
 import { board } from './board.ts';
 import type { RunEvent } from './events.ts';
-import { frame } from './frame.ts';
-import type { Out, Outlet } from './outlet.ts';
+import { renderFrame } from './frame.ts';
+import type { OutputStream, OutputWriter } from './outlet.ts';
 import type { Paint } from './paint.ts';
-import { screen } from './screen.ts';
+import { createScreen } from './screen.ts';
 
 /** A run on a terminal: rows that are redrawn, and text above them that stays. */
 export interface Picture {
@@ -15,9 +15,9 @@ export interface Picture {
   close(): void;
 }
 
-export function picture(out: Out, outlet: Outlet, paint: Paint): Picture {
+export function picture(out: OutputStream, outlet: OutputWriter, paint: Paint): Picture {
   const state = board();
-  const drawn = screen((text) => outlet.write(text));
+  const drawn = createScreen((text) => outlet.write(text));
   let clock = { at: 0, read: performance.now() };
   let size = sizeOf(out);
   let told = '';
@@ -36,7 +36,7 @@ export function picture(out: Out, outlet: Outlet, paint: Paint): Picture {
       const now = sizeOf(out);
       if (now.columns !== size.columns || now.lines !== size.lines) drawn.forget();
       size = now;
-      drawn.draw(frame(state, clock.at + performance.now() - clock.read, size, paint), told);
+      drawn.draw(renderFrame(state, clock.at + performance.now() - clock.read, size, paint), told);
       told = '';
     },
     close() {
@@ -49,7 +49,7 @@ export function picture(out: Out, outlet: Outlet, paint: Paint): Picture {
 }
 
 /** Two lines stay free, so that the frame never scrolls. A terminal that does not know its size is taken for 80×24. */
-function sizeOf({ columns, rows }: Out): { readonly columns: number; readonly lines: number } {
+function sizeOf({ columns, rows }: OutputStream): { readonly columns: number; readonly lines: number } {
   return { columns: positive(columns, 80), lines: positive(rows, 24) - 2 };
 }
 

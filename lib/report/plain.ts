@@ -1,7 +1,7 @@
 import { ending } from './ending.ts';
 import type { View } from './events.ts';
-import { narrator } from './narrator.ts';
-import type { Outlet } from './outlet.ts';
+import { createLineFormatter } from './narrator.ts';
+import type { OutputWriter } from './outlet.ts';
 import type { Paint } from './paint.ts';
 
 export interface TextOptions {
@@ -12,8 +12,8 @@ export interface TextOptions {
 }
 
 /** Lines in the order of events, for logs and pipes: headings, changes, notes, failures, at the end the recap. */
-export function plainView(outlet: Outlet, options: TextOptions): View {
-  const tell = narrator(options);
+export function createPlainView(outlet: OutputWriter, options: TextOptions): View {
+  const tell = createLineFormatter(options);
   const end = ending(options);
   return {
     show(event) {

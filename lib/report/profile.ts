@@ -1,4 +1,4 @@
-import { duration } from './duration.ts';
+import { formatDuration } from './duration.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
@@ -22,7 +22,7 @@ interface RoleTime {
 const shown = 10;
 
 /** Where the time of a run went. */
-export function profiler(): Profiler {
+export function createProfiler(): Profiler {
   const resources: Extract<RunEvent, { type: 'resource' }>[] = [];
   const roles = new Map<string, RoleTime>();
   const trips = new Map<string, number>();
@@ -65,7 +65,7 @@ const cells = (rows: readonly (readonly string[])[]): readonly (readonly Segment
 const resourceRow = ({ host, role, kind, id, status, ms }: Extract<RunEvent, { type: 'resource' }>): string[] => [
   `${host} · ${role} · ${kind} ${oneLine(id)}`,
   status,
-  duration(ms),
+  formatDuration(ms),
 ];
 
 const roleRows = (roles: ReadonlyMap<string, RoleTime>): readonly string[][] =>
@@ -76,14 +76,14 @@ const roleRows = (roles: ReadonlyMap<string, RoleTime>): readonly string[][] =>
       String(hosts),
       String(trips),
       slowestHost,
-      duration(slowest),
-      duration(ms),
+      formatDuration(slowest),
+      formatDuration(ms),
     ]);
 
 function hostRows(trips: ReadonlyMap<string, number>, connects: ReadonlyMap<string, number>): readonly string[][] {
   const hosts = [...new Set([...connects.keys(), ...trips.keys()])].toSorted();
   return hosts.map((host) => {
     const ms = connects.get(host);
-    return [host, ms === undefined ? '' : duration(ms), String(trips.get(host) ?? 0)];
+    return [host, ms === undefined ? '' : formatDuration(ms), String(trips.get(host) ?? 0)];
   });
 }

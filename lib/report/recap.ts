@@ -1,14 +1,14 @@
 import type { KonvergeError } from '../errors.ts';
-import { count, duration } from './duration.ts';
+import { formatCount, formatDuration } from './duration.ts';
 import type { Recap } from './events.ts';
-import { failureText } from './failure.ts';
-import { foldedNames } from './host-names.ts';
+import { formatFailure } from './failure.ts';
+import { collapseHostRanges } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { table } from './table.ts';
 import type { Segment } from './width.ts';
 
-export interface End {
+export interface RunResult {
   readonly recap: readonly Recap[];
   readonly failures: readonly KonvergeError[];
   readonly check: boolean;
@@ -24,12 +24,16 @@ export interface RecapOptions {
 }
 
 /** The end of a run as text: the table of hosts, every failure in full, one sentence. Ends with a newline. */
-export function recapText(given: End, { verbose, paint }: RecapOptions): string {
+export function formatRecap(given: RunResult, { verbose, paint }: RecapOptions): string {
   const { compare } = byName();
   const end = { ...given, recap: given.recap.toSorted((a, b) => compare(a.host, b.host)) };
   const failures = alike(end.failures, verbose).flatMap(({ error, hosts }) => [
     '',
-    failureText(error, { verbose, paint, ...(hosts.length > 1 ? { hosts: foldedNames(hosts).join(', ') } : {}) }),
+    formatFailure(error, {
+      verbose,
+      paint,
+      ...(hosts.length > 1 ? { hosts: collapseHostRanges(hosts).join(', ') } : {}),
+    }),
   ]);
   return ['', ...hostTable(end, paint), ...failures, '', sentence(end, paint), ''].join('\n');
 }
@@ -44,7 +48,7 @@ function alike(failures: readonly KonvergeError[], verbose: boolean): readonly A
   const found = new Map<string, Alike>();
   for (const error of failures) {
     const { host = '' } = error.details.place ?? {};
-    const key = verbose ? String(found.size) : withoutDuration(failureText(error, { hosts: '' }));
+    const key = verbose ? String(found.size) : withoutDuration(formatFailure(error, { hosts: '' }));
     found.set(key, { error: found.get(key)?.error ?? error, hosts: [...(found.get(key)?.hosts ?? []), host] });
   }
   return [...found.values()].map(({ error, hosts }) => ({ error, hosts: hosts.toSorted(byName().compare) }));
@@ -56,7 +60,7 @@ const withoutDuration = (text: string): string => text.replace(/(?<=\(exit \d+),
 /** Not made before it is needed: the first one of a process takes longer than all that `--list-tasks` prints. */
 const byName = (): Intl.Collator => new Intl.Collator('en', { numeric: true });
 
-function hostTable({ recap, check, ms }: End, paint: Paint): readonly string[] {
+function hostTable({ recap, check, ms }: RunResult, paint: Paint): readonly string[] {
   if (recap.length === 0) return [];
   const names = ['host', 'ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped', 'time', 'trips'];
   const head = names.map((text): Segment => ({ text, style: 'dim' }));
@@ -75,7 +79,7 @@ function row(line: Line, style: Style): readonly Segment[] {
     number(line.failed, 'red'),
     number(Number(line.unreachable), 'red'),
     number(line.skipped, 'cyan'),
-    { text: duration(line.ms) },
+    { text: formatDuration(line.ms) },
     { text: String(line.trips) },
   ];
 }
@@ -102,14 +106,14 @@ function sumOf(recap: readonly Recap[]): Omit<Line, 'ms'> {
 const mostNamed = 20;
 
 /** What the whole table says, in one sentence, with what to type next when something failed. */
-function sentence({ recap, check, exitCode, ms, summary = [] }: End, paint: Paint): string {
-  const hosts = count(recap.length, 'host');
+function sentence({ recap, check, exitCode, ms, summary = [] }: RunResult, paint: Paint): string {
+  const hosts = formatCount(recap.length, 'host');
   const lost = recap.filter((each) => each.failed > 0 || each.unreachable);
   const changed = recap.filter((each) => each.changed > 0);
   const changes = recap.reduce((all, each) => all + each.changed, 0);
-  const what = `${count(changes, 'change')}${check ? ' to be made' : ''} on ${changed.length} of ${hosts}`;
-  const took = `in ${duration(ms)}`;
-  if (exitCode === 130) return paint('red', `Interrupted after ${duration(ms)}: ${what}.`);
+  const what = `${formatCount(changes, 'change')}${check ? ' to be made' : ''} on ${changed.length} of ${hosts}`;
+  const took = `in ${formatDuration(ms)}`;
+  if (exitCode === 130) return paint('red', `Interrupted after ${formatDuration(ms)}: ${what}.`);
   if (lost.length > 0) {
     const again = `; again on these alone: --limit '${lost.map((each) => each.host).join(',')}'`;
     const isShort = lost.length <= mostNamed;

@@ -1,4 +1,4 @@
-import { count } from './duration.ts';
+import { formatCount } from './duration.ts';
 
 // Picks the lines of a failed command's output that explain the failure. Callers mask secrets first: a secret that was cut
 // in two would no longer be recognised.
@@ -29,24 +29,24 @@ function errorLines(lines: readonly string[]): readonly string[] {
 }
 
 /** The line that names the cause; undefined when no line stands out. */
-export function causeIn(lines: readonly string[]): string | undefined {
+export function findCause(lines: readonly string[]): string | undefined {
   const [first = lines.length === 1 ? lines[0] : undefined, ...others] = errorLines(lines);
   if (first === undefined) return undefined;
-  const more = failedCheck.test(first) && others.length > 0 ? ` (and ${count(others.length, 'more error')})` : '';
-  return shortened(first.replace(failedCheck, '').trim().replace(/[.:]$/, ''), maxCauseLength) + more;
+  const more = failedCheck.test(first) && others.length > 0 ? ` (and ${formatCount(others.length, 'more error')})` : '';
+  return truncateMiddle(first.replace(failedCheck, '').trim().replace(/[.:]$/, ''), maxCauseLength) + more;
 }
 
 /** At most 20 lines of the output, in their order, with a note wherever some are left out. */
-export function relevantLines(lines: readonly string[]): readonly string[] {
+export function selectRelevantLines(lines: readonly string[]): readonly string[] {
   const checks = lines.filter((line) => failedCheck.test(line)).slice(0, maxLines);
   if (checks.length > 0) {
     const rest = lines.length - checks.length;
-    return [...checks.map((line) => shortened(line.trim(), maxLineLength)), ...(rest > 0 ? [omitted(rest)] : [])];
+    return [...checks.map((line) => truncateMiddle(line.trim(), maxLineLength)), ...(rest > 0 ? [omitted(rest)] : [])];
   }
   const kept = keptIndexes(lines);
   return kept.flatMap((index, i) => {
     const gap = index - (kept[i - 1] ?? -1) - 1;
-    return [...(gap > 0 ? [omitted(gap)] : []), shortened(lines[index] ?? '', maxLineLength)];
+    return [...(gap > 0 ? [omitted(gap)] : []), truncateMiddle(lines[index] ?? '', maxLineLength)];
   });
 }
 
@@ -59,10 +59,10 @@ function keptIndexes(lines: readonly string[]): readonly number[] {
   return [...byPriority].slice(0, maxLines).toSorted((a, b) => a - b);
 }
 
-const omitted = (lines: number): string => `(${count(lines, 'more line')}, see --verbose)`;
+const omitted = (lines: number): string => `(${formatCount(lines, 'more line')}, see --verbose)`;
 
 /** Cuts out the middle: wrapped errors name the operation first and the reason last. */
-export function shortened(line: string, length: number): string {
+export function truncateMiddle(line: string, length: number): string {
   if (line.length <= length) return line;
   const half = Math.floor((length - 3) / 2);
   // Neither end may hold half of a surrogate pair.

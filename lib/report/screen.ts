@@ -13,7 +13,7 @@ export interface Screen {
   close(): void;
 }
 
-export function screen(write: (text: string) => void): Screen {
+export function createScreen(write: (text: string) => void): Screen {
   let shown: readonly string[] = [];
   let stale = false;
   let isOpen = false;

@@ -1,6 +1,6 @@
 import type { Script } from '../sh.ts';
 import type { Change, Resource } from './contract.ts';
-import { type Answer, question } from './question.ts';
+import { type ConditionState, conditionProbe } from './question.ts';
 
 export interface CommandOptions {
   readonly run: Script;
@@ -15,12 +15,12 @@ export interface CommandOptions {
 }
 
 /** `unless` exits 0. The escape hatch for what no other resource says. */
-export function command(id: string, options: CommandOptions): Resource<Answer> {
+export function command(id: string, options: CommandOptions): Resource<ConditionState> {
   const { run, unless, timeout, what = id, changes = [{ path: 'command', to: what }] } = options;
   return {
     kind: 'command',
     id,
-    probe: question(unless),
+    probe: conditionProbe(unless),
     diff: (state) => (state.yes ? [] : changes),
     async apply(host) {
       await host.run(run, { what, ...(timeout === undefined ? {} : { timeout }) });

@@ -63,13 +63,13 @@ export interface Writer {
 }
 
 /** What the engine knows of the resources that came before in this run. */
-export interface Seen {
+export interface PriorChanges {
   /** the resource was changed, or would be (`--check`) */
   changed(resource: AnyResource): boolean;
 }
 
 /** What a service can compare itself with: is it running with what this resource stands for? */
-export interface Evidence {
+export interface RestartTrigger {
   /** files whose content is the resource */
   readonly paths: readonly string[];
   /** hex sha256 of the wished content */
@@ -84,7 +84,7 @@ export interface Resource<State, Out = void> {
   readonly id: string;
   readonly probe: Probe<State>;
   /** [] = as wished. Pure. */
-  diff(state: State, seen: Seen): readonly Change[];
+  diff(state: State, seen: PriorChanges): readonly Change[];
   /**
    * What forbids to go on with this host, made by `refused(…)`. Pure. Asked with every state that is read, under `--check`
    * too: so before anything of the `ensure` is applied, and again after what came before has been.
@@ -94,9 +94,9 @@ export interface Resource<State, Out = void> {
    * Converges from any state, by what it finds in it: the words of a `diff` are for people. What it returns is the outcome's
    * `out`.
    */
-  apply(host: Writer, state: State, seen: Seen): Promise<Out>;
+  apply(host: Writer, state: State, seen: PriorChanges): Promise<Out>;
   /** for `restartOn` */
-  readonly evidence?: Evidence;
+  readonly evidence?: RestartTrigger;
   /** true = apply only waits for something to become so, or does what the role undoes itself; never counted as a change, skipped under `--check` */
   readonly gate?: boolean;
   /** what `apply` may fetch */

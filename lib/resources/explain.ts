@@ -21,11 +21,11 @@ const causes: Causes = [
 ];
 
 /** What the operator can do about a failure whose cause the tool's own words name. undefined = not recognised */
-export function explain(said: string): string | undefined {
+export function suggestFix(said: string): string | undefined {
   return causes.find(([pattern]) => pattern.test(said))?.[1];
 }
 
 /** Like `explain`, for the output of any program: there, "permission denied" need not be about a file. */
-export function explainFileSystem(output: string): string | undefined {
+export function suggestFileSystemFix(output: string): string | undefined {
   return ofFileSystem.find(([pattern]) => pattern.test(output))?.[1];
 }

@@ -1,13 +1,13 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { timedOut } from '../errors.ts';
-import { patiently } from '../patience.ts';
+import { scaledTimeout } from '../patience.ts';
 import { redact } from '../secret.ts';
 import { type Script, sh } from '../sh.ts';
-import { sideBySide } from '../side-by-side.ts';
+import { concurrentProbe } from '../side-by-side.ts';
 import type { Resource } from './contract.ts';
-import { type Answer, question } from './question.ts';
+import { type ConditionState, conditionProbe } from './question.ts';
 
-export type GateOptions = RequiredFix & {
+export type WaitForOptions = RequiredFix & {
   /** read-only; exit 0 = go on. What it prints last is shown when it never does. */
   readonly until: Script;
   /** how long to wait at most */
@@ -19,24 +19,24 @@ export type GateOptions = RequiredFix & {
 const gaveUp = 64;
 
 /** `until` exits 0: waits for it, changes nothing. @throws TimedOut with what `until` said last */
-export function gate(id: string, options: GateOptions): Resource<Answer> {
+export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
   const { until, seconds, every = 1 } = options;
   // /proc/uptime, not the date: a gate may wait for the very clock to be set.
   const script = sh`
 up() { read -r now _ </proc/uptime; now=\${now%%.*}; }
-up; limit=${patiently(seconds)}; end=$((now + limit))
+up; limit=${scaledTimeout(seconds)}; end=$((now + limit))
 until said=$( ( ${until}
 ) 2>&1 </dev/null); do
   up
   if [ "$now" -ge "$end" ]; then echo "$limit"; printf '%s\n' "$said" | tail -n 20 >&2; exit ${gaveUp}; fi
   sleep ${every}
 done`;
-  const probe = question(until);
+  const probe = conditionProbe(until);
   return {
     kind: 'gate',
     id,
     gate: true,
-    probe: { ...probe, script: sideBySide(probe.script) },
+    probe: { ...probe, script: concurrentProbe(probe.script) },
     diff: (state) => (state.yes ? [] : [{ path: 'wait', to: id }]),
     async apply(host) {
       // The host gives up by itself; the margin is for one last `until` that takes its time.

@@ -1,7 +1,7 @@
 import { badInput } from '../errors.ts';
 import { sh } from '../sh.ts';
 import type { Resource, Writer } from './contract.ts';
-import { runStaged, type Stage, type Stages } from './staged-run.ts';
+import { type ExitCodeError, type ExitCodeErrors, runWithExitCodes } from './staged-run.ts';
 
 export interface ImageOptions {
   /** containerd's namespace; the kubelet's is `k8s.io`, the default */
@@ -95,10 +95,10 @@ for each in $pulls; do
   code=$((code + 1))
 done`;
   const what = `pull ${names.length > 1 ? `${names.length} images` : names.join('')}`;
-  await runStaged(host, script, stages(names), { what, timeout: 1800 * names.length });
+  await runWithExitCodes(host, script, stages(names), { what, timeout: 1800 * names.length });
 }
 
-const stages = (names: readonly string[]): Stages => ({
+const stages = (names: readonly string[]): ExitCodeErrors => ({
   70: {
     message: `${names.join(', ')} cannot be pulled: containerd does not run on this host`,
     fix: 'start containerd first (role containerd); journalctl -u containerd says why it does not',
@@ -112,7 +112,7 @@ const stages = (names: readonly string[]): Stages => ({
   ...Object.fromEntries(names.map((name, i) => [notPulled + i, failed(name)])),
 });
 
-const failed = (name: string): Stage => ({
+const failed = (name: string): ExitCodeError => ({
   message: `${name} cannot be pulled`,
   fix: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
 });

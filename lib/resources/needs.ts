@@ -51,7 +51,7 @@ export interface Needs {
   /** where packages come from that the distribution lacks */
   readonly repository?: PackageRepoOptions;
   /** Some are only known to a program or a manifest that is needed itself. */
-  readonly images?: (from: Gathered) => Promise<readonly string[]>;
+  readonly images?: (from: FetchedArtifacts) => Promise<readonly string[]>;
 }
 
 export interface NeededPackage {
@@ -61,7 +61,7 @@ export interface NeededPackage {
 }
 
 /** Needed files and packages that are at hand already. */
-export interface Gathered {
+export interface FetchedArtifacts {
   /** The text of the needed file with this sha256. */
   readonly text: (sha256: string) => Promise<string>;
   /** What the program of a needed package prints; it is called as it is. */

@@ -1,9 +1,9 @@
-import { commandFailed, type Details, type KonvergeError } from '../errors.ts';
+import { commandFailed, type ErrorDetails, type KonvergeError } from '../errors.ts';
 import { secret as hide } from '../secret.ts';
 import { type Script, sh } from '../sh.ts';
 import type { Resource } from './contract.ts';
-import { type Answer, question } from './question.ts';
-import { understood } from './understood.ts';
+import { type ConditionState, conditionProbe } from './question.ts';
+import { parseOrThrow } from './understood.ts';
 
 export interface OutputOptions<Out> {
   readonly run: Script;
@@ -21,12 +21,12 @@ export interface OutputOptions<Out> {
  * `run` has been run, and the outcome's `out` is what it printed, parsed: a value that is made on the host.
  * Its `apply` throws CommandFailed when `parse` throws: what a program prints is its own affair.
  */
-export function output<Out>(id: string, options: OutputOptions<Out>): Resource<Answer, Out> {
+export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
   const { run, unless, parse, timeout, secret = false } = options;
-  const self: Resource<Answer, Out> = {
+  const self: Resource<ConditionState, Out> = {
     kind: 'output',
     id,
-    probe: question(unless ?? sh`false`),
+    probe: conditionProbe(unless ?? sh`false`),
     // Without `unless` only the run itself tells that it was run.
     diff: (state, seen) => (state.yes || seen.changed(self) ? [] : [{ path: 'output', to: id }]),
     async apply(host) {
@@ -37,7 +37,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<A
       });
       const text = stdout.toString('utf8');
       if (secret) hide(text);
-      return understood(
+      return parseOrThrow(
         () => parse(text),
         // A parser may quote in its complaint what it was given.
         (cause) => notUnderstood(id, run, secret ? {} : { cause }),
@@ -47,7 +47,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<A
   return self;
 }
 
-const notUnderstood = (id: string, run: Script, details: Details): KonvergeError =>
+const notUnderstood = (id: string, run: Script, details: ErrorDetails): KonvergeError =>
   commandFailed(`${id}: it was run, but nobody here understands what it printed`, {
     ...details,
     ran: run.text,

@@ -1,5 +1,5 @@
 /** The answer of a probe that titles its parts `#name`: asks for one part's lines, trimmed, without empty ones. */
-export function sectionsOf(text: string): (name: string) => readonly string[] {
+export function parseSections(text: string): (name: string) => readonly string[] {
   const parts = new Map<string, string[]>();
   let current: string[] = [];
   for (const line of text.split('\n').map((each) => each.trim())) {

@@ -2,10 +2,10 @@ import { commandFailed } from '../errors.ts';
 import { redact } from '../secret.ts';
 import type { Script } from '../sh.ts';
 import type { CommandResult, WriteOptions, Writer } from './contract.ts';
-import { explain } from './explain.ts';
+import { suggestFix } from './explain.ts';
 
 /** What it means that a script ended with a certain exit code. */
-export interface Stage {
+export interface ExitCodeError {
   readonly message: string;
   readonly ran?: string;
   readonly fix?: string;
@@ -14,16 +14,16 @@ export interface Stage {
 }
 
 /** Exit codes of the script's own making: 64–99, clear of those of the tools it calls and of shells. */
-export type Stages = Readonly<Record<number, Stage>>;
+export type ExitCodeErrors = Readonly<Record<number, ExitCodeError>>;
 
 /**
  * Runs a script that says by its exit code how far it came.
  * @throws CommandFailed with the stage's message, what was said, and a mend where one is known
  */
-export async function runStaged(
+export async function runWithExitCodes(
   host: Pick<Writer, 'run'>,
   script: Script,
-  stages: Stages,
+  stages: ExitCodeErrors,
   options: WriteOptions,
 ): Promise<CommandResult> {
   const okCodes = [0, ...Object.keys(stages).map(Number)];
@@ -31,7 +31,7 @@ export async function runStaged(
   const stage = stages[result.code];
   if (stage === undefined) return result;
   const said = redact(result.stderr.toString('utf8').trim());
-  const fix = stage.fix ?? explain(said);
+  const fix = stage.fix ?? suggestFix(said);
   throw commandFailed(stage.message, {
     ...(said === '' ? {} : { said }),
     ...(stage.ran === undefined ? {} : { ran: stage.ran }),

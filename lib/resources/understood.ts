@@ -5,7 +5,7 @@ import { KonvergeError } from '../errors.ts';
  * failure of the field, and no mistake of ours. The text itself is not repeated, as it may hold secrets.
  * @throws what `read` refuses, else what `failure` makes of the cause
  */
-export function understood<Out>(read: () => Out, failure: (cause: unknown) => KonvergeError): Out {
+export function parseOrThrow<Out>(read: () => Out, failure: (cause: unknown) => KonvergeError): Out {
   try {
     return read();
   } catch (cause) {

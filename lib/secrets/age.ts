@@ -68,13 +68,13 @@ export async function recipientProblem(recipient: string): Promise<string | unde
 }
 
 /** The public half of an identity. @throws Error of the library when it is none */
-export async function recipientOf(identity: Secret<string>): Promise<string> {
+export async function deriveRecipient(identity: Secret<string>): Promise<string> {
   const { identityToRecipient } = await library();
   return identityToRecipient(reveal(identity));
 }
 
 /** A new X25519 identity: `AGE-SECRET-KEY-1…`. */
-export async function newIdentity(): Promise<Secret<string>> {
+export async function generateIdentity(): Promise<Secret<string>> {
   const { generateX25519Identity } = await library();
   return secret(await generateX25519Identity());
 }

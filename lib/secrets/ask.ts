@@ -11,7 +11,7 @@ export const hasTerminal = (): boolean => isatty(0);
  * Asks on the terminal for one line that is not shown while it is typed.
  * @throws Interrupted on Ctrl-C and at the end of input
  */
-export function askSecret(question: string): Promise<Secret<string>> {
+export function promptSecret(question: string): Promise<Secret<string>> {
   // readline echoes what is typed to its output; the question has been printed by then.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true, historySize: 0 });

@@ -1,5 +1,5 @@
 export { isAgeFile } from './age.ts';
-export { askSecret, hasTerminal } from './ask.ts';
+export { hasTerminal, promptSecret } from './ask.ts';
 export type { Environment } from './identity.ts';
-export { type Opened, type Opener, openerFor } from './opener.ts';
-export { readSealed, writeSealed } from './sealed-file.ts';
+export { createDecryptor, type Decryptor, type DecryptResult } from './opener.ts';
+export { readEncrypted, writeEncrypted } from './sealed-file.ts';

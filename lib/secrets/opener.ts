@@ -4,15 +4,15 @@ import { decrypt } from './age.ts';
 import { type Environment, findIdentities } from './identity.ts';
 
 /** What an encrypted value or file holds, or why that cannot be told. */
-export type Opened =
+export type DecryptResult =
   | { readonly text: Secret<string> }
   | { readonly text?: undefined; readonly problem: string; readonly fix: string };
 
 /** `value`: all of it is one secret. `file`: a text with secrets in it. */
-export type Opener = (age: Buffer, kind: 'value' | 'file') => Promise<Opened>;
+export type Decryptor = (age: Buffer, kind: 'value' | 'file') => Promise<DecryptResult>;
 
 /** Opens what is encrypted. The identity is looked for when the first such thing is met. Never rejects. */
-export function openerFor(env: Environment): Opener {
+export function createDecryptor(env: Environment): Decryptor {
   let identities: readonly Secret<string>[] | undefined;
   return async (age, kind) => {
     try {
@@ -30,7 +30,7 @@ export function openerFor(env: Environment): Opener {
   };
 }
 
-function whyNot(said: string): Opened {
+function whyNot(said: string): DecryptResult {
   if (said.startsWith('no identity matched')) {
     return {
       problem: 'is encrypted for others: your age identity does not open it',

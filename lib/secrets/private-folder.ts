@@ -10,7 +10,7 @@ const endings = ['SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
  * that is in it: after an error, on a signal and when the process exits too. `stopped` fires on a signal; Ctrl-C is left
  * to the program that has the terminal.
  */
-export async function inPrivateFolder<T>(use: (folder: string, stopped: AbortSignal) => Promise<T>): Promise<T> {
+export async function withPrivateDirectory<T>(use: (folder: string, stopped: AbortSignal) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(hasMemory() ? memory : tmpdir(), 'konverge-'));
   const stop = new AbortController();
   const remove = (): void => rmSync(folder, { recursive: true, force: true });

@@ -1,6 +1,6 @@
 import { type Document, isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
 import { badInput } from '../errors.ts';
-import { indented, parseVarsText, saysTheSame, type VarPath } from './vars-text.ts';
+import { changesOnlyPath, indentLines, parseVarsText, type VarPath } from './vars-text.ts';
 
 /**
  * `text` with `path` being `!age` and `armored`; comments, order and spelling of all else stay. What is not there is added
@@ -19,7 +19,7 @@ export function putAgeValue(text: string, file: string, path: VarPath, armored: 
   const candidates = document.hasIn(path)
     ? replacements(text, document, path, armored)
     : [insertion(text, document, path, armored)];
-  const found = candidates.find((each) => each !== undefined && saysTheSame(document, each, path, armored));
+  const found = candidates.find((each) => each !== undefined && changesOnlyPath(document, each, path, armored));
   if (found !== undefined) return found;
   throw badInput(`${file}: ${name} cannot be written there by itself`, {
     fix: 'run `npx konverge secrets encrypt` without --in, and paste what it prints',
@@ -38,7 +38,7 @@ function replacements(text: string, document: Document.Parsed, path: VarPath, ar
   const end = text[range[1] - 1] === '\n' && range[1] > range[0] ? range[1] - 1 : range[1];
   const rest = restOfLine(text, end);
   const lead = text.slice(0, from) + (key === undefined ? '' : ' ');
-  const block = `!age |${rest}\n${indented(armored, indent)}`;
+  const block = `!age |${rest}\n${indentLines(armored, indent)}`;
   const quoted = `!age ${JSON.stringify(armored)}${rest}`;
   return [block, quoted].map((each) => lead + each + text.slice(end + rest.length));
 }
@@ -58,7 +58,7 @@ function insertion(text: string, document: Document.Parsed, path: VarPath, armor
   const end = at + restOfLine(text, at).length;
   const first = isBare ? column + 2 : column;
   const lines = keys.map((key, i) => `${' '.repeat(first + i * 2)}${keyText(String(key))}:`);
-  const block = `${lines.join('\n')} !age |\n${indented(armored, first + keys.length * 2)}`;
+  const block = `${lines.join('\n')} !age |\n${indentLines(armored, first + keys.length * 2)}`;
   const before = text.slice(0, end);
   return `${before}${before === '' || before.endsWith('\n') ? '' : '\n'}${block}\n${text.slice(end).replace(/^\n/, '')}`;
 }

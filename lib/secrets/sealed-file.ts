@@ -10,7 +10,7 @@ import { findIdentities } from './identity.ts';
  * Afterwards `file` holds all of `bytes`, mode 0600, encrypted where there are recipients; before that there is no such file.
  * Never held in memory as a whole. @throws what `bytes` throws; Error of age when one is no recipient
  */
-export async function writeSealed(
+export async function writeEncrypted(
   file: string,
   bytes: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
@@ -28,7 +28,7 @@ export async function writeSealed(
 }
 
 /** The bytes of a file, decrypted where it is one of age. @throws BadInput when there is no such file, or no identity */
-export async function readSealed(file: string): Promise<AsyncIterable<Uint8Array>> {
+export async function readEncrypted(file: string): Promise<AsyncIterable<Uint8Array>> {
   const stored = Readable.toWeb(createReadStream(file));
   return isSealed(file) ? decryptStream(stored, findIdentities(process.env)) : stored;
 }

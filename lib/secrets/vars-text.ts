@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isScalar, LineCounter, visit } from 'yaml';
 import { badInput } from '../errors.ts';
-import { yamlDocument, yamlValue } from '../yaml.ts';
+import { parseYamlDocument, yamlToValue } from '../yaml.ts';
 
 const scalarTags = ['!env', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
 
 /** A vars file as a document. @throws BadInput with the line when it is no YAML */
 export function parseVarsText(text: string, file: string): Document.Parsed {
   const lineCounter = new LineCounter();
-  const document = yamlDocument(text, { merge: true, lineCounter, customTags: scalarTags });
+  const document = parseYamlDocument(text, { merge: true, lineCounter, customTags: scalarTags });
   const [error] = document.errors;
   if (error === undefined) return document;
   const { line, col } = lineCounter.linePos(error.pos[0]);
@@ -26,7 +26,7 @@ export interface AgeValue {
 }
 
 /** Every `!age` value of a vars file, in order. @throws BadInput when it is no YAML */
-export function ageValuesIn(text: string, file: string): readonly AgeValue[] {
+export function findAgeValues(text: string, file: string): readonly AgeValue[] {
   const found: AgeValue[] = [];
   visit(parseVarsText(text, file), {
     Scalar(_, node) {
@@ -50,22 +50,22 @@ export function replaceAgeValues(text: string, values: readonly AgeValue[], armo
 function valueLike(old: string, armored: string): string {
   const [head = '', first = ''] = old.split('\n');
   if (!head.startsWith('|')) return JSON.stringify(armored);
-  return `${head}\n${indented(armored, first.length - first.trimStart().length)}\n`;
+  return `${head}\n${indentLines(armored, first.length - first.trimStart().length)}\n`;
 }
 
 /** The lines of `armored` with so many spaces before each; no line end at the end. */
-export function indented(armored: string, spaces: number): string {
+export function indentLines(armored: string, spaces: number): string {
   const lines = armored.trimEnd().split('\n');
   return lines.map((line) => ' '.repeat(spaces) + line).join('\n');
 }
 
 /** Whether both texts say the same, once `path` of the first is `armored`. */
-export function saysTheSame(before: Document.Parsed, after: string, path: VarPath, armored: string): boolean {
+export function changesOnlyPath(before: Document.Parsed, after: string, path: VarPath, armored: string): boolean {
   try {
     const document = parseVarsText(after, '');
     const node = document.getIn(path, true);
     const isThere = isScalar(node) && node.tag === '!age' && String(node.value).trim() === armored.trim();
-    return isThere && isDeepStrictEqual(valueWith(yamlValue(document), path), valueWith(yamlValue(before), path));
+    return isThere && isDeepStrictEqual(valueWith(yamlToValue(document), path), valueWith(yamlToValue(before), path));
   } catch {
     return false;
   }

@@ -5,7 +5,10 @@ export type BatchSize = number | `${number}%`;
  * `items` cut into batches that run one after the other. The last size of a list repeats; a share is of all items,
  * rounded down, at least 1; 0 or less means all that are left. No size: one batch of everything.
  */
-export function batches<T>(items: readonly T[], serial?: BatchSize | readonly BatchSize[]): readonly (readonly T[])[] {
+export function splitIntoBatches<T>(
+  items: readonly T[],
+  serial?: BatchSize | readonly BatchSize[],
+): readonly (readonly T[])[] {
   const sizes = sizesOf(serial);
   const made: T[][] = [];
   let from = 0;
@@ -23,7 +26,7 @@ export function batches<T>(items: readonly T[], serial?: BatchSize | readonly Ba
  * Whether a batch has lost so many hosts that the play must stop: strictly more than `percent` of its `size`, or all of
  * them whatever `percent` says, so that nothing goes on to what depends on a batch that is gone.
  */
-export function tooManyFailed(failed: number, size: number, percent: number): boolean {
+export function exceedsFailureLimit(failed: number, size: number, percent: number): boolean {
   if (failed <= 0) return false;
   return failed >= size || failed * 100 > percent * size;
 }

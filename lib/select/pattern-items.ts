@@ -12,7 +12,7 @@ export interface PatternItem {
  * brackets, braces or parentheses belongs to its item, and so do the colons of an IPv6 address that stands alone.
  * Empty items are dropped.
  */
-export function patternItems(pattern: string): readonly PatternItem[] {
+export function parsePattern(pattern: string): readonly PatternItem[] {
   const byComma = cut(pattern, ',');
   const parts = byComma.length > 1 ? byComma : isAddress(pattern) ? [pattern] : cut(pattern, ':');
   return parts.map((part) => part.trim()).flatMap((part) => toItem(part));

@@ -1,8 +1,8 @@
 import { globMatcher } from '../glob.ts';
 import { didYouMean } from '../suggest.ts';
-import { type PatternItem, patternItems } from './pattern-items.ts';
+import { type PatternItem, parsePattern } from './pattern-items.ts';
 
-export interface PatternWorld {
+export interface PatternContext {
   /** every host's name, in inventory order */
   readonly hosts: readonly string[];
   readonly groups: ReadonlyMap<string, readonly string[]>;
@@ -26,10 +26,10 @@ type Found = { readonly hosts: readonly string[] } | { readonly problem: Pattern
  * whatever their order. Nothing but exclusions means all hosts less these; an empty pattern means no limit.
  * Unlike Ansible's, a name nobody knows and a selection without hosts are problems: a typo never widens a run.
  */
-export function selectHosts(pattern: string, world: PatternWorld): Selection {
+export function selectHosts(pattern: string, world: PatternContext): Selection {
   const problems: PatternProblem[] = [];
   const sets: Record<PatternItem['op'], ReadonlySet<string>[]> = { '+': [], '&': [], '!': [] };
-  for (const { op, names } of withFiles(patternItems(pattern), world, problems)) {
+  for (const { op, names } of withFiles(parsePattern(pattern), world, problems)) {
     const found = names.map((name) => find(name, world));
     problems.push(...found.flatMap((each) => ('problem' in each ? [each.problem] : [])));
     sets[op].push(new Set(found.flatMap((each) => ('hosts' in each ? each.hosts : []))));
@@ -41,7 +41,7 @@ export function selectHosts(pattern: string, world: PatternWorld): Selection {
       sets['&'].every((set) => set.has(host)) &&
       !sets['!'].some((set) => set.has(host)),
   );
-  if (hosts.length > 0 || patternItems(pattern).length === 0) return { hosts };
+  if (hosts.length > 0 || parsePattern(pattern).length === 0) return { hosts };
   return { problems: [{ message: `'${pattern}' selects no host`, fix: 'see --list-hosts for what there is' }] };
 }
 
@@ -52,7 +52,7 @@ interface Names {
 }
 
 /** `@file` stands for the items of its lines, `&@file` and `!@file` for the union of the names in it. */
-function withFiles(items: readonly PatternItem[], world: PatternWorld, problems: PatternProblem[]): readonly Names[] {
+function withFiles(items: readonly PatternItem[], world: PatternContext, problems: PatternProblem[]): readonly Names[] {
   return items.flatMap(({ op, name }) => {
     if (!name.startsWith('@')) return [{ op, names: [name] }];
     const path = name.slice(1);
@@ -68,10 +68,10 @@ function withFiles(items: readonly PatternItem[], world: PatternWorld, problems:
 }
 
 /** `#` begins a comment. A file without a name is a problem: as no limit at all it would widen the run to everything. */
-function itemsOfFile(path: string, { readFile }: PatternWorld): readonly PatternItem[] | PatternProblem {
+function itemsOfFile(path: string, { readFile }: PatternContext): readonly PatternItem[] | PatternProblem {
   try {
     const lines = readFile === undefined ? [] : readFile(path).split('\n');
-    const items = lines.flatMap((line) => patternItems(line.replace(/(^|\s)#.*/, '')));
+    const items = lines.flatMap((line) => parsePattern(line.replace(/(^|\s)#.*/, '')));
     return items.length > 0 ? items : { message: `'${path}' names no host` };
   } catch (error) {
     return { message: `cannot read '${path}': ${error instanceof Error ? error.message : String(error)}` };
@@ -83,7 +83,7 @@ const twice = (path: string, { op, name }: PatternItem): PatternProblem => ({
   fix: 'list plain names in such a file',
 });
 
-function find(name: string, world: PatternWorld): Found {
+function find(name: string, world: PatternContext): Found {
   const named = exactly(name, world);
   if (named !== undefined) return { hosts: named };
   if (name.startsWith('~')) return byRegex(name, world);
@@ -97,14 +97,14 @@ function find(name: string, world: PatternWorld): Found {
   return { problem: near === undefined ? { message } : { message, fix: near } };
 }
 
-function exactly(name: string, world: PatternWorld): readonly string[] | undefined {
+function exactly(name: string, world: PatternContext): readonly string[] | undefined {
   const group = world.groups.get(name);
   if (group !== undefined) return group;
   if (world.hosts.includes(name)) return [name];
   return name === 'all' ? world.hosts : undefined;
 }
 
-function byRegex(name: string, world: PatternWorld): Found {
+function byRegex(name: string, world: PatternContext): Found {
   try {
     // Anchored at the start only, as Python's re.match is.
     const regex = new RegExp(`^(?:${name.slice(1)})`);
@@ -114,7 +114,7 @@ function byRegex(name: string, world: PatternWorld): Found {
   }
 }
 
-function matching(name: string, isMeant: (name: string) => boolean, { hosts, groups }: PatternWorld): Found {
+function matching(name: string, isMeant: (name: string) => boolean, { hosts, groups }: PatternContext): Found {
   const inGroups = [...groups].filter(([group]) => isMeant(group)).flatMap(([, members]) => members);
   const found = [...inGroups, ...hosts.filter(isMeant)];
   return found.length > 0 ? { hosts: found } : { problem: { message: `nothing matches '${name}'` } };

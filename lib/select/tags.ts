@@ -3,7 +3,7 @@
  * The rules are Ansible's (playbook/taggable.py): `always` runs unless it is skipped itself, `never` runs only when one
  * of its step's tags is asked for, a step without tags carries the pseudo-tag `untagged`.
  */
-export function selects(tags: readonly string[], only: readonly string[], skip: readonly string[]): boolean {
+export function matchesTags(tags: readonly string[], only: readonly string[], skip: readonly string[]): boolean {
   const own = new Set(tags.length === 0 ? ['untagged'] : tags);
   return isWanted(own, only.length === 0 ? ['all'] : only) && !isSkipped(own, skip);
 }

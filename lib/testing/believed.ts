@@ -1,5 +1,5 @@
-import type { Context, Reach, Step } from '../play/role.ts';
-import type { AnyResource, Outcome, Outcomes, Seen } from '../resources/contract.ts';
+import type { Context, HostHandle, Step } from '../play/role.ts';
+import type { AnyResource, Outcome, Outcomes, PriorChanges } from '../resources/contract.ts';
 
 /**
  * The same step for hosts that only say what they are told, and so never show what was done: each change that did not fail counts
@@ -17,11 +17,11 @@ export function believing(step: Step): Step {
 
 function withBelief(context: Context): Context {
   const pairs: Pair[] = [];
-  const reach = <To extends Reach>(to: To): To => ({ ...to, ensure: believingEnsure(to, pairs) });
+  const reach = <To extends HostHandle>(to: To): To => ({ ...to, ensure: believingEnsure(to, pairs) });
   return { ...reach(context), on: async (name) => reach(await context.on(name)) };
 }
 
-function believingEnsure(to: Reach, pairs: Pair[]): Reach['ensure'] {
+function believingEnsure(to: HostHandle, pairs: Pair[]): HostHandle['ensure'] {
   function ensure<const Rs extends readonly AnyResource[]>(...wished: Rs): Promise<Outcomes<Rs>>;
   function ensure(...wished: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
     return to.ensure(...wished.map((each) => believed(each, pairs)));
@@ -35,7 +35,7 @@ type Pair = readonly [wished: AnyResource, given: AnyResource];
 function believed(resource: AnyResource, pairs: Pair[]): AnyResource {
   let isMade = false;
   // A service asks after the very file that the role has named.
-  const as = (seen: Seen): Seen => ({
+  const as = (seen: PriorChanges): PriorChanges => ({
     changed: (other) => pairs.some(([wished, given]) => wished === other && seen.changed(given)),
   });
   const given: AnyResource = {

@@ -11,13 +11,13 @@ export const host = (name: string, address: string, ...groups: readonly string[]
 });
 
 /** Facts of an ordinary Debian or RHEL, but for what the test says. */
-export const factsOf = (on: HostView, family: Facts['os']['family'] = 'debian', but: Partial<Facts> = {}): Facts => ({
+export const fakeFacts = (on: HostView, family: Facts['os']['family'] = 'debian', but: Partial<Facts> = {}): Facts => ({
   ...assumedFacts(family, on),
   ...but,
 });
 
 /** @throws when the inventory of the test has no such host */
-export function hostNamed(hosts: readonly HostView[], name: string): HostView {
+export function requireHost(hosts: readonly HostView[], name: string): HostView {
   const found = hosts.find((each) => each.name === name);
   if (found === undefined)
     throw new Error(`the test has no host ${name}, only ${hosts.map((each) => each.name).join(', ')}`);

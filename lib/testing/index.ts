@@ -1,5 +1,33 @@
-export { factsOf, host } from './hosts.ts';
-export type { Deed, Done, Ran } from './ledger.ts';
-export { contentOf, find, type Plan, type PlanOptions, planOf, titles } from './plan.ts';
-export type { ToldHosts } from './told-hosts.ts';
-export { type RunOptions, type World, type WorldOptions, world, worldOf } from './world.ts';
+export { fakeFacts, fakeFacts as factsOf, host } from './hosts.ts';
+export type {
+  AppliedChange,
+  AppliedChange as Deed,
+  ExecutedScript,
+  ExecutedScript as Ran,
+  RunResult,
+  RunResult as Done,
+} from './ledger.ts';
+export {
+  findResource,
+  findResource as find,
+  type Plan,
+  type PlanOptions,
+  plannedContent,
+  plannedContent as contentOf,
+  planRole,
+  planRole as planOf,
+  resourceTitles,
+  resourceTitles as titles,
+} from './plan.ts';
+export type { FakeResponses, FakeResponses as ToldHosts } from './told-hosts.ts';
+export {
+  type FakeHostsOptions,
+  type FakeHostsOptions as WorldOptions,
+  fakeHosts,
+  fakeHosts as world,
+  type RunOptions,
+  realHosts,
+  realHosts as worldOf,
+  type TestHosts,
+  type TestHosts as World,
+} from './world.ts';

@@ -1,10 +1,10 @@
 import type { Session } from '../connection/session.ts';
-import type { Say } from '../engine/say.ts';
+import type { Emit } from '../engine/say.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
 
 /** A resource that was not as wished, or a gate that had to be waited for. */
-export interface Deed {
+export interface AppliedChange {
   /** where it was done */
   readonly host: string;
   /** the host whose role did it, which may have reached another one */
@@ -15,16 +15,16 @@ export interface Deed {
   readonly status: ResourceStatus;
   readonly changes: readonly Change[];
   /** what was run to change it; under `check` nothing */
-  readonly ran: readonly Ran[];
+  readonly ran: readonly ExecutedScript[];
 }
 
-export interface Ran {
+export interface ExecutedScript {
   readonly text: string;
   readonly stdin: string;
 }
 
-export interface Done {
-  readonly deeds: readonly Deed[];
+export interface RunResult {
+  readonly appliedChanges: readonly AppliedChange[];
   /** what the operator was told */
   readonly notes: readonly string[];
   /** `mn01: file /etc/chrony.conf`, one a deed */
@@ -33,18 +33,18 @@ export interface Done {
 
 /** Writes down what a run does, from the events that it says and from what its sessions carry. */
 export interface Ledger {
-  readonly done: Done;
-  readonly hear: Say;
+  readonly done: RunResult;
+  readonly hear: Emit;
   /** The same session, whose writes are noted. */
   watched(session: Session): Session;
 }
 
 export function ledger(): Ledger {
-  const deeds: Deed[] = [];
+  const deeds: AppliedChange[] = [];
   const notes: string[] = [];
-  const written = new Map<string, Ran[]>();
+  const written = new Map<string, ExecutedScript[]>();
   return {
-    done: { deeds, notes, said: () => deeds.map(({ host, name }) => `${host}: ${name}`) },
+    done: { appliedChanges: deeds, notes, said: () => deeds.map(({ host, name }) => `${host}: ${name}`) },
     hear(event) {
       if (event.type === 'note') notes.push(event.text);
       if (event.type !== 'resource') return;

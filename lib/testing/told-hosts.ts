@@ -1,14 +1,14 @@
 import type { Session } from '../connection/session.ts';
-import type { Opened } from '../engine/fleet.ts';
+import type { ConnectedHost } from '../engine/fleet.ts';
 import { unreachable } from '../errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import type { Script } from '../sh.ts';
-import { factsOf } from './hosts.ts';
+import { fakeFacts } from './hosts.ts';
 
 /** Hosts that do nothing and say what the test tells them to. */
-export interface ToldHosts {
+export interface FakeResponses {
   /**
    * What a host prints when it is asked, by a `read` or by the probe of a resource. The script is empty when it is connected to;
    * undefined = it cannot be reached.
@@ -20,13 +20,13 @@ export interface ToldHosts {
   readonly facts?: (host: string) => Partial<Facts>;
 }
 
-export function openTold(self: HostView, told: ToldHosts): Opened {
+export function openFakeHost(self: HostView, told: FakeResponses): ConnectedHost {
   if (told.answer(self.name, '') === undefined) throw silent(self.name);
   const host = { ...self, ssh: {}, become: { method: 'none' as const }, local: false };
-  return { host, session: toldSession(self.name, told), facts: factsOf(self, 'debian', told.facts?.(self.name)) };
+  return { host, session: toldSession(self.name, told), facts: fakeFacts(self, 'debian', told.facts?.(self.name)) };
 }
 
-function toldSession(host: string, { answer, reply = () => '' }: ToldHosts): Session {
+function toldSession(host: string, { answer, reply = () => '' }: FakeResponses): Session {
   const asked = ({ text }: Script): CommandResult => {
     const said = answer(host, text);
     if (said === undefined) throw silent(host);

@@ -1,5 +1,5 @@
 import { absent, defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
-import { apiOf } from '../../lib/kubernetes/index.ts';
+import { hostApiServer } from '../../lib/kubernetes/index.ts';
 import { archiveName, archiveScript } from '../backup/index.ts';
 import { backupScheduleVars } from './vars.ts';
 
@@ -8,7 +8,7 @@ const timer = 'konverge-backup.timer';
 const units = '/etc/systemd/system';
 
 /** Where the backups of a host lie; for root alone. */
-export const backupsOnHost = '/var/lib/konverge/backups';
+export const scheduledBackupDir = '/var/lib/konverge/backups';
 
 /** Afterwards the control plane makes a backup of the cluster by itself whenever `schedule` says, and keeps the newest; without a schedule, never. */
 export const backupSchedule = defineRole({
@@ -26,7 +26,7 @@ export const backupSchedule = defineRole({
       );
       return;
     }
-    const made = archiveScript(vars, apiOf(host, vars), `${backupsOnHost}/.new`);
+    const made = archiveScript(vars, hostApiServer(host, vars), `${scheduledBackupDir}/.new`);
     const when = unit(timer, { content: template('konverge-backup.timer.ejs', { schedule }) });
     await ensure(
       file(program, { content: keeping(made, cluster, keep).text, mode: 0o700 }),
@@ -41,8 +41,11 @@ export const backupSchedule = defineRole({
 const keeping = (made: Script, cluster: string, keep: number): Script => sh`#!/bin/sh
 # Kept by konverge; changes made here are undone.
 ${made}
-cd ${backupsOnHost} && mv .new/${archiveName} ${`${cluster}-`}"$(date -u +%Y-%m-%dT%H%M%SZ)".tgz && remove_tree .new || exit 1
+cd ${scheduledBackupDir} && mv .new/${archiveName} ${`${cluster}-`}"$(date -u +%Y-%m-%dT%H%M%SZ)".tgz && remove_tree .new || exit 1
 ls | grep ${`^${cluster}-[0-9TZ-]*[.]tgz$`} | sort -r | tail -n +${keep + 1} | while read -r old; do rm -f "$old"; done
 `;
 
 export { backupScheduleVars } from './vars.ts';
+
+/** @deprecated Use `scheduledBackupDir`. */
+export { scheduledBackupDir as backupsOnHost };

@@ -1,7 +1,7 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
-import { formatVersions, version } from '../../lib/internal.ts';
+import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
 import type { ApiServer } from '../../lib/kubernetes/index.ts';
-import { defineKubectl, etcdAccess, withEtcdPrograms } from '../../lib/kubernetes/index.ts';
+import { defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/index.ts';
 import type { BackupVars } from './vars.ts';
 
 /** In the folder that the script works in. */
@@ -18,10 +18,10 @@ type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
  * its configuration. Prints `status JSON` of the snapshot, and size and sha256 of the archive.
  */
 export function archiveScript({ externalEtcd, versions, cluster }: Settings, api: ApiServer, folder: string): Script {
-  const { endpoints, flags } = etcdAccess(externalEtcd);
+  const { endpoints, flags } = etcdClientOptions(externalEtcd);
   const about = JSON.stringify({
     schema: formatVersions.backup,
-    konverge: version,
+    konverge: konvergeVersion,
     cluster,
     versions,
     etcd: externalEtcd === undefined ? 'stacked' : 'external',
@@ -30,14 +30,14 @@ export function archiveScript({ externalEtcd, versions, cluster }: Settings, api
 ${removal}
 remove_tree ${folder} || exit
 mkdir -p ${folder}/content && cd ${folder}/content || exit 1
-${withEtcdPrograms(externalEtcd !== undefined)}
+${installEtcdTools(externalEtcd !== undefined)}
 for endpoint in ${endpoints}; do
   # A snapshot waits as long as a large one may take, also for a member that is down.
   said=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
     said=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
 done
 [ -s snapshot.db ] || { printf '%s\n' "$said" >&2; exit 1; }
-${sumHolds('snapshot.db')}
+${verifySnapshotChecksum('snapshot.db')}
 status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
 ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
 ${defineKubectl(api)}
@@ -52,6 +52,6 @@ printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveNa
 }
 
 /** etcd writes the sha256 of a snapshot behind it. Exits 1 when it does not hold. */
-export const sumHolds = (file: string): Script => sh`
+export const verifySnapshotChecksum = (file: string): Script => sh`
 [ "$(head -c -32 ${file} | sha256sum | cut -c1-64)" = "$(tail -c 32 ${file} | od -An -v -tx1 | tr -d ' \n')" ] ||
   { echo 'the snapshot does not fit the sum at its end' >&2; exit 1; }`;

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { type Resource, refused, removal, sh, type Writer, writeSealed } from '../../lib/index.ts';
+import { type Resource, refused, removal, sh, type Writer, writeEncrypted } from '../../lib/index.ts';
 import type { ApiServer } from '../../lib/kubernetes/index.ts';
 import { archiveFile, archiveScript, workFolder } from './archive-script.ts';
-import { backupName, makeFolder, prune } from './files.ts';
+import { backupName, makeFolder, pruneBackups } from './files.ts';
 import type { BackupVars } from './vars.ts';
 
-export interface Made {
+export interface BackupResult {
   readonly file: string;
   readonly bytes: number;
   readonly sha256: string;
@@ -18,8 +18,8 @@ export interface Made {
 const pieceMiB = 8;
 
 /** A new backup lies on this machine. It is always made anew: nothing that is there already is as good. */
-export function takenBackup(vars: BackupVars, api: ApiServer): Resource<undefined, Made> {
-  const self: Resource<undefined, Made> = {
+export function newBackup(vars: BackupVars, api: ApiServer): Resource<undefined, BackupResult> {
+  const self: Resource<undefined, BackupResult> = {
     kind: 'backup',
     id: vars.cluster,
     probe: { script: sh`:`, parse: () => undefined },
@@ -34,7 +34,7 @@ export function takenBackup(vars: BackupVars, api: ApiServer): Resource<undefine
       const bytes = Number(size);
       const sha256 = sum.slice(0, 64);
       const file = join(vars.directory, backupName(vars.cluster, new Date(), vars.recipients.length > 0));
-      await writeSealed(file, fetched(host, bytes, sha256), vars.recipients);
+      await writeEncrypted(file, fetched(host, bytes, sha256), vars.recipients);
       await host.run(
         sh`${removal}
 remove_tree ${workFolder}`,
@@ -46,7 +46,7 @@ remove_tree ${workFolder}`,
         bytes,
         sha256,
         revision: revision === undefined ? undefined : Number(revision),
-        pruned: prune(vars.directory, vars.cluster, vars.keep),
+        pruned: pruneBackups(vars.directory, vars.cluster, vars.keep),
       };
     },
   };

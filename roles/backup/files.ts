@@ -10,7 +10,7 @@ export const isBackupOf = (cluster: string, name: string): boolean =>
   name.startsWith(`${cluster}-`) && /^\d{4}-\d\d-\d\dT\d{6}Z\.tgz(\.age)?$/.test(name.slice(cluster.length + 1));
 
 /** When a backup of that name was made; undefined = the name is none of a backup. */
-export function backupTime(name: string): Date | undefined {
+export function parseBackupTime(name: string): Date | undefined {
   const [, day, hour, minute, second] = /-(\d{4}-\d\d-\d\d)T(\d\d)(\d\d)(\d\d)Z\.tgz(?:\.age)?$/.exec(name) ?? [];
   return day === undefined ? undefined : new Date(`${day}T${hour}:${minute}:${second}Z`);
 }
@@ -19,7 +19,7 @@ export function backupTime(name: string): Date | undefined {
 export const makeFolder = (folder: string): void => void mkdirSync(folder, { recursive: true, mode: 0o700 });
 
 /** Afterwards no more than `keep` backups of the cluster are there: the newest. What it returns are those that went. */
-export function prune(folder: string, cluster: string, keep: number): readonly string[] {
+export function pruneBackups(folder: string, cluster: string, keep: number): readonly string[] {
   const old = readdirSync(folder)
     .filter((name) => isBackupOf(cluster, name))
     .toSorted()

@@ -1,12 +1,12 @@
 import { type Context, defineRole, refused } from '../../lib/index.ts';
 import {
-  apiOf,
-  healthyControlPlane,
-  initCandidate,
-  recordedVersion,
-  runningCluster,
+  clusterVersionsProbe,
+  configuredVersion,
+  findHealthyControlPlane,
+  findInitCandidate,
+  hostApiServer,
 } from '../../lib/kubernetes/index.ts';
-import { takenBackup } from './backup-resource.ts';
+import { newBackup } from './backup-resource.ts';
 import { type BackupVars, backupVars } from './vars.ts';
 
 /**
@@ -16,16 +16,17 @@ import { type BackupVars, backupVars } from './vars.ts';
 export const backup = defineRole({ name: 'backup', vars: backupVars, run });
 
 async function run(context: Context, vars: BackupVars): Promise<void> {
-  const speaker = await healthyControlPlane(context, vars);
-  if (speaker === undefined && initCandidate(context, vars) === context.host.name) {
+  const speaker = await findHealthyControlPlane(context, vars);
+  if (speaker === undefined && findInitCandidate(context, vars) === context.host.name) {
     throw refused('no control plane with a ready API server can be reached: there is nothing to take a backup from', {
       fix: 'npx konverge status says what is wrong',
     });
   }
   if (speaker?.host.name !== context.host.name) return;
-  const api = apiOf(context.host, vars);
-  if (vars.before !== undefined && recordedVersion(await context.read(runningCluster(api))) === vars.before) return;
-  const [{ out }] = await context.ensure(takenBackup(vars, api));
+  const api = hostApiServer(context.host, vars);
+  if (vars.before !== undefined && configuredVersion(await context.read(clusterVersionsProbe(api))) === vars.before)
+    return;
+  const [{ out }] = await context.ensure(newBackup(vars, api));
   if (out === undefined) return;
   const revision = out.revision === undefined ? '' : `, revision ${out.revision}`;
   context.note(`${out.file}: ${(out.bytes / 1_048_576).toFixed(1)} MiB${revision}, sha256 ${out.sha256}`);
@@ -35,6 +36,11 @@ async function run(context: Context, vars: BackupVars): Promise<void> {
   for (const name of out.pruned) context.note(`${name} is deleted: there are ${vars.keep} newer ones`);
 }
 
-export { archiveName, archiveScript, sumHolds } from './archive-script.ts';
-export { backupTime, isBackupOf } from './files.ts';
+export {
+  archiveName,
+  archiveScript,
+  verifySnapshotChecksum,
+  verifySnapshotChecksum as sumHolds,
+} from './archive-script.ts';
+export { isBackupOf, parseBackupTime, parseBackupTime as backupTime } from './files.ts';
 export { backupSettings, backupVars } from './vars.ts';

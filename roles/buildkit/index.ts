@@ -1,4 +1,4 @@
-import { archive, defineRole, file, gate, service, sh, sourceFor, unit } from '../../lib/index.ts';
+import { archive, defineRole, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
 import { buildkitVars } from './vars.ts';
 
 const address = 'unix:///run/buildkit/buildkitd.sock';
@@ -36,7 +36,7 @@ export const buildkit = defineRole({
       settings,
       daemon,
       service('buildkit.service', { enabled: true, running: true, restartOn: [programs, settings, daemon] }),
-      gate('buildkitd has a worker', {
+      waitFor('buildkitd has a worker', {
         until: sh`buildctl --addr ${address} debug workers`,
         seconds: 60,
         fix: 'see journalctl -u buildkit; containerd must run',

@@ -1,12 +1,15 @@
 import { defineRole } from '../../lib/index.ts';
-import { bundleWholeVars } from './vars.ts';
-import { whole } from './whole.ts';
+import { bundleVerifyVars } from './vars.ts';
+import { intactBundle } from './whole.ts';
 
 /** Changes nothing. The host is refused unless it has a bundle of which every byte is as it was when it was made. */
-export const bundleWhole = defineRole({
+export const bundleVerify = defineRole({
   name: 'bundle-whole',
-  vars: bundleWholeVars,
-  run: async ({ ensure }, { folder }) => void (await ensure(whole(folder))),
+  vars: bundleVerifyVars,
+  run: async ({ ensure }, { folder }) => void (await ensure(intactBundle(folder))),
 });
 
-export { bundleWholeVars } from './vars.ts';
+export { bundleVerifyVars, bundleVerifyVars as bundleWholeVars } from './vars.ts';
+
+/** @deprecated Use `bundleVerify`. */
+export { bundleVerify as bundleWhole };

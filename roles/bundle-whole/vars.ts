@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 
-export const bundleWholeVars = z.strictObject({
+export const bundleVerifyVars = z.strictObject({
   folder: fields.absolutePath.describe('where the bundle lies on this host: docs/bundle.md'),
 });

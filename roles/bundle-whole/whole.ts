@@ -1,5 +1,5 @@
 import { precondition, type Resource, refused, sh } from '../../lib/index.ts';
-import { bundleMetadataName, newerFormat } from '../../lib/internal.ts';
+import { bundleMetadataName, checkFormatVersion } from '../../lib/internal.ts';
 
 interface BundleState {
   /** the content of its metadata file; empty when it has none */
@@ -11,7 +11,7 @@ interface BundleState {
 const shown = 5;
 
 /** Every byte of the bundle is as it was when it was made: sha256sum(1) says so, of all files that its lock names. */
-export function whole(folder: string): Resource<BundleState> {
+export function intactBundle(folder: string): Resource<BundleState> {
   return precondition('bundle', folder, {
     probe: {
       script: sh`
@@ -27,7 +27,7 @@ exit 0`,
       },
     },
     refuse({ metadata, damaged }) {
-      const newer = newerFormat('bundle', `the bundle in ${folder}`, metadata);
+      const newer = checkFormatVersion('bundle', `the bundle in ${folder}`, metadata);
       if (newer !== undefined) return refused(newer.message, { fix: newer.fix });
       if (damaged === undefined) {
         return refused(`there is no finished bundle in ${folder}`, {

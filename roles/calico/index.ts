@@ -1,7 +1,7 @@
 import { withVariant } from '../../lib/compat/calico.ts';
 import { defineRole } from '../../lib/index.ts';
 import { installCalico } from './install.ts';
-import { typhaReplicasFor } from './typha.ts';
+import { capTyphaReplicas } from './typha.ts';
 import { calicoVars, defaultTyphaReplicas } from './vars.ts';
 
 /**
@@ -26,7 +26,7 @@ export const calico = defineRole({
       ? [{ message: `typhaReplicas: ${typhaReplicas} need as many hosts`, fix: `take ${inventory.length} at most` }]
       : []),
   ],
-  run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: typhaReplicasFor(vars, context.inventory) }),
+  run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) }),
 });
 
 export { calicoPorts, calicoWorkloads } from './network.ts';

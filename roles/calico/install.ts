@@ -1,19 +1,19 @@
 import { waitIfLegacy } from '../../lib/compat/calico.ts';
 import { type Context, download } from '../../lib/index.ts';
-import { apiOf, applyFromOne, ownFolder } from '../../lib/kubernetes/index.ts';
+import { applyClusterManifest, hostApiServer, markerDir } from '../../lib/kubernetes/index.ts';
 import { calicoWorkloads } from './network.ts';
 import { calicoObjects } from './objects.ts';
-import { poolsOf } from './pools.ts';
+import { ipPoolsProbe } from './pools.ts';
 import type { CalicoVars } from './vars.ts';
 
-const upstream = `${ownFolder}/calico-upstream.yaml`;
+const upstream = `${markerDir}/calico-upstream.yaml`;
 
 /**
  * Every control plane gets the manifest, so that each can act; the first healthy one does.
  * @throws Refused when none is healthy
  */
 export async function installCalico(context: Context, vars: CalicoVars): Promise<void> {
-  const done = await applyFromOne(context, vars, {
+  const done = await applyClusterManifest(context, vars, {
     name: 'calico',
     kept: download(upstream, { ...vars.source }),
     path: upstream,
@@ -21,12 +21,12 @@ export async function installCalico(context: Context, vars: CalicoVars): Promise
     objects: (documents) => calicoObjects(documents, vars),
   });
   if (!done) return;
-  await waitIfLegacy(context, vars, calicoWorkloads(vars), apiOf(context.host, vars));
+  await waitIfLegacy(context, vars, calicoWorkloads(vars), hostApiServer(context.host, vars));
   await comparePools(context, vars);
 }
 
 async function comparePools(context: Context, vars: CalicoVars): Promise<void> {
-  const pools = await context.read(poolsOf(apiOf(context.host, vars)));
+  const pools = await context.read(ipPoolsProbe(hostApiServer(context.host, vars)));
   if (pools.length === 0 || pools.includes(vars.podSubnet)) return;
   context.note(`Calico’s IP pool is ${pools.join(', ')}, not ${vars.podSubnet}: it was made once and follows no var`);
 }

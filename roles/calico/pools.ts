@@ -1,10 +1,10 @@
-import { type Probe, sh, sideBySide } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../../lib/kubernetes/index.ts';
 
 /** CIDRs of Calico’s IP pools; calico-node makes the first one when it starts and finds none. */
-export function poolsOf(api: ApiServer): Probe<readonly string[]> {
+export function ipPoolsProbe(api: ApiServer): Probe<readonly string[]> {
   return {
-    script: sideBySide(sh`${defineKubectl(api)}
+    script: concurrentProbe(sh`${defineKubectl(api)}
 k get ippools.crd.projectcalico.org -o 'jsonpath={.items[*].spec.cidr}' 2>/dev/null || :`),
     parse: (out) => out.toString('utf8').trim().split(/\s+/).filter(Boolean),
   };

@@ -2,7 +2,7 @@ import type { HostView } from '../../lib/index.ts';
 import type { CalicoVars } from './vars.ts';
 
 /** Typha listens on a host port, so replicas beyond the number of nodes would stay Pending. */
-export function typhaReplicasFor(
+export function capTyphaReplicas(
   { typhaReplicas, nodeGroups }: Pick<CalicoVars, 'typhaReplicas' | 'nodeGroups'>,
   inventory: readonly Pick<HostView, 'groups'>[],
 ): number {

@@ -1,4 +1,4 @@
-import { defineRole, file, gate, pkg, service, sh, timezone, unit } from '../../lib/index.ts';
+import { defineRole, file, pkg, service, sh, timezone, unit, waitFor } from '../../lib/index.ts';
 import { chronyVars } from './vars.ts';
 
 const paths = {
@@ -58,13 +58,16 @@ ExecStart=!/usr/sbin/chronyd -x ${options}
  * Exits 0 when the clock follows a source that is selected, be it only to watch it (a container). "Leap status: Normal" also holds
  * for a clock that follows nothing but itself.
  */
-export const followsSource = sh`chronyc -n sources | grep -q '^[\^=#]\*'`;
+export const clockSynchronized = sh`chronyc -n sources | grep -q '^[\^=#]\*'`;
 
-const synchronised = (seconds: number): ReturnType<typeof gate> =>
-  gate('the clock is synchronised', {
-    until: followsSource,
+const synchronised = (seconds: number): ReturnType<typeof waitFor> =>
+  waitFor('the clock is synchronised', {
+    until: clockSynchronized,
     seconds,
     fix: 'chronyc -n sources on the host shows which servers answer; UDP port 123 to them must be open',
   });
 
 export { chronySettings, chronyVars } from './vars.ts';
+
+/** @deprecated Use `clockSynchronized`. */
+export { clockSynchronized as followsSource };

@@ -1,12 +1,12 @@
 import { archive, defineRole, sourceFor } from '../../lib/index.ts';
-import { leftoverNotes, leftovers } from './leftovers.ts';
-import { cniPluginsVars, pluginsOf } from './vars.ts';
+import { leftoverConfigsProbe, leftoverNotes } from './leftovers.ts';
+import { cniPluginsVars, listReleasePlugins } from './vars.ts';
 
 /** Afterwards the plugins are in /opt/cni/bin, all from the same release. */
 export const cniPlugins = defineRole({
   name: 'cni-plugins',
   vars: cniPluginsVars,
-  async run({ facts, ensure, read, note }, { version, source, plugins = pluginsOf(version) }) {
+  async run({ facts, ensure, read, note }, { version, source, plugins = listReleasePlugins(version) }) {
     await ensure(
       archive('/opt/cni/bin', {
         name: 'cni-plugins',
@@ -14,8 +14,8 @@ export const cniPlugins = defineRole({
         members: Object.fromEntries(plugins.map((plugin) => [plugin, plugin])),
       }),
     );
-    for (const text of leftoverNotes(await read(leftovers))) note(text);
+    for (const text of leftoverNotes(await read(leftoverConfigsProbe))) note(text);
   },
 });
 
-export { cniPluginsSettings, cniPluginsVars, pluginsOf } from './vars.ts';
+export { cniPluginsSettings, cniPluginsVars, listReleasePlugins, listReleasePlugins as pluginsOf } from './vars.ts';

@@ -7,7 +7,7 @@ const calico = '10-calico.conflist';
  * Configurations that would win over Calico's: containerd takes the first file of the folder by name, and only that one. On
  * a node that has none of Calico's they are the cluster's own network.
  */
-export const leftovers: Probe<readonly string[]> = {
+export const leftoverConfigsProbe: Probe<readonly string[]> = {
   script: sh`
 if [ -e /etc/kubernetes/kubelet.conf ]; then echo joined; else echo new; fi
 for file in ${folder}/*.conf ${folder}/*.conflist ${folder}/*.json; do

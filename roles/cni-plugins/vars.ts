@@ -24,7 +24,7 @@ const always = [
 const later = { dummy: 2, tap: 3 } as const;
 
 /** The plugins in the archive of a release. */
-export function pluginsOf(version: string): readonly string[] {
+export function listReleasePlugins(version: string): readonly string[] {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const added = Object.entries(later).filter(([, since]) => major > 1 || (major === 1 && minor >= since));
   return [...always, ...added.map(([name]) => name)];

@@ -37,7 +37,7 @@ export const plugins = {
 } as const;
 
 /** The headers of the role's own part of config.toml. */
-export function ownTables(version: ConfigVersion): string {
+export function managedTableHeaders(version: ConfigVersion): string {
   const { images, runtime } = plugins[version];
   const names = [
     ...(version === 2 ? [] : [`"${images}".pinned_images`]),
@@ -50,7 +50,7 @@ export function ownTables(version: ConfigVersion): string {
 }
 
 /** What must be effective whatever else is in config.toml: the kubelet and kubeadm rely on it. */
-export function essentials(version: ConfigVersion, sandboxImage: string): readonly Setting[] {
+export function requiredSettings(version: ConfigVersion, sandboxImage: string): readonly Setting[] {
   const { sandbox, registry, runc } = tables[version];
   return [
     { table: sandbox[0], key: sandbox[1], value: sandboxImage },

@@ -1,7 +1,7 @@
-import { type AnyResource, lately, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { type AnyResource, memoize, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import { parseDump, type Setting } from './config.ts';
 
-const settingsIn = lately(parseDump);
+const settingsIn = memoize(parseDump);
 
 /** What containerd would run with, all imported files and defaults included; undefined = it was not asked. */
 type Effective = ReadonlyMap<string, string> | undefined;

@@ -1,6 +1,6 @@
 import { parse, TomlError } from 'smol-toml';
-import type { Fault } from '../../lib/index.ts';
-import { type ConfigVersion, ownTables, plugins } from './config.ts';
+import type { Diagnostic } from '../../lib/index.ts';
+import { type ConfigVersion, managedTableHeaders, plugins } from './config.ts';
 
 /** Settings that the kubelet, kubeadm and other roles know the value of, by their way through the tables. */
 const relied = (version: ConfigVersion): readonly (readonly [way: readonly string[], why: string])[] => {
@@ -25,7 +25,7 @@ const relied = (version: ConfigVersion): readonly (readonly [way: readonly strin
  * What is wrong with TOML that is to stand at the end of config.toml. There a key without a table of its own would belong to
  * the table before it, where containerd ignores it without a word, and a table that occurs twice keeps it from starting.
  */
-export function problemsOfExtra(extra: string, version: ConfigVersion): readonly Fault[] {
+export function validateExtraToml(extra: string, version: ConfigVersion): readonly Diagnostic[] {
   const alone = parsed(extra);
   if (typeof alone === 'string') return [{ message: `extra is no TOML: ${alone}`, fix: 'correct that line' }];
   const first = extra.split('\n').find((row) => /^\s*[^\s#]/.test(row));
@@ -48,7 +48,7 @@ export function problemsOfExtra(extra: string, version: ConfigVersion): readonly
   if (wrong.length > 0)
     return wrong.map(([way, why]) => ({ message: `extra: ${way.slice(-2).join('.')} ${why}`, fix: 'leave it out' }));
   // As it will stand there: behind the tables of the role, however theirs and these are spelt.
-  const whole = parsed(`${ownTables(version)}\n${extra}`);
+  const whole = parsed(`${managedTableHeaders(version)}\n${extra}`);
   if (typeof whole !== 'string') return [];
   return [
     {

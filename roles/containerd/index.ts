@@ -3,7 +3,6 @@ import {
   type Context,
   defineRole,
   file,
-  gate,
   noConflictingPackages,
   type Script,
   service,
@@ -11,12 +10,13 @@ import {
   sourceFor,
   startedAfter,
   unit,
+  waitFor,
 } from '../../lib/index.ts';
 import { runcPath } from '../runc/index.ts';
-import { configVersion, essentials, registryFolder } from './config.ts';
+import { configVersion, registryFolder, requiredSettings } from './config.ts';
 import { effectiveConfig } from './effective-config.ts';
-import { problemsOfExtra } from './extra.ts';
-import { hostsToml, registryProblems } from './registries.ts';
+import { validateExtraToml } from './extra.ts';
+import { hostsToml, validateRegistries } from './registries.ts';
 import { type ContainerdVars, containerdVars } from './vars.ts';
 
 const program = '/usr/local/bin/containerd';
@@ -39,8 +39,8 @@ export const containerd = defineRole({
           },
         ]
       : []),
-    ...problemsOfExtra(extra, configVersion(version) ?? 2),
-    ...registryProblems(registries),
+    ...validateExtraToml(extra, configVersion(version) ?? 2),
+    ...validateRegistries(registries),
   ],
   async run(context, vars) {
     const { facts, ensure, template } = context;
@@ -69,7 +69,7 @@ export const containerd = defineRole({
       ...registryFiles(context, vars),
       config,
       daemon,
-      effectiveConfig(program, config, essentials(version, vars.sandboxImage), confirmedBefore(vars)),
+      effectiveConfig(program, config, requiredSettings(version, vars.sandboxImage), confirmedBefore(vars)),
       service('containerd.service', { enabled: true, running: true, restartOn: [programs, config, daemon] }),
       criAnswers,
     );
@@ -110,7 +110,7 @@ const registryFiles = ({ template, secretTemplate }: Context, { registries }: Co
       : file(path, { content: secretTemplate('hosts.toml.ejs', data), mode: 0o600 });
   });
 
-const criAnswers = gate('the CRI plugin of containerd is up', {
+const criAnswers = waitFor('the CRI plugin of containerd is up', {
   until: sh`
 said=$(/usr/local/bin/ctr --connect-timeout 5s plugins ls) || exit
 echo "$said" | grep -E '^io\.containerd\.grpc\.v1 +cri ' || echo 'no CRI plugin'

@@ -1,4 +1,4 @@
-import { type Fault, reveal, type Secret, secret } from '../../lib/index.ts';
+import { type Diagnostic, reveal, type Secret, secret } from '../../lib/index.ts';
 import type { RegistryVars } from './vars.ts';
 
 /** What a hosts.toml says: https://github.com/containerd/containerd/blob/main/docs/hosts.md */
@@ -24,7 +24,7 @@ function serverOf(name: string): string | undefined {
   return name === 'docker.io' ? 'https://registry-1.docker.io' : `https://${name}`;
 }
 
-export function registryProblems(registries: Readonly<Record<string, RegistryVars>>): readonly Fault[] {
+export function validateRegistries(registries: Readonly<Record<string, RegistryVars>>): readonly Diagnostic[] {
   const half = Object.entries(registries).filter(
     ([, { user, password }]) => (user === undefined) !== (password === undefined),
   );

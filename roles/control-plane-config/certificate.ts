@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { patiently, type Resource, sh } from '../../lib/index.ts';
+import { type Resource, scaledTimeout, sh } from '../../lib/index.ts';
 import type { ApiServer } from '../../lib/kubernetes/index.ts';
 
 const pki = '/etc/kubernetes/pki';
@@ -45,7 +45,7 @@ serial() { openssl x509 -noout -serial; }
 wished=$(serial <${pki}/apiserver.crt)
 n=0
 until [ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$wished" ]; do
-  n=$((n + 1)); [ $n -lt ${patiently(90)} ] || { echo 'the API server still shows the old one' >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the API server still shows the old one' >&2; exit 1; }
   sleep 1
 done`,
         { stdin: config, what: 'a new certificate for the API server' },

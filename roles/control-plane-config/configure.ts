@@ -1,20 +1,20 @@
-import { type Context, patiently, pkg, refused, type Script, sh } from '../../lib/index.ts';
+import { type Context, pkg, refused, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import {
-  apiOf,
-  apiReady,
-  configMapHas,
-  controlPlaneParts,
-  controlPlanesOf,
+  buildInitConfig,
+  configMapEntry,
+  controlPlaneComponents,
+  controlPlaneTarget,
   defineKubectl,
-  etcdSettled,
-  healthyControlPlane,
-  initConfig,
-  podEtcdctl,
+  defineStackedEtcdctl,
+  etcdTopology,
+  findHealthyControlPlane,
+  hostApiServer,
+  listControlPlanes,
   type StaticPod,
-  topologyOf,
-  viaOf,
+  waitForApiServer,
+  waitForEtcdMember,
 } from '../../lib/kubernetes/index.ts';
-import { backInService, outOfService } from '../haproxy/index.ts';
+import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { certificateFor, missingNames } from './certificate.ts';
 import { type Look, lookAt } from './look.ts';
 import { podAsWished } from './pod-as-wished.ts';
@@ -24,8 +24,9 @@ import type { ControlPlaneConfigVars } from './vars.ts';
 
 export async function configureControlPlane(context: Context, vars: ControlPlaneConfigVars): Promise<void> {
   const { host, ensure, read } = context;
-  const api = apiOf(host, vars);
-  const pods = topologyOf(vars) === 'stacked' ? (['etcd', ...controlPlaneParts] as const) : controlPlaneParts;
+  const api = hostApiServer(host, vars);
+  const pods =
+    etcdTopology(vars) === 'stacked' ? (['etcd', ...controlPlaneComponents] as const) : controlPlaneComponents;
   const config = configOf(context, vars);
   const look = await read(lookAt(pods, config, api));
   if (look === undefined) return;
@@ -35,14 +36,14 @@ export async function configureControlPlane(context: Context, vars: ControlPlane
     await ensure(pkg('openssl'), certificateFor(names, config, api));
   }
   await startAnew(context, vars, look);
-  if (recorded !== look.recorded && (await healthyControlPlane(context, vars))?.host.name === host.name) {
-    await ensure(configMapHas('kubeadm-config', 'ClusterConfiguration', recorded, api));
+  if (recorded !== look.recorded && (await findHealthyControlPlane(context, vars))?.host.name === host.name) {
+    await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', recorded, api));
   }
 }
 
 function configOf({ host, inventory }: Context, vars: ControlPlaneConfigVars): string {
-  const controlPlanes = controlPlanesOf(inventory, vars.controlPlaneGroup);
-  return initConfig({ settings: vars, machine: { name: host.name, address: host.address }, controlPlanes });
+  const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
+  return buildInitConfig({ settings: vars, machine: { name: host.name, address: host.address }, controlPlanes });
 }
 
 /** @throws Refused where the vars say another cluster */
@@ -62,15 +63,15 @@ async function startAnew(context: Context, vars: ControlPlaneConfigVars, { pods 
   const due = [...pods].filter(([, { have, wished }]) => wished !== '' && podChanges(have, wished).length > 0);
   if (due.length === 0) return;
   await context.ensure(pkg('openssl'));
-  await outOfService(context, vars);
+  await takeOutOfService(context, vars);
   try {
     for (const [pod, { wished }] of due) await startPodAnew(context, vars, pod, wished);
   } catch (error) {
     // What did not work with its new settings has the old ones, and serves: clients need not wait for the next run.
-    await backInService(context, vars.controlPlaneGroup).catch(() => {});
+    await returnToService(context, vars.controlPlaneGroup).catch(() => {});
     throw error;
   }
-  await backInService(context, vars.controlPlaneGroup);
+  await returnToService(context, vars.controlPlaneGroup);
 }
 
 async function startPodAnew(
@@ -80,9 +81,18 @@ async function startPodAnew(
   wished: string,
 ): Promise<void> {
   const { host, ensure } = context;
-  await ensure(podAsWished(pod, wished, wellOf(context, vars, pod)), apiReady(host.name, apiOf(host, vars)));
+  await ensure(
+    podAsWished(pod, wished, wellOf(context, vars, pod)),
+    waitForApiServer(host.name, hostApiServer(host, vars)),
+  );
   if (pod !== 'etcd') return;
-  await ensure(etcdSettled(host, podEtcdctl(viaOf(context, vars)), `kubectl -n kube-system logs etcd-${host.name}`));
+  await ensure(
+    waitForEtcdMember(
+      host,
+      defineStackedEtcdctl(controlPlaneTarget(context, vars)),
+      `kubectl -n kube-system logs etcd-${host.name}`,
+    ),
+  );
 }
 
 /** Exits 0 when the pod works. */
@@ -91,9 +101,9 @@ function wellOf({ host }: Context, vars: ControlPlaneConfigVars, pod: StaticPod)
     return sh`openssl s_client -connect ${`${host.address}:2379`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;
   }
   if (pod === 'kube-apiserver') {
-    return sh`${defineKubectl(apiOf(host, vars))}
+    return sh`${defineKubectl(hostApiServer(host, vars))}
 k get --raw /readyz`;
   }
   const url = `https://127.0.0.1:${pod === 'kube-scheduler' ? 10259 : 10257}/healthz`;
-  return sh`[ "$(curl -ks --noproxy '*' --max-time ${patiently(3)} ${url})" = ok ]`;
+  return sh`[ "$(curl -ks --noproxy '*' --max-time ${scaledTimeout(3)} ${url})" = ok ]`;
 }

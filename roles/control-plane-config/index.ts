@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { onlyIn } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
 import { configureControlPlane } from './configure.ts';
 import { controlPlaneConfigVars } from './vars.ts';
 
@@ -10,7 +10,7 @@ import { controlPlaneConfigVars } from './vars.ts';
 export const controlPlaneConfig = defineRole({
   name: 'control-plane-config',
   vars: controlPlaneConfigVars,
-  refuse: ({ controlPlaneGroup }, host) => onlyIn(controlPlaneGroup, host),
+  refuse: ({ controlPlaneGroup }, host) => checkHostInGroup(controlPlaneGroup, host),
   run: configureControlPlane,
 });
 

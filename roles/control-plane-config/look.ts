@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl, manifestOf, type StaticPod } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl, type StaticPod, staticPodManifestPath } from '../../lib/kubernetes/index.ts';
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 
@@ -26,7 +26,7 @@ export interface Look {
 export function lookAt(pods: readonly StaticPod[], config: string, api: ApiServer): Probe<Look | undefined> {
   const phases = pods.includes('etcd') ? ['etcd local', 'control-plane all'] : ['control-plane all'];
   return {
-    script: sh`[ -f ${manifestOf('kube-apiserver')} ] || exit 0
+    script: sh`[ -f ${staticPodManifestPath('kube-apiserver')} ] || exit 0
 d=$(mktemp -d) || exit 1
 trap 'rm -rf "$d"' EXIT
 printf %s ${config} >"$d/config"

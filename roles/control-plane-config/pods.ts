@@ -1,7 +1,7 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { type Change, lately } from '../../lib/index.ts';
-import { documentsOf } from '../../lib/kubernetes/index.ts';
+import { type Change, memoize } from '../../lib/index.ts';
+import { parseDocuments } from '../../lib/kubernetes/index.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({
@@ -27,7 +27,7 @@ const ofTheBeginning = /^--initial-cluster(?:-state)?$/;
  * how long it may take to start: that is how long the kubeadm that wrote it was told to wait.
  */
 export function traits(text: string): ReadonlyMap<string, string> {
-  const { containers, volumes, ...pod } = manifest.parse(documentsOf(text)[0]).spec;
+  const { containers, volumes, ...pod } = manifest.parse(parseDocuments(text)[0]).spec;
   const [{ command, volumeMounts, startupProbe: _patience, ...rest }] = containers;
   const found = new Map<string, string>();
   const say = (name: string, value: string): unknown =>
@@ -46,7 +46,7 @@ export function traits(text: string): ReadonlyMap<string, string> {
   return found;
 }
 
-const traitsOf = lately(traits);
+const traitsOf = memoize(traits);
 
 /** What differs, in words. Pure. */
 export function podChanges(have: string, wished: string): readonly Change[] {
@@ -61,7 +61,7 @@ export function podChanges(have: string, wished: string): readonly Change[] {
 /** `wished`, with what `have` says of how the member of etcd began. */
 export function asItBegan(wished: string, have: string): string {
   const begun = manifest
-    .parse(documentsOf(have)[0])
+    .parse(parseDocuments(have)[0])
     .spec.containers[0].command.filter((word) => ofTheBeginning.test(flagOf(word)));
   const document = parseDocument(wished, { version: '1.1' });
   const path = ['spec', 'containers', 0, 'command'];

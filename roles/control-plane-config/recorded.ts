@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
-import { documentsOf } from '../../lib/kubernetes/index.ts';
+import { parseDocuments } from '../../lib/kubernetes/index.ts';
 
 /** A ClusterConfiguration of kubeadm, in any version of its API. @see https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4/ */
 type Fields = Readonly<Record<string, unknown>>;
@@ -13,7 +13,7 @@ const at = (fields: unknown, ...path: readonly string[]): unknown =>
 
 /** The one in a file for `kubeadm init`. */
 export const clusterConfigurationIn = (config: string): Fields =>
-  documentsOf(config)
+  parseDocuments(config)
     .filter(isFields)
     .find(({ kind }) => kind === 'ClusterConfiguration') ?? {};
 
@@ -30,7 +30,7 @@ const inWords = (value: unknown): string => (typeof value === 'string' ? value :
 
 /** Vars that say another cluster than this one: `cluster.podSubnet would be 10.1.0.0/16, and was 10.244.0.0/16`. */
 export function otherIdentity(recorded: string, wished: Fields): readonly string[] {
-  const [old] = documentsOf(recorded);
+  const [old] = parseDocuments(recorded);
   return identity.flatMap(([name, ...path]) => {
     const [had, has] = [at(old, ...path), at(wished, ...path)];
     return had === undefined || had === has ? [] : [`${name} would be ${inWords(has)}, and was ${inWords(had)}`];
@@ -45,7 +45,7 @@ const settings = ['apiServer', 'controllerManager', 'scheduler', 'etcd', 'dns', 
  * whatever way: kubeadm leaves out what is empty, and writes flags as a map or as a list.
  */
 export function withSettings(recorded: string, wished: Fields): string {
-  const [old] = documentsOf(recorded);
+  const [old] = parseDocuments(recorded);
   const same = settings.every((name) => isDeepStrictEqual(plain(at(old, name)), plain(at(wished, name))));
   if (same && namesIn(wished).every((name) => namesIn(old).includes(name))) return recorded;
   // 1.1, so that a text as `on` is written in quotes.

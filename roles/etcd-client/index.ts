@@ -5,14 +5,20 @@ import {
   defineRole,
   directory,
   file,
+  type HostHandle,
   pkg,
   planned,
-  type Reach,
   refused,
   sourceFor,
 } from '../../lib/index.ts';
 import { ifReachable } from '../../lib/kubernetes/index.ts';
-import { askPeers, authorityState, certificate, kubeletFreed, signed } from '../etcd/index.ts';
+import {
+  etcdCaProbe,
+  etcdKubeletDropInAbsent,
+  probeEtcdPeers,
+  signedCertificate,
+  signingProbe,
+} from '../etcd/index.ts';
 import { type EtcdClientVars, etcdClientVars } from './vars.ts';
 
 /**
@@ -48,12 +54,12 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     // An etcd host has it already.
     ...(host.groups.includes(vars.etcdGroup) ? [] : [program]),
     directory(dirname(vars.certFile), { mode: 0o700 }),
-    kubeletFreed,
+    etcdKubeletDropInAbsent,
   );
   const signer = await findSigner(context, vars);
   if (signer === undefined) return promise(context, vars);
   const sign = (request: string): Promise<string> =>
-    signer.reach.read(signed({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
+    signer.reach.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
   const wish = {
     name: 'kube-apiserver-etcd-client',
     sans: [],
@@ -62,21 +68,21 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   };
   await ensure(
     file(vars.caFile, { content: signer.pem }),
-    certificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, wish, sign),
+    signedCertificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, wish, sign),
   );
 }
 
 interface Signer {
-  readonly reach: Reach;
+  readonly reach: HostHandle;
   readonly pem: string;
 }
 
 /** The first etcd host that has the CA with its key; undefined under `--check` when it is still to be made. @throws Refused */
 async function findSigner(context: Context, { etcdGroup }: EtcdClientVars): Promise<Signer | undefined> {
   const here = context.host.groups.includes(etcdGroup)
-    ? [{ name: context.host.name, reach: context, state: await ifReachable(() => context.read(authorityState)) }]
+    ? [{ name: context.host.name, reach: context, state: await ifReachable(() => context.read(etcdCaProbe)) }]
     : [];
-  for (const { reach, state } of [...here, ...(await askPeers(context, etcdGroup, () => authorityState))]) {
+  for (const { reach, state } of [...here, ...(await probeEtcdPeers(context, etcdGroup, () => etcdCaProbe))]) {
     if (reach !== undefined && state?.pem !== undefined && state.signs) return { reach, pem: state.pem };
   }
   if (context.check) return undefined;

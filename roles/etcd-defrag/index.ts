@@ -1,19 +1,19 @@
 import { type Context, defineRole } from '../../lib/index.ts';
 import {
-  apiOf,
-  apiReady,
-  controlPlanesOf,
-  etcdSettled,
-  etcdView,
-  ledByAnother,
-  podEtcdctl,
-  topologyOf,
-  viaOf,
+  controlPlaneTarget,
+  defineStackedEtcdctl,
+  etcdStateProbe,
+  etcdTopology,
+  hostApiServer,
+  listControlPlanes,
+  transferLeadership,
+  waitForApiServer,
+  waitForEtcdMember,
 } from '../../lib/kubernetes/index.ts';
-import { etcdHosts, ownEtcdctl } from '../etcd/index.ts';
-import { backInService, outOfService } from '../haproxy/index.ts';
-import { defragmented, writable } from './defragmented.ts';
-import { isFull } from './space.ts';
+import { etcdHosts, localEtcdctl } from '../etcd/index.ts';
+import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+import { defragmentedMember, noSpaceAlarmCleared } from './defragmented.ts';
+import { hasNoSpaceAlarm } from './space.ts';
 import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';
 
 /**
@@ -23,27 +23,29 @@ import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';
 export const etcdDefrag = defineRole({ name: 'etcd-defrag', vars: etcdDefragVars, run: defragment });
 
 async function defragment(context: Context, vars: EtcdDefragVars): Promise<void> {
-  const { host, inventory, lost, ensure, read } = context;
-  const stacked = topologyOf(vars) === 'stacked';
-  const etcdctl = stacked ? podEtcdctl(viaOf(context, vars)) : ownEtcdctl(host.address);
+  const { host, inventory, failedHosts: lost, ensure, read } = context;
+  const stacked = etcdTopology(vars) === 'stacked';
+  const etcdctl = stacked ? defineStackedEtcdctl(controlPlaneTarget(context, vars)) : localEtcdctl(host.address);
   const log = stacked ? `kubectl -n kube-system logs etcd-${host.name}` : 'journalctl -u etcd';
-  const view = await read(etcdView(etcdctl));
-  if (isFull(view)) {
-    const members = stacked ? controlPlanesOf(inventory, vars.controlPlaneGroup) : etcdHosts(inventory, vars.etcdGroup);
+  const view = await read(etcdStateProbe(etcdctl));
+  if (hasNoSpaceAlarm(view)) {
+    const members = stacked
+      ? listControlPlanes(inventory, vars.controlPlaneGroup)
+      : etcdHosts(inventory, vars.etcdGroup);
     // Nothing can be written meanwhile, so the first one sees to all members at once.
     if (members.find(({ name }) => !lost.has(name))?.name !== host.name) return;
-    await ensure(writable(etcdctl), etcdSettled(host, etcdctl, log));
+    await ensure(noSpaceAlarmCleared(etcdctl), waitForEtcdMember(host, etcdctl, log));
     return;
   }
-  const own = defragmented(host.name, etcdctl);
+  const own = defragmentedMember(host.name, etcdctl);
   if (own.diff(view, { changed: () => false }).length === 0) return;
   // An API server asks the member beside it, which answers nobody meanwhile.
-  if (stacked) await outOfService(context, vars);
-  else await ensure(ledByAnother(host.name, etcdctl));
-  await ensure(own, etcdSettled(host, etcdctl, log));
+  if (stacked) await takeOutOfService(context, vars);
+  else await ensure(transferLeadership(host.name, etcdctl));
+  await ensure(own, waitForEtcdMember(host, etcdctl, log));
   if (!stacked) return;
-  await ensure(apiReady(host.name, apiOf(host, vars)));
-  await backInService(context, vars.controlPlaneGroup);
+  await ensure(waitForApiServer(host.name, hostApiServer(host, vars)));
+  await returnToService(context, vars.controlPlaneGroup);
 }
 
 export { etcdDefragVars } from './vars.ts';

@@ -1,67 +1,67 @@
 import type { X509Certificate } from 'node:crypto';
 import { type Probe, type Resource, type Secret, secret, sh } from '../../lib/index.ts';
-import { certificateIn } from './certificate.ts';
-import { authorityMade } from './certificate-scripts.ts';
-import { authorityFiles } from './paths.ts';
+import { parseCertificate } from './certificate.ts';
+import { createCaScript } from './certificate-scripts.ts';
+import { caFiles } from './paths.ts';
 
 /** What an etcd host has of the CA. */
-export interface AuthorityState {
+export interface CaState {
   /** PEM of its certificate; undefined = none */
   readonly pem: string | undefined;
   /** the private key of that certificate is there: this host can sign */
   readonly signs: boolean;
 }
 
-const { certFile, keyFile } = authorityFiles;
+const { certFile, keyFile } = caFiles;
 
-export const authorityState: Probe<AuthorityState> = {
+export const etcdCaProbe: Probe<CaState> = {
   script: sh`[ -s ${certFile} ] || exit 0
 key=$(openssl pkey -in ${keyFile} -pubout 2>/dev/null) && [ "$key" = "$(openssl x509 -in ${certFile} -noout -pubkey 2>/dev/null)" ] &&
   echo signs
 cat ${certFile}`,
   parse(out) {
     const text = out.toString('utf8');
-    return { pem: certificateIn(text)?.toString(), signs: /^signs$/m.test(text) };
+    return { pem: parseCertificate(text)?.toString(), signs: /^signs$/m.test(text) };
   },
 };
 
 /** The CA's private key, for another etcd host: whichever of them is lost, the others can still sign. */
-export const authorityKey: Probe<Secret<string>> = {
+export const caKeyProbe: Probe<Secret<string>> = {
   // Whatever it prints is the key, so it never fails: what a failing probe prints is shown.
   script: sh`cat ${keyFile} 2>/dev/null; exit 0`,
   parse: (out) => secret(out.toString('utf8')),
 };
 
 /** This host has a CA for etcd. Only for one that nobody has a CA of yet. */
-export function authorityHere(): Resource<AuthorityState> {
+export function generatedCa(): Resource<CaState> {
   return {
     kind: 'etcd-ca',
     id: certFile,
-    probe: authorityState,
+    probe: etcdCaProbe,
     diff: ({ pem, signs }) => (pem !== undefined && signs ? [] : [{ path: 'CA', to: 'made here, for ten years' }]),
     async apply(host) {
-      await host.run(authorityMade(authorityFiles), { what: 'make the CA of etcd' });
+      await host.run(createCaScript(caFiles), { what: 'make the CA of etcd' });
     },
   };
 }
 
-export interface AuthorityScene {
+export interface CaSituation {
   readonly name: string;
-  readonly own: AuthorityState;
+  readonly own: CaState;
   /** the other etcd hosts; no state = cannot be reached */
-  readonly others: readonly { readonly name: string; readonly state: AuthorityState | undefined }[];
+  readonly others: readonly { readonly name: string; readonly state: CaState | undefined }[];
   /** any etcd host holds data */
   readonly data: boolean;
   readonly assumeNoCluster: readonly string[];
 }
 
-export type AuthorityDecision =
+export type CaDecision =
   | { readonly act: 'keep' | 'make' }
   | { readonly act: 'copy'; readonly from: string }
   | { readonly act: 'refuse'; readonly why: string; readonly fix: string };
 
 /** Where this host’s CA comes from. Pure. There is one CA, and every etcd host has all of it. */
-export function decideAuthority({ name, own, others, data, assumeNoCluster }: AuthorityScene): AuthorityDecision {
+export function decideCa({ name, own, others, data, assumeNoCluster }: CaSituation): CaDecision {
   const all = [{ name, state: own }, ...others].flatMap(({ name: host, state }) =>
     state?.pem === undefined ? [] : [{ host, pem: state.pem, signs: state.signs }],
   );
@@ -82,10 +82,10 @@ export function decideAuthority({ name, own, others, data, assumeNoCluster }: Au
 
 function withoutHolder(
   known: string | undefined,
-  others: AuthorityScene['others'],
+  others: CaSituation['others'],
   data: boolean,
   assumeNoCluster: readonly string[],
-): AuthorityDecision {
+): CaDecision {
   const silent = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
   if (silent.length > 0) {
     const names = silent.map(({ name }) => name).join(', ');
@@ -103,4 +103,5 @@ function withoutHolder(
   };
 }
 
-const fingerprint = (pem: string): X509Certificate['fingerprint256'] | undefined => certificateIn(pem)?.fingerprint256;
+const fingerprint = (pem: string): X509Certificate['fingerprint256'] | undefined =>
+  parseCertificate(pem)?.fingerprint256;

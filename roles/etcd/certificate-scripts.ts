@@ -1,5 +1,5 @@
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { authorityFiles } from './paths.ts';
+import { caFiles } from './paths.ts';
 
 interface Files {
   readonly certFile: string;
@@ -15,12 +15,12 @@ const subject = (name: string, more: string): Script =>
   sh`printf '%s\n' '[req]' prompt=no distinguished_name=dn ${more} '[dn]' ${`CN=${name}`}`;
 
 /** A private key beside the wished one, `KEY.new`; prints the request for it. */
-export const request = ({ keyFile }: Files, name: string): Script => sh`umask 077
+export const createRequestScript = ({ keyFile }: Files, name: string): Script => sh`umask 077
 ${newKey(`${keyFile}.new`)} || exit 1
 ${subject(name, '')} | openssl req -new -sha256 -config /dev/stdin -key ${`${keyFile}.new`}`;
 
 /** The certificate on stdin takes its place together with the key that it was requested for. */
-export const certificateInstalled = (files: Files): Script => sh`umask 077
+export const installCertificateScript = (files: Files): Script => sh`umask 077
 cat >${`${files.certFile}.new`} || exit 1
 key=$(openssl pkey -in ${`${files.keyFile}.new`} -pubout) || exit 1
 [ "$key" = "$(openssl x509 -in ${`${files.certFile}.new`} -noout -pubkey)" ] || { echo 'not the certificate of this key' >&2; exit 1; }
@@ -29,11 +29,11 @@ sync ${`${files.keyFile}.new`} ${`${files.certFile}.new`}
 mv -f ${`${files.keyFile}.new`} ${files.keyFile} && mv -f ${`${files.certFile}.new`} ${files.certFile} || exit 1
 ${labelled([files.keyFile, files.certFile])}`;
 
-export const keyOwned = ({ keyFile, owner }: Files): Script =>
+export const setKeyOwnerScript = ({ keyFile, owner }: Files): Script =>
   sh`chown ${`${owner}:`} ${keyFile} && chmod 0600 ${keyFile}`;
 
 /** A CA of its own for etcd: ten years, its key for root alone. */
-export const authorityMade = ({ certFile, keyFile }: Omit<Files, 'owner'>): Script => sh`umask 077
+export const createCaScript = ({ certFile, keyFile }: Omit<Files, 'owner'>): Script => sh`umask 077
 ${newKey(`${keyFile}.new`)} || exit 1
 {
   ${subject('etcd-ca', 'x509_extensions=ca')}
@@ -44,7 +44,7 @@ chmod 0644 ${`${certFile}.new`} && sync ${`${keyFile}.new`} ${`${certFile}.new`}
 mv -f ${`${keyFile}.new`} ${keyFile} && mv -f ${`${certFile}.new`} ${certFile} || exit 1
 ${labelled([keyFile, certFile])}`;
 
-export interface Signature {
+export interface SigningRequest {
   readonly request: string;
   readonly sans: readonly string[];
   readonly usage: 'clientAuth' | 'serverAuth,clientAuth';
@@ -55,7 +55,7 @@ export interface Signature {
  * The certificate for a request, made with the CA of the host that is asked; nothing is left there. Names and usage are those
  * given here, whatever the request says.
  */
-export function signed({ request: asked, sans, usage, days }: Signature): Probe<string> {
+export function signingProbe({ request: asked, sans, usage, days }: SigningRequest): Probe<string> {
   const names = sans.map((each) => (/^[\d.]+$/.test(each) ? `IP:${each}` : `DNS:${each}`));
   const extensions = [
     'basicConstraints=critical,CA:false',
@@ -69,7 +69,7 @@ export function signed({ request: asked, sans, usage, days }: Signature): Probe<
     script: sh`printf '%s\n' ${extensions} | {
   exec 3<&0
   printf '%s\n' ${asked.trim()} | openssl x509 -req -sha256 -days ${days} -set_serial "0x$(openssl rand -hex 16)" \
-    -CA ${authorityFiles.certFile} -CAkey ${authorityFiles.keyFile} -extfile /dev/fd/3
+    -CA ${caFiles.certFile} -CAkey ${caFiles.keyFile} -extfile /dev/fd/3
 } 2>/dev/null || { echo 'openssl could not sign the request' >&2; exit 1; }`,
     parse: (out) => out.toString('utf8'),
   };

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { certificateInstalled, keyOwned, request } from './certificate-scripts.ts';
+import { createRequestScript, installCertificateScript, setKeyOwnerScript } from './certificate-scripts.ts';
 
 export interface CertificateFiles {
   readonly certFile: string;
@@ -9,7 +9,7 @@ export interface CertificateFiles {
   readonly owner: string;
 }
 
-export interface CertificateWish {
+export interface CertificateSpec {
   /** common name of the subject */
   readonly name: string;
   /** DNS names and IPv4 addresses that it is good for */
@@ -37,29 +37,31 @@ const day = 86_400_000;
  * A certificate and its private key, of this CA, for exactly these names, with so many days left at least. The key is made on the host
  * and does not leave it; `sign` turns a request (PEM) into a certificate (PEM).
  */
-export function certificate(
+export function signedCertificate(
   files: CertificateFiles,
-  wish: CertificateWish,
+  wish: CertificateSpec,
   sign: (request: string) => Promise<string>,
 ): Resource<CertificateState> {
   return {
     kind: 'certificate',
     id: files.certFile,
-    probe: certificateState(files),
-    diff: (state) => certificateChanges(state, wish, files.owner),
+    probe: certificateProbe(files),
+    diff: (state) => diffCertificate(state, wish, files.owner),
     async apply(host, state) {
       if (reasonToMake(state, wish) === undefined) {
-        await host.run(keyOwned(files), { what: `set mode of ${files.keyFile}` });
+        await host.run(setKeyOwnerScript(files), { what: `set mode of ${files.keyFile}` });
         return;
       }
-      const asked = await host.run(request(files, wish.name), { what: `make key and request of ${wish.name}` });
+      const asked = await host.run(createRequestScript(files, wish.name), {
+        what: `make key and request of ${wish.name}`,
+      });
       const signed = await sign(asked.stdout.toString('utf8'));
-      await host.run(certificateInstalled(files), { stdin: signed, what: `install ${files.certFile}` });
+      await host.run(installCertificateScript(files), { stdin: signed, what: `install ${files.certFile}` });
     },
   };
 }
 
-export function certificateState({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
+export function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
   return {
     script: sh`echo "now $(date +%s)"
 [ ! -e ${keyFile} ] || echo "mode $(stat -c '%a %U' ${keyFile})"
@@ -71,7 +73,7 @@ cat ${certFile}`,
       const text = out.toString('utf8');
       const now = Number(/^now (\d+)$/m.exec(text)?.[1] ?? 0) * 1000;
       return {
-        pem: certificateIn(text)?.toString(),
+        pem: parseCertificate(text)?.toString(),
         keyFits: /^fits$/m.test(text),
         keyMode: /^mode (.+)$/m.exec(text)?.[1] ?? '',
         now: new Date(now),
@@ -81,7 +83,7 @@ cat ${certFile}`,
 }
 
 /** The first certificate in a text. */
-export function certificateIn(text: string): X509Certificate | undefined {
+export function parseCertificate(text: string): X509Certificate | undefined {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
   try {
     return pem === undefined ? undefined : new X509Certificate(pem);
@@ -91,7 +93,7 @@ export function certificateIn(text: string): X509Certificate | undefined {
   }
 }
 
-export function certificateChanges(state: CertificateState, wish: CertificateWish, owner: string): readonly Change[] {
+export function diffCertificate(state: CertificateState, wish: CertificateSpec, owner: string): readonly Change[] {
   const why = reasonToMake(state, wish);
   if (why !== undefined) {
     const to = [wish.name, ...wish.sans].filter((each, i, all) => all.indexOf(each) === i).join(', ');
@@ -103,7 +105,7 @@ export function certificateChanges(state: CertificateState, wish: CertificateWis
 
 function reasonToMake(
   { pem, keyFits, now }: CertificateState,
-  { sans, authority, renewBelow }: CertificateWish,
+  { sans, authority, renewBelow }: CertificateSpec,
 ): string | undefined {
   if (pem === undefined) return 'none';
   const found = new X509Certificate(pem);

@@ -1,13 +1,13 @@
-import { type EtcdMember, memberOf, nameOf, peerUrlOf } from '../../lib/kubernetes/index.ts';
-import type { MemberWitness } from './member-witness.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/index.ts';
+import type { MemberState } from './member-witness.ts';
 
 /** All that is known before something is done about one etcd host. */
-export interface Scene {
+export interface MemberSituation {
   readonly name: string;
   readonly address: string;
-  readonly own: MemberWitness;
+  readonly own: MemberState;
   /** the other etcd hosts; no witness = cannot be reached */
-  readonly others: readonly { readonly name: string; readonly witness: MemberWitness | undefined }[];
+  readonly others: readonly { readonly name: string; readonly witness: MemberState | undefined }[];
   readonly assumeNoCluster: readonly string[];
 }
 
@@ -31,7 +31,7 @@ export type MemberDecision =
  * What is to be done about an etcd host. Pure, and the same for a first start, for growth and for a machine that was built
  * anew. Data is never cleared, and a cluster is begun only where nobody can have one.
  */
-export function decideMember(scene: Scene): MemberDecision {
+export function decideMember(scene: MemberSituation): MemberDecision {
   const { name, own, others } = scene;
   const healthy = [{ name, witness: own }, ...others].filter(({ witness }) => witness?.healthy);
   const [first, ...more] = healthy;
@@ -48,7 +48,7 @@ export function decideMember(scene: Scene): MemberDecision {
 }
 
 /** Nobody else is a healthy member. */
-function alone({ own, others, assumeNoCluster }: Scene): MemberDecision {
+function alone({ own, others, assumeNoCluster }: MemberSituation): MemberDecision {
   if (own.data) return { steps: ['start'], why: 'it goes on with its data' };
   const holder = others.find(({ witness }) => witness?.data);
   if (holder !== undefined) {
@@ -67,9 +67,9 @@ function alone({ own, others, assumeNoCluster }: Scene): MemberDecision {
 }
 
 /** There is a cluster with a quorum. */
-function beside({ name, address, own }: Scene, via: string, members: readonly EtcdMember[]): MemberDecision {
-  const member = memberOf({ name, address, members });
-  if (member !== undefined && !member.peerUrls.includes(peerUrlOf(address))) {
+function beside({ name, address, own }: MemberSituation, via: string, members: readonly EtcdMember[]): MemberDecision {
+  const member = findEtcdMember({ name, address, members });
+  if (member !== undefined && !member.peerUrls.includes(etcdPeerUrl(address))) {
     return {
       refuse: `etcd knows ${name} at ${member.peerUrls.join(', ')}, the inventory at ${address}`,
       fix: 'give the host its old address in the inventory, or remove that member first (`etcdctl member remove`)',
@@ -79,7 +79,7 @@ function beside({ name, address, own }: Scene, via: string, members: readonly Et
   const learner = members.find((each) => each.learner && each !== member);
   if (learner !== undefined) {
     return {
-      refuse: `${nameOf(learner)} still learns, and etcd takes one new member at a time`,
+      refuse: `${describeMember(learner)} still learns, and etcd takes one new member at a time`,
       fix: 'run again once that host is back, or remove its member (`etcdctl member remove`)',
     };
   }
@@ -103,7 +103,7 @@ function withData(name: string, via: string, member: EtcdMember | undefined): Me
 }
 
 /** Whether there can be a quorum once this host runs: until then there is nothing to wait for. */
-export function canSettle({ own, others }: Scene, decision: MemberDecision): boolean {
+export function canReachQuorum({ own, others }: MemberSituation, decision: MemberDecision): boolean {
   if (decision.refuse !== undefined) return false;
   if (own.healthy || decision.via !== undefined || decision.steps.includes('found')) return true;
   const voters = others.filter(({ witness }) => witness === undefined || witness.data);

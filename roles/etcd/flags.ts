@@ -1,4 +1,4 @@
-import { authorityFiles, memberFiles } from './paths.ts';
+import { caFiles, memberFiles } from './paths.ts';
 
 /** What a member's command line is made from. */
 export interface MemberSettings {
@@ -38,11 +38,11 @@ function fixedFlags({ name, address, clientAddresses, dataDir, ...settings }: Me
     'listen-metrics-urls': 'http://127.0.0.1:2381',
     'cert-file': memberFiles.certFile,
     'key-file': memberFiles.keyFile,
-    'trusted-ca-file': authorityFiles.certFile,
+    'trusted-ca-file': caFiles.certFile,
     'client-cert-auth': 'true',
     'peer-cert-file': memberFiles.certFile,
     'peer-key-file': memberFiles.keyFile,
-    'peer-trusted-ca-file': authorityFiles.certFile,
+    'peer-trusted-ca-file': caFiles.certFile,
     'peer-client-cert-auth': 'true',
     'heartbeat-interval': String(settings.heartbeatInterval),
     'election-timeout': String(settings.electionTimeout),
@@ -65,7 +65,7 @@ const anyMember: MemberSettings = {
 };
 
 /** Flags that extraArgs must not give. */
-export const ownFlags: readonly string[] = [
+export const reservedEtcdFlags: readonly string[] = [
   ...Object.keys(fixedFlags(anyMember)).filter((flag) => flag !== 'listen-metrics-urls' && flag !== 'logger'),
   'config-file',
   'initial-cluster',
@@ -75,7 +75,7 @@ export const ownFlags: readonly string[] = [
   'force-new-cluster',
 ];
 
-export interface Beginning {
+export interface InitialCluster {
   readonly state: 'new' | 'existing';
   readonly token: string;
   readonly address: string;
@@ -84,7 +84,7 @@ export interface Beginning {
 }
 
 /** The environment that a member without data begins with. */
-export function initialEnvironment({ state, token, address, members }: Beginning): string {
+export function initialEnvironment({ state, token, address, members }: InitialCluster): string {
   return `# Written by konverge before the member began. Once there is data, etcd does not look at it.
 ETCD_INITIAL_CLUSTER_STATE=${state}
 ETCD_INITIAL_CLUSTER_TOKEN=${token}

@@ -1,11 +1,11 @@
 import { type Context, defineRole } from '../../lib/index.ts';
-import { onlyIn } from '../../lib/kubernetes/index.ts';
-import { authorityState } from './authority.ts';
-import { ownFlags } from './flags.ts';
-import { installed } from './install.ts';
-import { memberWitness } from './member-witness.ts';
-import { ownCertificates } from './own-certificates.ts';
-import { askPeers, etcdHosts } from './peers.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
+import { etcdCaProbe } from './authority.ts';
+import { reservedEtcdFlags } from './flags.ts';
+import { etcdInstallation } from './install.ts';
+import { memberStateProbe } from './member-witness.ts';
+import { ensureCertificates } from './own-certificates.ts';
+import { etcdHosts, probeEtcdPeers } from './peers.ts';
 import { runMember } from './run-member.ts';
 import { type EtcdVars, etcdVars } from './vars.ts';
 
@@ -25,9 +25,9 @@ export const etcd = defineRole({
         ? []
         : [{ message: `etcd ${version} has no member that learns first`, fix: 'take 3.4 or later' }]),
       ...Object.keys(extraArgs)
-        .filter((flag) => ownFlags.includes(flag))
+        .filter((flag) => reservedEtcdFlags.includes(flag))
         .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, fix: 'leave it out' })),
-      ...onlyIn(etcdGroup, host),
+      ...checkHostInGroup(etcdGroup, host),
       ...assumeNoCluster
         .filter((name) => !names.includes(name))
         .map((name) => ({
@@ -41,13 +41,13 @@ export const etcd = defineRole({
 
 async function run(context: Context, vars: EtcdVars): Promise<void> {
   const { host, read } = context;
-  const { basis, all } = installed(context, vars);
+  const { basis, all } = etcdInstallation(context, vars);
   await context.ensure(...all);
-  const own = await read(memberWitness(host, vars.dataDir));
-  const peers = await askPeers(context, vars.etcdGroup, (each) => memberWitness(each, vars.dataDir));
+  const own = await read(memberStateProbe(host, vars.dataDir));
+  const peers = await probeEtcdPeers(context, vars.etcdGroup, (each) => memberStateProbe(each, vars.dataDir));
   const founder = founderBefore(context, vars);
-  const authority = await ownCertificates(context, vars, {
-    peers: await askPeers(context, vars.etcdGroup, () => authorityState),
+  const authority = await ensureCertificates(context, vars, {
+    peers: await probeEtcdPeers(context, vars.etcdGroup, () => etcdCaProbe),
     data: own.data || peers.some(({ state }) => state?.data),
     later: founder !== undefined,
   });
@@ -55,16 +55,19 @@ async function run(context: Context, vars: EtcdVars): Promise<void> {
 }
 
 /** Under `--check`, the host whose turn would have come before this one's. */
-function founderBefore({ check, host, inventory, lost }: Context, { etcdGroup }: EtcdVars): string | undefined {
+function founderBefore(
+  { check, host, inventory, failedHosts: lost }: Context,
+  { etcdGroup }: EtcdVars,
+): string | undefined {
   const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !lost.has(name));
   return check && first?.name !== host.name ? first?.name : undefined;
 }
 
-export { authorityState } from './authority.ts';
-export { certificate } from './certificate.ts';
-export { signed } from './certificate-scripts.ts';
-export { kubeletFreed } from './install.ts';
-export { ownEtcdctl } from './member-witness.ts';
+export { etcdCaProbe, etcdCaProbe as authorityState } from './authority.ts';
+export { signedCertificate, signedCertificate as certificate } from './certificate.ts';
+export { signingProbe, signingProbe as signed } from './certificate-scripts.ts';
+export { etcdKubeletDropInAbsent, etcdKubeletDropInAbsent as kubeletFreed } from './install.ts';
+export { localEtcdctl, localEtcdctl as ownEtcdctl } from './member-witness.ts';
 export { account as etcdAccount } from './paths.ts';
-export { askPeers, etcdHosts } from './peers.ts';
+export { etcdHosts, probeEtcdPeers, probeEtcdPeers as askPeers } from './peers.ts';
 export { certificateDays, etcdSettings, etcdVars, renewBelow } from './vars.ts';

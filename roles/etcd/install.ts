@@ -17,14 +17,14 @@ import { noOtherEtcd } from './member-witness.ts';
 import { account, initialEnv, pkiFolder } from './paths.ts';
 import type { EtcdVars } from './vars.ts';
 
-export interface Installed {
+export interface Installation {
   /** the programs and the unit: what runs is restarted when one of them is newer */
   readonly basis: readonly AnyResource[];
   readonly all: readonly AnyResource[];
 }
 
 /** Everything but certificates and the start. A host with somebody else's etcd is refused before it is touched. */
-export function installed({ facts, host, template }: Context, vars: EtcdVars): Installed {
+export function etcdInstallation({ facts, host, template }: Context, vars: EtcdVars): Installation {
   const programs = archive('/usr/local/bin', {
     name: 'etcd',
     strip: 1,
@@ -51,7 +51,7 @@ export function installed({ facts, host, template }: Context, vars: EtcdVars): I
       programs,
       directory(pkiFolder),
       directory(vars.dataDir, { mode: 0o700, owner: account, group: account }),
-      kubeletFreed,
+      etcdKubeletDropInAbsent,
       daemon,
     ],
   };
@@ -71,7 +71,7 @@ const leftOver = '/etc/systemd/system/kubelet.service.d/20-etcd-service-manager.
  * Nothing keeps the kubelet to itself. Kubernetes' guide to an etcd made by kubeadm writes a drop-in that does; where it is left
  * over, a control plane on that host ends in "node not found". (The article takes that for a rule: no etcd on control planes.)
  */
-export const kubeletFreed: Resource<unknown> = command('the kubelet is not kept to itself', {
+export const etcdKubeletDropInAbsent: Resource<unknown> = command('the kubelet is not kept to itself', {
   changes: [{ path: leftOver, from: 'left over: with it the kubelet never registers its Node' }],
   unless: sh`[ ! -e ${leftOver} ]`,
   run: sh`rm -f ${leftOver} && systemctl daemon-reload && systemctl try-restart kubelet.service`,

@@ -1,18 +1,18 @@
 import { z } from 'zod';
 import { type Probe, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 import {
-  clientEtcdctl,
+  defineExternalEtcdctl,
   type EtcdMember,
   etcdctlPath,
   etcdManifest,
-  parseBigJson,
+  parseEtcdJson,
   parseMembers,
 } from '../../lib/kubernetes/index.ts';
 import { clientUrl } from './flags.ts';
-import { authorityFiles, memberFiles, receipt } from './paths.ts';
+import { caFiles, memberFiles, memberMarker } from './paths.ts';
 
 /** What one etcd host says of itself, and of the cluster when it is a healthy member. */
-export interface MemberWitness {
+export interface MemberState {
   /** its data folder holds a member's log: etcd begins no more, it goes on */
   readonly data: boolean;
   /** that data, or what may come to be there, is of this role's making */
@@ -30,20 +30,20 @@ export interface MemberWitness {
 const header = z.object({ header: z.object({ cluster_id: z.string() }) });
 
 /** Defines the shell function `e` on an etcd host: etcdctl, asking the member of that host alone. */
-export const ownEtcdctl = (address: string): Script =>
-  clientEtcdctl({ endpoints: [clientUrl(address)], caFile: authorityFiles.certFile, ...memberFiles });
+export const localEtcdctl = (address: string): Script =>
+  defineExternalEtcdctl({ endpoints: [clientUrl(address)], caFile: caFiles.certFile, ...memberFiles });
 
 /** One script that only reads. A host on which nothing is installed yet says nothing. */
-export function memberWitness({ address }: { readonly address: string }, dataDir: string): Probe<MemberWitness> {
+export function memberStateProbe({ address }: { readonly address: string }, dataDir: string): Probe<MemberState> {
   return {
     // As etcd's own wal.Exist has it: without a log it takes the folder for empty.
     script: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo data
-[ ! -e ${receipt} ] || echo ours
+[ ! -e ${memberMarker} ] || echo ours
 [ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
 openssl x509 -in ${memberFiles.certFile} -noout -checkend 0 >/dev/null 2>&1 || exit 0
 echo running
 [ -x ${etcdctlPath} ] || exit 0
-${ownEtcdctl(address)}
+${localEtcdctl(address)}
 e endpoint health >/dev/null 2>&1 || exit 0
 members=$(e member list -w json) || exit 0
 printf '@@\n%s\n@@\n%s\n' "$members" "$(e endpoint health --cluster -w json 2>/dev/null)"`,
@@ -63,14 +63,14 @@ printf '@@\n%s\n@@\n%s\n' "$members" "$(e endpoint health --cluster -w json 2>/d
 }
 
 const clusterIn = (members: string): string =>
-  BigInt(header.parse(parseBigJson(members)).header.cluster_id).toString(16);
+  BigInt(header.parse(parseEtcdJson(members)).header.cluster_id).toString(16);
 
 /** No other etcd is here: neither kubeadm's own member nor data that this role has not made. */
 export const noOtherEtcd = (dataDir: string): Resource<string> =>
   precondition('etcd-data', dataDir, {
     probe: {
       script: sh`if [ -e ${etcdManifest} ]; then echo pod
-elif [ ! -e ${receipt} ] && ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1; then echo data
+elif [ ! -e ${memberMarker} ] && ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1; then echo data
 fi`,
       parse: (out) => out.toString('utf8').trim(),
     },
@@ -82,7 +82,7 @@ fi`,
       }
       if (found !== 'data') return undefined;
       return refused(`${dataDir} holds etcd data that is not of this role’s making`, {
-        fix: `save or move away ${dataDir}/member, then run again. If you have restored it there for this very member: touch ${receipt}`,
+        fix: `save or move away ${dataDir}/member, then run again. If you have restored it there for this very member: touch ${memberMarker}`,
       });
     },
   });

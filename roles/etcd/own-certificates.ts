@@ -1,13 +1,13 @@
 import { type AnyResource, type Context, file, planned, refused } from '../../lib/index.ts';
-import { type AuthorityState, authorityHere, authorityKey, authorityState, decideAuthority } from './authority.ts';
-import { certificate } from './certificate.ts';
-import { signed } from './certificate-scripts.ts';
-import { account, authorityFiles, memberFiles } from './paths.ts';
+import { type CaState, caKeyProbe, decideCa, etcdCaProbe, generatedCa } from './authority.ts';
+import { signedCertificate } from './certificate.ts';
+import { signingProbe } from './certificate-scripts.ts';
+import { account, caFiles, memberFiles } from './paths.ts';
 import type { Peer } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
-export interface CertificateTurn {
-  readonly peers: readonly Peer<AuthorityState>[];
+export interface CertificateInputs {
+  readonly peers: readonly Peer<CaState>[];
   /** any etcd host, this one included, holds data */
   readonly data: boolean;
   /** under `--check`: another host will have made the CA by the time it is this one's turn */
@@ -26,31 +26,31 @@ interface Trusted {
  * Afterwards this host has the CA with its key, and a certificate of it for its own name and addresses. What it returns is
  * what etcd is to be restarted on: it reads its own certificate anew by itself, the CA's only at its start. @throws Refused
  */
-export async function ownCertificates(
+export async function ensureCertificates(
   context: Context,
   vars: EtcdVars,
-  turn: CertificateTurn,
+  turn: CertificateInputs,
 ): Promise<readonly AnyResource[]> {
   const { host, ensure, read } = context;
   const { pem, basis } = await trusted(context, vars, turn);
   const sans = [host.name, host.address, 'localhost', '127.0.0.1'];
   const sign = (request: string): Promise<string> =>
-    read(signed({ request, sans, usage: 'serverAuth,clientAuth', days: vars.certificateDays }));
+    read(signingProbe({ request, sans, usage: 'serverAuth,clientAuth', days: vars.certificateDays }));
   const wish = {
     name: host.name,
     sans,
     authority: pem,
     renewBelow: Math.min(vars.renewBelow, vars.certificateDays - 1),
   };
-  await ensure(certificate({ ...memberFiles, owner: account }, wish, sign));
+  await ensure(signedCertificate({ ...memberFiles, owner: account }, wish, sign));
   return basis;
 }
 
-async function trusted(context: Context, { assumeNoCluster }: EtcdVars, turn: CertificateTurn): Promise<Trusted> {
+async function trusted(context: Context, { assumeNoCluster }: EtcdVars, turn: CertificateInputs): Promise<Trusted> {
   const { host, ensure, read } = context;
   const { peers, data, later } = turn;
-  const own = await read(authorityState);
-  const decision = decideAuthority({ name: host.name, own, others: peers, data, assumeNoCluster });
+  const own = await read(etcdCaProbe);
+  const decision = decideCa({ name: host.name, own, others: peers, data, assumeNoCluster });
   switch (decision.act) {
     case 'refuse':
       throw refused(decision.why, { fix: decision.fix });
@@ -63,31 +63,31 @@ async function trusted(context: Context, { assumeNoCluster }: EtcdVars, turn: Ce
       );
     default:
       if (later) return promised(context);
-      await ensure(authorityHere());
-      return kept(context, (await read(authorityState)).pem);
+      await ensure(generatedCa());
+      return kept(context, (await read(etcdCaProbe)).pem);
   }
 }
 
 async function kept({ ensure }: Context, pem: string | undefined): Promise<Trusted> {
   if (pem === undefined) return { pem, basis: [] };
-  const basis = [file(authorityFiles.certFile, { content: pem })];
+  const basis = [file(caFiles.certFile, { content: pem })];
   await ensure(...basis);
   return { pem, basis };
 }
 
-async function copied(context: Context, from: Peer<AuthorityState> | undefined): Promise<Trusted> {
+async function copied(context: Context, from: Peer<CaState> | undefined): Promise<Trusted> {
   if (from?.reach === undefined) throw refused('the host that has the CA of etcd can no longer be reached');
-  const key = await from.reach.read(authorityKey);
+  const key = await from.reach.read(caKeyProbe);
   // The key first: a certificate alone would be a CA that cannot sign.
-  await context.ensure(file(authorityFiles.keyFile, { content: key, mode: 0o600 }));
+  await context.ensure(file(caFiles.keyFile, { content: key, mode: 0o600 }));
   return kept(context, from.state?.pem);
 }
 
 /** What a real run will have copied from the host that makes the CA before. */
 async function promised({ ensure }: Context): Promise<Trusted> {
   await ensure(
-    planned('file', authorityFiles.keyFile, [{ path: 'file (secret)', to: '0600 root:root' }]),
-    planned('file', authorityFiles.certFile, [{ path: 'file', to: '0644 root:root' }]),
+    planned('file', caFiles.keyFile, [{ path: 'file (secret)', to: '0600 root:root' }]),
+    planned('file', caFiles.certFile, [{ path: 'file', to: '0644 root:root' }]),
   );
   return { pem: undefined, basis: [] };
 }

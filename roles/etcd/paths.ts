@@ -3,7 +3,7 @@ export const account = 'etcd';
 
 /** Private keys and certificates of etcd itself. What an API server shows to it lies elsewhere: it mounts that folder. */
 export const pkiFolder = '/etc/etcd/pki';
-export const authorityFiles = { certFile: `${pkiFolder}/ca.crt`, keyFile: `${pkiFolder}/ca.key` };
+export const caFiles = { certFile: `${pkiFolder}/ca.crt`, keyFile: `${pkiFolder}/ca.key` };
 /** shown to clients, to other members, and by etcdctl on the host itself */
 export const memberFiles = { certFile: `${pkiFolder}/member.crt`, keyFile: `${pkiFolder}/member.key` };
 
@@ -11,4 +11,4 @@ export const memberFiles = { certFile: `${pkiFolder}/member.crt`, keyFile: `${pk
 export const initialEnv = '/etc/etcd/initial.env';
 
 /** There = what lies in the data folder is of this role's making. */
-export const receipt = '/var/lib/konverge/etcd-member';
+export const memberMarker = '/var/lib/konverge/etcd-member';

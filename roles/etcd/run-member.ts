@@ -1,23 +1,23 @@
 import { type AnyResource, absent, type Context, file, planned, refused, service } from '../../lib/index.ts';
 import {
+  checkMemberRemoval,
   type EtcdMember,
-  ledByAnother,
-  memberOf,
-  memberRemoved,
-  peerUrlOf,
-  removal,
+  etcdPeerUrl,
+  findEtcdMember,
+  removeEtcdMember,
+  transferLeadership,
 } from '../../lib/kubernetes/index.ts';
-import { canSettle, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
+import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
 import { initialEnvironment } from './flags.ts';
-import { type MemberWitness, ownEtcdctl } from './member-witness.ts';
-import { announced, memberReady, votes } from './membership.ts';
-import { initialEnv, receipt } from './paths.ts';
+import { localEtcdctl, type MemberState } from './member-witness.ts';
+import { learnerAdded, memberPromoted, memberReady } from './membership.ts';
+import { initialEnv, memberMarker } from './paths.ts';
 import type { Peer } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
-export interface MemberTurn {
-  readonly own: MemberWitness;
-  readonly peers: readonly Peer<MemberWitness>[];
+export interface MemberInputs {
+  readonly own: MemberState;
+  readonly peers: readonly Peer<MemberState>[];
   /** etcd is restarted when one of these is newer than what runs */
   readonly basis: readonly AnyResource[];
   /** under `--check`: the host that will have begun the cluster by the time it is this one's turn */
@@ -25,7 +25,7 @@ export interface MemberTurn {
 }
 
 /** The host's member runs, votes, and has a quorum behind it. @throws Refused with what to do, where going on would do harm */
-export async function runMember(context: Context, vars: EtcdVars, turn: MemberTurn): Promise<void> {
+export async function runMember(context: Context, vars: EtcdVars, turn: MemberInputs): Promise<void> {
   const { host, ensure, note } = context;
   const others = turn.peers.map(({ name, state }) => ({ name, witness: state }));
   const scene = { ...host, own: turn.own, others, assumeNoCluster: vars.assumeNoCluster };
@@ -38,18 +38,21 @@ export async function runMember(context: Context, vars: EtcdVars, turn: MemberTu
   const begins = steps.includes('start') && !turn.own.data;
   if (begins) await ensure(beginning(context, vars, steps, via));
   await started(context, turn);
-  if (steps.includes('vote')) await via?.reach?.ensure(votes(host, ownEtcdctl(via.reach.host.address)));
-  if (canSettle(scene, decision)) await ensure(memberReady(host), beginsNoMore(context, begins));
+  if (steps.includes('vote')) await via?.reach?.ensure(memberPromoted(host, localEtcdctl(via.reach.host.address)));
+  if (canReachQuorum(scene, decision)) await ensure(memberReady(host), beginsNoMore(context, begins));
   else note('it runs; there is no quorum until other members do as well');
 }
 
 /** etcd runs with what lies on the host. One that has to restart, and leads, hands over first: who asks just then could get an error. */
-async function started({ host, ensure, read }: Context, { own, basis }: MemberTurn): Promise<void> {
+async function started({ host, ensure, read }: Context, { own, basis }: MemberInputs): Promise<void> {
   const daemon = service('etcd.service', { enabled: true, running: true, restartOn: basis });
   if (own.healthy && daemon.diff(await read(daemon.probe), { changed: () => false }).length > 0) {
-    await ensure(ledByAnother(host.name, ownEtcdctl(host.address)));
+    await ensure(transferLeadership(host.name, localEtcdctl(host.address)));
   }
-  await ensure(file(receipt, { content: 'The data of etcd.service on this host is of konverge’s making.\n' }), daemon);
+  await ensure(
+    file(memberMarker, { content: 'The data of etcd.service on this host is of konverge’s making.\n' }),
+    daemon,
+  );
 }
 
 /** `--check` changes nothing, so that for each host there seems to be no cluster yet. */
@@ -62,33 +65,33 @@ function afterFounding(decision: MemberDecision, founder: string | undefined): M
 async function announce(
   { host, note }: Context,
   steps: readonly MemberStep[],
-  via: Peer<MemberWitness> | undefined,
+  via: Peer<MemberState> | undefined,
 ): Promise<void> {
   if (via?.reach === undefined) return;
-  const etcdctl = ownEtcdctl(via.reach.host.address);
+  const etcdctl = localEtcdctl(via.reach.host.address);
   const members = via.state?.members ?? [];
-  const stale = steps.includes('remove') ? memberOf({ ...host, members }) : undefined;
+  const stale = steps.includes('remove') ? findEtcdMember({ ...host, members }) : undefined;
   if (stale !== undefined) {
-    const { allowed, sum } = removal(members, stale);
+    const { allowed, sum } = checkMemberRemoval(members, stale);
     if (!allowed) {
       throw refused(`etcd would lose its quorum: ${sum}`, {
         fix: 'bring the other members back first (`systemctl status etcd`, `journalctl -u etcd` on them)',
       });
     }
     note(`etcd: ${sum}`);
-    await via.reach.ensure(memberRemoved(stale, etcdctl));
+    await via.reach.ensure(removeEtcdMember(stale, etcdctl));
   }
-  if (steps.includes('add')) await via.reach.ensure(announced(host, etcdctl));
+  if (steps.includes('add')) await via.reach.ensure(learnerAdded(host, etcdctl));
 }
 
 function beginning(
   { host }: Context,
   { token }: EtcdVars,
   steps: readonly MemberStep[],
-  via: Peer<MemberWitness> | undefined,
+  via: Peer<MemberState> | undefined,
 ) {
   const { name, address } = host;
-  const own = { name, peerUrl: peerUrlOf(address) };
+  const own = { name, peerUrl: etcdPeerUrl(address) };
   const members = [...(via?.state?.members ?? []).flatMap(asInitial).filter((each) => !isSame(each, own)), own];
   const state = steps.includes('found') ? 'new' : 'existing';
   return file(initialEnv, { content: initialEnvironment({ state, token, address, members }) });

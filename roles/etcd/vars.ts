@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { artifact, fields } from '../../lib/index.ts';
-import { etcdData } from '../../lib/kubernetes/index.ts';
+import { defaultEtcdDataDir } from '../../lib/kubernetes/index.ts';
 
 export const certificateDays = z
   .int()
@@ -19,7 +19,7 @@ export const renewBelow = z
 export const etcdSettings = z
   .strictObject({
     dataDir: fields.ownFolder
-      .default(etcdData)
+      .default(defaultEtcdDataDir)
       .describe('on a fast disk; not to be changed once there is data. Of a stacked etcd too'),
     heartbeatInterval: z.int().min(10).default(100).describe('milliseconds; about a round trip between members'),
     electionTimeout: z.int().min(50).max(50_000).default(1_000).describe('milliseconds; ten heartbeats'),

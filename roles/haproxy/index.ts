@@ -1,5 +1,5 @@
 import { command, defineRole, file, pkg, type Script, service, sh } from '../../lib/index.ts';
-import { controls, givenBack } from './out-of-service.ts';
+import { adminPaths, backendRestored } from './out-of-service.ts';
 import { haproxyVars } from './vars.ts';
 
 /** Afterwards haproxy hands connections on its port to the API servers that are ready. */
@@ -22,7 +22,7 @@ export const haproxy = defineRole({
   ],
   async run({ ensure, facts, template }, vars) {
     const settings = file('/etc/haproxy/haproxy.cfg', {
-      content: template('haproxy.cfg.ejs', { ...vars, adminSocket: controls.socket }),
+      content: template('haproxy.cfg.ejs', { ...vars, adminSocket: adminPaths.socket }),
       validate: withoutWarnings,
       // What an operator had there may be all that says how something else was balanced.
       backup: true,
@@ -35,7 +35,7 @@ export const haproxy = defineRole({
       settings,
       service('haproxy.service', { enabled: true, running: true, reloadOn: [settings] }),
       // What a run that was killed had taken out.
-      ...vars.backends.map(({ name }) => givenBack(name)),
+      ...vars.backends.map(({ name }) => backendRestored(name)),
     );
   },
 });
@@ -51,5 +51,10 @@ const connectAny = command('SELinux boolean haproxy_connect_any', {
   run: sh`setsebool -P haproxy_connect_any on`,
 });
 
-export { backInService, outOfService } from './everywhere.ts';
+export {
+  returnToService,
+  returnToService as backInService,
+  takeOutOfService,
+  takeOutOfService as outOfService,
+} from './everywhere.ts';
 export { haproxySettings, haproxyVars } from './vars.ts';

@@ -1,4 +1,4 @@
-import { command, patiently, type Resource, type Script, sh } from '../../lib/index.ts';
+import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 
 interface Controls {
   /** where haproxy takes orders; of root alone */
@@ -7,7 +7,7 @@ interface Controls {
   readonly leases: string;
 }
 
-export const controls: Controls = {
+export const adminPaths: Controls = {
   socket: '/var/lib/haproxy/konverge.sock',
   leases: '/run/konverge/out-of-service',
 };
@@ -35,7 +35,7 @@ others() {
  * A host whose haproxy does not run sends nobody anywhere. The last one that clients can be sent to stays: a short wait is better
  * than a refusal, and kubeadm itself asks the API by this way.
  */
-export function takenOut(server: string, { socket, leases } = controls): Resource<unknown> {
+export function backendDrained(server: string, { socket, leases } = adminPaths): Resource<unknown> {
   return command(`haproxy sends no new clients to ${server}`, {
     changes: [{ path: 'backend', from: 'in service', to: 'out of service for a while' }],
     unless: sh`${defineLook(socket)}
@@ -48,7 +48,7 @@ ask ${`set server apiservers/${server} state drain`}`,
 }
 
 /** haproxy sends clients to this API server again, if it was konverge that took it out, and has found it ready. */
-export function givenBack(server: string, { socket, leases } = controls): Resource<unknown> {
+export function backendRestored(server: string, { socket, leases } = adminPaths): Resource<unknown> {
   const lease = `${leases}/${server}`;
   return command(`haproxy sends clients to ${server} again`, {
     changes: [{ path: 'backend', from: 'out of service for a while', to: 'in service' }],
@@ -57,7 +57,7 @@ export function givenBack(server: string, { socket, leases } = controls): Resour
 ask ${`set server apiservers/${server} state ready`}
 n=0
 while look ${server} && [ "$up" -ne 2 ]; do
-  n=$((n + 1)); [ $n -lt ${patiently(60)} ] || { echo ${`haproxy does not find the API server of ${server} ready`} >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo ${`haproxy does not find the API server of ${server} ready`} >&2; exit 1; }
   sleep 1
 done
 rm -f ${lease}`,

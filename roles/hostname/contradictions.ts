@@ -5,11 +5,11 @@ import { type Entry, parseHostsLine } from './hosts-file.ts';
  * No line of /etc/hosts outside our block sends the API's name elsewhere: hosts(5) is read from the top, so kubeadm and every kubelet
  * would go there. Who wrote that line must say what it is for.
  */
-export const endpointUncontradicted = (endpoint: Entry): Resource<string> =>
+export const noEndpointConflict = (endpoint: Entry): Resource<string> =>
   precondition('conflicts', `/etc/hosts: ${endpoint.name}`, {
     probe: { script: sh`cat /etc/hosts 2>/dev/null; exit 0`, parse: (out) => out.toString('utf8') },
     refuse(text) {
-      const [first] = contradictions(text, endpoint);
+      const [first] = findConflictingAddresses(text, endpoint);
       if (first === undefined) return undefined;
       return refused(
         `/etc/hosts says ${first} for ${endpoint.name}, the API's name; the vars say ${endpoint.address}`,
@@ -19,7 +19,7 @@ export const endpointUncontradicted = (endpoint: Entry): Resource<string> =>
   });
 
 /** The addresses that lines outside of our block give for the name. */
-export function contradictions(text: string, { name, address }: Entry): readonly string[] {
+export function findConflictingAddresses(text: string, { name, address }: Entry): readonly string[] {
   return text
     .replace(/^# BEGIN cluster \(konverge\)$[^]*?^# END cluster \(konverge\)$/m, '')
     .split('\n')

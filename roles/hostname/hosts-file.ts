@@ -1,4 +1,4 @@
-import { lately } from '../../lib/index.ts';
+import { memoize } from '../../lib/index.ts';
 
 /** A name and the address that our block in /etc/hosts gives for it. */
 export interface Entry {
@@ -27,12 +27,12 @@ export const isLoopbackName = (name: string): boolean =>
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
-const addressesIn = lately(
+const addressesIn = memoize(
   (entries: readonly Entry[]) => new Map(entries.map(({ name, address }) => [name.toLowerCase(), address])),
 );
 
 /** Tells a line that gives another address for one of the entries; one that `offLoopback` mends is none. */
-export function contradicting(entries: readonly Entry[], self: string): (line: string) => boolean {
+export function conflictMatcher(entries: readonly Entry[], self: string): (line: string) => boolean {
   const wished = addressesIn(entries);
   return (line) => {
     const { address, names } = parseHostsLine(line);
@@ -41,7 +41,7 @@ export function contradicting(entries: readonly Entry[], self: string): (line: s
 }
 
 /** The line without the name, also with a domain, if it is one of a loopback address; undefined = no name is left on it. */
-export function offLoopback(line: string, name: string): string | undefined {
+export function removeFromLoopback(line: string, name: string): string | undefined {
   const { address, names, comment } = parseHostsLine(line);
   const isOwn = (each: string): boolean => each === name || each.startsWith(`${name}.`);
   if (!isLoopback(address) || !names.some(isOwn)) return line;

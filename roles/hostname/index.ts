@@ -1,7 +1,7 @@
-import { badInput, block, defineRole, hostname as hostnameResource, lately } from '../../lib/index.ts';
-import { endpointUncontradicted } from './contradictions.ts';
-import { contradicting, type Entry, isLoopbackName } from './hosts-file.ts';
-import { keptByCloudInit, nowhereOnLoopback } from './own-name.ts';
+import { badInput, block, defineRole, hostname as hostnameResource, memoize } from '../../lib/index.ts';
+import { noEndpointConflict } from './contradictions.ts';
+import { conflictMatcher, type Entry, isLoopbackName } from './hosts-file.ts';
+import { cloudInitOverride, nameNotOnLoopback } from './own-name.ts';
 import { hostnameVars } from './vars.ts';
 
 /** Afterwards the host is called as in the inventory, and every host (and the API's name) is found in /etc/hosts. */
@@ -13,24 +13,24 @@ export const hostname = defineRole({
     const api = endpoint && { name: endpoint.name, address: endpoint.vip };
     const { entries, content } = blockOf(inventory)(api);
     await ensure(
-      ...(api === undefined ? [] : [endpointUncontradicted(api)]),
+      ...(api === undefined ? [] : [noEndpointConflict(api)]),
       hostnameResource(host.name),
-      nowhereOnLoopback(host.name),
+      nameNotOnLoopback(host.name),
       block('/etc/hosts', {
         name: 'cluster',
         content,
         create: true,
         // hosts(5) is read from the top.
-        above: contradicting(entries, host.name),
+        above: conflictMatcher(entries, host.name),
       }),
-      keptByCloudInit,
+      cloudInitOverride,
     );
   },
 });
 
 /** Every host has a line for every host: made once, and not 500 times 500. */
-const blockOf = lately((hosts: readonly Entry[]) =>
-  lately((api: Entry | undefined) => blockWith(api === undefined ? hosts : [...hosts, api]), JSON.stringify),
+const blockOf = memoize((hosts: readonly Entry[]) =>
+  memoize((api: Entry | undefined) => blockWith(api === undefined ? hosts : [...hosts, api]), JSON.stringify),
 );
 
 function blockWith(entries: readonly Entry[]): { readonly entries: readonly Entry[]; readonly content: string } {

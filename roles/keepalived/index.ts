@@ -1,5 +1,5 @@
 import { defineRole, file, pkg, refused, service, sh } from '../../lib/index.ts';
-import { placeOf } from './place.ts';
+import { findVipInterface } from './place.ts';
 import { refuse } from './refuse.ts';
 import { keepalivedVars } from './vars.ts';
 
@@ -10,7 +10,7 @@ export const keepalived = defineRole({
   vars: keepalivedVars,
   refuse,
   async run({ ensure, facts, host, template, secretTemplate }, vars) {
-    const place = placeOf(facts, { ...vars, address: host.address });
+    const place = findVipInterface(facts, { ...vars, address: host.address });
     if ('wrong' in place) throw refused(place.wrong, { fix: place.fix });
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
@@ -47,5 +47,5 @@ const checkScript = {
   rhel: '/usr/libexec/keepalived/check-haproxy.sh',
 } as const;
 
-export { placeOf } from './place.ts';
+export { findVipInterface, findVipInterface as placeOf } from './place.ts';
 export { keepalivedPriority, keepalivedSettings, keepalivedVars } from './vars.ts';

@@ -1,7 +1,7 @@
-import { contains, type Facts, parseAddress, parseCidr } from '../../lib/index.ts';
+import { cidrContains, type Facts, parseAddress, parseCidr } from '../../lib/index.ts';
 
 /** Where the virtual address goes on a host, or why it cannot. */
-export type Place =
+export type VipInterface =
   | { readonly device: string; readonly prefix: string }
   | { readonly wrong: string; readonly fix: string };
 
@@ -16,7 +16,10 @@ interface Wish {
  * The interface for the VIP, and the prefix length of the network there. keepalived would put the address anywhere without a
  * word, and then nobody would find it.
  */
-export function placeOf({ interfaces }: Pick<Facts, 'interfaces'>, { address, vip, interface: wished }: Wish): Place {
+export function findVipInterface(
+  { interfaces }: Pick<Facts, 'interfaces'>,
+  { address, vip, interface: wished }: Wish,
+): VipInterface {
   const holder = interfaces.find(({ addresses }) => addresses.some((each) => each.startsWith(`${address}/`)));
   const found = wished === undefined ? holder : interfaces.find(({ name }) => name === wished);
   if (found === undefined) {
@@ -37,7 +40,7 @@ export function placeOf({ interfaces }: Pick<Facts, 'interfaces'>, { address, vi
   const network = parseCidr(own);
   const number = parseAddress(vip);
   // A /32 says nothing of who else is there.
-  if (network !== undefined && network.prefix < 32 && number !== undefined && !contains(network, number)) {
+  if (network !== undefined && network.prefix < 32 && number !== undefined && !cidrContains(network, number)) {
     return {
       wrong: `the virtual address ${vip} is outside the network of ${found.name}, ${own}`,
       fix: 'take a free address of that network as cluster.endpoint.vip, or correct the prefix length of the interface',

@@ -1,8 +1,8 @@
-import { type Fault, type HostView, reveal } from '../../lib/index.ts';
+import { type Diagnostic, type HostView, reveal } from '../../lib/index.ts';
 import type { KeepalivedVars } from './vars.ts';
 
 /** Settings under which the address would never move, or that keepalived would not say are wrong. */
-export function refuse({ members, vip, weight, authPass }: KeepalivedVars, host: HostView): readonly Fault[] {
+export function refuse({ members, vip, weight, authPass }: KeepalivedVars, host: HostView): readonly Diagnostic[] {
   const priorities = members.map((member) => member.priority);
   const spread = Math.max(...priorities) - Math.min(...priorities);
   return [

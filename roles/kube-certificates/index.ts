@@ -1,18 +1,18 @@
-import { type Context, defineRole, gate, pkg, sh } from '../../lib/index.ts';
+import { type Context, defineRole, pkg, sh, waitFor } from '../../lib/index.ts';
 import {
-  apiOf,
-  apiReady,
+  controlPlaneTarget,
   defineKubectl,
-  etcdSettled,
-  podEtcdctl,
-  topologyOf,
-  viaOf,
+  defineStackedEtcdctl,
+  etcdTopology,
+  hostApiServer,
+  waitForApiServer,
+  waitForEtcdMember,
 } from '../../lib/kubernetes/index.ts';
-import { backInService, outOfService } from '../haproxy/index.ts';
-import { quorumBehind } from './quorum.ts';
-import { certificatesRenewed, due, shelf } from './renewed.ts';
-import { type Consumer, certificatesOf, consumersOf } from './table.ts';
-import { certificatesTakenUp, reasonToRestart, useOf } from './taken-up.ts';
+import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+import { quorumProbe } from './quorum.ts';
+import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renewed.ts';
+import { type Consumer, listCertificates, listConsumers } from './table.ts';
+import { certificatesInUse, consumerProbe, reasonToRestart } from './taken-up.ts';
 import { type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 
 /**
@@ -29,47 +29,47 @@ const steps = { renew, 'take-up': takeUp } as const;
 
 async function renew(context: Context, vars: KubeCertificatesVars): Promise<void> {
   const { host, ensure, read, check } = context;
-  const certificates = certificatesOf(vars);
+  const certificates = listCertificates(vars);
   await ensure(pkg('openssl'));
-  const { now } = await read(shelf(certificates));
+  const { now } = await read(certificatesProbe(certificates));
   await ensure(certificatesRenewed(certificates, now, vars.days));
-  if (check || topologyOf(vars) === 'external') return;
+  if (check || etcdTopology(vars) === 'external') return;
   // Members whose certificates have expired let nobody in: none can wait for the others, so all of them restart at once.
-  const [etcd] = consumersOf(vars);
-  if (etcd === undefined || (await read(quorumBehind(podEtcdctl(viaOf(context, vars)))))) return;
-  await ensure(certificatesTakenUp(etcd, host.address));
+  const [etcd] = listConsumers(vars);
+  if (etcd === undefined || (await read(quorumProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars)))))) return;
+  await ensure(certificatesInUse(etcd, host.address));
 }
 
 async function takeUp(context: Context, vars: KubeCertificatesVars): Promise<void> {
   const { host, ensure, read } = context;
-  const certificates = certificatesOf(vars);
-  const consumers = consumersOf(vars);
-  const left = context.check ? await read(shelf(certificates)) : undefined;
-  const planned = left === undefined ? [] : due(left, left.now, vars.days).map(({ path }) => path);
-  const uses = await Promise.all(consumers.map((consumer) => read(useOf(consumer, host.address))));
+  const certificates = listCertificates(vars);
+  const consumers = listConsumers(vars);
+  const left = context.check ? await read(certificatesProbe(certificates)) : undefined;
+  const planned = left === undefined ? [] : findDueCertificates(left, left.now, vars.days).map(({ path }) => path);
+  const uses = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
   if (planned.length > 0 || uses.some((use) => reasonToRestart(use) !== undefined)) {
-    await outOfService(context, vars);
+    await takeOutOfService(context, vars);
     for (const consumer of consumers) {
       const renewing = consumer.paths.some((path) => planned.includes(path));
-      await ensure(certificatesTakenUp(consumer, host.address, renewing));
+      await ensure(certificatesInUse(consumer, host.address, renewing));
       await ensure(healthy(context, vars, consumer));
     }
   }
-  await backInService(context, vars.controlPlaneGroup);
+  await returnToService(context, vars.controlPlaneGroup);
 }
 
 /** What is waited for before the next component restarts. Of etcd not the API server: that may itself wait for its restart. */
 function healthy(context: Context, vars: KubeCertificatesVars, { name }: Consumer) {
   const { host } = context;
-  const api = apiOf(host, vars);
+  const api = hostApiServer(host, vars);
   if (name === 'etcd') {
     const log = `kubectl -n kube-system logs etcd-${host.name}`;
-    return etcdSettled(host, podEtcdctl(viaOf(context, vars)), log);
+    return waitForEtcdMember(host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), log);
   }
-  if (name === 'kube-apiserver') return apiReady(host.name, api);
+  if (name === 'kube-apiserver') return waitForApiServer(host.name, api);
   const pod = `${name}-${host.name}`;
   const template = 'jsonpath={.status.conditions[?(@.type=="Ready")].status}';
-  return gate(`${pod} is Ready`, {
+  return waitFor(`${pod} is Ready`, {
     until: sh`${defineKubectl(api)}
 [ "$(k -n kube-system get pod ${pod} -o ${template})" = True ]`,
     seconds: 120,

@@ -3,21 +3,21 @@ import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
 import type { Certificate } from './table.ts';
 
 /** One certificate as it lies on the host. */
-export interface Found extends Certificate {
+export interface CertificateStatus extends Certificate {
   /** undefined = there is none that can be read */
   readonly until: Date | undefined;
   /** false: the run that made it died between the key and the certificate */
   readonly keyFits: boolean;
 }
 
-export interface Shelf {
+export interface CertificatesState {
   /** by the host's own clock */
   readonly now: Date;
-  readonly found: readonly Found[];
+  readonly found: readonly CertificateStatus[];
 }
 
 /** Reads certificates, those inside kubeconfigs too. Of the private keys nothing leaves the host. */
-export function shelf(certificates: readonly Certificate[]): Probe<Shelf> {
+export function certificatesProbe(certificates: readonly Certificate[]): Probe<CertificatesState> {
   const paths = certificates.map(({ path }) => path);
   return {
     script: sh`echo "now $(date +%s)"
@@ -43,7 +43,7 @@ done`,
   };
 }
 
-function readPart(part: string): Pick<Found, 'until' | 'keyFits'> {
+function readPart(part: string): Pick<CertificateStatus, 'until' | 'keyFits'> {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(part) ?? [];
   const keyFits = part.split('\n', 1)[0]?.endsWith(' yes') === true;
   return { keyFits, until: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo) };
@@ -52,7 +52,11 @@ function readPart(part: string): Pick<Found, 'until' | 'keyFits'> {
 const day = 86_400_000;
 
 /** Those that are to be made anew: fewer than `days` left at `since`, or without their key. One that is not there is none of ours. */
-export const due = ({ found }: Shelf, since: Date, days: number): readonly Found[] =>
+export const findDueCertificates = (
+  { found }: CertificatesState,
+  since: Date,
+  days: number,
+): readonly CertificateStatus[] =>
   found.filter(
     ({ until, keyFits }) => until !== undefined && (!keyFits || until.getTime() < since.getTime() + days * day),
   );
@@ -61,19 +65,23 @@ export const due = ({ found }: Shelf, since: Date, days: number): readonly Found
  * Each certificate of kubeadm has `days` left, counted from `since`, when this run first looked: what is renewed in it is not
  * renewed again. What runs goes on with the old ones until it restarts.
  */
-export function certificatesRenewed(certificates: readonly Certificate[], since: Date, days: number): Resource<Shelf> {
+export function certificatesRenewed(
+  certificates: readonly Certificate[],
+  since: Date,
+  days: number,
+): Resource<CertificatesState> {
   return {
     kind: 'certificates',
     id: 'of kubeadm',
-    probe: shelf(certificates),
+    probe: certificatesProbe(certificates),
     diff: (state): readonly Change[] =>
-      due(state, since, days).map(({ path, until, keyFits }) => ({
+      findDueCertificates(state, since, days).map(({ path, until, keyFits }) => ({
         path,
         from: keyFits && until !== undefined ? `until ${until.toISOString().slice(0, 10)}` : 'without its private key',
         to: 'a year',
       })),
     async apply(host, state) {
-      const names = due(state, since, days).map(({ name }) => name);
+      const names = findDueCertificates(state, since, days).map(({ name }) => name);
       await host.run(sh`for name in ${names}; do kubeadm certs renew "$name" </dev/null || exit 1; done`, {
         what: `kubeadm certs renew ${names.join(' ')}`,
       });

@@ -1,4 +1,4 @@
-import { type ClusterSettings, type StaticPod, topologyOf } from '../../lib/kubernetes/index.ts';
+import { type ClusterSettings, etcdTopology, type StaticPod } from '../../lib/kubernetes/index.ts';
 
 const folder = '/etc/kubernetes';
 const pki = `${folder}/pki`;
@@ -18,13 +18,13 @@ export interface Consumer {
 }
 
 /** Source: https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/ */
-export function certificatesOf(settings: ClusterSettings): readonly Certificate[] {
+export function listCertificates(settings: ClusterSettings): readonly Certificate[] {
   const ofEtcd = ['server', 'peer', 'healthcheck-client'].map((name) => ({
     name: `etcd-${name}`,
     path: `${pki}/etcd/${name}.crt`,
   }));
   const named = (name: string, path: string): Certificate => ({ name, path });
-  const stacked = topologyOf(settings) === 'stacked';
+  const stacked = etcdTopology(settings) === 'stacked';
   return [
     ...(stacked ? [...ofEtcd, named('apiserver-etcd-client', `${pki}/apiserver-etcd-client.crt`)] : []),
     ...['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'].map((name) => named(name, `${pki}/${name}.crt`)),
@@ -35,7 +35,7 @@ export function certificatesOf(settings: ClusterSettings): readonly Certificate[
 }
 
 /** In the order in which they are restarted: what the others stand on comes first. */
-export function consumersOf(settings: ClusterSettings): readonly Consumer[] {
+export function listConsumers(settings: ClusterSettings): readonly Consumer[] {
   const { external } = settings.etcd;
   const toEtcd = external === undefined ? `${pki}/apiserver-etcd-client.crt` : external.certFile;
   const etcd: Consumer = { name: 'etcd', paths: [`${pki}/etcd/server.crt`, `${pki}/etcd/peer.crt`], port: 2379 };

@@ -1,10 +1,10 @@
 import { isMap, parseDocument } from 'yaml';
 import { type Change, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
-import { manifestOf, processOf, replaced } from '../../lib/kubernetes/index.ts';
+import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../../lib/kubernetes/index.ts';
 import type { Consumer } from './table.ts';
 
 /** What one component runs with. */
-export interface Use {
+export interface ConsumerState {
   readonly manifest: string;
   /** seconds since it started; undefined = it does not run */
   readonly age: number | undefined;
@@ -16,10 +16,10 @@ export interface Use {
 }
 
 /** `address`: of the host, where its servers listen. */
-export function useOf(consumer: Consumer, address: string): Probe<Use> {
+export function consumerProbe(consumer: Consumer, address: string): Probe<ConsumerState> {
   const { paths, port } = consumer;
   const [first = ''] = paths;
-  const age = sh`pid=$(${processOf(consumer.name)}) && ps -o etimes= -p "$pid"`;
+  const age = sh`pid=$(${printStaticPodPid(consumer.name)}) && ps -o etimes= -p "$pid"`;
   const served =
     port === undefined
       ? sh`echo; echo`
@@ -30,7 +30,7 @@ openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | opens
 now=$(date +%s); youngest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
 echo $((now - youngest))
 ${served}
-cat ${manifestOf(consumer.name)}`,
+cat ${staticPodManifestPath(consumer.name)}`,
     parse(out) {
       const [ran = '', youngest = '', file = '', shown = '', ...manifest] = out.toString('utf8').split('\n');
       return {
@@ -45,7 +45,7 @@ cat ${manifestOf(consumer.name)}`,
 }
 
 /** Why it has to restart; undefined = it runs with what lies there. Pure. */
-export function reasonToRestart({ age, youngest, file, served }: Use): string | undefined {
+export function reasonToRestart({ age, youngest, file, served }: ConsumerState): string | undefined {
   if (age === undefined) return 'does not run';
   if (file !== served) return `shows the certificate ${served.replace('serial=', '') || 'of nobody'}`;
   return age > youngest ? 'started before its certificates were made' : undefined;
@@ -57,7 +57,7 @@ export const annotation = 'konverge/certificates';
  * The manifest with another note on it: to the kubelet this is another pod, which takes the place of the one that runs.
  * @throws Refused when it holds none, as after a disk was full
  */
-export function withNote(manifest: string, note: string): string {
+export function withAnnotation(manifest: string, note: string): string {
   const document = parseDocument(manifest, { version: '1.1' });
   if (!isMap(document.contents)) {
     throw refused('its manifest below /etc/kubernetes/manifests holds no pod', {
@@ -75,18 +75,18 @@ export function withNote(manifest: string, note: string): string {
  * The component runs with the certificates that lie on the host. It is restarted by a change of its manifest, in one step: at no
  * time is a manifest missing, whenever this ends. `renewing`: under `--check`, its certificates are still to be renewed.
  */
-export function certificatesTakenUp(consumer: Consumer, address: string, renewing = false): Resource<Use> {
+export function certificatesInUse(consumer: Consumer, address: string, renewing = false): Resource<ConsumerState> {
   return {
     kind: 'certificates-in-use',
     id: consumer.name,
-    probe: useOf(consumer, address),
+    probe: consumerProbe(consumer, address),
     diff(use): readonly Change[] {
       const reason = reasonToRestart(use) ?? (renewing ? 'started before its certificates will be made' : undefined);
       return reason === undefined ? [] : [{ path: consumer.name, from: reason, to: 'restarted' }];
     },
     async apply(host, use) {
-      const stdin = withNote(use.manifest, new Date().toISOString());
-      await host.run(replaced(consumer.name, port(consumer, address)), {
+      const stdin = withAnnotation(use.manifest, new Date().toISOString());
+      await host.run(replaceStaticPod(consumer.name, port(consumer, address)), {
         stdin,
         what: `restart ${consumer.name}`,
         timeout: 400,

@@ -1,6 +1,6 @@
 import { imageName, KonvergeError, pullImages, type Resource, refused, type Script, sh } from '../../lib/index.ts';
 
-export interface KubeImagesWish {
+export interface KubeImagesSpec {
   readonly version: string;
   /** kubeadm's configuration; without it kubeadm would ask the internet for the newest patch (kubeadm issue 1041) */
   readonly config: string;
@@ -20,7 +20,7 @@ export interface KubeImagesState {
  * What kubeadm lists for this configuration is in containerd's namespace of the kubelet. A field that kubeadm does not know is
  * refused: it only warns, and an init would go on without what was meant.
  */
-export function kubeImagesHeld(wish: KubeImagesWish): Resource<KubeImagesState> {
+export function kubeImagesPresent(wish: KubeImagesSpec): Resource<KubeImagesState> {
   const question = { script: questionOf(wish.config), parse: (out: Buffer) => parse(out, wish) };
   return {
     kind: 'images',
@@ -63,7 +63,7 @@ if command -v ctr >/dev/null && [ -S "$socket" ] && ctr --connect-timeout 5s -n 
 [ ! -e /var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db ] || echo '#not told'
 exit 0`;
 
-function parse(out: Buffer, wish: KubeImagesWish): KubeImagesState {
+function parse(out: Buffer, wish: KubeImagesSpec): KubeImagesState {
   const [asked = '', held = ''] = out.toString().split('#held\n');
   const [list = '', code, said = ''] = asked.split(/^#code (\d+)\n/m);
   return {
@@ -73,7 +73,7 @@ function parse(out: Buffer, wish: KubeImagesWish): KubeImagesState {
   };
 }
 
-const imagesOf = (listed: string, { extra, workerOnly }: KubeImagesWish): readonly string[] =>
+const imagesOf = (listed: string, { extra, workerOnly }: KubeImagesSpec): readonly string[] =>
   [...linesOf(listed).filter((ref) => !workerOnly || ofEveryNode.test(ref)), ...extra].map(imageName);
 
 /** CoreDNS may run anywhere; the rest of the control plane is static pods. */

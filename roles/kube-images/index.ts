@@ -1,6 +1,6 @@
 import { defineRole } from '../../lib/index.ts';
-import { controlPlanesOf, initConfig } from '../../lib/kubernetes/index.ts';
-import { kubeImagesHeld } from './images-resource.ts';
+import { buildInitConfig, listControlPlanes } from '../../lib/kubernetes/index.ts';
+import { kubeImagesPresent } from './images-resource.ts';
 import { kubeImagesVars } from './vars.ts';
 
 /**
@@ -11,12 +11,12 @@ export const kubeImages = defineRole({
   name: 'kube-images',
   vars: kubeImagesVars,
   async run({ ensure, host, inventory }, vars) {
-    const controlPlanes = controlPlanesOf(inventory, vars.controlPlaneGroup);
+    const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
     // Images do not depend on the machine, and with the same one all hosts are asked the same.
     const [machine = host] = controlPlanes;
-    const config = initConfig({ settings: vars, machine, controlPlanes });
+    const config = buildInitConfig({ settings: vars, machine, controlPlanes });
     await ensure(
-      kubeImagesHeld({
+      kubeImagesPresent({
         version: vars.version,
         config,
         extra: vars.extra,

@@ -1,4 +1,4 @@
-import { type KonvergeError, lines, otherVersion, pkg, type Resource, refused, sh } from '../../lib/index.ts';
+import { findMismatchedVersion, type KonvergeError, lines, pkg, type Resource, refused, sh } from '../../lib/index.ts';
 import type { KubePackagesVars } from './vars.ts';
 
 const names = ['kubeadm', 'kubelet', 'kubectl'];
@@ -39,7 +39,7 @@ export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<N
 
 function behindItsBack({ packages: found }: NodePackagesState, version: string): KonvergeError | undefined {
   const [moved] = names.flatMap((name) => {
-    const has = otherVersion(name, version, found);
+    const has = findMismatchedVersion(name, version, found);
     return has === undefined ? [] : [`${name} ${has}`];
   });
   if (moved === undefined) return undefined;

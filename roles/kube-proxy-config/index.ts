@@ -1,6 +1,6 @@
 import { defineRole } from '../../lib/index.ts';
-import { apiOf, healthyControlPlane, rolledOut } from '../../lib/kubernetes/index.ts';
-import { kubeProxyAsWished, lookAtKubeProxy } from './kube-proxy.ts';
+import { findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/index.ts';
+import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 import { kubeProxyConfigVars } from './vars.ts';
 
 /**
@@ -11,11 +11,11 @@ export const kubeProxyConfig = defineRole({
   name: 'kube-proxy-config',
   vars: kubeProxyConfigVars,
   async run(context, { kubeProxy, ...vars }) {
-    if ((await healthyControlPlane(context, vars))?.host.name !== context.host.name) return;
-    const api = apiOf(context.host, vars);
-    const wish = kubeProxyAsWished(kubeProxy, api);
-    if (wish.diff(await context.read(lookAtKubeProxy(api)), { changed: () => false }).length === 0) return;
-    await context.ensure(wish, rolledOut({ ...rollout, seconds: 300 }, api));
+    if ((await findHealthyControlPlane(context, vars))?.host.name !== context.host.name) return;
+    const api = hostApiServer(context.host, vars);
+    const wish = kubeProxyConfigured(kubeProxy, api);
+    if (wish.diff(await context.read(kubeProxyProbe(api)), { changed: () => false }).length === 0) return;
+    await context.ensure(wish, waitForRollout({ ...rollout, seconds: 300 }, api));
   },
 });
 

@@ -1,5 +1,5 @@
-import { type Probe, type Resource, sh, sideBySide } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl, withFields } from '../../lib/kubernetes/index.ts';
+import { concurrentProbe, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { type ApiServer, defineKubectl, mergeConfigFields } from '../../lib/kubernetes/index.ts';
 
 /** On the ConfigMap once we have changed it, and on the pods that were started since. */
 const note = 'konverge/changed';
@@ -11,8 +11,8 @@ export type KubeProxy =
 
 const template = `jsonpath={range .items[*]}{"@@"}{.metadata.annotations.${note}}{"\\n"}{.spec.template.metadata.annotations.${note}}{"\\n"}{.data.config\\.conf}{end}`;
 
-export const lookAtKubeProxy = (api: ApiServer): Probe<KubeProxy> => ({
-  script: sideBySide(sh`${defineKubectl(api)}
+export const kubeProxyProbe = (api: ApiServer): Probe<KubeProxy> => ({
+  script: concurrentProbe(sh`${defineKubectl(api)}
 k -n kube-system get --ignore-not-found configmap/kube-proxy daemonset/kube-proxy -o ${template}`),
   parse(out) {
     const [, configMap, daemonSet] = out.toString('utf8').split('@@');
@@ -23,15 +23,15 @@ k -n kube-system get --ignore-not-found configmap/kube-proxy daemonset/kube-prox
 });
 
 /** kube-proxy runs with these fields on every Node. That its pods have to start anew is noted where they are changed, and so never lost. */
-export function kubeProxyAsWished(fields: Readonly<Record<string, unknown>>, api: ApiServer): Resource<KubeProxy> {
+export function kubeProxyConfigured(fields: Readonly<Record<string, unknown>>, api: ApiServer): Resource<KubeProxy> {
   return {
     kind: 'kube-proxy',
     id: 'KubeProxyConfiguration',
-    probe: lookAtKubeProxy(api),
+    probe: kubeProxyProbe(api),
     diff(state) {
       if (state === undefined) return [];
       const { config, changed, started } = state;
-      const text = { before: config, after: withFields(config, fields) };
+      const text = { before: config, after: mergeConfigFields(config, fields) };
       return [
         ...(text.after === text.before ? [] : [{ path: 'content', from: 'not as wished', to: 'as wished', text }]),
         ...(changed === started ? [] : [{ path: 'pods', from: 'started before that', to: 'started anew' }]),
@@ -39,7 +39,7 @@ export function kubeProxyAsWished(fields: Readonly<Record<string, unknown>>, api
     },
     async apply(host, state) {
       if (state === undefined) return;
-      const config = withFields(state.config, fields);
+      const config = mergeConfigFields(state.config, fields);
       const changed = config === state.config ? state.changed : new Date().toISOString();
       const annotations = { [note]: changed };
       const toConfig = { metadata: { annotations }, data: { 'config.conf': config } };

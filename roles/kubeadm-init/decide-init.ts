@@ -1,17 +1,17 @@
 import {
+  classifyKubeadmFiles,
   type EndpointState,
-  fileState,
-  type HostWitness,
-  isHealthy,
-  onlyAuthority,
+  hasOnlyCaFiles,
+  isHealthyControlPlane,
+  type KubeadmState,
 } from '../../lib/kubernetes/index.ts';
 
 /** All that is known before a cluster may be started. */
 export interface Scene {
   readonly name: string;
-  readonly own: HostWitness;
+  readonly own: KubeadmState;
   /** the other control planes; no witness = it cannot be reached */
-  readonly others: readonly { readonly name: string; readonly witness: HostWitness | undefined }[];
+  readonly others: readonly { readonly name: string; readonly witness: KubeadmState | undefined }[];
   readonly assumeNoCluster: readonly string[];
   readonly endpoint: string;
   readonly endpointState: EndpointState;
@@ -33,7 +33,7 @@ export function decideInit(scene: Scene): InitDecision {
 
 function elsewhere({ name, own, others, assumeNoCluster, endpoint, registry }: Scene): InitDecision | undefined {
   const all = [{ name, witness: own }, ...others];
-  const holder = all.find(({ witness }) => witness !== undefined && isHealthy(witness));
+  const holder = all.find(({ witness }) => witness !== undefined && isHealthyControlPlane(witness));
   if (holder !== undefined) return { act: 'nothing', why: `${holder.name} has the cluster` };
   const begun = others.find(({ witness }) => witness?.initUnfinished === true);
   if (begun !== undefined && !own.initUnfinished) {
@@ -58,11 +58,11 @@ function elsewhere({ name, own, others, assumeNoCluster, endpoint, registry }: S
   };
 }
 
-const heldCluster = ({ etcdData, files }: HostWitness, stacked: boolean): boolean =>
+const heldCluster = ({ etcdData, files }: KubeadmState, stacked: boolean): boolean =>
   stacked ? etcdData !== undefined : isComplete(files, stacked);
 
 const isComplete = (files: ReadonlySet<string>, stacked: boolean): boolean =>
-  fileState(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
+  classifyKubeadmFiles(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
 
 const died = 'an init broke off here';
 
@@ -77,7 +77,7 @@ function here(scene: Scene): InitDecision {
       fix: 'restore the data of etcd; if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
-  if (!own.resetUnfinished && onlyAuthority(own.files)) {
+  if (!own.resetUnfinished && hasOnlyCaFiles(own.files)) {
     if (endpointState !== 'api') return { act: 'init', why: 'no control plane has a cluster' };
     return {
       act: 'refuse',

@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { controlPlanesOf, onlyIn } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup, listControlPlanes } from '../../lib/kubernetes/index.ts';
 import { startCluster } from './start-cluster.ts';
 import { kubeadmInitVars } from './vars.ts';
 
@@ -11,9 +11,9 @@ export const kubeadmInit = defineRole({
   name: 'kubeadm-init',
   vars: kubeadmInitVars,
   refuse({ controlPlaneGroup, assumeNoCluster }, host, inventory) {
-    const names = controlPlanesOf(inventory, controlPlaneGroup).map(({ name }) => name);
+    const names = listControlPlanes(inventory, controlPlaneGroup).map(({ name }) => name);
     return [
-      ...onlyIn(controlPlaneGroup, host),
+      ...checkHostInGroup(controlPlaneGroup, host),
       ...assumeNoCluster
         .filter((name) => !names.includes(name))
         .map((name) => ({

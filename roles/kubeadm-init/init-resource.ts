@@ -1,17 +1,17 @@
-import { patiently, type Resource, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
+import { type Resource, reveal, type Script, type Secret, scaledTimeout, sh } from '../../lib/index.ts';
 import {
-  apiOf,
   type ClusterSettings,
   defineKubectl,
-  endpointOf,
-  type HostWitness,
-  hostWitness,
-  initMark,
-  isHealthy,
+  formatEndpoint,
+  hostApiServer,
+  initMarker,
+  isHealthyControlPlane,
+  type KubeadmState,
+  kubeadmStateProbe,
   type Machine,
-  memberDataOf,
-  ownFolder,
-  validated,
+  markerDir,
+  stackedEtcdDataDir,
+  validateKubeadmConfig,
 } from '../../lib/kubernetes/index.ts';
 
 /**
@@ -23,12 +23,13 @@ export function kubeadmInit(
   settings: ClusterSettings,
   config: Secret<{ readonly text: string }>,
   resume: boolean,
-): Resource<HostWitness> {
+): Resource<KubeadmState> {
   return {
     kind: 'kubeadm-init',
     id: machine.name,
-    probe: hostWitness(machine.name, apiOf(machine, settings), memberDataOf(settings)),
-    diff: (witness) => (isHealthy(witness) ? [] : [{ path: 'cluster', to: `${endpointOf(settings)}, started here` }]),
+    probe: kubeadmStateProbe(machine.name, hostApiServer(machine, settings), stackedEtcdDataDir(settings)),
+    diff: (witness) =>
+      isHealthyControlPlane(witness) ? [] : [{ path: 'cluster', to: `${formatEndpoint(settings)}, started here` }],
     async apply(host) {
       const script = initScript(machine, settings, resume);
       await host.run(script, {
@@ -48,15 +49,15 @@ d=$(mktemp -d /run/konverge-init.XXXXXX) || exit 1
 trap 'rm -rf "$d"' EXIT
 trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
 cat >"$d/config.yaml" || exit 1
-${validated}
-mkdir -p ${ownFolder} && : >${initMark} || exit 1
+${validateKubeadmConfig}
+mkdir -p ${markerDir} && : >${initMarker} || exit 1
 kubeadm init --config "$d/config.yaml" --skip-token-print ${resume ? sh`--skip-phases preflight` : sh``} \
   >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
-${defineKubectl(apiOf(machine, settings))}
+${defineKubectl(hostApiServer(machine, settings))}
 n=0
 until k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${patiently(30)} ] || { echo "kubeadm init is done, but the API server is not ready" >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(30)} ] || { echo "kubeadm init is done, but the API server is not ready" >&2; exit 1; }
   sleep 2
 done
-rm -f ${initMark}`;
+rm -f ${initMarker}`;
 }

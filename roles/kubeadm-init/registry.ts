@@ -1,12 +1,12 @@
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { clientEtcdctl, type ExternalEtcd, etcdctlPath } from '../../lib/kubernetes/index.ts';
+import { defineExternalEtcdctl, type ExternalEtcd, etcdctlPath } from '../../lib/kubernetes/index.ts';
 import type { KubeadmInitVars } from './vars.ts';
 
 /** Whether the external etcd holds a cluster; undefined = this host cannot ask yet. Fails (ProbeFailed) when etcd is silent. */
-export function registryKeys(external: ExternalEtcd, prefix: string): Probe<boolean | undefined> {
+export function etcdHasClusterProbe(external: ExternalEtcd, prefix: string): Probe<boolean | undefined> {
   return {
     script: sh`[ -x ${etcdctlPath} ] && [ -s ${external.certFile} ] && [ -s ${external.keyFile} ] || { echo unknown; exit 0; }
-${clientEtcdctl(external)}
+${defineExternalEtcdctl(external)}
 keys=$(e get ${prefix} --prefix --keys-only --limit=1) || exit 1
 [ -z "$keys" ] && echo empty || echo held`,
     parse(out) {
@@ -26,7 +26,7 @@ export async function askRegistry(
 ): Promise<boolean | undefined> {
   if (etcd.external === undefined) return undefined;
   const prefix = apiServer.extraArgs['etcd-prefix'] ?? '/registry';
-  const held = await context.read(registryKeys(etcd.external, prefix));
+  const held = await context.read(etcdHasClusterProbe(etcd.external, prefix));
   if (held !== undefined || context.check) return held ?? false;
   throw refused('this control plane has nothing to show to the external etcd', {
     fix: 'the role etcd-client gives it a certificate: run npx konverge site without --tags, or with --tags etcd-client',

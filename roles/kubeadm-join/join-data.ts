@@ -13,9 +13,9 @@ import {
 import {
   type ApiServer,
   adminConf,
+  buildInitConfig,
   type ClusterSettings,
   defineKubectl,
-  initConfig,
   type Machine,
 } from '../../lib/kubernetes/index.ts';
 
@@ -50,7 +50,7 @@ interface Upload {
 
 /** The cluster’s keys lie in the API, encrypted with `key`, for the joining control plane to fetch. */
 export function certificatesUploaded({ joining, via, controlPlanes, settings, key }: Upload): Resource<undefined> {
-  const text = initConfig({ settings, machine: via, controlPlanes, certificateKey: reveal(key) });
+  const text = buildInitConfig({ settings, machine: via, controlPlanes, certificateKey: reveal(key) });
   // The key in the file is honoured only with --upload-certs, and kubeadm would print it.
   const run = sh`rm -rf /run/konverge-certs.*
 d=$(mktemp -d /run/konverge-certs.XXXXXX) || exit 1
@@ -66,7 +66,7 @@ kubeadm init phase upload-certs --upload-certs --skip-certificate-key-print --co
 }
 
 /** The token of a join, and the uploaded certificates, are of no use to anybody any more. `token` undefined: not made yet. */
-export function joinDataRevoked(
+export function revokeJoinCredentials(
   joining: string,
   token: Secret<string> | undefined,
   via: ApiServer,

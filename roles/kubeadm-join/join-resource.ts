@@ -1,16 +1,16 @@
 import { type Change, planned, type Resource, reveal, type Script, sh } from '../../lib/index.ts';
 import {
-  apiOf,
   type ClusterSettings,
-  endpointOf,
-  fileState,
+  classifyKubeadmFiles,
+  etcdTopology,
+  formatEndpoint,
   type HostRole,
-  type HostWitness,
-  hostWitness,
+  hostApiServer,
+  type KubeadmState,
+  kubeadmStateProbe,
   type Machine,
-  memberDataOf,
-  topologyOf,
-  validated,
+  stackedEtcdDataDir,
+  validateKubeadmConfig,
 } from '../../lib/kubernetes/index.ts';
 import type { HiddenText } from './join-data.ts';
 
@@ -20,16 +20,18 @@ export function kubeadmJoin(
   role: HostRole,
   settings: ClusterSettings,
   config: HiddenText | undefined,
-): Resource<HostWitness | undefined> {
+): Resource<KubeadmState | undefined> {
   const { timeout } = settings;
-  const changes: readonly Change[] = [{ path: 'cluster', to: `${role} of ${endpointOf(settings)}` }];
+  const changes: readonly Change[] = [{ path: 'cluster', to: `${role} of ${formatEndpoint(settings)}` }];
   if (config === undefined) return planned('kubeadm-join', machine.name, changes);
   return {
     kind: 'kubeadm-join',
     id: machine.name,
-    probe: hostWitness(machine.name, apiOf(machine, settings), memberDataOf(settings)),
+    probe: kubeadmStateProbe(machine.name, hostApiServer(machine, settings), stackedEtcdDataDir(settings)),
     diff: (witness) =>
-      witness !== undefined && fileState(witness.files, role, topologyOf(settings)) === 'all' ? [] : changes,
+      witness !== undefined && classifyKubeadmFiles(witness.files, role, etcdTopology(settings)) === 'all'
+        ? []
+        : changes,
     async apply(host) {
       const stdin = Buffer.from(reveal(config).text);
       await host.run(joinScript, { stdin, what: 'kubeadm join', timeout: timeout * 2 + 60 });
@@ -44,5 +46,5 @@ d=$(mktemp -d /run/konverge-join.XXXXXX) || exit 1
 trap 'rm -rf "$d"' EXIT
 trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
 cat >"$d/config.yaml" || exit 1
-${validated}
+${validateKubeadmConfig}
 kubeadm join --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }`;

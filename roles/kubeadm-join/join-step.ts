@@ -1,6 +1,12 @@
 import { asKonvergeError, reveal, type Secret, secret } from '../../lib/index.ts';
-import { caCertHash, controlPlanesOf, joinConfig, viaOf } from '../../lib/kubernetes/index.ts';
-import { bootstrapToken, certificateKey, certificatesUploaded, type HiddenText, joinDataRevoked } from './join-data.ts';
+import { buildJoinConfig, caCertHash, controlPlaneTarget, listControlPlanes } from '../../lib/kubernetes/index.ts';
+import {
+  bootstrapToken,
+  certificateKey,
+  certificatesUploaded,
+  type HiddenText,
+  revokeJoinCredentials,
+} from './join-data.ts';
 import { kubeadmJoin } from './join-resource.ts';
 import type { Journey } from './journey.ts';
 
@@ -15,7 +21,7 @@ export async function join(journey: Journey): Promise<void> {
   try {
     const key = role === 'control-plane' ? certificateKey() : undefined;
     if (key !== undefined) {
-      const controlPlanes = controlPlanesOf(context.inventory, vars.controlPlaneGroup);
+      const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
       const via = side.via.host;
       await side.via.ensure(certificatesUploaded({ joining: name, via, controlPlanes, settings: vars, key }));
     }
@@ -31,7 +37,7 @@ function configFor(
   token: Secret<string>,
   key: Secret<string> | undefined,
 ): HiddenText {
-  const text = joinConfig({
+  const text = buildJoinConfig({
     settings: vars,
     machine: context.host,
     token: reveal(token),
@@ -45,7 +51,9 @@ function configFor(
 async function revoke({ context, vars, role, side }: Journey, token: Secret<string> | undefined): Promise<void> {
   const { name } = context.host;
   try {
-    await side.via.ensure(joinDataRevoked(name, token, viaOf(side.via, vars), role === 'control-plane'));
+    await side.via.ensure(
+      revokeJoinCredentials(name, token, controlPlaneTarget(side.via, vars), role === 'control-plane'),
+    );
   } catch (error) {
     const { message } = asKonvergeError(error);
     context.note(`the join data of ${name} could not be revoked (it expires within 15 minutes): ${message}`);

@@ -1,17 +1,17 @@
-import { command, patiently, type Resource, sh } from '../../lib/index.ts';
+import { command, type Resource, scaledTimeout, sh } from '../../lib/index.ts';
 import { type ApiServer, type ClusterSettings, defineKubectl, kubeletConf } from '../../lib/kubernetes/index.ts';
 
 /** The kubelet runs, and its Node is there: it registers a Node that was deleted when it starts. */
 export function kubeletRestarted(name: string): Resource<unknown> {
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
-  [ -n "$(timeout ${patiently(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${patiently(10)}s get node ${name} --ignore-not-found -o name)" ]`;
+  [ -n "$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o name)" ]`;
   return command(`kubelet of ${name} registers its Node`, {
     changes: [{ path: 'kubelet', to: 'running, its Node registered' }],
     unless: registered,
     run: sh`systemctl restart kubelet || exit 1
 n=0
 until ${registered}; do
-  n=$((n + 1)); [ $n -lt ${patiently(45)} ] || { echo "the kubelet runs but has not registered Node ${name}" >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(45)} ] || { echo "the kubelet runs but has not registered Node ${name}" >&2; exit 1; }
   sleep 2
 done`,
     timeout: 180,

@@ -1,18 +1,18 @@
 import { refused } from '../../lib/index.ts';
 import {
-  apiOf,
-  cordonReturned,
-  etcdSettled,
+  checkMemberRemoval,
+  controlPlaneTarget,
+  defineStackedEtcdctl,
+  deleteNode,
+  findEtcdMember,
+  hostApiServer,
   type JoinStep,
-  memberOf,
-  memberPromoted,
-  memberRemoved,
-  nodeForgotten,
-  nodeNotReady,
-  podEtcdctl,
-  removal,
+  promoteEtcdMember,
+  removeEtcdMember,
   resetHost,
-  viaOf,
+  uncordonedNode,
+  waitForEtcdMember,
+  waitForNodeNotReady,
 } from '../../lib/kubernetes/index.ts';
 import { join } from './join-step.ts';
 import type { Journey } from './journey.ts';
@@ -22,18 +22,18 @@ import { kubeletRestarted, nodeMarked } from './repairs.ts';
 export async function takeStep(step: JoinStep, journey: Journey): Promise<void> {
   const { context, vars, side } = journey;
   const { host } = context;
-  const via = viaOf(side.via, vars);
+  const via = controlPlaneTarget(side.via, vars);
   switch (step) {
     case 'wait-not-ready':
-      await side.via.ensure(nodeNotReady(host.name, via));
+      await side.via.ensure(waitForNodeNotReady(host.name, via));
       return;
     case 'remove-member':
       return removeMember(journey);
     case 'reset-host':
-      await context.ensure(resetHost({ name: host.name, api: apiOf(host, vars) }, vars));
+      await context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars));
       return;
     case 'delete-node':
-      await side.via.ensure(nodeForgotten(host.name, via));
+      await side.via.ensure(deleteNode(host.name, via));
       return;
     case 'join':
       return join(journey);
@@ -43,13 +43,13 @@ export async function takeStep(step: JoinStep, journey: Journey): Promise<void> 
     case 'promote-member':
       return promote(journey);
     case 'await-member':
-      await side.via.ensure(etcdSettled(host, podEtcdctl(via), etcdLogOf(host)));
+      await side.via.ensure(waitForEtcdMember(host, defineStackedEtcdctl(via), etcdLogOf(host)));
       return;
     case 'end-cordon':
-      await side.via.ensure(cordonReturned(host.name, via));
+      await side.via.ensure(uncordonedNode(host.name, via));
       return;
     case 'mark':
-      await context.ensure(nodeMarked(host.name, apiOf(host, vars), vars));
+      await context.ensure(nodeMarked(host.name, hostApiServer(host, vars), vars));
   }
 }
 
@@ -59,19 +59,20 @@ export const etcdLogOf = ({ name }: { readonly name: string }): string => `kubec
 /** Shows the arithmetic first, and refuses what would cost the quorum. */
 async function removeMember({ context, vars, side }: Journey): Promise<void> {
   const members = side.witness?.members ?? [];
-  const member = memberOf({ ...context.host, members });
+  const member = findEtcdMember({ ...context.host, members });
   if (member === undefined) return;
-  const { allowed, sum } = removal(members, member);
+  const { allowed, sum } = checkMemberRemoval(members, member);
   if (!allowed) {
     throw refused(`etcd would lose its quorum: ${sum}`, {
       fix: 'bring the other control planes’ etcd members back first (`crictl ps -a`, `crictl logs` on them)',
     });
   }
   context.note(`etcd: ${sum}`);
-  await side.via.ensure(memberRemoved(member, podEtcdctl(viaOf(side.via, vars))));
+  await side.via.ensure(removeEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(side.via, vars))));
 }
 
 async function promote({ context, vars, side }: Journey): Promise<void> {
-  const member = memberOf({ ...context.host, members: side.witness?.members ?? [] });
-  if (member !== undefined) await side.via.ensure(memberPromoted(member, podEtcdctl(viaOf(side.via, vars))));
+  const member = findEtcdMember({ ...context.host, members: side.witness?.members ?? [] });
+  if (member !== undefined)
+    await side.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(side.via, vars))));
 }

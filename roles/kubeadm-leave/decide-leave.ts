@@ -1,10 +1,10 @@
 import {
+  checkMemberRemoval,
+  describeMember,
   type EtcdMember,
-  memberOf,
-  type NodeView,
-  nameOf,
-  type RemovalSum,
-  removal,
+  findEtcdMember,
+  type NodeSummary,
+  type RemovalCheck,
 } from '../../lib/kubernetes/index.ts';
 
 /** What is known of a host that leaves. */
@@ -19,7 +19,7 @@ export interface LeaveWitnesses {
         readonly kubeletRuns: boolean;
       }
     | undefined;
-  readonly node: NodeView | undefined;
+  readonly node: NodeSummary | undefined;
   /** undefined = etcd is external */
   readonly members: readonly EtcdMember[] | undefined;
 }
@@ -37,7 +37,7 @@ export type LeaveDecision =
  */
 export function decideLeave(w: LeaveWitnesses): LeaveDecision {
   const { name, own, node, members } = w;
-  const member = memberOf(w);
+  const member = findEtcdMember(w);
   if (own?.sameCluster === false) {
     return {
       refuse: `${name} belongs to another cluster: its CA is not this cluster’s`,
@@ -50,14 +50,14 @@ export function decideLeave(w: LeaveWitnesses): LeaveDecision {
       fix: 'restore SSH access to it (test with `npx konverge exec`), or switch it off; a machine that is off is removed without being asked',
     };
   }
-  const quorum = member === undefined ? undefined : removal(members ?? [], member);
+  const quorum = member === undefined ? undefined : checkMemberRemoval(members ?? [], member);
   if (quorum?.allowed === false) {
     return {
       refuse: `etcd would lose its quorum without ${name}: ${quorum.sum}`,
       fix: 'bring the other control planes’ etcd members back first, or remove those that are dead',
     };
   }
-  const notes = member === undefined || quorum === undefined ? [] : ofQuorum(nameOf(member), quorum);
+  const notes = member === undefined || quorum === undefined ? [] : ofQuorum(describeMember(member), quorum);
   if (own === undefined) {
     const steps: readonly LeaveStep[] = member === undefined ? ['forget'] : ['remove-member', 'forget'];
     return { steps, notes: [...notes, fenced(name)] };
@@ -76,7 +76,7 @@ export function decideLeave(w: LeaveWitnesses): LeaveDecision {
 }
 
 /** The sum; and what nobody should learn by the next failure. */
-function ofQuorum(member: string, { sum, left }: RemovalSum): readonly string[] {
+function ofQuorum(member: string, { sum, left }: RemovalCheck): readonly string[] {
   const few = left === 1 ? 'one member' : 'two members';
   const thin = `etcd will have ${few}: if one fails, the cluster has no API until it is back`;
   return [`etcd without ${member}: ${sum}`, ...(left > 2 ? [] : [thin])];

@@ -1,16 +1,16 @@
-import { asKonvergeError, type Context, type Reach, refused } from '../../lib/index.ts';
+import { asKonvergeError, type Context, type HostHandle, refused } from '../../lib/index.ts';
 import {
-  apiOf,
-  clusterWitness,
-  drainable,
-  etcdView,
-  healthyControlPlane,
-  kubeletReports,
-  podEtcdctl,
-  resettable,
-  topologyOf,
-  viaOf,
-  witnessOf,
+  controlPlaneTarget,
+  defineStackedEtcdctl,
+  drainPrecondition,
+  etcdStateProbe,
+  etcdTopology,
+  findHealthyControlPlane,
+  hostApiServer,
+  kubeletHeartbeatProbe,
+  membershipProbe,
+  readKubeadmState,
+  resetPrecondition,
 } from '../../lib/kubernetes/index.ts';
 import { decideLeave } from './decide-leave.ts';
 import { type Farewell, takeStep } from './steps.ts';
@@ -19,7 +19,7 @@ import type { KubeadmLeaveVars, LeavingHost } from './vars.ts';
 /** One host after the other; the first healthy control plane acts, the others have nothing to do. @throws Refused */
 export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<void> {
   if (vars.leaving.length === 0) return;
-  const via = await healthyControlPlane(context, vars);
+  const via = await findHealthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane that stays has a ready API server', {
       fix: 'hosts are taken out of a cluster that works: run npx konverge site first; to give up the whole cluster, npx konverge reset',
@@ -29,16 +29,16 @@ export async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Pr
   for (const host of vars.leaving) await leave(context, via, host, vars);
 }
 
-async function leave(context: Context, via: Reach, host: LeavingHost, vars: KubeadmLeaveVars): Promise<void> {
+async function leave(context: Context, via: HostHandle, host: LeavingHost, vars: KubeadmLeaveVars): Promise<void> {
   const own = await ifAlive(() => context.on(host.name));
-  const side = viaOf(via, vars);
-  const stacked = topologyOf(vars) === 'stacked';
-  const witness = await via.read(clusterWitness({ about: host.name, via: side, etcd: false }));
-  const etcd = stacked ? await via.read(etcdView(podEtcdctl(side))) : undefined;
-  const seen = own && (await witnessOf(own, vars));
+  const side = controlPlaneTarget(via, vars);
+  const stacked = etcdTopology(vars) === 'stacked';
+  const witness = await via.read(membershipProbe({ about: host.name, via: side, etcd: false }));
+  const etcd = stacked ? await via.read(etcdStateProbe(defineStackedEtcdctl(side))) : undefined;
+  const seen = own && (await readKubeadmState(own, vars));
   const { node } = witness;
   // A machine that has just been switched off counts as Ready for a while.
-  const isEcho = own === undefined && node?.ready === true && !(await via.read(kubeletReports(host.name, side)));
+  const isEcho = own === undefined && node?.ready === true && !(await via.read(kubeletHeartbeatProbe(host.name, side)));
   const decision = decideLeave({
     name: host.name,
     address: host.address,
@@ -52,16 +52,16 @@ async function leave(context: Context, via: Reach, host: LeavingHost, vars: Kube
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   // Found now, or it would be found when the host is half out.
   if (decision.steps.includes('drain')) {
-    await via.ensure(drainable(host.name, side, { evenAlone: vars.deleteAlone }));
+    await via.ensure(drainPrecondition(host.name, side, { evenAlone: vars.deleteAlone }));
   }
-  await own?.ensure(resettable({ name: host.name, api: apiOf(host, vars) }, vars));
+  await own?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
   for (const note of decision.notes) context.note(note);
   const farewell: Farewell = { host, own, via, etcd, vars };
   for (const step of decision.steps) await takeStep(step, farewell);
 }
 
 /** undefined = nobody answers there. What else goes wrong (a login, another run on that host) is no sign of death. */
-async function ifAlive(ask: () => Promise<Reach>): Promise<Reach | undefined> {
+async function ifAlive(ask: () => Promise<HostHandle>): Promise<HostHandle | undefined> {
   try {
     return await ask();
   } catch (error) {

@@ -1,6 +1,6 @@
 import { defineRole, refused } from '../../lib/index.ts';
-import { witnessOf } from '../../lib/kubernetes/index.ts';
-import { putBack } from './put-back.ts';
+import { readKubeadmState } from '../../lib/kubernetes/index.ts';
+import { resetNode } from './put-back.ts';
 import { kubeadmResetVars } from './vars.ts';
 
 /** Afterwards the host is as before Kubernetes. One that belongs to a cluster is refused, unless that is given up as a whole. */
@@ -10,16 +10,16 @@ export const kubeadmReset = defineRole({
   async run(context, { givenUp, ...settings }) {
     const { name } = context.host;
     if (!givenUp) {
-      const { node, api } = await witnessOf(context, settings);
+      const { node, api } = await readKubeadmState(context, settings);
       if (node !== undefined || api === 'ready') {
         throw refused(`${name} belongs to a cluster that lives`, {
           fix: "to remove it, set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; to give up the whole cluster: --whole-cluster",
         });
       }
     }
-    await putBack(context, settings);
+    await resetNode(context, settings);
   },
 });
 
-export { putBack } from './put-back.ts';
+export { resetNode, resetNode as putBack } from './put-back.ts';
 export { kubeadmResetVars } from './vars.ts';

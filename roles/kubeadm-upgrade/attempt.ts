@@ -1,5 +1,5 @@
 import { type Script, sh } from '../../lib/index.ts';
-import { etcdManifest, ownFolder, upgradeMark } from '../../lib/kubernetes/index.ts';
+import { etcdManifest, markerDir, upgradeMarker } from '../../lib/kubernetes/index.ts';
 
 /**
  * Notes that an upgrade to this version is under way (`upgradeMark`), and sets `$with_etcd`, for kubeadm's --etcd-upgrade. That is
@@ -8,9 +8,9 @@ import { etcdManifest, ownFolder, upgradeMark } from '../../lib/kubernetes/index
  * each time, and at last longer than kubeadm does. A manifest that was put back has the time of the old one.
  */
 export const attemptBegins = (version: string): Script => sh`
-[ "$(cat ${upgradeMark} 2>/dev/null)" = ${version} ] || { mkdir -p ${ownFolder} && echo ${version} >${upgradeMark} && sync ${upgradeMark}; } || exit 1
+[ "$(cat ${upgradeMarker} 2>/dev/null)" = ${version} ] || { mkdir -p ${markerDir} && echo ${version} >${upgradeMarker} && sync ${upgradeMarker}; } || exit 1
 with_etcd=true
-if [ ${etcdManifest} -nt ${upgradeMark} ]; then
+if [ ${etcdManifest} -nt ${upgradeMarker} ]; then
   tag=$(kubeadm config images list --kubernetes-version ${`v${version}`} 2>/dev/null | sed -n 's|.*/etcd:||p')
   [ -z "$tag" ] || [ "$tag" != "$(sed -n 's|^ *image: .*/etcd:||p' ${etcdManifest})" ] || with_etcd=false
 fi`;

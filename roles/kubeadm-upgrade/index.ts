@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { onlyIn } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
 import { resumeControlPlane, upgradeControlPlane } from './upgrade-control-plane.ts';
 import { kubeadmUpgradeVars } from './vars.ts';
 
@@ -11,7 +11,7 @@ import { kubeadmUpgradeVars } from './vars.ts';
 export const kubeadmUpgrade = defineRole({
   name: 'kubeadm-upgrade',
   vars: kubeadmUpgradeVars,
-  refuse: ({ controlPlaneGroup }, host) => onlyIn(controlPlaneGroup, host),
+  refuse: ({ controlPlaneGroup }, host) => checkHostInGroup(controlPlaneGroup, host),
   run: (context, vars) => (vars.step === 'resume' ? resumeControlPlane : upgradeControlPlane)(context, vars),
 });
 

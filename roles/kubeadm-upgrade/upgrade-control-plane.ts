@@ -1,15 +1,15 @@
 import type { Context } from '../../lib/index.ts';
 import {
-  apiOf,
-  apiReady,
-  etcdSettled,
-  podEtcdctl,
-  runningCluster,
-  topologyOf,
-  upgradeStep,
-  viaOf,
+  clusterVersionsProbe,
+  controlPlaneTarget,
+  decideUpgradeStep,
+  defineStackedEtcdctl,
+  etcdTopology,
+  hostApiServer,
+  waitForApiServer,
+  waitForEtcdMember,
 } from '../../lib/kubernetes/index.ts';
-import { backInService, outOfService } from '../haproxy/index.ts';
+import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { manifestsInPlace } from './manifests.ts';
 import { addonsUpgraded, controlPlaneUpgraded } from './upgrade-resource.ts';
 import type { KubeadmUpgradeVars } from './vars.ts';
@@ -21,27 +21,27 @@ import type { KubeadmUpgradeVars } from './vars.ts';
 export async function resumeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
   const { host, ensure } = context;
   // Its API server is ready when the member of etcd beside it is.
-  await ensure(manifestsInPlace(vars), apiReady(host.name, apiOf(host, vars)));
+  await ensure(manifestsInPlace(vars), waitForApiServer(host.name, hostApiServer(host, vars)));
 }
 
 /** One control plane’s turn: out of the load balancers, upgraded, healthy, and in again. */
 export async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
   const { host, ensure, read } = context;
-  const api = apiOf(host, vars);
-  await ensure(apiReady(host.name, api));
-  const step = upgradeStep(host.name, vars.version, await read(runningCluster(api)));
+  const api = hostApiServer(host, vars);
+  await ensure(waitForApiServer(host.name, api));
+  const step = decideUpgradeStep(host.name, vars.version, await read(clusterVersionsProbe(api)));
   if (step !== undefined) {
-    await outOfService(context, vars);
-    await ensure(controlPlaneUpgraded(host.name, vars, api), apiReady(host.name, api));
+    await takeOutOfService(context, vars);
+    await ensure(controlPlaneUpgraded(host.name, vars, api), waitForApiServer(host.name, api));
     await ensure(...etcdWhole(context, vars));
   }
   // Also after a run that died before it got here.
-  await backInService(context, vars.controlPlaneGroup);
+  await returnToService(context, vars.controlPlaneGroup);
   await ensure(addonsUpgraded(host.name, vars, api));
 }
 
 function etcdWhole(context: Context, vars: KubeadmUpgradeVars) {
-  if (topologyOf(vars) === 'external') return [];
+  if (etcdTopology(vars) === 'external') return [];
   const log = `kubectl -n kube-system logs etcd-${context.host.name}`;
-  return [etcdSettled(context.host, podEtcdctl(viaOf(context, vars)), log)];
+  return [waitForEtcdMember(context.host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), log)];
 }

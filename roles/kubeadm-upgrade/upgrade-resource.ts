@@ -1,16 +1,16 @@
-import { patiently, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
-  addonsLag,
   type ClusterSettings,
+  type ClusterVersions,
+  clusterVersionsProbe,
+  configuredVersion,
+  decideUpgradeStep,
   defineKubectl,
-  lastWords,
-  type RunningCluster,
-  recordedVersion,
-  runningCluster,
+  needsAddonUpgrade,
+  printCrashLogs,
   type UpgradeStep,
-  upgradeMark,
-  upgradeStep,
+  upgradeMarker,
 } from '../../lib/kubernetes/index.ts';
 import { attemptBegins } from './attempt.ts';
 
@@ -22,43 +22,43 @@ export function controlPlaneUpgraded(
   name: string,
   settings: ClusterSettings,
   api: ApiServer,
-): Resource<RunningCluster> {
+): Resource<ClusterVersions> {
   const { version } = settings;
   return {
     kind: 'kubeadm-upgrade',
     id: name,
-    probe: runningCluster(api),
+    probe: clusterVersionsProbe(api),
     diff: (running) =>
-      upgradeStep(name, version, running) === undefined
+      decideUpgradeStep(name, version, running) === undefined
         ? []
         : [{ path: 'control plane', from: ranHere(name, running), to: version }],
     async apply(host, running) {
-      const step = upgradeStep(name, version, running);
+      const step = decideUpgradeStep(name, version, running);
       await host.run(upgradeScript(step, name, settings, api), { what: `kubeadm upgrade ${step}`, timeout: longest });
     },
   };
 }
 
 /** kube-proxy and CoreDNS are at the version, once every control plane is. */
-export function addonsUpgraded(name: string, settings: ClusterSettings, api: ApiServer): Resource<RunningCluster> {
+export function addonsUpgraded(name: string, settings: ClusterSettings, api: ApiServer): Resource<ClusterVersions> {
   const { version } = settings;
   return {
     kind: 'kubeadm-addons',
     id: name,
-    probe: runningCluster(api),
+    probe: clusterVersionsProbe(api),
     diff: (running) =>
-      addonsLag(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
+      needsAddonUpgrade(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
     async apply(host) {
       await host.run(upgradeScript('addons', name, settings, api), { what: 'kubeadm upgrade apply', timeout: longest });
     },
   };
 }
 
-function ranHere(name: string, running: RunningCluster): string {
+function ranHere(name: string, running: ClusterVersions): string {
   const own = running.components.filter((component) => component.host === name).map((component) => component.version);
   const versions = [...new Set([running.api, ...own])];
   if (versions.every((each) => each === running.unfinished)) return `${running.api}, broken off`;
-  const recorded = recordedVersion(running);
+  const recorded = configuredVersion(running);
   return versions.length === 1 && versions[0] !== recorded && recorded !== undefined
     ? `${versions[0]}, noted as ${recorded}`
     : versions.join(' and ');
@@ -84,13 +84,13 @@ until upgrade "$ignored"; do
   [ $n -lt 3 ] || ignored=\${ignored:+$ignored,}CreateJob
   sleep 5
 done
-rm -f ${upgradeMark}
+rm -f ${upgradeMarker}
 tail -n 5 "$log"
 ${defineKubectl(api)}
 pods() { k -n kube-system get pods -l tier=control-plane --field-selector spec.nodeName=${name} -o ${imagesTemplate} 2>/dev/null; }
 n=0
 until [ "$(pods | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${patiently(60)} ] || { echo 'kubeadm is done, but not every part of the control plane is there' >&2; { pods; ${lastWords}; } >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo 'kubeadm is done, but not every part of the control plane is there' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
   sleep 2
 done`;
 }

@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { onlyIn } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
 import { userKubeconfig } from './user-kubeconfig.ts';
 import { kubeconfigVars } from './vars.ts';
 
@@ -7,7 +7,7 @@ import { kubeconfigVars } from './vars.ts';
 export const kubeconfig = defineRole({
   name: 'kubeconfig',
   vars: kubeconfigVars,
-  refuse: ({ controlPlaneGroup }, host) => onlyIn(controlPlaneGroup, host),
+  refuse: ({ controlPlaneGroup }, host) => checkHostInGroup(controlPlaneGroup, host),
   async run({ ensure }, { users }) {
     await ensure(...users.map((user) => userKubeconfig(user)));
   },

@@ -1,6 +1,15 @@
 import { X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
-import { type Change, type Probe, patiently, type Resource, reveal, type Secret, secret, sh } from '../../lib/index.ts';
+import {
+  type Change,
+  type Probe,
+  type Resource,
+  reveal,
+  type Secret,
+  scaledTimeout,
+  secret,
+  sh,
+} from '../../lib/index.ts';
 import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/index.ts';
 
 export interface KubeletClient {
@@ -13,7 +22,7 @@ export interface KubeletClient {
 }
 
 /** What the kubelet shows to the API; the key in the same file is not read. */
-export const kubeletClient: Probe<KubeletClient> = {
+export const kubeletClientProbe: Probe<KubeletClient> = {
   script: sh`echo "now $(date +%s)"
 grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo followed
 sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null
@@ -32,7 +41,7 @@ exit 0`,
 /** Whether the kubelet is locked out: no certificate, or one that has expired while the machine was off. */
 export const isLockedOut = ({ now, until }: KubeletClient): boolean => until === undefined || until < now;
 
-export const lockedOut = (client: KubeletClient): readonly Change[] =>
+export const diffKubeletClient = (client: KubeletClient): readonly Change[] =>
   isLockedOut(client)
     ? [
         {
@@ -43,7 +52,7 @@ export const lockedOut = (client: KubeletClient): readonly Change[] =>
       ]
     : [];
 
-export interface Introduction {
+export interface BootstrapCredentials {
   /** `https://k8s-api.example:8443` */
   readonly server: string;
   readonly token: Secret<string>;
@@ -53,12 +62,15 @@ export interface Introduction {
  * The kubelet has a certificate that is good. It is introduced to the API as when it joined, by a token that lives minutes, and asks for
  * a new certificate itself; no CA key is touched. `introduction` undefined: under `--check` there is no token.
  */
-export function kubeletIntroduced(name: string, introduction: Introduction | undefined): Resource<KubeletClient> {
+export function kubeletBootstrapped(
+  name: string,
+  introduction: BootstrapCredentials | undefined,
+): Resource<KubeletClient> {
   return {
     kind: 'kubelet-certificate',
     id: name,
-    probe: kubeletClient,
-    diff: lockedOut,
+    probe: kubeletClientProbe,
+    diff: diffKubeletClient,
     async apply(host) {
       if (introduction === undefined) return;
       await host.run(introduce, {
@@ -70,7 +82,7 @@ export function kubeletIntroduced(name: string, introduction: Introduction | und
   };
 }
 
-function bootstrapFile({ server, token }: Introduction): Secret<string> {
+function bootstrapFile({ server, token }: BootstrapCredentials): Secret<string> {
   const name = 'bootstrap';
   return secret(
     stringify({
@@ -94,7 +106,7 @@ mv -f ${kubeletConf} ${`${kubeletConf}.expired`} 2>/dev/null
 systemctl start kubelet || exit 1
 n=0
 until [ -s ${kubeletClientFile} ] && [ -s ${kubeletConf} ]; do
-  n=$((n + 1)); [ $n -lt ${patiently(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
   sleep 2
 done
 rm -f ${`${kubeletConf}.expired`}`;

@@ -1,8 +1,8 @@
 import { type Context, defineRole, pkg, refused } from '../../lib/index.ts';
-import { endpointOf, healthyControlPlane, viaOf } from '../../lib/kubernetes/index.ts';
-import { bootstrapToken, joinDataRevoked } from '../kubeadm-join/index.ts';
-import { isLockedOut, kubeletClient, kubeletIntroduced } from './bootstrap.ts';
-import { hasAuthority, kubeletSigned } from './signed-here.ts';
+import { controlPlaneTarget, findHealthyControlPlane, formatEndpoint } from '../../lib/kubernetes/index.ts';
+import { bootstrapToken, revokeJoinCredentials } from '../kubeadm-join/index.ts';
+import { isLockedOut, kubeletBootstrapped, kubeletClientProbe } from './bootstrap.ts';
+import { hasCaKeyProbe, locallySignedCertificate } from './signed-here.ts';
 import { type KubeletCertificateVars, kubeletCertificateVars } from './vars.ts';
 
 /**
@@ -17,7 +17,7 @@ export const kubeletCertificate = defineRole({
 
 async function letIn(context: Context, vars: KubeletCertificateVars): Promise<void> {
   const { host, read, ensure, note } = context;
-  const client = await read(kubeletClient);
+  const client = await read(kubeletClientProbe);
   if (!isLockedOut(client)) {
     if (!client.followed) {
       note(
@@ -26,11 +26,11 @@ async function letIn(context: Context, vars: KubeletCertificateVars): Promise<vo
     }
     return;
   }
-  if (await read(hasAuthority)) {
-    await ensure(pkg('openssl'), kubeletSigned(host.name));
+  if (await read(hasCaKeyProbe)) {
+    await ensure(pkg('openssl'), locallySignedCertificate(host.name));
     return;
   }
-  const via = await healthyControlPlane(context, vars, host.name);
+  const via = await findHealthyControlPlane(context, vars, host.name);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
       fix: 'the kubelet asks the API for a new certificate: bring a control plane back first',
@@ -38,11 +38,11 @@ async function letIn(context: Context, vars: KubeletCertificateVars): Promise<vo
   }
   const [minted] = await via.ensure(bootstrapToken(host.name));
   const token = minted.out;
-  const introduction = token === undefined ? undefined : { server: `https://${endpointOf(vars)}`, token };
+  const introduction = token === undefined ? undefined : { server: `https://${formatEndpoint(vars)}`, token };
   try {
-    await ensure(kubeletIntroduced(host.name, introduction));
+    await ensure(kubeletBootstrapped(host.name, introduction));
   } finally {
-    await via.ensure(joinDataRevoked(host.name, token, viaOf(via, vars), false));
+    await via.ensure(revokeJoinCredentials(host.name, token, controlPlaneTarget(via, vars), false));
   }
 }
 

@@ -1,11 +1,11 @@
-import { type Probe, patiently, type Resource, sh } from '../../lib/index.ts';
-import { caFile, kubeletClientFile, kubeletConf, kubeletWell } from '../../lib/kubernetes/index.ts';
-import { type KubeletClient, kubeletClient, lockedOut } from './bootstrap.ts';
+import { type Probe, type Resource, scaledTimeout, sh } from '../../lib/index.ts';
+import { caFile, checkKubeletHealth, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/index.ts';
+import { diffKubeletClient, type KubeletClient, kubeletClientProbe } from './bootstrap.ts';
 
 const caKey = '/etc/kubernetes/pki/ca.key';
 
 /** Whether this host can sign for the cluster, as a control plane can unless the key of its CA is kept elsewhere. */
-export const hasAuthority: Probe<boolean> = {
+export const hasCaKeyProbe: Probe<boolean> = {
   script: sh`[ ! -s ${caKey} ] || echo yes`,
   parse: (out) => out.toString('utf8').trim() === 'yes',
 };
@@ -14,11 +14,11 @@ export const hasAuthority: Probe<boolean> = {
  * The kubelet of a control plane has a certificate that is good, made with the CA that lies beside it. Nobody is asked: it is this
  * kubelet that starts the API server.
  */
-export const kubeletSigned = (name: string): Resource<KubeletClient> => ({
+export const locallySignedCertificate = (name: string): Resource<KubeletClient> => ({
   kind: 'kubelet-certificate',
   id: name,
-  probe: kubeletClient,
-  diff: lockedOut,
+  probe: kubeletClientProbe,
+  diff: diffKubeletClient,
   async apply(host) {
     await host.run(signed(name), { what: `new certificate for ${name}`, timeout: 180 });
   },
@@ -41,7 +41,7 @@ sed -e "s|client-certificate-data: .*|client-certificate: $current|" -e "s|clien
   ${kubeletConf} >${`${kubeletConf}.konverge`} && mv -f ${`${kubeletConf}.konverge`} ${kubeletConf} || exit 1
 systemctl restart kubelet || exit 1
 n=0
-until ${kubeletWell}; do
-  n=$((n + 1)); [ $n -lt ${patiently(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
+until ${checkKubeletHealth}; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
   sleep 2
 done`;

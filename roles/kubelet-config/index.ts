@@ -1,13 +1,13 @@
-import { type Context, defineRole, file, gate, type Probe, service, sh } from '../../lib/index.ts';
+import { type Context, defineRole, file, type Probe, service, sh, waitFor } from '../../lib/index.ts';
 import {
   type ApiServer,
-  apiOf,
-  configMapHas,
+  checkKubeletHealth,
+  configMapEntry,
   defineKubectl,
-  healthyControlPlane,
-  kubeletWell,
+  findHealthyControlPlane,
+  hostApiServer,
+  mergeConfigFields,
   kubeletConfig as path,
-  withFields,
 } from '../../lib/kubernetes/index.ts';
 import { withFlags } from './flags.ts';
 import { kubeletConfigVars } from './vars.ts';
@@ -22,10 +22,10 @@ export const kubeletConfig = defineRole({
   async run(context, { kubelet, kubeletExtraArgs, ...vars }) {
     const { text, flags, mode } = await context.read(ownConfig);
     if (text === '') return;
-    if ((await healthyControlPlane(context, vars))?.host.name === context.host.name) {
-      await clusterKeeps(context, kubelet, apiOf(context.host, vars));
+    if ((await findHealthyControlPlane(context, vars))?.host.name === context.host.name) {
+      await clusterKeeps(context, kubelet, hostApiServer(context.host, vars));
     }
-    const own = file(path, { content: withFields(text, kubelet), mode });
+    const own = file(path, { content: mergeConfigFields(text, kubelet), mode });
     const started = file(flagsFile, { content: withFlags(flags, kubeletExtraArgs) });
     await context.ensure(
       own,
@@ -64,13 +64,13 @@ async function clusterKeeps(
 k -n kube-system get configmap kubelet-config -o 'jsonpath={.data.kubelet}'`,
     parse: (out) => out.toString('utf8'),
   });
-  const wished = withFields(kept, fields);
-  if (wished !== kept) await context.ensure(configMapHas('kubelet-config', 'kubelet', wished, api));
+  const wished = mergeConfigFields(kept, fields);
+  if (wished !== kept) await context.ensure(configMapEntry('kubelet-config', 'kubelet', wished, api));
 }
 
 /** A kubelet that cannot read a field ends at once, and systemd starts it again and again. */
-const healthy = gate('the kubelet is well', {
-  until: kubeletWell,
+const healthy = waitFor('the kubelet is well', {
+  until: checkKubeletHealth,
   seconds: 60,
   fix: 'journalctl -u kubelet: a field of kubeadm.kubelet that this version does not know?',
 });

@@ -1,6 +1,6 @@
 import { defineRole, pkg } from '../../lib/index.ts';
-import { apiOf, healthyControlPlane } from '../../lib/kubernetes/index.ts';
-import { certificatesServed, strangeRequests } from './served.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/index.ts';
+import { servingCertificatesApproved, unexpectedRequestsProbe } from './served.ts';
 import { kubeletServingVars } from './vars.ts';
 
 /**
@@ -11,11 +11,11 @@ export const kubeletServing = defineRole({
   name: 'kubelet-serving',
   vars: kubeletServingVars,
   async run(context, { nodes, ...vars }) {
-    const speaker = await healthyControlPlane(context, vars);
+    const speaker = await findHealthyControlPlane(context, vars);
     if (speaker?.host.name !== context.host.name) return;
-    const api = apiOf(context.host, vars);
-    await context.ensure(pkg('openssl'), certificatesServed(nodes, api));
-    for (const request of await context.read(strangeRequests(nodes, api))) {
+    const api = hostApiServer(context.host, vars);
+    await context.ensure(pkg('openssl'), servingCertificatesApproved(nodes, api));
+    for (const request of await context.read(unexpectedRequestsProbe(nodes, api))) {
       const [node, name] = request.split(' ');
       context.note(`${node} asks for a certificate in the name of ${name}, and does not get it: kubectl get csr`);
     }

@@ -1,4 +1,4 @@
-import { type Change, type Probe, patiently, type Resource, type Script, sh } from '../../lib/index.ts';
+import { type Change, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import { type ApiServer, caFile, defineKubectl } from '../../lib/kubernetes/index.ts';
 
 interface NodeAddress {
@@ -17,7 +17,7 @@ const questions = (nodes: readonly NodeAddress[], api: ApiServer): Script => sh`
 known() { printf '%s\n' ${nodes.map(({ name, address }) => `${name}=${address}`)}; }
 unsigned() {
   for node in $(known); do
-    curl -s --noproxy '*' --max-time ${patiently(5)} --cacert ${caFile} -o /dev/null "https://\${node#*=}:10250/healthz" || echo "\${node%%=*}"
+    curl -s --noproxy '*' --max-time ${scaledTimeout(5)} --cacert ${caFile} -o /dev/null "https://\${node#*=}:10250/healthz" || echo "\${node%%=*}"
   done
 }
 strange() {
@@ -43,7 +43,7 @@ const lineOf = /^(?:unsigned|grant \S+) (\S+)$/;
  * A request is granted when it is of a Node that is named here, and asks for nothing but this one's name and address: no kubelet must get a
  * certificate that others would take for the API server's. Nobody else grants them: kube-controller-manager signs, and never approves.
  */
-export function certificatesServed(nodes: readonly NodeAddress[], api: ApiServer): Resource<Served> {
+export function servingCertificatesApproved(nodes: readonly NodeAddress[], api: ApiServer): Resource<Served> {
   return {
     kind: 'certificates',
     id: 'kubelets',
@@ -66,7 +66,7 @@ while :; do
   for request in $(asking | sed -n 's/^grant \([^ ]*\) .*/\1/p'); do k certificate approve "$request" >/dev/null || exit 1; done
   left=$(unsigned)
   [ -n "$left" ] || exit 0
-  n=$((n + 1)); [ $n -lt ${patiently(40)} ] || { echo "still without:" $left >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(40)} ] || { echo "still without:" $left >&2; exit 1; }
   sleep 2
 done`;
       await host.run(script, { what: 'certificates of kubelets granted', timeout: 300 });
@@ -75,7 +75,7 @@ done`;
 }
 
 /** Requests that are not granted: `wn01 api.example.internal`. */
-export const strangeRequests = (nodes: readonly NodeAddress[], api: ApiServer): Probe<readonly string[]> => ({
+export const unexpectedRequestsProbe = (nodes: readonly NodeAddress[], api: ApiServer): Probe<readonly string[]> => ({
   script: sh`${questions(nodes, api)}
 asking`,
   parse: (out) =>

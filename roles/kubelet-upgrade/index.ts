@@ -1,14 +1,14 @@
 import { type Context, defineRole, refused } from '../../lib/index.ts';
 import {
-  apiOf,
-  apiReady,
-  cordonReturned,
-  healthyControlPlane,
+  clusterVersionsProbe,
+  findHealthyControlPlane,
+  getHostRole,
+  hostApiServer,
   minorOf,
-  roleOf,
-  runningCluster,
+  uncordonedNode,
+  waitForApiServer,
 } from '../../lib/kubernetes/index.ts';
-import { backInService, outOfService } from '../haproxy/index.ts';
+import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { nodePackages } from '../kube-packages/index.ts';
 import { kubeletConfigured, kubeletRuns, kubeletTookOver, nodeCarriesItsPods } from './kubelet.ts';
 import { type KubeletUpgradeVars, kubeletUpgradeVars } from './vars.ts';
@@ -21,15 +21,15 @@ export const kubeletUpgrade = defineRole({ name: 'kubelet-upgrade', vars: kubele
 
 async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promise<void> {
   const { host, ensure, check } = context;
-  const isWorker = roleOf(host, vars) === 'worker';
-  const via = await healthyControlPlane(context, vars);
+  const isWorker = getHostRole(host, vars) === 'worker';
+  const via = await findHealthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
       fix: 'a kubelet is upgraded when every control plane has been: look at the play before this one',
     });
   }
-  const api = apiOf(via.host, vars);
-  const { nodes, components } = await via.read(runningCluster(api));
+  const api = hostApiServer(via.host, vars);
+  const { nodes, components } = await via.read(clusterVersionsProbe(api));
   const older = components.filter((each) => each.name === 'kube-apiserver' && each.version !== vars.version);
   if (older.length > 0 && !check) {
     throw refused(`the API server of ${older.map((each) => each.host).join(', ')} is not at ${vars.version} yet`, {
@@ -42,16 +42,19 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
     const configured = isWorker ? [kubeletConfigured(host.name, vars)] : [];
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));
     // A kubelet of another minor version may start every container anew, the API server's too.
-    if (!isWorker) await outOfService(context, vars);
+    if (!isWorker) await takeOutOfService(context, vars);
     await ensure(kubeletRuns(host.name, vars.version));
     // Nothing moves to this node, and no other one is drained, while it starts its network anew.
     if (minorOf(before ?? '') !== minorOf(vars.version)) {
-      await ensure(kubeletTookOver(host.name), ...(isWorker ? [] : [apiReady(host.name, apiOf(host, vars))]));
+      await ensure(
+        kubeletTookOver(host.name),
+        ...(isWorker ? [] : [waitForApiServer(host.name, hostApiServer(host, vars))]),
+      );
     }
   }
   await via.ensure(nodeCarriesItsPods(host.name, vars.version, api));
-  if (!isWorker) await backInService(context, vars.controlPlaneGroup);
-  await via.ensure(cordonReturned(host.name, api));
+  if (!isWorker) await returnToService(context, vars.controlPlaneGroup);
+  await via.ensure(uncordonedNode(host.name, api));
 }
 
 export { kubeletUpgradeVars } from './vars.ts';

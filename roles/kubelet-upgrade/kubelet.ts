@@ -1,5 +1,5 @@
-import { command, gate, patiently, type Resource, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl, kubeletWell, nodeTemplate } from '../../lib/kubernetes/index.ts';
+import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
+import { type ApiServer, checkKubeletHealth, defineKubectl, nodeTemplate } from '../../lib/kubernetes/index.ts';
 import type { KubeletUpgradeVars } from './vars.ts';
 
 type Settings = Pick<KubeletUpgradeVars, 'version' | 'ignorePreflightErrors'>;
@@ -41,8 +41,8 @@ export function kubeletRuns(name: string, version: string): Resource<unknown> {
     unless: runs(version),
     run: sh`systemctl daemon-reload && systemctl restart kubelet || exit 1
 n=0
-until said=$( ( ${runs(version)} ) 2>&1 ) && ${kubeletWell}; do
-  n=$((n + 1)); [ $n -lt ${patiently(60)} ] || { printf '%s\n' "$said" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
+until said=$( ( ${runs(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$said" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
   sleep 2
 done`,
     timeout: 300,
@@ -54,7 +54,7 @@ done`,
  * its own start; until then the old ones, an API server among them, still pass for ready.
  */
 export const kubeletTookOver = (name: string): Resource<unknown> =>
-  gate(`the kubelet of ${name} has taken over its pods`, {
+  waitFor(`the kubelet of ${name} has taken over its pods`, {
     until: sh`since=$(systemctl show --value -p ActiveEnterTimestampMonotonic kubelet)
 read -r up _ </proc/uptime
 [ $((\${up%%.*} - since / 1000000)) -ge 30 ] || { echo 'it has just started'; exit 1; }`,
@@ -65,7 +65,7 @@ read -r up _ </proc/uptime
 /** Waits until the Node is Ready with a kubelet of this version, and the pods of kube-system that belong to it are. Asked on a control plane. */
 export function nodeCarriesItsPods(name: string, version: string, api: ApiServer): Resource<unknown> {
   const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}{"\\n"}{end}`;
-  return gate(`Node ${name} is Ready, and so are its own pods`, {
+  return waitFor(`Node ${name} is Ready, and so are its own pods`, {
     until: sh`${defineKubectl(api)}
 node=$(k get node ${name} -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*'|v${version}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac

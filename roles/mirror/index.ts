@@ -1,4 +1,4 @@
-import { command, defineRole, file, gate, manifestKinds, pkg, refused, service, sh, unit } from '../../lib/index.ts';
+import { command, defineRole, file, manifestKinds, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
 import { mirrorVars } from './vars.ts';
 
 const config = '/etc/nginx/konverge-mirror.conf';
@@ -27,7 +27,7 @@ export const mirror = defineRole({
       settings,
       daemon,
       service('konverge-mirror.service', { enabled: true, running: true, restartOn: [settings, daemon] }),
-      gate(`the bundle is served at port ${port}`, {
+      waitFor(`the bundle is served at port ${port}`, {
         until: sh`curl -fsS --noproxy '*' -o /dev/null ${`http://127.0.0.1:${port}/SHA256SUMS`}`,
         seconds: 20,
         fix: `see journalctl -u konverge-mirror; nginx must be able to read it: chmod -R a+rX ${folder}`,

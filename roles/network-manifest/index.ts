@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { defineRole, download, file } from '../../lib/index.ts';
-import { applyFromOne, type ClusterManifest, documentsOf, ownFolder } from '../../lib/kubernetes/index.ts';
+import { applyClusterManifest, type ClusterManifest, markerDir, parseDocuments } from '../../lib/kubernetes/index.ts';
 import { objectsIn } from './objects.ts';
 import { type NetworkManifestVars, networkManifestVars } from './vars.ts';
 
-const path = `${ownFolder}/network.yaml`;
+const path = `${markerDir}/network.yaml`;
 
 /** Afterwards the cluster has every object of the operator's manifest. The role network-ready waits until they work. */
 export const networkManifest = defineRole({
@@ -14,12 +14,12 @@ export const networkManifest = defineRole({
     ...((text === undefined) === (source === undefined)
       ? [{ message: 'the manifest is given twice, or not at all', fix: 'give either text or source' }]
       : []),
-    ...(text === undefined || documentsOf(text).length > 0
+    ...(text === undefined || parseDocuments(text).length > 0
       ? []
       : [{ message: 'the manifest holds nothing', fix: 'see what its file holds' }]),
   ],
   async run(context, vars) {
-    await applyFromOne(context, vars, { name: 'network', path, objects: objectsIn, ...kept(vars) });
+    await applyClusterManifest(context, vars, { name: 'network', path, objects: objectsIn, ...kept(vars) });
   },
 });
 

@@ -1,12 +1,12 @@
 import { defineRole } from '../../lib/index.ts';
 import {
-  apiOf,
   dnsSpread,
-  dnsSpreadLater,
-  healthyControlPlane,
-  initCandidate,
-  nodesReady,
-  rolledOut,
+  findHealthyControlPlane,
+  findInitCandidate,
+  hostApiServer,
+  plannedDnsSpread,
+  waitForNodesReady,
+  waitForRollout,
 } from '../../lib/kubernetes/index.ts';
 import { networkReadyVars } from './vars.ts';
 
@@ -19,17 +19,17 @@ export const networkReady = defineRole({
   name: 'network-ready',
   vars: networkReadyVars,
   async run(context, vars) {
-    const speaker = await healthyControlPlane(context, vars);
-    const isFirst = speaker === undefined && context.check && initCandidate(context, vars) === context.host.name;
-    if (isFirst && context.inventory.length > 1) await context.ensure(dnsSpreadLater());
+    const speaker = await findHealthyControlPlane(context, vars);
+    const isFirst = speaker === undefined && context.check && findInitCandidate(context, vars) === context.host.name;
+    if (isFirst && context.inventory.length > 1) await context.ensure(plannedDnsSpread());
     if (speaker?.host.name !== context.host.name) return;
-    const api = apiOf(context.host, vars);
+    const api = hostApiServer(context.host, vars);
     const fix =
       'look at `kubectl -n kube-system get pods -o wide` and at `describe` and `logs` of those that are not Ready';
     const { workloads, timeout: seconds } = vars;
     const rollout =
-      workloads.length === 0 ? [] : [rolledOut({ namespace: 'kube-system', workloads, seconds, fix }, api)];
-    await context.ensure(nodesReady(seconds, api), dnsSpread(api), ...rollout);
+      workloads.length === 0 ? [] : [waitForRollout({ namespace: 'kube-system', workloads, seconds, fix }, api)];
+    await context.ensure(waitForNodesReady(seconds, api), dnsSpread(api), ...rollout);
   },
 });
 

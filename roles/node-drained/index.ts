@@ -1,5 +1,5 @@
 import { type Context, defineRole, refused } from '../../lib/index.ts';
-import { apiOf, drained, healthyControlPlane } from '../../lib/kubernetes/index.ts';
+import { drainedNode, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/index.ts';
 import { nodePrograms, reasonsToDrain } from './reasons.ts';
 import { type NodeDrainedVars, nodeDrainedVars } from './vars.ts';
 
@@ -15,7 +15,7 @@ async function sendPodsAway(context: Context, vars: NodeDrainedVars): Promise<vo
   const reasons = reasonsToDrain(await read(nodePrograms(host.name)), wished);
   if (reasons.length === 0) return;
   note(reasons.join(', '));
-  const via = await healthyControlPlane(context, vars);
+  const via = await findHealthyControlPlane(context, vars);
   if (via === undefined) {
     throw refused('no control plane with a ready API server can be reached', {
       fix: 'a node is drained through any of them: bring one back first',
@@ -23,7 +23,11 @@ async function sendPodsAway(context: Context, vars: NodeDrainedVars): Promise<vo
   }
   const { seconds, evenAlone } = vars;
   await via.ensure(
-    drained(host.name, apiOf(via.host, vars), { why: `upgrade: ${reasons.join(', ')}`, seconds, evenAlone }),
+    drainedNode(host.name, hostApiServer(via.host, vars), {
+      why: `upgrade: ${reasons.join(', ')}`,
+      seconds,
+      evenAlone,
+    }),
   );
 }
 

@@ -1,4 +1,4 @@
-import { type Probe, patiently, sh } from '../../lib/index.ts';
+import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
 import { kubeletConf, nodeTemplate, parseNode } from '../../lib/kubernetes/index.ts';
 import { runcPath } from '../runc/index.ts';
 
@@ -14,7 +14,7 @@ export function nodePrograms(name: string): Probe<NodePrograms> {
   return {
     script: sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
 ${runcPath} --version 2>/dev/null | head -n 1
-timeout ${patiently(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${patiently(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null
+timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null
 exit 0`,
     parse(out) {
       const text = out.toString('utf8');

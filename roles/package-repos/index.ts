@@ -1,5 +1,13 @@
-import { type AnyResource, aptRivals, type Context, defineRole, dnfRivals, file, pkg } from '../../lib/index.ts';
-import { componentsOf, isEnabled, takingOver } from './taking-over.ts';
+import {
+  type AnyResource,
+  aptConflictsScript,
+  type Context,
+  defineRole,
+  dnfConflictsScript,
+  file,
+  pkg,
+} from '../../lib/index.ts';
+import { isEnabled, managedRepoFile, parseComponents } from './taking-over.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
 
 /** What Kubernetes and these roles call on a host. */
@@ -44,10 +52,10 @@ function ofRocky({ facts, note, template }: Context, { rocky }: PackageReposVars
   const [own, extras] = ['/etc/yum.repos.d/rocky.repo', '/etc/yum.repos.d/rocky-extras.repo'] as const;
   return [
     // EPEL wants CRB: who has turned it on keeps it.
-    takingOver(own, {
+    managedRepoFile(own, {
       sources: [own],
       contentFor: (before) => template('rocky.repo.ejs', { rocky, crb: isEnabled(before, 'crb'), ...facts.os }),
-      rivals: () => dnfRivals(own, ['baseos', 'appstream', 'crb']),
+      rivals: () => dnfConflictsScript(own, ['baseos', 'appstream', 'crb']),
     }),
     file(extras, { content: template('rocky-extras.repo.ejs', { rocky, ...facts.os }), backup: true }),
   ];
@@ -65,17 +73,17 @@ function ofDebian({ facts, note, template }: Context, vars: PackageReposVars): r
   const [list, sources] = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources'] as const;
   return [
     // Firmware and microcode are in non-free-firmware: a host that has it keeps it.
-    takingOver(sources, {
+    managedRepoFile(sources, {
       sources: [list, sources],
       contentFor: (before) =>
         template('debian.sources.ejs', {
           debian,
           debianSecurity: security,
           frozen,
-          components: componentsOf(before).join(' '),
+          components: parseComponents(before).join(' '),
           ...facts.os,
         }),
-      rivals: (text) => aptRivals({ path: sources, text, uris: [debian, security], besideMain: false }),
+      rivals: (text) => aptConflictsScript({ path: sources, text, uris: [debian, security], besideMain: false }),
     }),
     file(list, { content: template('sources.list.ejs', {}), backup: true }),
   ];

@@ -1,8 +1,8 @@
-import { file, lines, type Resource, rivalry, type Script, sh } from '../../lib/index.ts';
+import { file, lines, type Resource, repoConflictError, type Script, sh } from '../../lib/index.ts';
 
 type FileProbe = ReturnType<typeof file> extends Resource<infer State> ? State : never;
 
-export interface TakingOverState {
+export interface RepoFileState {
   /** the text of all the files that said it until now */
   readonly before: string;
   /** what `rivals` printed */
@@ -12,7 +12,7 @@ export interface TakingOverState {
 
 const marks = ['# files of others', '# the file itself'] as const;
 
-export interface TakenOver {
+export interface RepoFileOptions {
   /** files that said it until now */
   readonly sources: readonly string[];
   readonly contentFor: (before: string) => string;
@@ -24,7 +24,10 @@ export interface TakenOver {
  * A whole file of our own, the old one kept beside it, that goes on saying what the operator has chosen in `sources`.
  * @throws Refused (from diff) where a file of others describes the same repositories otherwise
  */
-export function takingOver(path: string, { sources, contentFor, rivals }: TakenOver): Resource<TakingOverState> {
+export function managedRepoFile(
+  path: string,
+  { sources, contentFor, rivals }: RepoFileOptions,
+): Resource<RepoFileState> {
   const made = (before: string) => file(path, { content: contentFor(before), backup: true });
   const { kind, id, probe } = made('');
   const [second, third] = marks;
@@ -48,7 +51,7 @@ export function takingOver(path: string, { sources, contentFor, rivals }: TakenO
       },
     },
     diff: (state, seen) => made(state.before).diff(state.file, seen),
-    refuse: (state) => rivalry('the package mirror', state.rivals),
+    refuse: (state) => repoConflictError('the package mirror', state.rivals),
     apply: (host, state, seen) => made(state.before).apply(host, state.file, seen),
   };
 }
@@ -56,7 +59,7 @@ export function takingOver(path: string, { sources, contentFor, rivals }: TakenO
 const known = ['main', 'contrib', 'non-free', 'non-free-firmware'];
 
 /** The components of Debian's archive that sources.list(5), in either of its forms, takes packages from; `main` always. */
-export function componentsOf(before: string): readonly string[] {
+export function parseComponents(before: string): readonly string[] {
   const words = before
     .split('\n')
     .filter((line) => /^\s*(?:deb\s|Components:)/.test(line))

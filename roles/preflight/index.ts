@@ -9,7 +9,7 @@ import { portComplaints } from './ports.ts';
 import { proxyComplaints } from './proxy.ts';
 import { preflightVars } from './vars.ts';
 import { vipComplaints } from './virtual-address.ts';
-import { witness } from './witness.ts';
+import { preflightProbe } from './witness.ts';
 
 /** Changes nothing. Refuses a host that would harm a cluster or fail in it, with everything that is wrong at once. */
 export const preflight = defineRole({
@@ -18,7 +18,7 @@ export const preflight = defineRole({
   async run(context, vars) {
     const { host, facts, note } = context;
     const asked = vars.controlPlane ? vars.vip : undefined;
-    const seen = await context.read(witness(asked, vars.node ? 'node' : 'etcd'));
+    const seen = await context.read(preflightProbe(asked, vars.node ? 'node' : 'etcd'));
     const all = (await context.factsOfAll()).filter(({ name }) => name !== host.name);
     const others = all.filter((each): each is Other => each.facts !== undefined);
     const unasked = all.filter((each) => each.facts === undefined).map(({ name }) => name);

@@ -1,13 +1,13 @@
 import type { z } from 'zod';
-import { type Facts, oldestRelease } from '../../lib/index.ts';
+import { type Facts, oldestSupportedRelease } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { preflightVars } from './vars.ts';
-import type { Witness } from './witness.ts';
+import type { PreflightState } from './witness.ts';
 
 export type PreflightVars = z.output<typeof preflightVars>;
 
 /** Whether the machine itself will do: size, system, clock. */
-export function machineComplaints(facts: Facts, seen: Witness, vars: PreflightVars): readonly Complaint[] {
+export function machineComplaints(facts: Facts, seen: PreflightState, vars: PreflightVars): readonly Complaint[] {
   return [
     ...sizeComplaints(facts, seen, vars),
     ...systemComplaints(facts, seen),
@@ -16,7 +16,7 @@ export function machineComplaints(facts: Facts, seen: Witness, vars: PreflightVa
   ];
 }
 
-function sizeComplaints(facts: Facts, seen: Witness, vars: PreflightVars): readonly Complaint[] {
+function sizeComplaints(facts: Facts, seen: PreflightState, vars: PreflightVars): readonly Complaint[] {
   const { cpus, memory, disk } = vars.controlPlane ? vars.minimum : vars.workerMinimum;
   const fix = `give the machine more, or lower preflight.${vars.controlPlane ? 'minimum' : 'workerMinimum'}`;
   const complaints: Complaint[] = [];
@@ -32,8 +32,8 @@ function sizeComplaints(facts: Facts, seen: Witness, vars: PreflightVars): reado
 /** The first with `systemctl --timestamp`, by which it is told what a service runs with. */
 const oldestSystemd = 247;
 
-function systemComplaints({ os, systemd }: Facts, { missing }: Witness): readonly Complaint[] {
-  const least = oldestRelease(os);
+function systemComplaints({ os, systemd }: Facts, { missing }: PreflightState): readonly Complaint[] {
+  const least = oldestSupportedRelease(os);
   const complaints: Complaint[] = [];
   if (os.major < least) {
     complaints.push({ what: `${os.id} ${os.version} is too old`, fix: `take ${os.id} ${least} or newer` });

@@ -1,14 +1,14 @@
-import { contains, type Facts, type HostView, overlap, parseAddress, parseCidr } from '../../lib/index.ts';
-import { placeOf } from '../keepalived/index.ts';
+import { cidrContains, cidrsOverlap, type Facts, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
+import { findVipInterface } from '../keepalived/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
-import type { Witness } from './witness.ts';
+import type { PreflightState } from './witness.ts';
 
 /** Whether the addresses of the cluster and of the network that the host is in go together. */
 export function networkComplaints(
   host: HostView,
   facts: Facts,
-  seen: Witness,
+  seen: PreflightState,
   vars: PreflightVars,
 ): readonly Complaint[] {
   return [
@@ -29,7 +29,7 @@ function addressComplaints(
   const has = addressesOf(facts);
   if (has.includes(host.address)) {
     if (!controlPlane || vip === undefined) return [];
-    const place = placeOf(facts, { address: host.address, vip, interface: vipInterface });
+    const place = findVipInterface(facts, { address: host.address, vip, interface: vipInterface });
     return 'wrong' in place ? [{ what: place.wrong, fix: place.fix }] : [];
   }
   const others = has.filter((each) => !each.startsWith('127.') && !each.includes(':'));
@@ -41,19 +41,19 @@ function addressComplaints(
   ];
 }
 
-function overlapComplaints(name: string, subnet: string, { routes, dns }: Witness): readonly Complaint[] {
+function overlapComplaints(name: string, subnet: string, { routes, dns }: PreflightState): readonly Complaint[] {
   const wished = parseCidr(subnet);
   if (wished === undefined) return [];
   const fix = `choose another ${name}: what the host reaches there now would be lost`;
   const ofRoutes = routes.flatMap(({ to, via }) => {
     const route = parseCidr(to);
     // Half of the Internet through a VPN is not a network that somebody numbered.
-    if (route === undefined || route.prefix < 4 || !overlap(wished, route)) return [];
+    if (route === undefined || route.prefix < 4 || !cidrsOverlap(wished, route)) return [];
     return [{ what: `${name} ${subnet} overlaps with the route to ${to} (${via})`, fix }];
   });
   const ofDns = dns.flatMap((server) => {
     const address = parseAddress(server);
-    if (address === undefined || !contains(wished, address)) return [];
+    if (address === undefined || !cidrContains(wished, address)) return [];
     return [{ what: `${name} ${subnet} holds the name server ${server}`, fix }];
   });
   return [...ofRoutes, ...ofDns];

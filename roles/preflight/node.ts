@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import type { HostView } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
-import type { Witness } from './witness.ts';
+import type { PreflightState } from './witness.ts';
 
 /** A node of a cluster under another name: the role hostname would rename it, and its kubelet, `system:node:OLD`, be locked out. */
-export function nodeComplaints({ name }: HostView, { certificate }: Witness): readonly Complaint[] {
+export function nodeComplaints({ name }: HostView, { certificate }: PreflightState): readonly Complaint[] {
   const node = certificate?.includes('-----END') === true ? nodeOf(certificate) : undefined;
   if (node === undefined || node === name) return [];
   return [
@@ -20,7 +20,7 @@ const nodeOf = (pem: string): string | undefined =>
   /^CN=system:node:(.+)$/m.exec(new X509Certificate(pem).subject)?.[1];
 
 /** Another version than a running node has: were it installed here and there, the cluster would be upgraded in any order, undrained. */
-export function versionComplaints({ kubelet }: Witness, version: string | undefined): readonly Complaint[] {
+export function versionComplaints({ kubelet }: PreflightState, version: string | undefined): readonly Complaint[] {
   if (kubelet === undefined || version === undefined || kubelet === version) return [];
   return [
     {

@@ -1,4 +1,4 @@
-import { isPort } from '../../lib/kubernetes/index.ts';
+import { includesTcpPort } from '../../lib/kubernetes/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
 import type { Listener } from './witness.ts';
@@ -13,7 +13,7 @@ export function portComplaints(listeners: readonly Listener[], vars: PreflightVa
   return single.flatMap((needed) => {
     const { owner } = needed;
     if (owner === undefined) return [];
-    const taken = listeners.filter((each) => each.protocol === 'tcp' && isPort(needed, each.port));
+    const taken = listeners.filter((each) => each.protocol === 'tcp' && includesTcpPort(needed, each.port));
     const others = taken.flatMap(({ owners }) => owners).filter((name) => name !== owner.slice(0, nameLimit));
     if (others.length === 0) return [];
     const names = [...new Set(others)].join(', ');

@@ -1,7 +1,7 @@
-import { contains, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
+import { cidrContains, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
-import type { Witness } from './witness.ts';
+import type { PreflightState } from './witness.ts';
 
 const named = 3;
 
@@ -11,7 +11,7 @@ const named = 3;
  */
 export function proxyComplaints(
   inventory: readonly HostView[],
-  { noProxy }: Witness,
+  { noProxy }: PreflightState,
   { vip, podSubnet, serviceSubnet }: PreflightVars,
 ): readonly Complaint[] {
   if (noProxy === undefined) return [];
@@ -33,6 +33,6 @@ function bypasses(noProxy: string, address: string): boolean {
   return noProxy.split(/[\s,]+/).some((entry) => {
     if (entry === '*' || entry.replace(/:\d+$/, '') === address) return true;
     const network = entry.includes('/') ? parseCidr(entry) : undefined;
-    return network !== undefined && number !== undefined && contains(network, number);
+    return network !== undefined && number !== undefined && cidrContains(network, number);
   });
 }

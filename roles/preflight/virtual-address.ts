@@ -1,5 +1,5 @@
 import { type Context, type Facts, lines, type Probe, sh } from '../../lib/index.ts';
-import { holds } from '../verify/index.ts';
+import { hasAddressProbe } from '../verify/index.ts';
 import type { Complaint } from './complaint.ts';
 import { addressesOf } from './network.ts';
 import { ping } from './witness.ts';
@@ -37,7 +37,7 @@ async function isForeign(context: Context, vip: string): Promise<boolean> {
 async function holdsNow(context: Context, name: string, vip: string): Promise<boolean | undefined> {
   try {
     const reach = name === context.host.name ? context : await context.on(name);
-    return await reach.read(holds(vip));
+    return await reach.read(hasAddressProbe(vip));
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
-import { etcdData, kubeletClientFile } from '../../lib/kubernetes/index.ts';
+import { defaultEtcdDataDir, kubeletClientFile } from '../../lib/kubernetes/index.ts';
 
 /** A socket that something listens on. */
 export interface Listener {
@@ -18,7 +18,7 @@ export interface Route {
 }
 
 /** What only preflight asks; read-only. */
-export interface Witness {
+export interface PreflightState {
   readonly listeners: readonly Listener[];
   readonly routes: readonly Route[];
   /** name servers of resolv.conf(5) */
@@ -41,11 +41,11 @@ export interface Witness {
 }
 
 /** Where a host of each kind keeps much. */
-const folders = { node: ['/var/lib/containerd', '/var/lib/kubelet'], etcd: [etcdData] };
+const folders = { node: ['/var/lib/containerd', '/var/lib/kubelet'], etcd: [defaultEtcdDataDir] };
 
 /** `vip`: asked with one ping, which takes a second when it is free. */
-export function witness(vip: string | undefined, kind: keyof typeof folders = 'node'): Probe<Witness> {
-  return { script: script(vip, folders[kind]), parse: (out) => parseWitness(out.toString()) };
+export function preflightProbe(vip: string | undefined, kind: keyof typeof folders = 'node'): Probe<PreflightState> {
+  return { script: script(vip, folders[kind]), parse: (out) => parsePreflightState(out.toString()) };
 }
 
 /** To start a kubelet takes longer than all the rest. Of one that a package has brought dpkg knows the version too. */
@@ -87,7 +87,7 @@ if command -v ping >/dev/null; then
   if ping -c 1 -W 1 ${vip} >/dev/null 2>&1; then echo 'vip yes'; else echo 'vip no'; fi
 fi`;
 
-export function parseWitness(out: string): Witness {
+export function parsePreflightState(out: string): PreflightState {
   const lines = out.split('\n');
   const of = (word: string): readonly string[] =>
     lines.filter((line) => line.startsWith(`${word} `)).map((line) => line.slice(word.length + 1));
@@ -127,7 +127,7 @@ function parseRoute(line: string): readonly Route[] {
 /** Interfaces that a cluster's network plugin, or a container engine for each container, makes. */
 export const clusterDevice = /^(cali|tunl|vxlan|wireguard|wg-v6|flannel|cni|cilium|lxc|kube-ipvs|veth|nodelocaldns)/;
 
-function parseFree(line: string): readonly Witness['free'][number][] {
+function parseFree(line: string): readonly PreflightState['free'][number][] {
   // df -P: file system, size, used, available, capacity, mount point
   const [, path, kib] = /^(\S+) .+?\s\d+\s+\d+\s+(\d+)\s+\d+%\s/.exec(line) ?? [];
   return path === undefined ? [] : [{ path, mib: Math.floor(Number(kib) / 1024) }];

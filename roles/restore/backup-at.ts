@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { badInput } from '../../lib/index.ts';
 
 /** A backup on this machine, and its sum. @throws BadInput when it cannot be read */
-export function backupAt(file: string): { readonly from: string; readonly sha256: string } {
+export function resolveBackupFile(file: string): { readonly from: string; readonly sha256: string } {
   const from = resolve(file);
   const hash = createHash('sha256');
   const piece = Buffer.alloc(1_048_576);

@@ -1,7 +1,7 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { badInput, readSealed } from '../../lib/index.ts';
-import { newerFormat } from '../../lib/internal.ts';
+import { badInput, readEncrypted } from '../../lib/index.ts';
+import { checkFormatVersion } from '../../lib/internal.ts';
 
 const blockSize = 512;
 
@@ -9,13 +9,13 @@ const blockSize = 512;
 export async function refuseNewerBackup(file: string): Promise<void> {
   // A damaged archive or a missing identity is reported where the backup is unpacked and verified in full: see stage.ts.
   const about = await readAbout(file).catch(() => undefined);
-  const newer = newerFormat('backup', `the backup ${file}`, about ?? '');
+  const newer = checkFormatVersion('backup', `the backup ${file}`, about ?? '');
   if (newer !== undefined) throw badInput(newer.message, { fix: newer.fix });
 }
 
 /** konverge writes about.json first, so the size of the snapshot does not matter. */
 async function readAbout(file: string): Promise<string | undefined> {
-  const tar = pipeline(Readable.from(await readSealed(file)), createGunzip(), () => undefined);
+  const tar = pipeline(Readable.from(await readEncrypted(file)), createGunzip(), () => undefined);
   return tarEntry(tar, 'about.json');
 }
 

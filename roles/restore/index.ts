@@ -1,10 +1,10 @@
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
-import { apiOf, apiReady, defineKubectl, healthyControlPlane } from '../../lib/kubernetes/index.ts';
+import { defineKubectl, findHealthyControlPlane, hostApiServer, waitForApiServer } from '../../lib/kubernetes/index.ts';
 import { refuseNewerBackup } from './format.ts';
-import { noted, ownRestore, restoreMark } from './mark.ts';
-import { oldData, stagedData } from './stage.ts';
-import { stopped, unparked } from './stop.ts';
-import { etcdStarted, memberHealthy, swapped } from './swap.ts';
+import { readRestoreId, recordRestore, restoreMarker } from './mark.ts';
+import { previousDataFolder, stagedSnapshot } from './stage.ts';
+import { controlPlaneStopped, staticPodsStarted } from './stop.ts';
+import { dataSwapped, etcdStarted, memberHealthy } from './swap.ts';
 import { type RestoreVars, restoreVars } from './vars.ts';
 
 /**
@@ -25,25 +25,25 @@ const isMember = ({ host }: Context, { members }: RestoreVars): boolean =>
 const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async stage(context, vars) {
     await refuseNewerBackup(vars.from);
-    const id = await noted(context, vars);
-    if (isMember(context, vars)) await context.ensure(stagedData(context.host, vars, id));
+    const id = await recordRestore(context, vars);
+    if (isMember(context, vars)) await context.ensure(stagedSnapshot(context.host, vars, id));
   },
 
   async stop(context, vars) {
-    await context.ensure(stopped(vars));
+    await context.ensure(controlPlaneStopped(vars));
   },
 
   async swap(context, vars) {
-    const id = await ownRestore(context, vars);
-    const start = vars.external ? etcdStarted : unparked('etcd', ['etcd']);
-    await context.ensure(swapped(vars, id), start, memberHealthy(context.host, vars));
+    const id = await readRestoreId(context, vars);
+    const start = vars.external ? etcdStarted : staticPodsStarted('etcd', ['etcd']);
+    await context.ensure(dataSwapped(vars, id), start, memberHealthy(context.host, vars));
   },
 
   async serve(context, vars) {
     await context.ensure(
-      unparked('API server', ['kube-apiserver']),
-      apiReady(context.host.name, apiOf(context.host, vars)),
-      unparked('controllers', ['kube-controller-manager', 'kube-scheduler']),
+      staticPodsStarted('API server', ['kube-apiserver']),
+      waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
+      staticPodsStarted('controllers', ['kube-controller-manager', 'kube-scheduler']),
     );
   },
 
@@ -53,18 +53,18 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   },
 
   async finish(context, vars) {
-    const id = await ownRestore(context, vars);
-    const speaker = await healthyControlPlane(context, vars);
+    const id = await readRestoreId(context, vars);
+    const speaker = await findHealthyControlPlane(context, vars);
     if (speaker?.host.name === context.host.name) {
-      const run = sh`${defineKubectl(apiOf(context.host, vars))}
+      const run = sh`${defineKubectl(hostApiServer(context.host, vars))}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
       await context.ensure(output('pods of kube-system begin anew', { run, parse: () => undefined }));
     }
-    await context.ensure(absent(restoreMark));
+    await context.ensure(absent(restoreMarker));
     if (!context.check && isMember(context, vars))
-      context.note(`the old data are in ${oldData(vars, id)}: delete them when all is well`);
+      context.note(`the old data are in ${previousDataFolder(vars, id)}: delete them when all is well`);
   },
 };
 
-export { backupAt } from './backup-at.ts';
+export { resolveBackupFile, resolveBackupFile as backupAt } from './backup-at.ts';
 export { restoreVars } from './vars.ts';

@@ -1,9 +1,9 @@
 import { type Context, file, type Probe, refused, sh } from '../../lib/index.ts';
-import { ifReachable, ownFolder, reachOf } from '../../lib/kubernetes/index.ts';
+import { ifReachable, markerDir, tryConnect } from '../../lib/kubernetes/index.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** There while a restore has begun and not ended: its id, and the sha256 of the backup. */
-export const restoreMark = `${ownFolder}/restore.unfinished`;
+export const restoreMarker = `${markerDir}/restore.unfinished`;
 
 interface Begun {
   readonly id: string;
@@ -11,7 +11,7 @@ interface Begun {
 }
 
 const begun: Probe<Begun | undefined> = {
-  script: sh`cat ${restoreMark} 2>/dev/null; exit 0`,
+  script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,
   parse(out) {
     const [id, sha256] = out.toString('utf8').trim().split(' ');
     return id && sha256 ? { id, sha256 } : undefined;
@@ -19,7 +19,7 @@ const begun: Probe<Begun | undefined> = {
 };
 
 /** The restore that is under way by the note on this host, or the one that begins. */
-export async function ownRestore({ read }: Context, { id }: RestoreVars): Promise<string> {
+export async function readRestoreId({ read }: Context, { id }: RestoreVars): Promise<string> {
   return (await read(begun))?.id ?? id;
 }
 
@@ -27,14 +27,14 @@ export async function ownRestore({ read }: Context, { id }: RestoreVars): Promis
  * Afterwards this host says which restore it is in: the one that any host has begun, else a new one.
  * @throws Refused when one from another backup was broken off
  */
-export async function noted(context: Context, vars: RestoreVars): Promise<string> {
+export async function recordRestore(context: Context, vars: RestoreVars): Promise<string> {
   const hosts = context.inventory.filter(
     ({ name, groups }) =>
       groups.includes(vars.controlPlaneGroup) || vars.members.some((member) => member.name === name),
   );
   const notes = await Promise.all(
     hosts.map(async ({ name }) => {
-      const reach = await reachOf(context, name);
+      const reach = await tryConnect(context, name);
       return reach && ifReachable(() => reach.read(begun));
     }),
   );
@@ -45,6 +45,6 @@ export async function noted(context: Context, vars: RestoreVars): Promise<string
     });
   }
   const id = earlier?.id ?? vars.id;
-  await context.ensure(file(restoreMark, { content: `${id} ${vars.sha256}\n` }));
+  await context.ensure(file(restoreMarker, { content: `${id} ${vars.sha256}\n` }));
   return id;
 }

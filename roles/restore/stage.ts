@@ -5,14 +5,14 @@ import {
   type Change,
   type HostView,
   type Resource,
-  readSealed,
+  readEncrypted,
   removal,
   type Script,
   sh,
-  writeSealed,
+  writeEncrypted,
 } from '../../lib/index.ts';
-import { caFile, etcdManifest, peerUrlOf, withEtcdPrograms } from '../../lib/kubernetes/index.ts';
-import { sumHolds } from '../backup/index.ts';
+import { caFile, etcdManifest, etcdPeerUrl, installEtcdTools } from '../../lib/kubernetes/index.ts';
+import { verifySnapshotChecksum } from '../backup/index.ts';
 import { etcdAccount } from '../etcd/index.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
@@ -23,15 +23,15 @@ const archive = `${workFolder}/backup.tgz`;
 /** Where the data of a backup lie until they take the place of the old ones; on the same file system. */
 export const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/restore-${id}`;
 /** Where the old data stay. There = they have made room. */
-export const oldData = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
+export const previousDataFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
 
 /** etcd's data as the backup has them lie beside those of now, whole and checked. Nothing is stopped for it. */
-export function stagedData(host: HostView, vars: RestoreVars, id: string): Resource<{ readonly done: boolean }> {
+export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): Resource<{ readonly done: boolean }> {
   return {
     kind: 'etcd-data',
     id: vars.dataDir,
     probe: {
-      script: sh`[ -d ${stagedFolder(vars, id)}/member ] || [ -e ${oldData(vars, id)} ] && echo done; exit 0`,
+      script: sh`[ -d ${stagedFolder(vars, id)}/member ] || [ -e ${previousDataFolder(vars, id)} ] && echo done; exit 0`,
       parse: (out) => ({ done: out.toString('utf8').trim() === 'done' }),
     },
     diff: ({ done }): readonly Change[] => (done ? [] : [{ path: 'backup', to: `beside ${vars.dataDir}/member` }]),
@@ -53,7 +53,7 @@ async function withPlain(file: string, use: (plain: string) => Promise<void>): P
   const folder = mkdtempSync(join(tmpdir(), 'konverge-restore-'));
   try {
     const plain = join(folder, 'backup.tgz');
-    await writeSealed(plain, await readSealed(file), []);
+    await writeEncrypted(plain, await readEncrypted(file), []);
     await use(plain);
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -62,7 +62,7 @@ async function withPlain(file: string, use: (plain: string) => Promise<void>): P
 
 function stagingScript({ name, address }: HostView, vars: RestoreVars, id: string): Script {
   const staged = stagedFolder(vars, id);
-  const initial = vars.members.map((member) => `${member.name}=${peerUrlOf(member.address)}`).join(',');
+  const initial = vars.members.map((member) => `${member.name}=${etcdPeerUrl(member.address)}`).join(',');
   const parked = `${parkedFolder}/etcd.yaml`;
   return sh`${removal}
 umask 077
@@ -71,15 +71,15 @@ grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo ${`the backup is not of the cluster ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
 [ ! -e ${caFile} ] || cmp -s pki/ca.crt ${caFile} ||
   { echo 'the backup is of a cluster with another CA: put its pki back first (node_modules/konverge/docs/backup.md)' >&2; exit 1; }
-${sumHolds('snapshot.db')}
+${verifySnapshotChecksum('snapshot.db')}
 manifest=${etcdManifest}
 [ -e "$manifest" ] || manifest=${parked}
-${withEtcdPrograms(vars.external, sh`"$manifest"`)}
+${installEtcdTools(vars.external, sh`"$manifest"`)}
 bump=
 utl snapshot restore --help 2>&1 | grep -q -- --bump-revision && bump='--bump-revision 1000000000 --mark-compacted'
 remove_tree ${staged} ${staged}.part || exit
 utl snapshot restore snapshot.db --name ${name} --initial-cluster ${initial} --initial-cluster-token konverge-${id} \
-  --initial-advertise-peer-urls ${peerUrlOf(address)} --data-dir ${staged}.part $bump || exit 1
+  --initial-advertise-peer-urls ${etcdPeerUrl(address)} --data-dir ${staged}.part $bump || exit 1
 ${vars.external ? sh`chown -R ${`${etcdAccount}:${etcdAccount}`} ${staged}.part` : sh`:`}
 mv ${staged}.part ${staged} && cd / && remove_tree ${workFolder}`;
 }

@@ -1,9 +1,9 @@
-import { command, patiently, type Resource, type Script, sh } from '../../lib/index.ts';
-import { controlPlaneManifests, ownFolder } from '../../lib/kubernetes/index.ts';
+import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { controlPlaneManifests, markerDir } from '../../lib/kubernetes/index.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Where the manifests of the control plane are while nothing of it is to run. */
-export const parkedFolder = `${ownFolder}/parked`;
+export const parkedFolder = `${markerDir}/parked`;
 
 // As /proc has them: 15 letters.
 const pods = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];
@@ -30,7 +30,7 @@ const noneRuns = (names: readonly string[]): Script => sh`(
 const etcdServiceStill = sh`case $(systemctl is-active etcd.service) in inactive | failed | unknown) ;; *) false ;; esac`;
 
 /** No API server, no controller and no etcd runs on this host. A second run that finds some stops them again. */
-export function stopped({ external }: RestoreVars): Resource<unknown> {
+export function controlPlaneStopped({ external }: RestoreVars): Resource<unknown> {
   const isStill = noneRuns(external ? pods : [...pods, 'etcd']);
   const noService = external ? etcdServiceStill : sh`:`;
   return command('control plane stopped', {
@@ -43,7 +43,7 @@ ${isStill} && ${noService}`,
 for f in ${controlPlaneManifests.toReversed()}; do [ ! -e "$f" ] || mv "$f" ${parkedFolder}/ || exit 1; done
 n=0
 until ${isStill}; do
-  n=$((n + 1)); [ $n -lt ${patiently(90)} ] || { echo 'the kubelet has not stopped them: journalctl -u kubelet' >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the kubelet has not stopped them: journalctl -u kubelet' >&2; exit 1; }
   sleep 2
 done
 ${external ? sh`${etcdServiceStill} || systemctl stop etcd.service` : sh`:`}`,
@@ -52,7 +52,7 @@ ${external ? sh`${etcdServiceStill} || systemctl stop etcd.service` : sh`:`}`,
 }
 
 /** Manifests of these components are in their place again: the kubelet starts them. */
-export function unparked(what: string, names: readonly string[]): Resource<unknown> {
+export function staticPodsStarted(what: string, names: readonly string[]): Resource<unknown> {
   const parked = names.map((name) => `${parkedFolder}/${name}.yaml`);
   const each = (script: Script): Script => sh`for f in ${parked}; do [ ! -e "$f" ] || ${script}; done`;
   return command(`${what} started`, {

@@ -1,12 +1,12 @@
-import { command, gate, type HostView, type Resource, removal, sh } from '../../lib/index.ts';
-import { etcdAccess, etcdPrograms } from '../../lib/kubernetes/index.ts';
-import { ownEtcdctl } from '../etcd/index.ts';
-import { oldData, stagedFolder } from './stage.ts';
+import { command, type HostView, type Resource, removal, sh, waitFor } from '../../lib/index.ts';
+import { defineEtcdTools, etcdClientOptions } from '../../lib/kubernetes/index.ts';
+import { localEtcdctl } from '../etcd/index.ts';
+import { previousDataFolder, stagedFolder } from './stage.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** The data of the backup are in place; the old ones lie beside them. Each of the two moves can be the last before a kill. */
-export function swapped(vars: RestoreVars, id: string): Resource<unknown> {
-  const [staged, old, member] = [stagedFolder(vars, id), oldData(vars, id), `${vars.dataDir}/member`];
+export function dataSwapped(vars: RestoreVars, id: string): Resource<unknown> {
+  const [staged, old, member] = [stagedFolder(vars, id), previousDataFolder(vars, id), `${vars.dataDir}/member`];
   return command('data exchanged', {
     changes: [{ path: member, from: `the old data: they stay in ${old}`, to: 'those of the backup' }],
     unless: sh`[ -e ${old} ] && [ ! -e ${staged} ]`,
@@ -26,13 +26,13 @@ export const etcdStarted = command('etcd started', {
 
 /** Waits until this member has a quorum behind it: the others are started at the same time. */
 export function memberHealthy(host: HostView, { external }: RestoreVars): Resource<unknown> {
-  const { endpoints, flags } = etcdAccess(undefined);
+  const { endpoints, flags } = etcdClientOptions(undefined);
   const asked = external
-    ? sh`${ownEtcdctl(host.address)}
+    ? sh`${localEtcdctl(host.address)}
 e endpoint health`
-    : sh`${etcdPrograms(false)}
+    : sh`${defineEtcdTools(false)}
 ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint health`;
-  return gate(`etcd of ${host.name} is healthy`, {
+  return waitFor(`etcd of ${host.name} is healthy`, {
     until: asked,
     seconds: 180,
     fix: 'look at the logs of etcd on each of its hosts; the same command again goes on from here',

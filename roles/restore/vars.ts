@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape, etcdData } from '../../lib/kubernetes/index.ts';
+import { clusterShape, defaultEtcdDataDir } from '../../lib/kubernetes/index.ts';
 
 export const restoreVars = z.strictObject({
   step: z.enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish']).describe('one play each, in this order'),
@@ -15,7 +15,7 @@ export const restoreVars = z.strictObject({
     .min(1)
     .describe('who runs etcd afterwards'),
   external: z.boolean().describe('etcd is a service of its own'),
-  dataDir: z.string().startsWith('/').default(etcdData).describe('where its data lie'),
+  dataDir: z.string().startsWith('/').default(defaultEtcdDataDir).describe('where its data lie'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });

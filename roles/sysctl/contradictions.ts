@@ -1,8 +1,8 @@
-import { type Fault, sysctlKey } from '../../lib/index.ts';
+import { type Diagnostic, sysctlKey } from '../../lib/index.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sysctls that contradict each other. */
-export function contradictions({ settings }: Pick<SysctlVars, 'settings'>): readonly Fault[] {
+export function findConflictingSysctls({ settings }: Pick<SysctlVars, 'settings'>): readonly Diagnostic[] {
   const values = new Map(Object.entries(settings).map(([key, value]) => [sysctlKey(key), String(value)]));
   const noIpv6 = ['net.ipv6.conf.all.disable_ipv6', 'net.ipv6.conf.default.disable_ipv6'].find(
     (key) => values.get(key) === '1',

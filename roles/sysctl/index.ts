@@ -1,14 +1,14 @@
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
-import { contradictions } from './contradictions.ts';
+import { findConflictingSysctls } from './contradictions.ts';
 import { modulesToLoad } from './modules.ts';
-import { overriding, surroundings } from './surroundings.ts';
+import { describeOverrides, sysctlEnvironmentProbe } from './surroundings.ts';
 import { sysctlVars } from './vars.ts';
 
 /** Afterwards the modules are loaded and the parameters set, now and after each boot. */
 export const sysctl = defineRole({
   name: 'sysctl',
   vars: sysctlVars,
-  refuse: contradictions,
+  refuse: findConflictingSysctls,
   async run({ ensure, read, note }, { modules, settings, networkManager }) {
     // After 99-sysctl.conf, which leads to /etc/sysctl.conf on both families: the last file has the last word, sysctl.d(5).
     const name = '99-zz-konverge.conf';
@@ -19,8 +19,8 @@ export const sysctl = defineRole({
     const [, parameters] = await ensure(loaded, sysctls(name, settings));
     for (const text of parameters.out?.notSettable ?? []) note(`not settable here: ${text}`);
 
-    const around = await read(surroundings(name));
-    for (const text of overriding(settings, around)) note(text);
+    const around = await read(sysctlEnvironmentProbe(name));
+    for (const text of describeOverrides(settings, around)) note(text);
     if (!around.hasNetworkManager || networkManager === 'leave') return;
     const unmanaged = file('/etc/NetworkManager/conf.d/90-konverge.conf', { content: unmanagedDevices });
     await ensure(

@@ -1,6 +1,6 @@
 import { type Probe, sameSysctl, sh, sysctlKey } from '../../lib/index.ts';
 
-export interface Surroundings {
+export interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;
   /** settings of files that are read after ours at boot, last one last */
   readonly later: readonly { readonly file: string; readonly key: string; readonly value: string }[];
@@ -10,7 +10,7 @@ export interface Surroundings {
 const folders = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'] as const;
 
 /** What else has a say: NetworkManager, and the files that sysctl.d(5) sorts after `name`, whatever their folder. */
-export function surroundings(name: string): Probe<Surroundings> {
+export function sysctlEnvironmentProbe(name: string): Probe<SysctlEnvironment> {
   return {
     script: sh`
 if [ -d /etc/NetworkManager/conf.d ]; then echo networkmanager; else echo none; fi
@@ -39,15 +39,15 @@ exit 0`,
 
 const nameOf = (file: string): string => file.slice(file.lastIndexOf('/') + 1);
 
-function parseSetting(line: string): Surroundings['later'] {
+function parseSetting(line: string): SysctlEnvironment['later'] {
   const [, file, key, value] = /^(\/[^:]*):\s*-?([\w./-]+)\s*=\s*(.*)$/.exec(line.trimEnd()) ?? [];
   return file === undefined || key === undefined || value === undefined ? [] : [{ file, key: sysctlKey(key), value }];
 }
 
 /** What a boot would set to something else than wished, in words. */
-export function overriding(
+export function describeOverrides(
   settings: Readonly<Record<string, string | number>>,
-  { later }: Surroundings,
+  { later }: SysctlEnvironment,
 ): readonly string[] {
   const last = new Map(later.map((each) => [each.key, each]));
   return Object.entries(settings).flatMap(([name, wish]) => {

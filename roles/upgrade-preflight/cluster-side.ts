@@ -2,12 +2,12 @@ import { type Probe, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
   atLeast,
+  type ClusterVersions,
   compareReleases,
+  configuredVersion,
   defineKubectl,
-  type EtcdView,
+  type EtcdState,
   type Machine,
-  type RunningCluster,
-  recordedVersion,
   skewHindrances,
 } from '../../lib/kubernetes/index.ts';
 import type { Complaint } from '../preflight/index.ts';
@@ -42,7 +42,7 @@ function parseAsked(line: string): readonly AskedApi[] {
 
 /** What stands in the way of the cluster as a whole. Pure. */
 export function clusterComplaints(
-  running: RunningCluster,
+  running: ClusterVersions,
   hosts: readonly Machine[],
   vars: UpgradePreflightVars,
 ): readonly Complaint[] {
@@ -76,11 +76,11 @@ export function clusterComplaints(
 /** APIs that this API server is asked for and the wished version no longer has. */
 export function apiComplaints(
   asked: readonly AskedApi[],
-  running: RunningCluster,
+  running: ClusterVersions,
   version: string,
 ): readonly Complaint[] {
   // Not again for those that the cluster has lived without for long.
-  const now = recordedVersion(running) ?? running.api;
+  const now = configuredVersion(running) ?? running.api;
   const lost = asked.filter(
     ({ removedIn }) => compareReleases(`${removedIn}.0`, version) <= 0 && compareReleases(`${removedIn}.0`, now) > 0,
   );
@@ -99,7 +99,7 @@ export function apiComplaints(
  * nobody can reach. 3.5.26 sets that right. Source: https://etcd.io/blog/2025/zombie_members_upgrade/
  */
 export function storeComplaints(
-  { statuses }: Pick<EtcdView, 'statuses'>,
+  { statuses }: Pick<EtcdState, 'statuses'>,
   vars: UpgradePreflightVars,
 ): readonly Complaint[] {
   const stays = vars.etcd.image.imageTag?.startsWith('3.5.') === true;

@@ -1,18 +1,18 @@
-import { type Context, defineRole, type Reach } from '../../lib/index.ts';
+import { type Context, defineRole, type HostHandle } from '../../lib/index.ts';
 import {
-  apiOf,
-  controlPlanesOf,
-  drainOutlook,
-  etcdData,
-  etcdFindings,
-  etcdView,
-  healthyControlPlane,
-  memberDataOf,
-  podEtcdctl,
-  type RunningCluster,
-  runningCluster,
-  topologyOf,
-  viaOf,
+  type ClusterVersions,
+  clusterVersionsProbe,
+  controlPlaneTarget,
+  defaultEtcdDataDir,
+  defineStackedEtcdctl,
+  drainPreviewProbe,
+  etcdStateProbe,
+  etcdTopology,
+  findEtcdProblems,
+  findHealthyControlPlane,
+  hostApiServer,
+  listControlPlanes,
+  stackedEtcdDataDir,
 } from '../../lib/kubernetes/index.ts';
 import { type Complaint, refuse } from '../preflight/index.ts';
 import { apiComplaints, clusterComplaints, deprecatedApis, storeComplaints } from './cluster-side.ts';
@@ -23,15 +23,15 @@ import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 export const upgradePreflight = defineRole({ name: 'upgrade-preflight', vars: upgradePreflightVars, run: look });
 
 async function look(context: Context, vars: UpgradePreflightVars): Promise<void> {
-  const own = hostComplaints(await context.read(hostSide(memberDataOf(vars) ?? etcdData)), vars);
+  const own = hostComplaints(await context.read(hostSide(stackedEtcdDataDir(vars) ?? defaultEtcdDataDir)), vars);
   refuse([...own, ...(await ofCluster(context, vars))]);
 }
 
 /** Each host answers for its Node, each control plane for its own API server, the first healthy one for the cluster. */
 async function ofCluster(context: Context, vars: UpgradePreflightVars): Promise<readonly Complaint[]> {
   const { host, inventory, read } = context;
-  const controlPlanes = controlPlanesOf(inventory, vars.controlPlaneGroup);
-  const speaker = await healthyControlPlane(context, vars);
+  const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
+  const speaker = await findHealthyControlPlane(context, vars);
   if (speaker === undefined) {
     return [
       {
@@ -40,28 +40,28 @@ async function ofCluster(context: Context, vars: UpgradePreflightVars): Promise<
       },
     ];
   }
-  const running = await speaker.read(runningCluster(apiOf(speaker.host, vars)));
+  const running = await speaker.read(clusterVersionsProbe(hostApiServer(speaker.host, vars)));
   const ofPods = await ofNode(context, speaker, running, vars);
   if (!controlPlanes.some(({ name }) => name === host.name)) return ofPods;
   const isSpeaker = speaker.host.name === host.name;
   return [
     ...ofPods,
     ...(isSpeaker ? clusterComplaints(running, controlPlanes, vars) : []),
-    ...(isSpeaker && topologyOf(vars) === 'stacked' ? await ofEtcd(context, vars) : []),
-    ...apiComplaints(await read(deprecatedApis(apiOf(host, vars))), running, vars.version),
+    ...(isSpeaker && etcdTopology(vars) === 'stacked' ? await ofEtcd(context, vars) : []),
+    ...apiComplaints(await read(deprecatedApis(hostApiServer(host, vars))), running, vars.version),
   ];
 }
 
 /** A Node whose kubelet will be upgraded is drained before: nobody wants to learn half-way what that would end. */
 async function ofNode(
   { host, note }: Context,
-  speaker: Reach,
-  { nodes }: RunningCluster,
+  speaker: HostHandle,
+  { nodes }: ClusterVersions,
   vars: UpgradePreflightVars,
 ): Promise<readonly Complaint[]> {
   const version = nodes.find(({ name }) => name === host.name)?.version;
   if (version === undefined || version === vars.version) return [];
-  const { alone, closed } = await speaker.read(drainOutlook(host.name, apiOf(speaker.host, vars)));
+  const { alone, closed } = await speaker.read(drainPreviewProbe(host.name, hostApiServer(speaker.host, vars)));
   // No reason to refuse: some storage drivers open theirs when the Node is cordoned.
   if (closed.length > 0) {
     note(
@@ -79,8 +79,8 @@ async function ofNode(
 
 /** One member at a time stops: the others must be whole. */
 async function ofEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Complaint[]> {
-  const view = await context.read(etcdView(podEtcdctl(viaOf(context, vars))));
-  const findings = etcdFindings(view, controlPlanesOf(context.inventory, vars.controlPlaneGroup));
+  const view = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars))));
+  const findings = findEtcdProblems(view, listControlPlanes(context.inventory, vars.controlPlaneGroup));
   const fix = 'an upgrade stops one member after the other: etcd must be whole before';
   return [...findings.map((what) => ({ what, fix })), ...storeComplaints(view, vars)];
 }

@@ -1,15 +1,15 @@
 import { X509Certificate } from 'node:crypto';
-import { lately, type Probe, sh } from '../../lib/index.ts';
+import { memoize, type Probe, sh } from '../../lib/index.ts';
 
 export interface Expiry {
   readonly path: string;
   readonly until: Date;
 }
 
-const validTo = lately((pem: string) => new X509Certificate(pem).validTo);
+const validTo = memoize((pem: string) => new X509Certificate(pem).validTo);
 
 /** When the certificates of this control plane expire. Keys are not read. */
-export const expiries: Probe<readonly Expiry[]> = {
+export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
   script: sh`cd /etc/kubernetes 2>/dev/null || exit 0
 for f in pki/*.crt pki/etcd/*.crt etcd-client/client.crt; do
   [ ! -f "$f" ] || { echo "@@ $f"; cat "$f"; }

@@ -1,14 +1,14 @@
 import { type Probe, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
-  imageVersion,
+  jsonpathRows,
   type Machine,
-  type NodeView,
+  type NodeSummary,
   nodeRows,
+  parseImageVersion,
   parseNode,
   readRows,
-  rowsOf,
-  sharing,
+  withSharedListing,
 } from '../../lib/kubernetes/index.ts';
 
 /** One pod of kube-system. */
@@ -26,7 +26,7 @@ export interface PodView {
 
 /** What the API says of Nodes and of its own pods. */
 export interface ClusterState {
-  readonly nodes: readonly NodeView[];
+  readonly nodes: readonly NodeSummary[];
   readonly pods: readonly PodView[];
   /** by the clock of the host that was asked */
   readonly now: Date;
@@ -41,12 +41,12 @@ const podFields = [
   '{.status.containerStatuses[*].state.running.startedAt}',
   '{.status.containerStatuses[0].image}',
 ].join('|');
-const rows = `${nodeRows}{"@@\\n"}${rowsOf('Pod', podFields)}`;
+const rows = `${nodeRows}{"@@\\n"}${jsonpathRows('Pod', podFields)}`;
 
-export function clusterState(api: ApiServer): Probe<ClusterState> {
+export function clusterStateProbe(api: ApiServer): Probe<ClusterState> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'pods'], rows };
   return {
-    script: sharing(
+    script: withSharedListing(
       listing,
       sh`${readRows(listing)}
 printf '%s\n' "$rows" @@
@@ -96,7 +96,7 @@ export const onHosts = (state: ClusterState, hosts: readonly Machine[]): Cluster
 
 /** What is wrong with the Nodes: each host of the inventory has one, Ready, of this version, at its address. */
 export function nodeFindings(
-  nodes: readonly NodeView[],
+  nodes: readonly NodeSummary[],
   hosts: readonly Machine[],
   version: string,
 ): readonly string[] {
@@ -126,8 +126,8 @@ const ofKubernetes = /^kube-(?:apiserver|controller-manager|scheduler|proxy)-/;
 /** Parts of Kubernetes that run in another version than wished: a kubelet says nothing of these. */
 export const versionFindings = (pods: readonly PodView[], version: string): readonly string[] =>
   pods
-    .filter(({ name, image }) => ofKubernetes.test(name) && !['', version].includes(imageVersion(image)))
-    .map(({ name, node, image }) => `pod ${name} on ${node} runs ${imageVersion(image)}, wished ${version}`);
+    .filter(({ name, image }) => ofKubernetes.test(name) && !['', version].includes(parseImageVersion(image)))
+    .map(({ name, node, image }) => `pod ${name} on ${node} runs ${parseImageVersion(image)}, wished ${version}`);
 
 /** Pods whose containers were restarted between two looks. */
 export function restartFindings(before: readonly PodView[], after: readonly PodView[]): readonly string[] {

@@ -1,17 +1,17 @@
-import { type Probe, patiently, sh, sideBySide } from '../../lib/index.ts';
+import { concurrentProbe, type Probe, scaledTimeout, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
   adminConf,
+  defineCurlAsKubelet,
   defineKubectl,
-  definePeek,
-  endpointOf,
+  formatEndpoint,
   kubeletConf,
 } from '../../lib/kubernetes/index.ts';
-import { followsSource } from '../chrony/index.ts';
+import { clockSynchronized } from '../chrony/index.ts';
 import type { VerifyVars } from './vars.ts';
 
 /** What is asked of every host. */
-export interface HostState {
+export interface HostHealth {
   readonly kubelet: string;
   /** '' = the API is ready through the endpoint, else what kubectl said */
   readonly endpoint: string;
@@ -25,15 +25,15 @@ export interface HostState {
 const servesAlone = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
 
 /** `own`: where the API server of the host is, if it has one. */
-export function hostState({ endpoint, endpointPort }: VerifyVars, own: ApiServer): Probe<HostState> {
-  const server = `https://${endpointOf({ endpoint, endpointPort })}`;
+export function hostHealthProbe({ endpoint, endpointPort }: VerifyVars, own: ApiServer): Probe<HostHealth> {
+  const server = `https://${formatEndpoint({ endpoint, endpointPort })}`;
   return {
-    script: sideBySide(sh`${definePeek}
+    script: concurrentProbe(sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
-peek ${server}/readyz >/dev/null && said= || said=$(timeout ${patiently(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${patiently(10)}s get --raw /readyz 2>&1 </dev/null) && said=
+peek ${server}/readyz >/dev/null && said= || said=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && said=
 echo "endpoint $(printf '%s' "$said" | tail -n 1)"
-if command -v chronyc >/dev/null && ! { ${followsSource}; } 2>/dev/null && ! { ${servesAlone}; }; then
+if command -v chronyc >/dev/null && ! { ${clockSynchronized}; } 2>/dev/null && ! { ${servesAlone}; }; then
   said=$(chronyc -n sources 2>&1 | sed -n 's/^\([\^=#].\) *\([^ ]*\) .*/\1 \2/p' | tr '\n' ',')
   echo "clock \${said:-none answers}"
 fi
@@ -55,10 +55,12 @@ exit 0`),
   };
 }
 
-export function hostFindings(name: string, state: HostState, vars: VerifyVars): readonly string[] {
+export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly string[] {
   return [
     ...(state.kubelet === 'active' ? [] : [`${name}: the kubelet is ${state.kubelet || 'not there'}`]),
-    ...(state.endpoint === '' ? [] : [`${name}: the API does not answer at ${endpointOf(vars)}: ${state.endpoint}`]),
+    ...(state.endpoint === ''
+      ? []
+      : [`${name}: the API does not answer at ${formatEndpoint(vars)}: ${state.endpoint}`]),
     ...(['', vars.version].includes(state.api)
       ? []
       : [`${name}: its API server runs ${state.api}, wished ${vars.version}`]),
@@ -67,7 +69,7 @@ export function hostFindings(name: string, state: HostState, vars: VerifyVars): 
 }
 
 /** Whether a host holds an address now. */
-export function holds(address: string): Probe<boolean> {
+export function hasAddressProbe(address: string): Probe<boolean> {
   return {
     script: sh`ip -o addr show to ${`${address}/32`} | grep -q . && echo yes || echo no`,
     parse: (out) => out.toString('utf8').trim() === 'yes',

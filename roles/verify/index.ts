@@ -9,9 +9,15 @@ import { verifyCluster } from './verify-cluster.ts';
  */
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 
-export { type Expiry, expiries } from './certificates.ts';
-export { type ClusterState, clusterState, type PodView, podFindings } from './cluster-state.ts';
+export { certificateExpiryProbe, certificateExpiryProbe as expiries, type Expiry } from './certificates.ts';
+export {
+  type ClusterState,
+  clusterStateProbe,
+  clusterStateProbe as clusterState,
+  type PodView,
+  podFindings,
+} from './cluster-state.ts';
 export { checkDataPlane } from './data-plane/check.ts';
 export type { DataPlaneReport } from './data-plane/diagnose.ts';
-export { holds } from './host-checks.ts';
+export { hasAddressProbe, hasAddressProbe as holds } from './host-checks.ts';
 export { verifySettings, verifyVars } from './vars.ts';

@@ -2,32 +2,32 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   asKonvergeError,
   type Context,
+  type HostHandle,
   type HostView,
   type Probe,
-  type Reach,
   refused,
   type Script,
 } from '../../lib/index.ts';
 import {
-  apiOf,
-  askHosts,
-  both,
-  clientEtcdctl,
-  controlPlanesOf,
-  type EtcdView,
-  etcdFindings,
-  etcdView,
-  healthyControlPlane,
-  initCandidate,
-  leaderOf,
-  podEtcdctl,
-  viaOf,
+  awaitBoth,
+  controlPlaneTarget,
+  defineExternalEtcdctl,
+  defineStackedEtcdctl,
+  type EtcdState,
+  etcdStateProbe,
+  findEtcdProblems,
+  findHealthyControlPlane,
+  findInitCandidate,
+  findLeader,
+  hostApiServer,
+  listControlPlanes,
+  queryHosts,
 } from '../../lib/kubernetes/index.ts';
-import { expiries, firstToExpire } from './certificates.ts';
+import { certificateExpiryProbe, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,
   type ClusterState,
-  clusterState,
+  clusterStateProbe,
   dnsTogether,
   nodeFindings,
   onHosts,
@@ -37,7 +37,7 @@ import {
   versionFindings,
 } from './cluster-state.ts';
 import { checkDataPlane } from './data-plane/check.ts';
-import { holds, hostFindings, hostState, vipFindings } from './host-checks.ts';
+import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
 import type { VerifyVars } from './vars.ts';
 
 const pause = 2;
@@ -47,7 +47,7 @@ const pause = 2;
  * the cluster. @throws Refused with all that is wrong at once; under `--check` it is told in notes
  */
 export async function verifyCluster(context: Context, vars: VerifyVars): Promise<void> {
-  const seconds = vars.seconds * (context.host.patience ?? 1);
+  const seconds = vars.seconds * (context.host.timeoutMultiplier ?? 1);
   const end = Date.now() + seconds * 1000;
   let seen = await look(context, vars);
   while (seen.findings.length > 0 && Date.now() < end && !context.check) {
@@ -80,16 +80,16 @@ interface Seen {
 }
 
 async function look(context: Context, vars: VerifyVars): Promise<Seen> {
-  const speaker = await healthyControlPlane(context, vars);
+  const speaker = await findHealthyControlPlane(context, vars);
   // Under --check there may be no cluster yet, and then nothing to say of any host.
   if (speaker === undefined && context.check) return only(isFirst(context, vars) ? [noApi] : []);
   const own = context
-    .read(hostState(vars, apiOf(context.host, vars)))
+    .read(hostHealthProbe(vars, hostApiServer(context.host, vars)))
     .then((state) => hostFindings(context.host.name, state, vars));
   if (speaker === undefined) return only([...(await own), ...(isFirst(context, vars) ? [noApi] : [])]);
   if (speaker.host.name !== context.host.name) return { ...only(await own), summary: [hostSummary] };
-  const [host, cluster] = await both(own, lookAtCluster(context, vars).catch(asFinding));
-  const [vip, dataPlane] = await both(lookForVip(context, vars), testDataPlane(context, vars).catch(asFinding));
+  const [host, cluster] = await awaitBoth(own, lookAtCluster(context, vars).catch(asFinding));
+  const [vip, dataPlane] = await awaitBoth(lookForVip(context, vars), testDataPlane(context, vars).catch(asFinding));
   return {
     findings: [...host, ...cluster.findings, ...vip, ...dataPlane.findings],
     notes: [...cluster.notes, ...dataPlane.notes],
@@ -106,10 +106,10 @@ const clusterSummary = ({ inventory }: Context, vars: VerifyVars): readonly stri
 ];
 
 async function testDataPlane(context: Context, vars: VerifyVars): Promise<Seen> {
-  const { host, inventory, lost } = context;
+  const { host, inventory, failedHosts: lost } = context;
   const access = {
     controlPlane: host.name,
-    api: apiOf(host, vars),
+    api: hostApiServer(host, vars),
     nodes: nodesOf(inventory, vars).flatMap(({ name }) => (lost.has(name) ? [] : [name])),
     read: async <T>(name: string, probe: Probe<T>): Promise<T> =>
       (name === host.name ? context : await context.on(name)).read(probe),
@@ -127,7 +127,7 @@ const only = (findings: readonly string[]): Seen => ({ findings, notes: [] });
 
 const noApi = 'no control plane with a ready API server can be reached';
 
-const isFirst = (context: Context, vars: VerifyVars): boolean => initCandidate(context, vars) === context.host.name;
+const isFirst = (context: Context, vars: VerifyVars): boolean => findInitCandidate(context, vars) === context.host.name;
 
 /** What could not be asked just now may be answered at the next look. */
 function asFinding(error: unknown): Seen {
@@ -138,16 +138,19 @@ function asFinding(error: unknown): Seen {
 
 async function lookAtCluster(context: Context, vars: VerifyVars): Promise<Seen> {
   const state = async () => {
-    const all = await context.read(clusterState(apiOf(context.host, vars)));
+    const all = await context.read(clusterStateProbe(hostApiServer(context.host, vars)));
     const seen = onHosts(all, context.inventory);
     return { all, seen: vars.network ? seen : beforeNetwork(seen) };
   };
-  const [{ all, seen: before }, etcd] = await both(state(), context.read(etcdView(etcdctlOn(context, vars))));
+  const [{ all, seen: before }, etcd] = await awaitBoth(
+    state(),
+    context.read(etcdStateProbe(etcdctlOn(context, vars))),
+  );
   const findings = [
     ...nodeFindings(before.nodes, nodesOf(context.inventory, vars), vars.version),
     ...podFindings(before.pods),
     ...versionFindings(before.pods, vars.version),
-    ...etcdFindings(etcd, membersOf(context.inventory, vars)),
+    ...findEtcdProblems(etcd, membersOf(context.inventory, vars)),
   ];
   const notes = clusterNotes(context, vars, all, etcd);
   const seconds = findings.length > 0 || context.check ? 0 : secondsUntilStable(before, vars.stableSeconds);
@@ -161,13 +164,13 @@ function clusterNotes(
   { inventory }: Context,
   vars: VerifyVars,
   state: ClusterState,
-  etcd: EtcdView,
+  etcd: EtcdState,
 ): readonly string[] {
   const count = nodesOf(inventory, vars).length;
   const strangers = state.nodes.map(({ name }) => name).filter((node) => !inventory.some(({ name }) => name === node));
   const together = dnsTogether(state);
   return [
-    `${count} Nodes are Ready at ${vars.version}; etcd has ${etcd.members.length} healthy members, its leader is ${leaderOf(etcd)}`,
+    `${count} Nodes are Ready at ${vars.version}; etcd has ${etcd.members.length} healthy members, its leader is ${findLeader(etcd)}`,
     ...(strangers.length === 0
       ? []
       : [
@@ -186,19 +189,21 @@ const membersOf = (inventory: readonly HostView[], vars: VerifyVars): readonly H
     groups.includes(vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup),
   );
 
-const etcdctlOn = (speaker: Reach, vars: VerifyVars): Script =>
-  vars.externalEtcd === undefined ? podEtcdctl(viaOf(speaker, vars)) : clientEtcdctl(vars.externalEtcd);
+const etcdctlOn = (speaker: HostHandle, vars: VerifyVars): Script =>
+  vars.externalEtcd === undefined
+    ? defineStackedEtcdctl(controlPlaneTarget(speaker, vars))
+    : defineExternalEtcdctl(vars.externalEtcd);
 
 async function lookForVip(context: Context, vars: VerifyVars): Promise<readonly string[]> {
   const { vip } = vars;
   if (vip === undefined) return [];
-  const controlPlanes = controlPlanesOf(context.inventory, vars.controlPlaneGroup);
-  const answers = await askHosts(context, controlPlanes, (reach) => reach.read(holds(vip)));
+  const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
+  const answers = await queryHosts(context, controlPlanes, (reach) => reach.read(hasAddressProbe(vip)));
   return vipFindings(vip, new Map(answers.map(({ host: { name }, answer }) => [name, answer])));
 }
 
 async function tellCertificates(context: Context, { certificateDays }: VerifyVars): Promise<void> {
-  const first = firstToExpire(await context.read(expiries), new Date());
+  const first = firstToExpire(await context.read(certificateExpiryProbe), new Date());
   if (first === undefined) return;
   const soon = first.days < certificateDays ? `: renew it (${renewal(first.path)})` : '';
   context.note(`the first certificate to expire is ${first.path}, in ${first.days} days${soon}`);

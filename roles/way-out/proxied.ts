@@ -2,7 +2,7 @@ import { type AnyResource, absent, block, blockAbsent, type Context, file } from
 import type { Proxy } from './vars.ts';
 
 /** Packages and downloads go through the proxy; where there is none, what was configured for one is gone. */
-export function proxied(
+export function proxyResources(
   { facts, inventory }: Pick<Context, 'facts' | 'inventory'>,
   proxy: Proxy | undefined,
 ): readonly AnyResource[] {

@@ -17,7 +17,10 @@ const places = {
  * The host trusts these authorities (PEM) beside those of its distribution: update-ca-certificates(8), update-ca-trust(8). One file
  * of ours is among those that the system's list is made from, or none.
  */
-export function trusted({ os }: Pick<Facts, 'os'>, authorities: string | undefined): readonly AnyResource[] {
+export function trustStoreResources(
+  { os }: Pick<Facts, 'os'>,
+  authorities: string | undefined,
+): readonly AnyResource[] {
   const { folder, update, list } = places[os.family];
   const path = `${folder}/konverge.crt`;
   // In an image that was built reproducibly all files have one time.

@@ -9,7 +9,7 @@ const proxy = z.strictObject({
 
 export type Proxy = z.output<typeof proxy>;
 
-export const wayOutVars = z.strictObject({
+export const proxyAndCaVars = z.strictObject({
   proxy: proxy.optional().describe('for packages and downloads; containerd has its own'),
   authorities: z
     .string()

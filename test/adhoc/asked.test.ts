@@ -5,13 +5,13 @@ import { execCommand } from '../../lib/command/adhoc/exec.ts';
 import { factsCommand } from '../../lib/command/adhoc/facts.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../connection/sshd.ts';
 import { root } from '../house/imports.ts';
-import { onTerminal, type Terminal } from '../secrets/terminal.ts';
-import { here, inventoryOf } from './loopback.ts';
+import { spawnInTerminal, type Terminal } from '../secrets/terminal.ts';
+import { callCommand, createLoopbackInventory } from './loopback.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
 let sshd: Sshd;
-let inventory: ReturnType<typeof inventoryOf>;
+let inventory: ReturnType<typeof createLoopbackInventory>;
 let locked: string;
 
 // Both p1 and p2 are logged in to with a password, and become root by sudo with it; the key of `keyed` is encrypted.
@@ -23,7 +23,7 @@ beforeAll(async () => {
   spawnSync('cp', [sshd.key, locked]);
   // One round of hashing instead of sixteen: how long a thief would need is not what is tested.
   spawnSync('ssh-keygen', ['-p', '-a', '1', '-P', '', '-N', 'open-sesame', '-f', locked]);
-  inventory = inventoryOf([
+  inventory = createLoopbackInventory([
     { name: 'p1', groups: ['asking'], user: users.asking, port, knownHosts },
     { name: 'p2', groups: ['asking'], user: users.asking, port, knownHosts },
     { name: 'keyed', groups: [], user: 'root', port, knownHosts, identity: locked },
@@ -36,15 +36,18 @@ afterAll(async () => {
 
 const env = () => ({ ...process.env, SSH_AUTH_SOCK: '', NO_COLOR: '1' });
 const onScreen = (playbook: string, ...args: readonly string[]): Terminal =>
-  onTerminal([process.execPath, '--import', 'tsx', join(root, 'playbooks', playbook), '-i', inventory.file, ...args], {
-    cwd: root,
-    env: env(),
-  });
+  spawnInTerminal(
+    [process.execPath, '--import', 'tsx', join(root, 'playbooks', playbook), '-i', inventory.file, ...args],
+    {
+      cwd: root,
+      env: env(),
+    },
+  );
 
 async function answerPasswords(terminal: Terminal): Promise<void> {
-  await terminal.shows('SSH password: ');
+  await terminal.waitFor('SSH password: ');
   terminal.type(`${password}\r`);
-  await terminal.shows('the same as the SSH password): ');
+  await terminal.waitFor('the same as the SSH password): ');
   terminal.type('\r');
 }
 
@@ -72,10 +75,10 @@ describe('-k and -K', () => {
   ] as const)(
     '%s: off a terminal bad input, and a password that was typed is not repeated',
     async (playbook, command, more) => {
-      const none = await here(command, ['-i', inventory.file, '-K', ...more], playbook);
+      const none = await callCommand(command, ['-i', inventory.file, '-K', ...more], playbook);
       expect(none).toMatchObject({ code: 3, stdout: '' });
       expect(none.stderr).toContain('--ask-become-pass asks on a terminal, and standard input is none');
-      const typed = await here(command, ['-i', inventory.file, '-k', 'hunter2', ...more], playbook);
+      const typed = await callCommand(command, ['-i', inventory.file, '-k', 'hunter2', ...more], playbook);
       expect(typed).toMatchObject({ code: 3, stdout: '' });
       expect(typed.stderr).toContain('type -k and -K alone');
       expect(typed.stderr).not.toContain('hunter2');
@@ -89,7 +92,7 @@ describe('the passphrase of an encrypted key', () => {
     ['facts.ts', [], 'hostname'],
   ])('is asked for by %s', async (playbook, command, shown) => {
     const terminal = onScreen(playbook, '-l', 'keyed', ...command);
-    await terminal.shows(`Passphrase of the key ${locked}`);
+    await terminal.waitFor(`Passphrase of the key ${locked}`);
     terminal.type('open-sesame\r');
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining(shown)]);
     expect(terminal.screen()).not.toContain('open-sesame');
@@ -101,7 +104,7 @@ describe('the passphrase of an encrypted key', () => {
     expect(await terminal.ended).toBe(0);
     expect(terminal.screen()).not.toContain('Passphrase');
     vi.stubEnv('SSH_AUTH_SOCK', '');
-    const { code, stderr } = await here(execCommand(), ['-i', inventory.file, '-l', 'keyed', '--', 'true']);
+    const { code, stderr } = await callCommand(execCommand(), ['-i', inventory.file, '-l', 'keyed', '--', 'true']);
     expect(code).toBe(4);
     expect(stderr).toContain('is encrypted and no passphrase was given');
   });

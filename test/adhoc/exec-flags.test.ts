@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseExecFlags, scriptOf } from '../../lib/command/adhoc/exec-flags.ts';
+import { buildExecScript, parseExecFlags } from '../../lib/command/adhoc/exec-flags.ts';
 import { execHelp } from '../../lib/command/adhoc/exec-help.ts';
 import { factsHelp, parseFactsFlags } from '../../lib/command/adhoc/facts.ts';
 
@@ -11,8 +11,8 @@ it('everything after the two dashes is the command', () => {
 });
 
 it('words are quoted, a single one is a line', () => {
-  expect(scriptOf(['ls', '-l', "it's", '*']).text).toBe("ls -l 'it'\\''s' '*'");
-  expect(scriptOf(['df -h | tail -n 1']).text).toBe("eval ' df -h | tail -n 1'");
+  expect(buildExecScript(['ls', '-l', "it's", '*']).text).toBe("ls -l 'it'\\''s' '*'");
+  expect(buildExecScript(['df -h | tail -n 1']).text).toBe("eval ' df -h | tail -n 1'");
 });
 
 it.each([

@@ -1,20 +1,20 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { execCommand } from '../../lib/command/adhoc/exec.ts';
 import { freePort, isRunning, prepareMachine, type Sshd, startSshd, users } from '../connection/sshd.ts';
-import { here, inventoryOf, run, start } from './loopback.ts';
+import { callCommand, createLoopbackInventory, execPlaybook, spawnPlaybook } from './loopback.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
 let first: Sshd;
 let second: Sshd;
-let inventory: ReturnType<typeof inventoryOf>;
+let inventory: ReturnType<typeof createLoopbackInventory>;
 
 // worker-1 and w2 are root at one port, w3 is root by sudo at another one; nobody listens for dead.
 beforeAll(async () => {
   prepareMachine();
   [first, second] = await Promise.all([startSshd(), startSshd()]);
   const known = ({ port, key, knownHosts }: Sshd) => ({ port, identity: key, knownHosts });
-  inventory = inventoryOf([
+  inventory = createLoopbackInventory([
     { name: 'worker-1', groups: ['workers', 'well'], user: 'root', ...known(first) },
     { name: 'w2', groups: ['workers', 'well'], user: 'root', ...known(first) },
     { name: 'w3', groups: ['well'], user: users.trusted, ...known(second) },
@@ -26,9 +26,9 @@ afterAll(async () => {
   await Promise.all([first.remove(), second.remove()]);
 });
 
-const exec = (...args: readonly string[]) => here(execCommand(), ['-i', inventory.file, ...args]);
+const exec = (...args: readonly string[]) => callCommand(execCommand(), ['-i', inventory.file, ...args]);
 /** The same as a process of its own. */
-const program = (...args: readonly string[]) => run('exec.ts', ['-i', inventory.file, ...args]);
+const program = (...args: readonly string[]) => execPlaybook('exec.ts', ['-i', inventory.file, ...args]);
 const sorted = (text: string): readonly string[] => text.trimEnd().split('\n').toSorted();
 const origin = 'echo ${SUDO_USER:-itself}';
 
@@ -88,7 +88,7 @@ describe('exec', () => {
 
   it('shows lines as they come, and holds no lock: it works beside a run', async () => {
     const script = 'echo one; ls -l /proc/$$/fd | grep -c konverge.lock; echo two; sleep 2';
-    const running = start('exec.ts', ['-i', inventory.file, '-l', 'w2', '--', script]);
+    const running = spawnPlaybook('exec.ts', ['-i', inventory.file, '-l', 'w2', '--', script]);
     await expect.poll(running.stdout, { timeout: 20_000 }).toBe('w2 | one\nw2 | 0\nw2 | two\n');
     expect(running.child.exitCode).toBeNull();
     expect((await running.ended).code).toBe(0);
@@ -107,7 +107,16 @@ describe('exec', () => {
 
   it('stops at the second Ctrl-C, with what runs on the hosts; what had not begun does not begin', async () => {
     const n = 600_000 + process.pid;
-    const running = start('exec.ts', ['-i', inventory.file, '-l', 'worker-1:w3', '--forks', '1', '--', `sleep ${n}`]);
+    const running = spawnPlaybook('exec.ts', [
+      '-i',
+      inventory.file,
+      '-l',
+      'worker-1:w3',
+      '--forks',
+      '1',
+      '--',
+      `sleep ${n}`,
+    ]);
     await expect.poll(() => isRunning(`sleep ${n}`), { timeout: 20_000 }).toBe(true);
     running.child.kill('SIGINT');
     await expect

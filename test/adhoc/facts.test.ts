@@ -2,18 +2,18 @@ import { hostname } from 'node:os';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { factsCommand } from '../../lib/command/adhoc/facts.ts';
 import { freePort, prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
-import { here, inventoryOf, run } from './loopback.ts';
+import { callCommand, createLoopbackInventory, execPlaybook } from './loopback.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
 let sshd: Sshd;
-let inventory: ReturnType<typeof inventoryOf>;
+let inventory: ReturnType<typeof createLoopbackInventory>;
 
 beforeAll(async () => {
   prepareMachine();
   sshd = await startSshd();
   const { port, key: identity, knownHosts } = sshd;
-  inventory = inventoryOf([
+  inventory = createLoopbackInventory([
     { name: 'cp1', groups: ['cp'], user: 'root', port, identity, knownHosts },
     { name: 'dead', groups: [], user: 'root', port: await freePort(), identity, knownHosts },
     { name: 'cp2', groups: ['cp'], user: 'root', port, identity, knownHosts },
@@ -25,7 +25,7 @@ afterAll(async () => {
 });
 
 it('a table a host, in the order of the inventory', async () => {
-  const { code, stdout, stderr } = await run('facts.ts', ['-i', inventory.file, '--limit', 'cp2:cp1']);
+  const { code, stdout, stderr } = await execPlaybook('facts.ts', ['-i', inventory.file, '--limit', 'cp2:cp1']);
   expect(stdout.match(/^\S+$/gm)).toEqual(['cp1', 'cp2']);
   expect(stdout).toMatch(/^ {2}os {17}\w+ [\d.]+/m);
   expect(stdout).toMatch(new RegExp(`^  hostname {11}${hostname()}$`, 'm'));
@@ -34,7 +34,7 @@ it('a table a host, in the order of the inventory', async () => {
 });
 
 it('an object a line, keyed by host; who cannot be reached is told beside it', async () => {
-  const { code, stdout, stderr } = await here(factsCommand(), ['-i', inventory.file, '--json']);
+  const { code, stdout, stderr } = await callCommand(factsCommand(), ['-i', inventory.file, '--json']);
   const lines: readonly Readonly<Record<string, unknown>>[] = stdout
     .trimEnd()
     .split('\n')

@@ -8,16 +8,16 @@ import type { Command } from '../../lib/command/program.ts';
 import type { SshSettings } from '../../lib/index.ts';
 import { root } from '../house/imports.ts';
 import { installIn } from '../installed.ts';
-import { type Ended, inProcess } from '../run/in-process.ts';
+import { type CommandOutput, runInProcess } from '../run/in-process.ts';
 
 /** A host of a test's inventory: a name for a port of this machine. */
-export interface Loopback extends Pick<SshSettings, 'port' | 'user' | 'identity' | 'knownHosts'> {
+export interface LoopbackHost extends Pick<SshSettings, 'port' | 'user' | 'identity' | 'knownHosts'> {
   readonly name: string;
   readonly groups: readonly string[];
 }
 
 /** A folder with a hosts.ts of these hosts, all of them at 127.0.0.1, and no vars. The caller removes it. */
-export function inventoryOf(hosts: readonly Loopback[]): { readonly file: string; remove(): void } {
+export function createLoopbackInventory(hosts: readonly LoopbackHost[]): { readonly file: string; remove(): void } {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-hosts-'));
   installIn(folder);
   const entries = hosts.map(({ name, groups: _groups, ...ssh }, i) => [
@@ -52,7 +52,7 @@ export interface Program {
 }
 
 /** Starts a playbook of ours as its own process, without a terminal. */
-export function start(playbook: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Program {
+export function spawnPlaybook(playbook: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Program {
   const child = spawn(process.execPath, ['--import', 'tsx', join(root, 'playbooks', playbook), ...args], {
     cwd: root,
     env: { ...process.env, NO_COLOR: undefined, FORCE_COLOR: undefined, ...env },
@@ -66,9 +66,9 @@ export function start(playbook: string, args: readonly string[], env: NodeJS.Pro
   return { child, stdout: () => stdout, stderr: () => stderr, ended };
 }
 
-export const run = (playbook: string, args: readonly string[], env?: NodeJS.ProcessEnv): Program['ended'] =>
-  start(playbook, args, env).ended;
+export const execPlaybook = (playbook: string, args: readonly string[], env?: NodeJS.ProcessEnv): Program['ended'] =>
+  spawnPlaybook(playbook, args, env).ended;
 
 /** The same command in this process. */
-export const here = (command: Command, args: readonly string[], playbook = 'exec.ts'): Promise<Ended> =>
-  inProcess(command, { folder: root, file: join(root, 'playbooks', playbook), args });
+export const callCommand = (command: Command, args: readonly string[], playbook = 'exec.ts'): Promise<CommandOutput> =>
+  runInProcess(command, { folder: root, file: join(root, 'playbooks', playbook), args });

@@ -2,21 +2,21 @@ import { expect, test, vi } from 'vitest';
 import { parseFlags } from '../../lib/command/flags.ts';
 import { parseJump } from '../../lib/connection/ssh/host.ts';
 import { isEncrypted } from '../../lib/connection/ssh/key-file.ts';
-import { parseAll } from '../../lib/engine/answers.ts';
+import { parseStates } from '../../lib/engine/answers.ts';
 import { globMatcher } from '../../lib/glob.ts';
 import { expandHosts } from '../../lib/inventory/ansible/host-range.ts';
-import { readIni } from '../../lib/inventory/ansible/ini.ts';
-import { readSshArgs } from '../../lib/inventory/ansible/ssh-args.ts';
-import { literal } from '../../lib/inventory/ansible/words.ts';
+import { parseIniInventory } from '../../lib/inventory/ansible/ini.ts';
+import { parseSshArgs } from '../../lib/inventory/ansible/ssh-args.ts';
+import { parseIniValue } from '../../lib/inventory/ansible/words.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
-import { readVars } from '../../lib/inventory/yaml-tree.ts';
-import { escape } from '../../lib/report/escape.ts';
-import { jsonOf } from '../../lib/report/json.ts';
+import { parseVarsYaml } from '../../lib/inventory/yaml-tree.ts';
+import { escapeMarkup } from '../../lib/report/escape.ts';
+import { serializeEvent } from '../../lib/report/json.ts';
 import { oneLine } from '../../lib/report/printable.ts';
-import { cells, cut } from '../../lib/report/width.ts';
-import { osOf } from '../../lib/resources/facts/os.ts';
+import { displayWidth, truncateToWidth } from '../../lib/report/width.ts';
+import { detectOs } from '../../lib/resources/facts/os.ts';
 import { manifest } from '../../lib/resources/index.ts';
-import { excludesOf } from '../../lib/resources/packages/dnf-excludes.ts';
+import { parseDnfExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
 import { meetsPin } from '../../lib/resources/packages/package-version.ts';
 import { listPrefix } from '../../lib/resources/packages/repo-definition.ts';
 import { redact, secret } from '../../lib/secret.ts';
@@ -57,26 +57,26 @@ const quietly = async (work: () => unknown): Promise<void> => {
 test.each<readonly [string, readonly string[], (text: string) => unknown]>([
   ['flags', ['--'], (text) => parseFlags([text])],
   ['-e', ['', 'a='], (text) => parseOverrides([text], {})],
-  ['vars', ['', 'a: "'], (text) => readVars(text, 'v', {})],
+  ['vars', ['', 'a: "'], (text) => parseVarsYaml(text, 'v', {})],
   ['--limit', ['', 'a', 'aa[', '*'], (text) => selectHosts(text, world)],
   ['globs', ['*a', '['], (text) => globMatcher(text)('a'.repeat(253))],
-  ['text that is shown', ['', '\u001b]'], (text) => [oneLine(text), escape(text), cut(text, 200)]],
-  ['the width of text', ['', '家'], (text) => cells(text)],
-  ['text in JSON', [''], (text) => jsonOf({ type: 'note', host: 'a', role: 'r', text, at: 0 })],
+  ['text that is shown', ['', '\u001b]'], (text) => [oneLine(text), escapeMarkup(text), truncateToWidth(text, 200)]],
+  ['the width of text', ['', '家'], (text) => displayWidth(text)],
+  ['text in JSON', [''], (text) => serializeEvent({ type: 'note', host: 'a', role: 'r', text, at: 0 })],
   ['text with secrets', ['', 'pass', longSecret, btoa(longSecret).slice(0, 300)], (text) => redact(text)],
   [
     'what kubectl says',
     ['asked', 'asked\n', 'asked\n\n#said 0\n'],
-    (text) => parseAll([live], [{ code: 0, stdout: Buffer.from(text), stderr: Buffer.alloc(0), ms: 1 }]),
+    (text) => parseStates([live], [{ code: 0, stdout: Buffer.from(text), stderr: Buffer.alloc(0), ms: 1 }]),
   ],
   ['keys of SSH', ['', '-----BEGIN OPENSSH PRIVATE KEY-----'], (text) => isEncrypted(text)],
   ['bastions', ['', 'a@', '['], (text) => parseJump(text)],
   ['hosts of an Ansible inventory', ['', 'a[', '[::'], (text) => expandHosts(text)],
-  ['values of an INI', ['', '[', "'a' "], (text) => literal(text, { file: 'f', line: 1, column: 1 })],
-  ['an INI', ['', '[a:vars]\nx=', '[a]\nh '], (text) => readIni(text, 'f', {})],
-  ['arguments of ssh', ["-o ProxyCommand='"], (text) => readSshArgs(text)],
-  ['os-release', ['ID=', 'ID="'], (text) => osOf(text)],
-  ['dnf.conf', ['[', '[main]\nexclude='], (text) => excludesOf(text)('kubelet')],
+  ['values of an INI', ['', '[', "'a' "], (text) => parseIniValue(text, { file: 'f', line: 1, column: 1 })],
+  ['an INI', ['', '[a:vars]\nx=', '[a]\nh '], (text) => parseIniInventory(text, 'f', {})],
+  ['arguments of ssh', ["-o ProxyCommand='"], (text) => parseSshArgs(text)],
+  ['os-release', ['ID=', 'ID="'], (text) => detectOs(text)],
+  ['dnf.conf', ['[', '[main]\nexclude='], (text) => parseDnfExcludes(text)('kubelet')],
   ['versions', ['1.'], (text) => meetsPin(text, '1')],
   ['addresses of repositories', ['http://a'], (text) => listPrefix(text, '/')],
 ])('the time for %s grows with their length and no faster', async (_, starts, work) => {

@@ -6,12 +6,12 @@ import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { sh } from '../../lib/sh.ts';
-import { inventoryOf } from '../adhoc/loopback.ts';
+import { createLoopbackInventory } from '../adhoc/loopback.ts';
 import { prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
 import { root } from '../house/imports.ts';
 
 let sshd: Sshd;
-let inventory: ReturnType<typeof inventoryOf>;
+let inventory: ReturnType<typeof createLoopbackInventory>;
 
 /** Each connection is a machine of its own as far as /run goes: its lock, and what the playbook writes. */
 const own = `/usr/bin/unshare --mount --propagation private /bin/sh -c 'mount -t tmpfs tmpfs /run && exec /bin/sh -c "$SSH_ORIGINAL_COMMAND"'`;
@@ -23,7 +23,9 @@ beforeAll(async () => {
   sshd = await startSshd({ config: `ForceCommand ${own}` });
   const { port, key: identity, knownHosts } = sshd;
   const names = Array.from({ length: 100 }, (_, i) => `host${String(i).padStart(3, '0')}`);
-  inventory = inventoryOf(names.map((name) => ({ name, groups: [], user: 'root', port, identity, knownHosts })));
+  inventory = createLoopbackInventory(
+    names.map((name) => ({ name, groups: [], user: 'root', port, identity, knownHosts })),
+  );
 }, 300_000);
 afterAll(async () => {
   inventory.remove();

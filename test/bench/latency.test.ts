@@ -1,12 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../lib/connection/index.ts';
-import { viewFor } from '../../lib/report/index.ts';
+import { createView } from '../../lib/report/index.ts';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { sh } from '../../lib/sh.ts';
 import { prepareMachine, startSshd } from '../connection/sshd.ts';
-import { recapOf } from '../report/sample.ts';
-import { fake } from '../report/streams.ts';
+import { hostRecap } from '../report/sample.ts';
+import { fakeStream } from '../report/streams.ts';
 import { runOn, shells } from '../resources/harness.ts';
 import { watchLoop } from './hundred/loop-watch.ts';
 
@@ -28,8 +28,8 @@ test.each(shells)('the package probe takes less than 500 ms under %s', async (sh
 });
 
 test('the live view does not block the event loop with 100 hosts × 40 events', async () => {
-  const stdout = fake({ isTTY: true, rows: 50 });
-  const view = viewFor({ json: false, plain: false, verbose: false, diff: false, check: false, env: {}, stdout });
+  const stdout = fakeStream({ isTTY: true, rows: 50 });
+  const view = createView({ json: false, plain: false, verbose: false, diff: false, check: false, env: {}, stdout });
   const hosts = Array.from({ length: 100 }, (_, i) => `k8s-wn${i}`);
   view.show({ type: 'run-start', playbook: 'site', check: false, hosts, at: 0 });
   await pause(50);
@@ -43,7 +43,7 @@ test('the live view does not block the event loop with 100 hosts × 40 events', 
   }
   await pause(150);
   const loop = watched();
-  view.show({ type: 'run-end', recap: hosts.map((host) => recapOf(host)), exitCode: 0, ms: 1, at: 1 });
+  view.show({ type: 'run-end', recap: hosts.map((host) => hostRecap(host)), exitCode: 0, ms: 1, at: 1 });
   await view.close();
   // CPU time of this process, so other processes do not count.
   expect(loop.busyInAll).toBeGreaterThan(10);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { archivesIn } from '../../lib/bundle/archives-here.ts';
+import { parseIndexTargets } from '../../lib/bundle/archives-here.ts';
 
 it.each([
   ['', {}],
@@ -11,5 +11,5 @@ it.each([
   ['Debian cdrom:[Debian_12]/\nDebian file:/srv/debian/\nDebian http://a.test/d/\n', { debian: 'http://a.test/d' }],
   ['Debian-Backports http://a.test/debian/\n', {}],
 ])('where a machine has its packages from: %j', (text, archives) => {
-  expect(archivesIn(text)).toEqual(archives);
+  expect(parseIndexTargets(text)).toEqual(archives);
 });

@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { damagesOf } from '../../lib/bundle/lock.ts';
+import { verifyBundle } from '../../lib/bundle/lock.ts';
 import { makeBundle } from '../../lib/bundle/make.ts';
-import { storeIn } from '../../lib/bundle/store.ts';
+import { openStore } from '../../lib/bundle/store.ts';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
 import { dateIn, expiringKey } from '../resources/expiring-key.ts';
-import { tempFolder } from '../resources/harness.ts';
+import { tempDir } from '../resources/harness.ts';
 import { debRepository } from '../resources/package-fixtures.ts';
-import { endSigning } from '../resources/signing.ts';
+import { stopGpgAgent } from '../resources/signing.ts';
 
 // Real gpg and apt.
 let upstream: string;
@@ -28,7 +28,7 @@ beforeAll(async () => {
   };
   const deb = await debRepository(upstream, [{ name: 'one', version: '1.0-1' }]);
   ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
-  await endSigning(home);
+  await stopGpgAgent(home);
 }, 60_000);
 afterAll(() => rmSync(upstream, { recursive: true }));
 
@@ -41,7 +41,7 @@ async function bundle(folder: string, first: string, second = first): Promise<st
   const needs = [repository, pkg('one')].flatMap((each) => each.needs ?? []);
   const told: string[] = [];
   await makeBundle(
-    storeIn(folder, { told: (line) => told.push(line) }),
+    openStore(folder, { warn: (line) => told.push(line) }),
     (['amd64', 'arm64'] as const).map((arch) => ({ system: { family: 'debian', arch, archives: [] }, needs })),
     {
       override: '',
@@ -56,19 +56,19 @@ async function bundle(folder: string, first: string, second = first): Promise<st
 const keyIn = (folder: string) => readFileSync(join(folder, 'key.asc'), 'utf8');
 
 test('an expiring key is reported, and renewed by the same fingerprint only', { timeout: 120_000 }, async () => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   expect(await bundle(folder, keys.expiring)).toContain(`expires on ${dateIn(3)}, and no source has an extended copy`);
   await expect(bundle(folder, keys.other)).rejects.toThrow('has another fingerprint');
   expect(keyIn(folder)).toBe(keys.expiring);
   expect(await bundle(folder, keys.expired, keys.extended)).toContain(`it now expires on ${dateIn(700)}`);
   expect(keyIn(folder)).toBe(keys.extended);
-  expect(await damagesOf(folder)).toEqual([]);
+  expect(await verifyBundle(folder)).toEqual([]);
   expect(await bundle(folder, keys.other)).toBe('');
   expect(keyIn(folder)).toBe(keys.extended);
 });
 
 test('an expired key fails the bundle until it is extended', { timeout: 120_000 }, async () => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   await expect(bundle(folder, keys.expired)).rejects.toMatchObject({
     message: 'the key of a repository has expired, and no source has an extended copy',
     details: { fix: expect.stringContaining('kubernetesKeyUrl') },

@@ -5,29 +5,29 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
-import { damagesOf, parseLock } from '../../lib/bundle/lock.ts';
-import { tempFolder } from '../resources/harness.ts';
+import { parseChecksums, verifyBundle } from '../../lib/bundle/lock.ts';
+import { tempDir } from '../resources/harness.ts';
 import { debRepository } from '../resources/package-fixtures.ts';
-import { type Served, serve } from '../resources/server.ts';
-import { endSigning, signer } from '../resources/signing.ts';
-import { registry } from './registry.ts';
-import { rocky } from './rocky.ts';
+import { type ServedFile, serve } from '../resources/server.ts';
+import { createSigner, stopGpgAgent } from '../resources/signing.ts';
+import { startRegistry } from './registry.ts';
+import { createRockyMirror } from './rocky.ts';
 import { baseOs, kubernetes } from './rocky-by.ts';
 
 const tool = Buffer.alloc(3_000_000, 'konverge ');
 
 /** A signed repository with `one`, which needs `two`; a release file; the key. By their paths on a server. */
-async function files(): Promise<Record<string, Served>> {
-  const folder = await tempFolder();
-  const home = await tempFolder();
-  const key = await signer(home, 'bundle-test');
+async function files(): Promise<Record<string, ServedFile>> {
+  const folder = await tempDir();
+  const home = await tempDir();
+  const key = await createSigner(home, 'bundle-test');
   const repository = await debRepository(folder, [
     { name: 'one', version: '1.0-1', depends: ['two'] },
     { name: 'two', version: '2.0-1' },
     { name: 'three', version: '3.0-1' },
   ]);
   await key.clearSign(join(repository, 'Release'), join(repository, 'InRelease'));
-  await endSigning(home);
+  await stopGpgAgent(home);
   const served = readdirSync(repository).map((name) => [
     `/deb/${name}`,
     { body: readFileSync(join(repository, name)) },
@@ -41,7 +41,7 @@ async function files(): Promise<Record<string, Served>> {
 
 /** small.ts as one file: it is started nine times. */
 async function program(): Promise<string> {
-  const outfile = join(await tempFolder(), 'small.mjs');
+  const outfile = join(await tempDir(), 'small.mjs');
   const entryPoints = [join(import.meta.dirname, 'small.ts')];
   // The bundled code finds package.json relative to its source.
   const define = { 'import.meta.url': JSON.stringify(new URL('../../lib/version.ts', import.meta.url)) };
@@ -70,16 +70,16 @@ async function run(home: string, args: readonly string[], until?: () => boolean)
 }
 
 it('killed at seven moments and run again, it has the same lock as one that nobody disturbed', async () => {
-  const { files: ofRocky, fingerprint } = await rocky();
+  const { files: ofRocky, fingerprint } = await createRockyMirror();
   const served = { ...(await files()), ...ofRocky };
-  const { url, asked } = await serve(served);
-  const { address, home } = await registry();
+  const { url, requests: asked } = await serve(served);
+  const { address, home } = await startRegistry();
   const sha256 = createHash('sha256').update(tool).digest('hex');
-  const [whole, broken] = [await tempFolder(), await tempFolder()];
+  const [whole, broken] = [await tempDir(), await tempDir()];
   const small = await program();
   const lock = await run(home, [small, whole, url, address, sha256, fingerprint]);
   const others = /^(?:images\/blobs|.*\/repodata)\//;
-  expect([...parseLock(lock).keys()].filter((path) => !others.test(path))).toEqual([
+  expect([...parseChecksums(lock).keys()].filter((path) => !others.test(path))).toEqual([
     'deb/InRelease',
     'deb/Packages',
     'deb/one_1.0-1_all.deb',
@@ -113,7 +113,7 @@ it('killed at seven moments and run again, it has the same lock as one that nobo
   await run(home, args, isAtImages);
   expect(existsSync(join(broken, 'SHA256SUMS'))).toBe(false);
   expect(await run(home, args)).toBe(lock);
-  expect(await damagesOf(broken)).toEqual([]);
+  expect(await verifyBundle(broken)).toEqual([]);
   expect(asked.filter((each) => /^GET \/github\/tool bytes=\d+-/.test(each))).toHaveLength(1);
   expect(readdirSync(broken).toSorted()).toEqual(readdirSync(whole).toSorted());
 });

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { onTestFinished } from 'vitest';
-import { tempFolder } from '../resources/harness.ts';
+import { tempDir } from '../resources/harness.ts';
 
 const run = promisify(execFile);
 
@@ -20,8 +20,8 @@ export interface Registry {
 }
 
 /** Debian's own registry, with `tool:1.0` in it for two architectures. */
-export async function registry(): Promise<Registry> {
-  const folder = await tempFolder();
+export async function startRegistry(): Promise<Registry> {
+  const folder = await tempDir();
   const address = `127.0.0.1:${await freePort()}`;
   const config = `version: 0.1
 storage: { filesystem: { rootdirectory: ${folder}/storage } }
@@ -36,7 +36,7 @@ log: { level: error }
     return ended;
   };
   onTestFinished(() => void stop());
-  await answers(`http://${address}/v2/`);
+  await waitForUrl(`http://${address}/v2/`);
   const home = join(folder, 'home');
   mkdirSync(join(home, '.config/containers'), { recursive: true });
   const insecure = `[[registry]]\nlocation = "${address}"\ninsecure = true\n`;
@@ -94,7 +94,7 @@ export async function freePort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-export async function answers(url: string): Promise<void> {
+export async function waitForUrl(url: string): Promise<void> {
   for (let tries = 0; tries < 200; tries += 1) {
     const isUp = await fetch(url).then(
       ({ ok }) => ok,

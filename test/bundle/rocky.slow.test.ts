@@ -1,26 +1,26 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { damagesOf } from '../../lib/bundle/lock.ts';
+import { verifyBundle } from '../../lib/bundle/lock.ts';
 import { makeBundle } from '../../lib/bundle/make.ts';
-import { storeIn } from '../../lib/bundle/store.ts';
+import { openStore } from '../../lib/bundle/store.ts';
 import { KonvergeError } from '../../lib/errors.ts';
 import type { Needs } from '../../lib/resources/needs.ts';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
 import { sh } from '../../lib/sh.ts';
-import { planOf } from '../../lib/testing/index.ts';
+import { planRole } from '../../lib/testing/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
-import { converge, tempFolder } from '../resources/harness.ts';
+import { converge, tempDir } from '../resources/harness.ts';
 import { rpmRepository } from '../resources/package-fixtures.ts';
-import { sandbox } from '../resources/package-sandbox.ts';
-import { type Served, serve } from '../resources/server.ts';
-import { type Rocky, rocky, served } from './rocky.ts';
-import { baseOs, kubernetes, rockyBy } from './rocky-by.ts';
+import { packageSandbox } from '../resources/package-sandbox.ts';
+import { type ServedFile, serve } from '../resources/server.ts';
+import { createRockyMirror, type RockyMirror, serveFolder } from './rocky.ts';
+import { baseOs, kubernetes, rockyWithKey } from './rocky-by.ts';
 
-let made: Rocky;
+let made: RockyMirror;
 beforeAll(async () => {
-  made = await rocky();
+  made = await createRockyMirror();
 }, 60_000);
 
 const wishes = (url: string) => [
@@ -32,11 +32,15 @@ const wishes = (url: string) => [
 ];
 
 /** A bundle for hosts of Rocky Linux, from a mirror with these files. @returns its paths */
-async function bundled(folder: string, files: Record<string, Served>, more: Needs = {}): Promise<readonly string[]> {
+async function bundled(
+  folder: string,
+  files: Record<string, ServedFile>,
+  more: Needs = {},
+): Promise<readonly string[]> {
   const { url } = await serve(files);
-  const store = storeIn(folder, { told: () => undefined, patience: 2 });
+  const store = openStore(folder, { warn: () => undefined, patience: 2 });
   const needs = [...wishes(url).flatMap((each) => each.needs ?? []), more];
-  await makeBundle(store, [{ system: rockyBy(made.fingerprint), needs }], {
+  await makeBundle(store, [{ system: rockyWithKey(made.fingerprint), needs }], {
     override: '',
     pathOf: (at) => at.slice(url.length + 1),
     urlsOf: (path) => [`${url}/${path}`],
@@ -47,7 +51,7 @@ async function bundled(folder: string, files: Record<string, Served>, more: Need
 
 describe('a bundle for hosts of the RHEL kind', { timeout: 60_000 }, () => {
   it('has what dnf chooses there, and a host that trusts the usual keys alone installs from it', async () => {
-    const folder = join(await tempFolder(), 'a bundle');
+    const folder = join(await tempDir(), 'a bundle');
     const answers: string[] = [];
     const images: Needs['images'] = async ({ output }) => {
       answers.push(await output('kubelet', ['a test'], ''));
@@ -66,17 +70,17 @@ describe('a bundle for hosts of the RHEL kind', { timeout: 60_000 }, () => {
       `${baseOs}/noarch/web-1.0-1.noarch.rpm`,
     ]);
     expect(answers).toEqual(['kubelet of a test\n']);
-    expect(await damagesOf(folder)).toEqual([]);
+    expect(await verifyBundle(folder)).toEqual([]);
 
-    const { url } = await serve(served(folder, ''));
-    const box = await sandbox();
+    const { url } = await serve(serveFolder(folder, ''));
+    const box = await packageSandbox();
     const key = readFileSync(join(folder, 'rocky/RPM-GPG-KEY-Rocky-9'), 'utf8');
     await box.inside(sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf /etc/pki/rpm-gpg
 printf '[main]\ngpgcheck=1\nbest=True\nskip_if_unavailable=False\n' >/etc/dnf/dnf.conf
 printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
-    const { resources } = await planOf(packageRepos({ rocky: `${url}/rocky` }), { family: 'rhel' });
+    const { resources } = await planRole(packageRepos({ rocky: `${url}/rocky` }), { family: 'rhel' });
     const [own, extras] = resources;
     if (own === undefined || extras === undefined) throw new Error('no repositories are configured');
     for (const each of [own, extras]) await converge('dash', each, box);
@@ -88,12 +92,12 @@ printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
   });
 
   it('what its sources have wrong is refused and named, and the same command goes on when they are well', async () => {
-    const folder = await tempFolder();
-    const refusal = async (wrong: Record<string, Served>) => {
+    const folder = await tempDir();
+    const refusal = async (wrong: Record<string, ServedFile>) => {
       const error = await bundled(folder, { ...made.files, ...wrong }).catch((each: unknown) => each);
       return error instanceof KonvergeError ? `${error.message}\n${error.details.said}` : String(error);
     };
-    const other = (path: string): Served => made.files[path] ?? { status: 404 };
+    const other = (path: string): ServedFile => made.files[path] ?? { status: 404 };
     expect(await refusal({ '/rocky/RPM-GPG-KEY-Rocky-9': other(`/${kubernetes}/repodata/repomd.xml.key`) })).toMatch(
       `rocky/RPM-GPG-KEY-Rocky-9 is not the key ${made.fingerprint}`,
     );
@@ -105,8 +109,8 @@ printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
     expect(await refusal({ [`/${baseOs}/repodata/repomd.xml.asc`]: other(signature) })).toMatch(
       /BaseOS\/x86_64\/os\/repodata\/repomd\.xml: its signature is not good\n[^]*BAD signature/,
     );
-    const unsigned = await rpmRepository(await tempFolder(), [{ name: 'kubelet', version: '1.36.4-150500.1.1' }]);
-    expect(await refusal(served(unsigned, kubernetes))).toMatch(
+    const unsigned = await rpmRepository(await tempDir(), [{ name: 'kubelet', version: '1.36.4-150500.1.1' }]);
+    expect(await refusal(serveFolder(unsigned, kubernetes))).toMatch(
       /hosts would refuse them\n.*kubelet-1\.36\.4-150500\.1\.1\.noarch\.rpm: digests SIGNATURES NOT OK/,
     );
     rmSync(join(folder, kubernetes), { recursive: true });

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type FakePackage, rpmRepository } from '../resources/package-fixtures.ts';
-import type { Served } from '../resources/server.ts';
-import { endSigning, type Signer, signer } from '../resources/signing.ts';
+import type { ServedFile } from '../resources/server.ts';
+import { createSigner, type Signer, stopGpgAgent } from '../resources/signing.ts';
 import { baseOs, kubernetes } from './rocky-by.ts';
 
 const run = promisify(execFile);
 
 /** Where a mirror of Rocky Linux has its repositories, and what signs them. */
-export interface Rocky {
-  readonly files: Record<string, Served>;
+export interface RockyMirror {
+  readonly files: Record<string, ServedFile>;
   readonly fingerprint: string;
 }
 
@@ -56,18 +56,18 @@ const ofKubernetes: readonly FakePackage[] = [
 ];
 
 /** A small Rocky Linux and a repository as pkgs.k8s.io has it, made on the spot, by their paths on a server. */
-export async function rocky(): Promise<Rocky> {
+export async function createRockyMirror(): Promise<RockyMirror> {
   const home = mkdtempSync(join(tmpdir(), 'kr-'));
   try {
     return await madeIn(home);
   } finally {
-    await endSigning(home);
+    await stopGpgAgent(home);
     rmSync(home, { recursive: true });
   }
 }
 
-async function madeIn(home: string): Promise<Rocky> {
-  const [ours, theirs] = [await signer(home, 'rocky'), await signer(home, 'obs')];
+async function madeIn(home: string): Promise<RockyMirror> {
+  const [ours, theirs] = [await createSigner(home, 'rocky'), await createSigner(home, 'obs')];
   const own = await rpmRepository(join(home, 'rocky'), ofDistribution, ours);
   writeFileSync(join(own, 'modules.yaml'), modules);
   writeFileSync(join(own, 'comps.xml'), comps);
@@ -80,16 +80,16 @@ async function madeIn(home: string): Promise<Rocky> {
   const others = await rpmRepository(join(home, 'kubernetes'), ofKubernetes, theirs);
   const fingerprint = await fingerprintOf(home, 'rocky');
   const files = {
-    ...served(own, baseOs),
-    ...Object.assign({}, ...empty.map((path) => served(nothing, path))),
-    ...served(others, kubernetes),
+    ...serveFolder(own, baseOs),
+    ...Object.assign({}, ...empty.map((path) => serveFolder(nothing, path))),
+    ...serveFolder(others, kubernetes),
     '/rocky/RPM-GPG-KEY-Rocky-9': keyOf(ours),
     [`/${kubernetes}/repodata/repomd.xml.key`]: keyOf(theirs),
   };
   return { files, fingerprint };
 }
 
-const keyOf = ({ armored }: Signer): Served => ({ body: Buffer.from(armored) });
+const keyOf = ({ armored }: Signer): ServedFile => ({ body: Buffer.from(armored) });
 
 async function fingerprintOf(home: string, name: string): Promise<string> {
   const { stdout } = await run('gpg', ['--homedir', home, '--with-colons', '--list-keys', name]);
@@ -97,7 +97,7 @@ async function fingerprintOf(home: string, name: string): Promise<string> {
 }
 
 /** The files below a folder, by the paths that they have on a server below `path`. */
-export const served = (folder: string, path: string): Record<string, Served> =>
+export const serveFolder = (folder: string, path: string): Record<string, ServedFile> =>
   Object.fromEntries(
     readdirSync(folder, { recursive: true })
       .map(String)

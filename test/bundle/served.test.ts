@@ -4,40 +4,40 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { fetchImage } from '../../lib/bundle/images.ts';
-import { sumOf, writeLock } from '../../lib/bundle/lock.ts';
-import { storeIn } from '../../lib/bundle/store.ts';
-import { contentOf, planOf } from '../../lib/testing/index.ts';
-import { bundleWhole } from '../../roles/bundle-whole/index.ts';
+import { hashFile, writeLock } from '../../lib/bundle/lock.ts';
+import { openStore } from '../../lib/bundle/store.ts';
+import { plannedContent, planRole } from '../../lib/testing/index.ts';
+import { bundleVerify } from '../../roles/bundle-whole/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
 import { mirror } from '../../roles/mirror/index.ts';
-import { probeOn, tempFolder } from '../resources/harness.ts';
-import { daemon, realContainerd } from '../roles/containerd/real-containerd.ts';
+import { probeOn, tempDir } from '../resources/harness.ts';
+import { containerdBinDir, startContainerd } from '../roles/containerd/real-containerd.ts';
 import { sources } from '../roles/release.ts';
-import { answers, freePort, registry } from './registry.ts';
+import { freePort, startRegistry, waitForUrl } from './registry.ts';
 
 const run = promisify(execFile);
 
-beforeAll(() => void realContainerd(), 120_000);
+beforeAll(() => void containerdBinDir(), 120_000);
 
 /** nginx as the role configures it, for this folder. @returns its address */
 async function served(folder: string): Promise<string> {
   const port = await freePort();
-  const text = contentOf(await planOf(mirror({ folder, port })), '/etc/nginx/konverge-mirror.conf');
-  const home = await tempFolder();
+  const text = plannedContent(await planRole(mirror({ folder, port })), '/etc/nginx/konverge-mirror.conf');
+  const home = await tempDir();
   writeFileSync(join(home, 'nginx.conf'), text.replace('/run/konverge-mirror.pid', join(home, 'pid')));
   // It reads as www-data.
   chmodSync(folder, 0o755);
   const child = spawn('nginx', ['-c', join(home, 'nginx.conf')], { stdio: 'ignore' });
   onTestFinished(() => void child.kill());
-  await answers(`http://127.0.0.1:${port}/SHA256SUMS`);
+  await waitForUrl(`http://127.0.0.1:${port}/SHA256SUMS`);
   return `127.0.0.1:${port}`;
 }
 
 it('an image of a bundle is pulled from a plain web server, under the name and digest that upstream gave it', async () => {
-  const { address, home, stop } = await registry();
-  const folder = await tempFolder();
+  const { address, home, stop } = await startRegistry();
+  const folder = await tempDir();
   const said: string[] = [];
-  const store = storeIn(folder, { told: (line) => said.push(line) });
+  const store = openStore(folder, { warn: (line) => said.push(line) });
   const ref = `${address}/tool:1.0`;
   vi.stubEnv('HOME', home);
   await fetchImage(store, { ref, names: ['127.0.0.1:1/tool:1.0', ref], archs: ['amd64', 'arm64'] });
@@ -58,11 +58,11 @@ it('an image of a bundle is pulled from a plain web server, under the name and d
   await stop();
   const registries = { _default: { mirrors: [`http://${mirrored}`] } };
   const settings = { version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9', registries };
-  const toml = contentOf(await planOf(containerd(settings)), '/etc/containerd/certs.d/_default/hosts.toml');
-  const hosts = join(await tempFolder(), 'certs.d');
+  const toml = plannedContent(await planRole(containerd(settings)), '/etc/containerd/certs.d/_default/hosts.toml');
+  const hosts = join(await tempDir(), 'certs.d');
   mkdirSync(join(hosts, '_default'), { recursive: true });
   writeFileSync(join(hosts, '_default/hosts.toml'), toml);
-  const ctr = await daemon('version = 2\n');
+  const ctr = await startContainerd('version = 2\n');
   for (const platform of ['linux/amd64', 'linux/arm64']) {
     await ctr('content', 'fetch', '--platform', platform, '--hosts-dir', hosts, ref);
   }
@@ -75,16 +75,16 @@ it('an image of a bundle is pulled from a plain web server, under the name and d
 });
 
 it('a host with a damaged bundle is refused, and each file is named', async () => {
-  const folder = await tempFolder();
-  const { resources } = await planOf(bundleWhole({ folder }));
+  const folder = await tempDir();
+  const { resources } = await planRole(bundleVerify({ folder }));
   const [whole] = resources;
   if (whole === undefined) throw new Error('the role looks at nothing');
   const refusal = async () => whole.refuse?.(await probeOn('dash', whole))?.message;
   expect(await refusal()).toBe(`there is no finished bundle in ${folder}`);
-  const store = storeIn(folder, { told: () => undefined });
+  const store = openStore(folder, { warn: () => undefined });
   for (const name of ['a', 'b', 'c']) {
     writeFileSync(join(folder, 'new'), name);
-    store.put(`files/${name}`, join(folder, 'new'), await sumOf(join(folder, 'new')));
+    store.put(`files/${name}`, join(folder, 'new'), await hashFile(join(folder, 'new')));
   }
   writeLock(folder, store.lock());
   expect(await refusal()).toBeUndefined();

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { makeBundle, type Wish } from '../../lib/bundle/make.ts';
+import { makeBundle, type SystemNeeds } from '../../lib/bundle/make.ts';
 import type { System } from '../../lib/bundle/packages.ts';
-import { storeIn } from '../../lib/bundle/store.ts';
+import { openStore } from '../../lib/bundle/store.ts';
 import { download } from '../../lib/resources/files/download.ts';
 import { image } from '../../lib/resources/image.ts';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
-import { kubernetes, rockyBy } from './rocky-by.ts';
+import { kubernetes, rockyWithKey } from './rocky-by.ts';
 
 // A program, as it is to be killed: a bundle of one of each kind, for hosts of both families. Arguments: its folder, the address of
 // its sources, that of their registry, the sha256 of a release file, and the fingerprint of the key of Rocky Linux.
@@ -19,15 +19,15 @@ const resources = [
   }),
   image(`${registry}/tool:1.0`),
 ];
-const wish = (system: System, name: string, version: string): Wish => ({
+const wish = (system: System, name: string, version: string): SystemNeeds => ({
   system,
   needs: [...resources, pkg(name, { version })].flatMap(({ needs }) => needs ?? []),
 });
 const wishes = [
   wish({ family: 'debian', arch: 'amd64', archives: [] }, 'one', '1.0'),
-  wish(rockyBy(fingerprint), 'kubelet', '1.36.4'),
+  wish(rockyWithKey(fingerprint), 'kubelet', '1.36.4'),
 ];
-const store = storeIn(folder, { told: (line) => process.stderr.write(`${line}\n`) });
+const store = openStore(folder, { warn: (line) => process.stderr.write(`${line}\n`) });
 await makeBundle(store, wishes, {
   override: '',
   pathOf: (at) => at.slice(url.length + 1),

@@ -2,21 +2,21 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { damagesOf, writeLock } from '../../lib/bundle/lock.ts';
-import { type Store, storeIn } from '../../lib/bundle/store.ts';
-import { tempFolder } from '../resources/harness.ts';
-import { type FileServer, type Served, serve } from '../resources/server.ts';
+import { verifyBundle, writeLock } from '../../lib/bundle/lock.ts';
+import { openStore, type Store } from '../../lib/bundle/store.ts';
+import { tempDir } from '../resources/harness.ts';
+import { type FileServer, type ServedFile, serve } from '../resources/server.ts';
 
 const body = Buffer.from('konverge '.repeat(20_000));
 const sha256 = createHash('sha256').update(body).digest('hex');
 
 async function store(): Promise<Store & { readonly said: string[] }> {
   const said: string[] = [];
-  return { ...storeIn(await tempFolder(), { told: (line) => said.push(line), patience: 2 }), said };
+  return { ...openStore(await tempDir(), { warn: (line) => said.push(line), patience: 2 }), said };
 }
 
 const nobody = 'http://127.0.0.1:1/file';
-const bad: readonly (readonly [string, Served | undefined, RegExp])[] = [
+const bad: readonly (readonly [string, ServedFile | undefined, RegExp])[] = [
   ['is down', undefined, /127\.0\.0\.1:1\/file: curl: \(7\)/],
   ['has no such file', { status: 404 }, /error: 404/],
   ['cuts it off, each time', { body, cutAt: 1000, cutAlways: true }, /curl: \(18\)/],
@@ -69,19 +69,19 @@ describe('what is there already', () => {
   it('is not fetched again', async () => {
     const { server, again } = await fetched();
     await again();
-    expect(server.asked).toHaveLength(1);
+    expect(server.requests).toHaveLength(1);
   });
 
   it('unless a byte has changed', async () => {
     const { server, again, folder } = await fetched();
     writeFileSync(join(folder, 'file'), 'x');
     await again();
-    expect(server.asked).toHaveLength(2);
+    expect(server.requests).toHaveLength(2);
     expect(readFileSync(join(folder, 'file')).equals(body)).toBe(true);
   });
 
   it('a file that nobody told the sum of stays as it was first seen, whatever its source has today', async () => {
-    const files: Record<string, Served> = { '/InRelease': { body: Buffer.from('monday') } };
+    const files: Record<string, ServedFile> = { '/InRelease': { body: Buffer.from('monday') } };
     const { url } = await serve(files);
     const { fetch, folder, lock } = await store();
     const wanted = { path: 'InRelease', urls: [nobody, `${url}/InRelease`] };
@@ -92,20 +92,20 @@ describe('what is there already', () => {
     expect(readFileSync(join(folder, 'InRelease'), 'utf8')).toBe('monday');
     // Only a damaged one is fetched anew.
     writeFileSync(join(folder, 'InRelease'), 'mondax');
-    await storeIn(folder, { told: () => undefined }).fetch(wanted);
+    await openStore(folder, { warn: () => undefined }).fetch(wanted);
     expect(readFileSync(join(folder, 'InRelease'), 'utf8')).toBe('tuesday');
   });
 });
 
 it('a changed byte and a missing file are named; without a lock it is no bundle', async () => {
-  const folder = await tempFolder();
-  await expect(damagesOf(folder)).rejects.toThrow(/is no finished bundle/);
+  const folder = await tempDir();
+  await expect(verifyBundle(folder)).rejects.toThrow(/is no finished bundle/);
   for (const name of ['a', 'b', 'c']) writeFileSync(join(folder, name), body);
   writeLock(folder, new Map(['c', 'b', 'a'].map((name) => [name, sha256])));
-  expect(await damagesOf(folder)).toEqual([]);
+  expect(await verifyBundle(folder)).toEqual([]);
   const flipped = Buffer.from(body);
   flipped[90_000] = 0;
   writeFileSync(join(folder, 'b'), flipped);
   writeLock(folder, new Map(['a', 'b', 'c', 'd'].map((name) => [name, sha256])));
-  expect(await damagesOf(folder)).toEqual(['b is not what was put there', 'd is missing']);
+  expect(await verifyBundle(folder)).toEqual(['b is not what was put there', 'd is missing']);
 });

@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { installIn } from '../installed.ts';
-import { baseVars, fiveHosts, type Given } from '../inventory/base-vars.ts';
+import { baseVars, fiveHosts, type InventoryFixture } from '../inventory/base-vars.ts';
 
 /**
  * Five hosts that are all one port of this machine, where somebody counts who comes and lets nobody in: a version of SSH that
  * nobody speaks any more, because whoever is hung up on comes again.
  */
-export interface Door {
-  readonly visitors: () => number;
+export interface RejectingServer {
+  readonly connections: () => number;
   /** A folder with a hosts.ts of them and its group_vars. */
-  folderWith(given: Given): string;
+  createProject(given: InventoryFixture): string;
   close(): void;
 }
 
-export async function openDoor(): Promise<Door> {
+export async function startRejectingServer(): Promise<RejectingServer> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-cli-'));
   installIn(folder);
   let visitors = 0;
@@ -28,8 +28,8 @@ export async function openDoor(): Promise<Door> {
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const { port } = z.object({ port: z.number() }).parse(server.address());
   return {
-    visitors: () => visitors,
-    folderWith: (given) => folderIn(folder, given, port),
+    connections: () => visitors,
+    createProject: (given) => folderIn(folder, given, port),
     close() {
       server.close();
       rmSync(folder, { recursive: true });
@@ -37,7 +37,7 @@ export async function openDoor(): Promise<Door> {
   };
 }
 
-function folderIn(parent: string, { files = {}, ...given }: Given, port: number): string {
+function folderIn(parent: string, { files = {}, ...given }: InventoryFixture, port: number): string {
   const made = mkdtempSync(join(parent, 'x'));
   mkdirSync(join(made, 'group_vars'));
   for (const [name, text] of Object.entries({ 'all.yaml': baseVars, ...files })) {
@@ -47,7 +47,7 @@ function folderIn(parent: string, { files = {}, ...given }: Given, port: number)
   return made;
 }
 
-function hostsFile({ hosts = fiveHosts, groups }: Given, port: number): string {
+function hostsFile({ hosts = fiveHosts, groups }: InventoryFixture, port: number): string {
   const reached = Object.entries(hosts).map(([name, entry]) => [name, { ...entry, ssh: { host: '127.0.0.1', port } }]);
   const groupsOf = groups ?? { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'] };
   return `import { checkCluster, clusterVars } from 'konverge/cluster';

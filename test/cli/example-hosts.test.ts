@@ -2,21 +2,21 @@ import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { execCommand } from '../../lib/command/adhoc/exec.ts';
 import { factsCommand } from '../../lib/command/adhoc/facts.ts';
-import { commandOf } from '../../lib/command/main.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import type { Command } from '../../lib/command/program.ts';
 import { site } from '../../playbooks/site.ts';
-import { type Ended, inProcess } from '../run/in-process.ts';
+import { type CommandOutput, runInProcess } from '../run/in-process.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
 /** The program as somebody types it who has edited nothing yet. */
-const typed = (name: string, command: Command, ...args: readonly string[]): Promise<Ended> =>
-  inProcess(command, { folder: root, file: join(root, `playbooks/${name}.ts`), args });
+const typed = (name: string, command: Command, ...args: readonly string[]): Promise<CommandOutput> =>
+  runInProcess(command, { folder: root, file: join(root, `playbooks/${name}.ts`), args });
 
 test.each<[string, readonly string[], Command]>([
-  ['site', [], commandOf(site)],
-  ['site', ['--check', '--diff'], commandOf(site)],
-  ['site', ['--tags', 'chrony', '--limit', 'k8s-wn01'], commandOf(site)],
+  ['site', [], playbookCommand(site)],
+  ['site', ['--check', '--diff'], playbookCommand(site)],
+  ['site', ['--tags', 'chrony', '--limit', 'k8s-wn01'], playbookCommand(site)],
   ['exec', ['--', 'uptime'], execCommand(['etcd'])],
   ['exec', ['--limit', 'k8s-wn01', '--', 'uptime'], execCommand(['etcd'])],
   ['facts', [], factsCommand(['etcd'])],
@@ -30,7 +30,7 @@ test.each<[string, readonly string[], Command]>([
 test.each([['--validate'], ['--list-tasks'], ['--list-hosts'], ['--show-vars', 'k8s-mn01']])(
   'the example inventory: %s contacts nobody, and works',
   async (...args) => {
-    expect(await typed('site', commandOf(site), ...args)).toMatchObject({
+    expect(await typed('site', playbookCommand(site), ...args)).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(/^inventory: \S+\/hosts\.ts\n$/),
     });

@@ -7,10 +7,10 @@ import { execHelp } from '../../lib/command/adhoc/exec-help.ts';
 import { factsCommand, factsHelp } from '../../lib/command/adhoc/facts.ts';
 import type { FlagSpecs } from '../../lib/command/arguments.ts';
 import { bundleCommand, bundleFlags, bundleHelp } from '../../lib/command/bundle.ts';
-import { siteFlags } from '../../lib/command/flags.ts';
-import { helpText } from '../../lib/command/help.ts';
+import { playbookFlags } from '../../lib/command/flags.ts';
+import { formatPlaybookHelp } from '../../lib/command/help.ts';
 import { hostFlags } from '../../lib/command/host-flags.ts';
-import { commandOf } from '../../lib/command/main.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import type { Command } from '../../lib/command/program.ts';
 import { print } from '../../lib/command/program.ts';
 import { runSecrets } from '../../lib/command/secrets/run.ts';
@@ -18,8 +18,8 @@ import { mirrors } from '../../playbooks/mirror.ts';
 import { site } from '../../playbooks/site.ts';
 import { textOf } from '../docs/markdown.ts';
 import { root } from '../house/imports.ts';
-import { type Ended, inProcess } from '../run/in-process.ts';
-import { type Door, openDoor } from './door.ts';
+import { type CommandOutput, runInProcess } from '../run/in-process.ts';
+import { type RejectingServer, startRejectingServer } from './door.ts';
 
 // docs/flags.md says of every flag what it is for, how it is typed, and what a mistake is told. All of that is tried here.
 
@@ -70,26 +70,32 @@ interface Program {
 }
 const making = { playbooks: [mirrors, site], sources: bundleSources };
 const programs: readonly Program[] = [
-  { section: 'site', file: 'site.ts', command: commandOf(site), flags: siteFlags, help: helpText('site') },
+  {
+    section: 'site',
+    file: 'site.ts',
+    command: playbookCommand(site),
+    flags: playbookFlags,
+    help: formatPlaybookHelp('site'),
+  },
   { section: 'exec', file: 'exec.ts', command: execCommand(), flags: execFlags, help: execHelp },
   { section: 'bundle', file: 'bundle.ts', command: bundleCommand(making), flags: bundleFlags, help: bundleHelp },
   { section: 'facts', file: 'facts.ts', command: factsCommand(), flags: hostFlags, help: factsHelp },
 ];
 const all = programs.flatMap((program) => rowsOf(program.section).map((row) => ({ ...row, ...program })));
 
-let door: Door;
+let door: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await openDoor();
-  folder = door.folderWith({});
+  door = await startRejectingServer();
+  folder = door.createProject({});
 });
 afterAll(() => door.close());
 
 /** The program where `hosts.ts` and its group_vars are; it is told of them unless the typed words do. */
-const run = ({ command, file }: Pick<Program, 'command' | 'file'>, typed: string): Promise<Ended> => {
+const run = ({ command, file }: Pick<Program, 'command' | 'file'>, typed: string): Promise<CommandOutput> => {
   const words = argumentsOf(typed);
   const inventory = words.some((word) => /^(-i|--inventory)$/.test(word)) ? [] : ['-i', 'hosts.ts'];
-  return inProcess(command, { folder, file: join(root, 'playbooks', file), args: [...inventory, ...words] });
+  return runInProcess(command, { folder, file: join(root, 'playbooks', file), args: [...inventory, ...words] });
 };
 
 describe.each(programs)('$section', ({ section, flags, help }) => {
@@ -102,12 +108,12 @@ describe.each(programs)('$section', ({ section, flags, help }) => {
 });
 
 it.each(all)('$section $mistake is told what to type', async ({ mistake, told, ...program }) => {
-  const before = door.visitors();
+  const before = door.connections();
   const { code, stdout, stderr } = await run(program, mistake);
   expect(stderr).toContain(told);
   expect(stderr).toContain('fix:');
   expect(stderr).not.toContain('hunter2');
-  expect({ code, stdout, visitors: door.visitors() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
+  expect({ code, stdout, visitors: door.connections() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
 });
 
 it.each([
@@ -128,11 +134,11 @@ it.each([
   ['-u admin', "unknown option '-u'", 'hosts.ts'],
   ['chrony', "unexpected argument 'chrony'", '--tags chrony,haproxy'],
 ])('site.ts %s is told what is wrong and what to type', async (typed, wrong, told) => {
-  const before = door.visitors();
-  const { code, stdout, stderr } = await run({ command: commandOf(site), file: 'site.ts' }, typed);
+  const before = door.connections();
+  const { code, stdout, stderr } = await run({ command: playbookCommand(site), file: 'site.ts' }, typed);
   expect(stderr).toContain(wrong);
   expect(stderr).toContain(told);
-  expect({ code, stdout, visitors: door.visitors() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
+  expect({ code, stdout, visitors: door.connections() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
 });
 
 it.each(all.filter(({ example }) => example !== undefined))(
@@ -148,7 +154,7 @@ it.each(all.filter(({ example }) => example !== undefined))(
 );
 
 it.each(rowsOf('secrets'))('secrets.ts $mistake is told what to type', async ({ mistake, told }) => {
-  const { code, stdout, stderr } = await inProcess(secretsCommand, { folder, file: '', args: argumentsOf(mistake) });
+  const { code, stdout, stderr } = await runInProcess(secretsCommand, { folder, file: '', args: argumentsOf(mistake) });
   expect(stderr).toContain(told);
   expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
 });

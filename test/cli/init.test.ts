@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { initCommand } from '../../lib/command/init.ts';
-import { originOf } from '../../lib/command/project-manifest.ts';
+import { resolveDependencySpec } from '../../lib/command/project-manifest.ts';
 import { root } from '../house/imports.ts';
-import { type Ended, inProcess } from '../run/in-process.ts';
+import { type CommandOutput, runInProcess } from '../run/in-process.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -13,7 +13,8 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const init = (...args: readonly string[]): Promise<Ended> => inProcess(initCommand, { folder, file: 'init.ts', args });
+const init = (...args: readonly string[]): Promise<CommandOutput> =>
+  runInProcess(initCommand, { folder, file: 'init.ts', args });
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 
 test('a new folder gets all that a repository needs', async () => {
@@ -83,7 +84,7 @@ test.each([
   mkdirSync(join(folder, 'first'));
   writeFileSync(join(folder, 'first/package.json'), JSON.stringify({ dependencies: { konverge } }));
   const installed = join(folder, 'first/node_modules/.pnpm/k/node_modules/konverge');
-  expect(originOf(installed, join(folder, 'second'))).toBe(recorded);
+  expect(resolveDependencySpec(installed, join(folder, 'second'))).toBe(recorded);
 });
 
 test.each([[[]], [['a', 'b']], [['--force', '.']]])('%j is refused', async (args) => {

@@ -1,44 +1,44 @@
 import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { commandOf } from '../../lib/command/main.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import { site as book } from '../../playbooks/site.ts';
-import { end, type Mistake, plus } from '../cluster/mistake.ts';
-import { networkMistakes } from '../cluster/network-mistakes.ts';
-import { varsMistakes } from '../cluster/vars-mistakes.ts';
-import type { Given } from '../inventory/base-vars.ts';
-import { type Ended, inProcess } from '../run/in-process.ts';
-import { type Door, openDoor } from './door.ts';
+import { appendedLine, appendVars, type InvalidCase } from '../cluster/mistake.ts';
+import { networkCases } from '../cluster/network-mistakes.ts';
+import { varsCases } from '../cluster/vars-mistakes.ts';
+import type { InventoryFixture } from '../inventory/base-vars.ts';
+import { type CommandOutput, runInProcess } from '../run/in-process.ts';
+import { type RejectingServer, startRejectingServer } from './door.ts';
 
 // site.ts with an inventory in which everything is right but one thing. Its hosts are all one port of this
 // machine, where somebody counts who comes.
 
 const root = resolve(import.meta.dirname, '../..');
-let door: Door;
+let door: RejectingServer;
 beforeAll(async () => {
-  door = await openDoor();
+  door = await startRejectingServer();
 });
 afterAll(() => door.close());
 beforeEach(() => {
-  before = door.visitors();
+  before = door.connections();
 });
 let before = 0;
-const visitors = (): number => door.visitors() - before;
+const visitors = (): number => door.connections() - before;
 
 const program = join(root, 'playbooks/site.ts');
 
 /** site.ts with these arguments where this inventory is. */
-const site = (given: Given, ...args: readonly string[]): Promise<Ended> =>
-  inProcess(commandOf(book), {
-    folder: door.folderWith(given),
+const site = (given: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> =>
+  runInProcess(playbookCommand(book), {
+    folder: door.createProject(given),
     file: program,
     args: ['--inventory', 'hosts.ts', ...args],
   });
 
 /** The same as a process of its own. */
-function siteProgram(given: Given, ...args: readonly string[]): Promise<Ended> {
+function siteProgram(given: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> {
   const words = ['--import', import.meta.resolve('tsx'), program, '--inventory', 'hosts.ts'];
-  const options = { cwd: door.folderWith(given), env: { ...process.env, NO_COLOR: '1' } };
+  const options = { cwd: door.createProject(given), env: { ...process.env, NO_COLOR: '1' } };
   return new Promise((ended) => {
     execFile(process.execPath, [...words, ...args], options, (error, stdout, stderr) =>
       ended({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
@@ -46,8 +46,8 @@ function siteProgram(given: Given, ...args: readonly string[]): Promise<Ended> {
   });
 }
 
-const named = (name: string): Mistake => {
-  const found = [...networkMistakes, ...varsMistakes].find(([each]) => each === name);
+const named = (name: string): InvalidCase => {
+  const found = [...networkCases, ...varsCases].find(([each]) => each === name);
   if (found === undefined) throw new Error(`there is no mistake '${name}'`);
   return found;
 };
@@ -56,10 +56,10 @@ const odd = `containerd: { extra: '[plugins."io.containerd.grpc.v1.cri".registry
 
 describe('what only a role knows to be wrong is told with the line of the var, whatever was typed', () => {
   test.each([['--validate'], ['--list-tasks'], ['--show-vars', 'mn01'], ['--check']])('%s', async (...args) => {
-    const { code, stderr } = await site(plus(odd), ...args);
+    const { code, stderr } = await site(appendVars(odd), ...args);
     expect([code, visitors()]).toEqual([3, 0]);
     expect(stderr).toContain('registry.mirrors contradicts the registries of these vars');
-    expect(stderr).toContain(`group_vars/all.yaml:${end}:`);
+    expect(stderr).toContain(`group_vars/all.yaml:${appendedLine}:`);
     expect(stderr).toContain('correct containerd.extra there');
   });
 

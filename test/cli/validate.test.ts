@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { siteFlags } from '../../lib/command/flags.ts';
-import { commandOf } from '../../lib/command/main.ts';
+import { playbookFlags } from '../../lib/command/flags.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import type { Command } from '../../lib/command/program.ts';
 import { backups } from '../../playbooks/backup.ts';
 import { defrag } from '../../playbooks/defrag.ts';
@@ -16,14 +16,14 @@ import { upgrade } from '../../playbooks/upgrade.ts';
 import { proof } from '../../playbooks/verify.ts';
 import { read, root, sources } from '../house/imports.ts';
 import { fiveHosts } from '../inventory/base-vars.ts';
-import { inProcess } from '../run/in-process.ts';
-import { type Door, openDoor } from './door.ts';
+import { runInProcess } from '../run/in-process.ts';
+import { type RejectingServer, startRejectingServer } from './door.ts';
 
-let door: Door;
+let door: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await openDoor();
-  folder = door.folderWith({
+  door = await startRejectingServer();
+  folder = door.createProject({
     hosts: { ...fiveHosts, old: { address: '192.168.10.44', state: 'leaving' } },
     files: { 'workers.yaml': '{}\n' },
   });
@@ -32,23 +32,23 @@ beforeAll(async () => {
 afterAll(() => door.close());
 
 const books: Readonly<Record<string, readonly [command: Command, ...args: readonly string[]]>> = {
-  backup: [commandOf(backups)],
-  defrag: [commandOf(defrag)],
-  mirror: [commandOf(mirrors), '-e', 'mirror=http://192.168.10.11:5080'],
-  remove: [commandOf(removing)],
-  renew: [commandOf(renew)],
-  reset: [commandOf(resetting)],
-  restore: [commandOf(restoring), '--from', 'backup.tgz'],
-  site: [commandOf(site)],
-  upgrade: [commandOf(upgrade)],
-  verify: [commandOf(proof)],
+  backup: [playbookCommand(backups)],
+  defrag: [playbookCommand(defrag)],
+  mirror: [playbookCommand(mirrors), '-e', 'mirror=http://192.168.10.11:5080'],
+  remove: [playbookCommand(removing)],
+  renew: [playbookCommand(renew)],
+  reset: [playbookCommand(resetting)],
+  restore: [playbookCommand(restoring), '--from', 'backup.tgz'],
+  site: [playbookCommand(site)],
+  upgrade: [playbookCommand(upgrade)],
+  verify: [playbookCommand(proof)],
 };
 
 test.each(Object.entries(books))('%s --validate contacts nobody', async (name, [command, ...args]) => {
   const file = join(root, 'playbooks', `${name}.ts`);
-  const ended = await inProcess(command, { folder, file, args: ['-i', 'hosts.ts', '--validate', ...args] });
+  const ended = await runInProcess(command, { folder, file, args: ['-i', 'hosts.ts', '--validate', ...args] });
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('Nothing was contacted.'), stderr: '' });
-  expect(door.visitors()).toBe(0);
+  expect(door.connections()).toBe(0);
 });
 
 test('no playbook is missing here', () => {
@@ -65,10 +65,10 @@ const typed = (name: string, spec: { readonly type: string; readonly example?: s
         .replaceAll("'", '')
         .split(' ');
 
-test.each(Object.entries(siteFlags))('with --%s as well', async (name, spec) => {
+test.each(Object.entries(playbookFlags))('with --%s as well', async (name, spec) => {
   const args = ['-i', 'hosts.ts', '--validate', ...typed(name, spec)];
-  const { code } = await inProcess(commandOf(site), { folder, file: join(root, 'playbooks/site.ts'), args });
+  const { code } = await runInProcess(playbookCommand(site), { folder, file: join(root, 'playbooks/site.ts'), args });
   // Some contradict it, or need what is not there.
   expect([0, 3]).toContain(code);
-  expect(door.visitors()).toBe(0);
+  expect(door.connections()).toBe(0);
 });

@@ -3,22 +3,22 @@ import { bundleHosts } from '../../cluster/bundle-host.ts';
 import { bundleSources } from '../../cluster/bundle-sources.ts';
 import { packageRepositories } from '../../cluster/kubernetes.ts';
 import type { ClusterVars } from '../../cluster/schema.ts';
-import { settingsOf } from '../../cluster/settings/index.ts';
-import { needsOf } from '../../lib/engine/needs.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { roleVars } from '../../cluster/settings/index.ts';
+import { collectNeeds } from '../../lib/engine/needs.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { mirrors } from '../../playbooks/mirror.ts';
 import { site } from '../../playbooks/site.ts';
-import { load } from '../inventory/base-vars.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 
-const withVars = (yaml: string) => load({ files: { 'control-plane.yaml': yaml, 'workers.yaml': yaml } });
+const withVars = (yaml: string) => loadFixture({ files: { 'control-plane.yaml': yaml, 'workers.yaml': yaml } });
 
 describe('hosts that install from a bundle', () => {
   const bundled = () => withVars('mirror: http://192.168.10.100:5080\n');
 
   it('take everything from it, and the one that serves it its packages from its own disk', async () => {
     const { hosts, groups, folder } = await bundled();
-    const cluster = clusterOf({ hosts, groups, folder }, ['etcd']);
-    const to = settingsOf(cluster.group);
+    const cluster = createCluster({ hosts, groups, folder }, ['etcd']);
+    const to = roleVars(cluster.group);
     const [first, server] = [hosts[0], hosts.find(({ address }) => address === '192.168.10.100')];
     if (first === undefined || server === undefined) throw new Error('no such hosts');
     const at = 'http://192.168.10.100:5080';
@@ -33,8 +33,8 @@ describe('hosts that install from a bundle', () => {
   });
 
   it('without one, nobody can serve it: the var to write is named', async () => {
-    const { hosts, groups, folder } = await load();
-    const { all } = clusterOf({ hosts, groups, folder }, ['etcd']);
+    const { hosts, groups, folder } = await loadFixture();
+    const { all } = createCluster({ hosts, groups, folder }, ['etcd']);
     expect(() => bundleHosts(all)).toThrow('no host of the inventory serves a bundle');
   });
 });
@@ -60,7 +60,7 @@ describe('what is needed of whom', () => {
   });
 
   it('a file and an image are asked for at the mirror of today, then at the others, each under its own name there', async () => {
-    const [first] = (await load()).hosts;
+    const [first] = (await loadFixture()).hosts;
     if (first === undefined) throw new Error('no host');
     const own = {
       kubernetesPackages: 'http://m.test/k8s',
@@ -97,11 +97,11 @@ describe('what is needed of whom', () => {
   ] as const)(
     'every file that a role fetches for hosts of the family %s, %s, has its place in a bundle',
     async (family, arch) => {
-      const today = await load();
+      const today = await loadFixture();
       const sources = bundleSources(today.hosts, {});
       const { hosts, groups, folder } = await withVars(`${sources.override.replace('=', ': ')}\n`);
-      const plays = [mirrors, site].flatMap((book) => book.build(clusterOf({ hosts, groups, folder }, ['etcd'])));
-      const needs = await needsOf(plays, hosts, { family, arch });
+      const plays = [mirrors, site].flatMap((book) => book.build(createCluster({ hosts, groups, folder }, ['etcd'])));
+      const needs = await collectNeeds(plays, hosts, { family, arch });
       const paths = needs.flatMap(({ files = [] }) => files.map(({ urls }) => sources.pathOf(urls[0] ?? '')));
       expect(paths).not.toContain(undefined);
       const names = ['containerd', 'runc', 'plugins', 'cri-tools', 'nerdctl'].map((name) => `/${name}/releases/`);

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { clusterVars } from '../../cluster/schema.ts';
-import { fitsAt } from '../../lib/inventory/schema-shape.ts';
-import { baseVars, failureOf, load } from '../inventory/base-vars.ts';
+import { isValidAt } from '../../lib/inventory/schema-shape.ts';
+import { baseVars, loadFixture, rejectionMessage } from '../inventory/base-vars.ts';
 
 // Whoever adds a setting adds its rules, and these are all tried here: no list has to be kept.
 
@@ -37,7 +37,7 @@ const odd = [null, true, -1e9, 1.5, 1e12, '', '?! ', [], ['?! '], { '?! ': 1 }];
 async function told(paths: readonly Path[], value: unknown): Promise<string> {
   const document = parseDocument(baseVars);
   for (const path of paths) document.setIn(path, document.createNode(value));
-  const [, ...lines] = (await failureOf(load({ files: { 'all.yaml': String(document) } }))).split('\n');
+  const [, ...lines] = (await rejectionMessage(loadFixture({ files: { 'all.yaml': String(document) } }))).split('\n');
   return lines.join('\n');
 }
 
@@ -63,7 +63,7 @@ test.each(odd)('%j is refused with its line and a mend, and what the mend propos
       const path = here.find((each) => each.join('.') === name);
       if (path === undefined) continue;
       refused.add(name);
-      const unfit = proposed(fix).filter((each) => !fitsAt(clusterVars, path, each));
+      const unfit = proposed(fix).filter((each) => !isValidAt(clusterVars, path, each));
       expect({ name, fix, unfit }).toEqual({ name, fix, unfit: [] });
     }
   }

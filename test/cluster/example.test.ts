@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { clusterVars } from '../../cluster/schema.ts';
 import { inventory } from '../../hosts.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
-import { jsonSchemaOf } from '../../lib/inventory/json-schema.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
+import { varsJsonSchema } from '../../lib/inventory/json-schema.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -14,7 +14,7 @@ test('hosts.ts and its group_vars are right, and need no environment', async () 
   const loaded = await load();
   expect(loaded.notes).toEqual([]);
   expect(loaded.hosts.map(({ name }) => name)).toEqual(['k8s-mn01', 'k8s-mn02', 'k8s-mn03', 'k8s-wn01', 'k8s-wn02']);
-  expect(clusterOf(loaded).group('controlPlane').first.hosts[0]?.vars.cluster.endpoint).toEqual({
+  expect(createCluster(loaded).group('controlPlane').first.hosts[0]?.vars.cluster.endpoint).toEqual({
     vip: '192.0.2.240',
     port: 8443,
   });
@@ -31,7 +31,7 @@ test('the VRRP password comes from the environment once its line is uncommented'
 
 test('schema.json is up to date, else: node --import tsx test/house/write-schema.ts', () => {
   const written: unknown = JSON.parse(readFileSync(join(root, 'group_vars/schema.json'), 'utf8'));
-  expect(written).toEqual(JSON.parse(JSON.stringify(jsonSchemaOf(clusterVars))));
+  expect(written).toEqual(JSON.parse(JSON.stringify(varsJsonSchema(clusterVars))));
 });
 
 test('an editor that reads !age and !env as text finds nothing wrong with it', () => {
@@ -45,7 +45,7 @@ test.each(['all', 'control-plane', 'workers'])('an editor finds the schema of %s
 });
 
 test('every var is described or says enough by its name and type', () => {
-  const schema = JSON.stringify(jsonSchemaOf(clusterVars));
+  const schema = JSON.stringify(varsJsonSchema(clusterVars));
   expect(schema).toContain('the virtual address of the API server');
   expect(schema).not.toContain('"required"');
 });

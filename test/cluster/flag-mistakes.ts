@@ -1,12 +1,12 @@
-import { end, type Mistake, plus, vars } from './mistake.ts';
+import { appendedLine, appendVars, type InvalidCase, replaceVars } from './mistake.ts';
 
 /** `apiServerExtraArgs`, `secure-port`, a value in YAML, what is said, and how it is mended. */
-function flag(name: string, key: string, value: string, said: string, fix: string): Mistake {
+function flag(name: string, key: string, value: string, said: string, fix: string): InvalidCase {
   const text = `kubeadm:\n  ${name}:\n    ${key}: ${value}\n`;
   return [
     `${name} ${key} ${value}`,
-    plus(text),
-    `group_vars/all.yaml:${end + 2}:5  kubeadm.${name}.${key}: ${said}`,
+    appendVars(text),
+    `group_vars/all.yaml:${appendedLine + 2}:5  kubeadm.${name}.${key}: ${said}`,
     `fix: ${fix}`,
   ];
 }
@@ -17,7 +17,7 @@ const [api, manager, scheduler] = ['apiServerExtraArgs', 'controllerManagerExtra
 const nodePorts = 'service-node-port-range';
 
 /** Flags and fields that are given freely, and overrule what the cluster was told. */
-export const flagMistakes: readonly Mistake[] = [
+export const flagCases: readonly InvalidCase[] = [
   flag(api, 'secure-port', "'6444'", 'cluster.apiPort says it', 'write cluster.apiPort instead'),
   flag(api, 'advertise-address', '10.0.0.1', oneEach, 'leave it out'),
   flag(api, 'bind-address', '127.0.0.1', 'haproxy and the host itself both ask it', 'leave it out'),
@@ -90,19 +90,23 @@ export const flagMistakes: readonly Mistake[] = [
   flag('kubeProxy', 'metricsBindAddress', "'0.0.0.0:9'", 'preflight keeps free port 10249', 'keep port 10249'),
   [
     'a field inside a field',
-    plus('kubeadm: { kubelet: { authentication: { x509: { clientCAFile: /ca.crt } } } }\n'),
-    `group_vars/all.yaml:${end}:49  kubeadm.kubelet.authentication.x509.clientCAFile: ${certificates}`,
+    appendVars('kubeadm: { kubelet: { authentication: { x509: { clientCAFile: /ca.crt } } } }\n'),
+    `group_vars/all.yaml:${appendedLine}:49  kubeadm.kubelet.authentication.x509.clientCAFile: ${certificates}`,
   ],
   [
     'too few networks of pods, each as large as was said',
-    vars('10.244.0.0/16', '10.244.0.0/24', "kubeadm: { controllerManagerExtraArgs: { node-cidr-mask-size: '26' } }\n"),
+    replaceVars(
+      '10.244.0.0/16',
+      '10.244.0.0/24',
+      "kubeadm: { controllerManagerExtraArgs: { node-cidr-mask-size: '26' } }\n",
+    ),
     'group_vars/all.yaml:3:3  cluster.podSubnet: 10.244.0.0/24 has room for 4 nodes with a /26 each, and there are 5',
     'fix: take a /23 or larger',
   ],
 ];
 
 /** What an operator may well say of the same flags and fields. */
-export const rightFlags: readonly string[] = [
+export const validFlags: readonly string[] = [
   'apiServerExtraArgs: { authorization-mode: "Node,RBAC,Webhook", event-ttl: 2h, bind-address: 0.0.0.0 }',
   'apiServerExtraArgs: { service-node-port-range: 30000-31000 }',
   'controllerManagerExtraArgs: { bind-address: 0.0.0.0, leader-elect: "true" }',

@@ -1,23 +1,23 @@
-import { fiveHosts, type Given } from '../inventory/base-vars.ts';
-import { plus, vars } from './mistake.ts';
+import { fiveHosts, type InventoryFixture } from '../inventory/base-vars.ts';
+import { appendVars, replaceVars } from './mistake.ts';
 
 /** Clusters that are unlike each other, by what is unlike. */
-export const inventories: Readonly<Record<string, Given>> = {
+export const inventories: Readonly<Record<string, InventoryFixture>> = {
   stacked: {},
   'external etcd': {
-    ...vars('cluster:\n', 'etcd: { dataDir: /data/etcd }\ncluster:\n  etcd: external\n'),
+    ...replaceVars('cluster:\n', 'etcd: { dataDir: /data/etcd }\ncluster:\n  etcd: external\n'),
     hosts: { ...fiveHosts, e1: { address: '192.168.10.51' } },
     groups: { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'], etcd: ['e1'] },
   },
   'one control plane': {
-    ...plus(
+    ...appendVars(
       'network: { plugin: manifest, manifest: { file: test/fixtures/network.yaml, ports: [8472/udp], timeout: 60 } }\n',
     ),
     hosts: { mn01: { address: '192.168.10.11' }, wn01: { address: '192.168.10.100' } },
     groups: { controlPlane: ['mn01'], workers: ['wn01'] },
   },
   'names and mirrors of its own': {
-    ...vars(
+    ...replaceVars(
       '  endpoint:\n',
       '  endpoint:\n    name: k8s-api.test\n',
       `mirror:
@@ -32,5 +32,5 @@ network: { plugin: manifest, manifest: { url: http://m.test/cilium.yaml, sha256:
 `,
     ),
   },
-  'no Calico': plus('network: { plugin: none }\nfirewall: rules\n'),
+  'no Calico': appendVars('network: { plugin: none }\nfirewall: rules\n'),
 };

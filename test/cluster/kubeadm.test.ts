@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { kubeadmOf } from '../../cluster/settings/kubeadm.ts';
+import { buildKubeadmVars } from '../../cluster/settings/kubeadm.ts';
 import { hostSet } from '../../lib/inventory/cluster.ts';
-import { load } from '../inventory/base-vars.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 
 async function kubeProxy(more: string): Promise<unknown> {
-  const { hosts } = await load({ files: { 'control-plane.yaml': more } });
+  const { hosts } = await loadFixture({ files: { 'control-plane.yaml': more } });
   return hosts.flatMap((host) =>
-    host.groups.includes('controlPlane') ? kubeadmOf(host, hostSet([])).kubeProxy : [],
+    host.groups.includes('controlPlane') ? buildKubeadmVars(host, hostSet([])).kubeProxy : [],
   )[0];
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { load, problemsOf } from '../inventory/base-vars.ts';
-import { end, plus } from './mistake.ts';
+import { loadFixture, loadProblems } from '../inventory/base-vars.ts';
+import { appendedLine, appendVars } from './mistake.ts';
 
 test.each([
   ['/etc', "/etc is the system's"],
@@ -18,13 +18,13 @@ test.each([
   ['/var/lib/kubelet', "/var/lib/kubelet is somebody else's"],
   ['/var/lib/containerd/etcd', "/var/lib/containerd/etcd is somebody else's"],
 ])('etcd does not make %s its own', async (folder, said) => {
-  const [problem] = await problemsOf(plus(`etcd: { dataDir: ${folder} }\n`));
-  expect(problem).toBe(`group_vars/all.yaml:${end}:9  etcd.dataDir: ${said}`);
+  const [problem] = await loadProblems(appendVars(`etcd: { dataDir: ${folder} }\n`));
+  expect(problem).toBe(`group_vars/all.yaml:${appendedLine}:9  etcd.dataDir: ${said}`);
 });
 
 test.each(['/var/lib/etcd', '/data', '/data/etcd', '/mnt/ssd/etcd', '/srv/etcd', '/opt/etcd/data', '/home/etcd/data'])(
   '%s may be its own',
   async (folder) => {
-    expect((await load(plus(`etcd: { dataDir: ${folder} }\n`))).hosts).toHaveLength(5);
+    expect((await loadFixture(appendVars(`etcd: { dataDir: ${folder} }\n`))).hosts).toHaveLength(5);
   },
 );

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { artifact, calicoManifest } from '../../cluster/sources.ts';
+import { artifactSources, calicoManifest } from '../../cluster/sources.ts';
 import { compareVersions, knownMinor, knownMinors, minorOf } from '../../releases/index.ts';
-import { baseVars, load, problemsOf } from '../inventory/base-vars.ts';
+import { baseVars, loadFixture, loadProblems } from '../inventory/base-vars.ts';
 
 const start = baseVars.indexOf('versions:\n');
 const rest = baseVars.slice(baseVars.indexOf('chrony:'));
@@ -13,13 +13,13 @@ const only = (versions: string, more = '') => ({
 
 describe.each(knownMinors())('Kubernetes %s', (minor, { set, endOfLife, containerd, etcd }) => {
   test('one line chooses everything, for both architectures', async () => {
-    const loaded = await load(only(`kubernetes: '${set.kubernetes}'`, 'buildkit: { enabled: true }\n'));
+    const loaded = await loadFixture(only(`kubernetes: '${set.kubernetes}'`, 'buildkit: { enabled: true }\n'));
     expect(loaded.notes).toEqual([]);
     const [host] = loaded.hosts;
     expect(host?.vars.versions).toEqual(set);
     if (host === undefined) return;
     for (const name of ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'etcd'] as const) {
-      expect([name, ...Object.keys(artifact(name, host.vars))]).toEqual([name, 'amd64', 'arm64']);
+      expect([name, ...Object.keys(artifactSources(name, host.vars))]).toEqual([name, 'amd64', 'arm64']);
     }
     for (const variant of ['typha', 'plain'] as const) {
       const calico = { ...host.vars.calico, variant };
@@ -63,7 +63,7 @@ test.each([
   ],
   ['an unknown Kubernetes alone', only("kubernetes: '1.99.0'"), 'nothing is known of what goes with Kubernetes 1.99.0'],
 ])('refused: %s', async (_, given, message) => {
-  expect((await problemsOf(given)).join('\n')).toContain(message);
+  expect((await loadProblems(given)).join('\n')).toContain(message);
 });
 
 test.each([
@@ -83,7 +83,7 @@ test.each([
   ],
   ['any buildkit where none is installed', only("kubernetes: '1.34.11', buildkit: '0.12.5'"), undefined],
 ])('noted, or not: %s', async (_, given, message) => {
-  const notes = (await load(given)).notes.join('\n');
+  const notes = (await loadFixture(given)).notes.join('\n');
   expect(notes === '' ? undefined : notes.includes(message ?? 'nothing')).toBe(
     message === undefined ? undefined : true,
   );
@@ -91,7 +91,9 @@ test.each([
 
 test('a release that nobody knows works with its checksums', async () => {
   const sums = ['containerd-9.9.9', 'runc-9.9.9'].map((key) => `  ${key}: { amd64: ${'a'.repeat(64)} }\n`).join('');
-  const loaded = await load(only("kubernetes: '1.34.11', containerd: '9.9.9', runc: '9.9.9'", `checksums:\n${sums}`));
+  const loaded = await loadFixture(
+    only("kubernetes: '1.34.11', containerd: '9.9.9', runc: '9.9.9'", `checksums:\n${sums}`),
+  );
   expect(loaded.hosts[0]?.vars.versions.runc).toBe('9.9.9');
   expect(knownMinor('1.99.0')).toBeUndefined();
 });

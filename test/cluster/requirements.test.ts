@@ -1,11 +1,11 @@
 import { assert, expect, test } from 'vitest';
 import { checkCluster } from '../../cluster/checks/index.ts';
-import { calicoOf } from '../../cluster/network/calico.ts';
-import { settingsOf } from '../../cluster/settings/index.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { buildCalicoVars } from '../../cluster/network/calico.ts';
+import { roleVars } from '../../cluster/settings/index.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { site } from '../../playbooks/site.ts';
-import { typhaReplicasFor } from '../../roles/calico/typha.ts';
-import { baseVars, fiveHosts, load, problemsOf } from '../inventory/base-vars.ts';
+import { capTyphaReplicas } from '../../roles/calico/typha.ts';
+import { baseVars, fiveHosts, loadFixture, loadProblems } from '../inventory/base-vars.ts';
 
 const minimal = baseVars.slice(0, baseVars.indexOf('sysctl:'));
 const modules = ['overlay', 'br_netfilter', 'nf_conntrack'];
@@ -16,8 +16,8 @@ const protect = 'kubeadm: { kubelet: { protectKernelDefaults: true } }\n';
 async function derived(more: string, { name = 'wn01', files = {} } = {}) {
   const groups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'], etcd: ['wn02'] };
   const all = minimal.replace('cluster:\n', 'cluster:\n  etcd: external\n') + more;
-  const loaded = await load({ files: { 'all.yaml': all, ...files }, groups });
-  const to = settingsOf(clusterOf(loaded, ['etcd']).group);
+  const loaded = await loadFixture({ files: { 'all.yaml': all, ...files }, groups });
+  const to = roleVars(createCluster(loaded, ['etcd']).group);
   const host = loaded.hosts.find((each) => each.name === name);
   assert(host);
   const { networkManager: _, ...kernel } = to.sysctl(host);
@@ -68,11 +68,11 @@ test('protectKernelDefaults brings the six sysctls that the kubelet checks', asy
 
 test('a sysctl that the kubelet rejects is refused, and one that it overwrites gets a note', async () => {
   const text = `${minimal}sysctl: { kernel.panic: 0 }\n`;
-  const [problem] = await problemsOf({ files: { 'all.yaml': text + protect } });
+  const [problem] = await loadProblems({ files: { 'all.yaml': text + protect } });
   expect(problem).toContain(
     'sysctl.kernel.panic: with protectKernelDefaults the kubelet does not start unless it is 10',
   );
-  const { hosts } = await load({ files: { 'all.yaml': text } });
+  const { hosts } = await loadFixture({ files: { 'all.yaml': text } });
   expect(checkCluster(hosts)).toContainEqual(
     expect.objectContaining({ severity: 'note', message: 'the kubelet sets it to 10 each time it starts' }),
   );
@@ -95,12 +95,16 @@ test.each([
   [['wn01', 'wn02'], 3],
 ])('the defaults fit one control-plane node with the workers %j', async (workers, replicas) => {
   const hosts = Object.fromEntries(Object.entries(fiveHosts).filter(([name]) => ['mn01', ...workers].includes(name)));
-  const loaded = await load({ files: { 'all.yaml': minimal }, hosts, groups: { controlPlane: ['mn01'], workers } });
-  for (const play of site.build(clusterOf(loaded, ['etcd'])))
+  const loaded = await loadFixture({
+    files: { 'all.yaml': minimal },
+    hosts,
+    groups: { controlPlane: ['mn01'], workers },
+  });
+  for (const play of site.build(createCluster(loaded, ['etcd'])))
     for (const step of play.steps)
       for (const host of play.hosts.filter((each) => step.isFor(each))) step.prepare(host, loaded.hosts);
   const withEtcd = [...loaded.hosts, { groups: ['etcd'] }];
-  for (const host of loaded.hosts) expect(typhaReplicasFor(calicoOf(host), withEtcd)).toBe(replicas);
+  for (const host of loaded.hosts) expect(capTyphaReplicas(buildCalicoVars(host), withEtcd)).toBe(replicas);
   const pending = checkCluster(loaded.hosts).filter(({ message }) => message.includes('will stay Pending'));
   expect(pending).toHaveLength(workers.length === 0 ? 1 : 0);
 });

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { isSecret } from '../../lib/secret.ts';
 import { site } from '../../playbooks/site.ts';
-import { load } from '../inventory/base-vars.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 import { inventories } from './inventories.ts';
 
 /** `role · hosts`, then what it is told there, a line each: what site.ts makes of the vars of an inventory. */
 async function told(name: string): Promise<readonly string[]> {
-  const loaded = await load(inventories[name]);
+  const loaded = await loadFixture(inventories[name]);
   // By role, in whichever play a host gets it.
   const roles = new Map<string, Map<string, string[]>>();
-  for (const play of site.build(clusterOf(loaded, ['etcd']))) {
+  for (const play of site.build(createCluster(loaded, ['etcd']))) {
     for (const step of play.steps) {
       const alike = roles.get(step.role) ?? new Map<string, string[]>();
       roles.set(step.role, alike);

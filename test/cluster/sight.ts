@@ -1,18 +1,18 @@
 import { expect } from 'vitest';
-import type { HostLook } from '../../cluster/status/host-look.ts';
-import { type Status, statusShape } from '../../cluster/status/index.ts';
-import type { Asked, ClusterAnswer, Sight } from '../../cluster/status/look.ts';
-import { describe } from '../../cluster/status/status.ts';
+import type { HostStatus } from '../../cluster/status/host-look.ts';
+import { type Status, statusSchema } from '../../cluster/status/index.ts';
+import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../cluster/status/look.ts';
+import { buildStatus } from '../../cluster/status/status.ts';
 import { KonvergeError } from '../../lib/errors.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
-import type { EtcdView } from '../../lib/kubernetes/index.ts';
-import { load } from '../inventory/base-vars.ts';
+import type { EtcdState } from '../../lib/kubernetes/index.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 
 export const at = new Date('2026-12-19T12:00:00Z');
 export const inDays = (days: number): Date => new Date(at.getTime() + days * 86_400_000 + 1000);
 export const controlPlanes = ['mn01', 'mn02', 'mn03'];
 
-const look = (name: string): HostLook & { certificates: { path: string; until: Date }[] } => ({
+const look = (name: string): HostStatus & { certificates: { path: string; until: Date }[] } => ({
   kubelet: 'active',
   version: '1.29.6',
   clockMs: 0.2,
@@ -30,15 +30,15 @@ const look = (name: string): HostLook & { certificates: { path: string; until: D
 
 type Look = ReturnType<typeof look>;
 
-export interface Otherwise extends Partial<Omit<Sight, 'looks' | 'hosts' | 'cluster'>> {
+export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'looks' | 'hosts' | 'cluster'>> {
   /** by host; an error: it does not answer */
   readonly hosts?: Readonly<Record<string, Partial<Look> | KonvergeError>>;
-  readonly cluster?: Partial<ClusterAnswer> | undefined;
+  readonly cluster?: Partial<ApiState> | undefined;
   /** by Node; undefined: there is none */
-  readonly nodes?: Readonly<Record<string, Partial<ClusterAnswer['nodes'][number]> | undefined>>;
+  readonly nodes?: Readonly<Record<string, Partial<ApiState['nodes'][number]> | undefined>>;
   /** of every member of etcd, by its number */
   readonly members?: Readonly<Record<number, { readonly healthy?: boolean; readonly raftIndex?: number }>>;
-  readonly alarms?: EtcdView['alarms'];
+  readonly alarms?: EtcdState['alarms'];
   /** control planes make backups themselves */
   readonly schedule?: string;
 }
@@ -50,15 +50,15 @@ export async function statusWith({
   members,
   alarms = [],
   ...otherwise
-}: Otherwise = {}): Promise<Status> {
+}: SnapshotOverrides = {}): Promise<Status> {
   const overrides = await parseOverrides(schedule === undefined ? [] : [`backup.schedule=${schedule}`]);
-  const { hosts } = await load({ overrides });
-  const looks = hosts.map(({ name }): readonly [string, Asked<Look>] => {
+  const { hosts } = await loadFixture({ overrides });
+  const looks = hosts.map(({ name }): readonly [string, ProbeOutcome<Look>] => {
     const own = otherwise.hosts?.[name];
     return [name, own instanceof KonvergeError ? { error: own } : { said: { ...look(name), ...own } }];
   });
   const isSilent = 'cluster' in otherwise && otherwise.cluster === undefined;
-  const status = describe({
+  const status = buildStatus({
     at,
     etcd: { said: { ...view(hosts, members), alarms } },
     known: new Set(hosts.map(({ name }) => name)),
@@ -69,11 +69,11 @@ export async function statusWith({
     looks: new Map(looks),
     cluster: isSilent ? undefined : { said: { ...answer(hosts, nodes), ...otherwise.cluster } },
   });
-  expect(statusShape.parse(status)).toEqual(status);
+  expect(statusSchema.parse(status)).toEqual(status);
   return status;
 }
 
-function answer(hosts: Sight['hosts'], otherwise: Otherwise['nodes'] = {}): ClusterAnswer {
+function answer(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['nodes'] = {}): ApiState {
   const there = hosts.filter(({ name }) => !(name in otherwise) || otherwise[name] !== undefined);
   const nodes = there.map(({ name, address }) => {
     const isControl = controlPlanes.includes(name);
@@ -99,7 +99,7 @@ function answer(hosts: Sight['hosts'], otherwise: Otherwise['nodes'] = {}): Clus
   return { nodes, pods: dns, now: at, cordoned: new Set(), images: new Map(), pending: [] };
 }
 
-function view(hosts: Sight['hosts'], otherwise: Otherwise['members'] = {}): EtcdView {
+function view(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['members'] = {}): EtcdState {
   const members = hosts.filter(({ name }) => controlPlanes.includes(name));
   return {
     members: members.map(({ name, address }, i) => ({

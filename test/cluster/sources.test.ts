@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { checkCluster } from '../../cluster/checks/index.ts';
 import { packageRepositories, pauseImage } from '../../cluster/kubernetes.ts';
-import { mirrorOf } from '../../cluster/mirrors.ts';
+import { resolveMirror } from '../../cluster/mirrors.ts';
 import { keepalivedPriority } from '../../cluster/priorities.ts';
 import type { ClusterVars } from '../../cluster/schema.ts';
 import { endpointOf } from '../../cluster/settings/endpoint.ts';
-import { type Artifact, artifact, calicoManifest, filesOf } from '../../cluster/sources.ts';
+import { type Artifact, artifactSources, calicoManifest, releaseSources } from '../../cluster/sources.ts';
 import type { Release } from '../../lib/index.ts';
 import { sums } from '../../releases/checksums.ts';
-import { load, messageOf } from '../inventory/base-vars.ts';
+import { loadFixture, thrownMessage } from '../inventory/base-vars.ts';
 
 async function vars(more = ''): Promise<ClusterVars> {
-  const loaded = await load(more === '' ? {} : { files: { 'control-plane.yaml': more } });
+  const loaded = await loadFixture(more === '' ? {} : { files: { 'control-plane.yaml': more } });
   const [host] = loaded.hosts;
   if (host === undefined) throw new Error('no host');
   return host.vars;
@@ -43,7 +43,7 @@ describe('release files, as upstream names them', () => {
     ['etcd', 'etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz', '5025b5b24d81'],
     ['nerdctl', 'containerd/nerdctl/releases/download/v1.7.7/nerdctl-1.7.7-linux-amd64.tar.gz', '298bb95aee48'],
   ])('%s', async (name, path, sum) => {
-    const found = artifact(name, await vars());
+    const found = artifactSources(name, await vars());
     expect(found.amd64?.urls).toEqual([`https://github.com/${path}`]);
     expect(found.amd64?.sha256.slice(0, 12)).toBe(sum);
     expect(found.arm64?.urls[0]).toBe(`https://github.com/${path.replaceAll('amd64', 'arm64')}`);
@@ -52,7 +52,7 @@ describe('release files, as upstream names them', () => {
 
   test('vars add a checksum; an architecture without one is absent', async () => {
     const sum = 'c'.repeat(64);
-    const found = artifact(
+    const found = artifactSources(
       'buildkit',
       await vars(`versions: { buildkit: 0.99.0 }\nchecksums: { buildkit-0.99.0: { arm64: ${sum} } }\n`),
     );
@@ -67,9 +67,9 @@ describe('release files, as upstream names them', () => {
   test('nothing is fetched without a checksum', async () => {
     const known = await vars();
     const base = { ...known, versions: { ...known.versions, buildkit: '0.1.0' } };
-    expect(messageOf(() => artifact('buildkit', base))).toBe('no sha256 is known for buildkit-0.1.0');
+    expect(thrownMessage(() => artifactSources('buildkit', base))).toBe('no sha256 is known for buildkit-0.1.0');
     const other = { ...base, versions: { ...base.versions, calico: '3.1.0' } };
-    expect(messageOf(() => calicoManifest(other))).toBe('no sha256 is known for calico-typha-3.1.0');
+    expect(thrownMessage(() => calicoManifest(other))).toBe('no sha256 is known for calico-typha-3.1.0');
   });
 
   test('the checksums of this release are whole', () => {
@@ -110,7 +110,7 @@ describe('mirrors', () => {
       },
     });
     expect(pauseImage(await vars())).toBe('registry.k8s.io/pause:3.9');
-    expect(mirrorOf(await vars()).packageMirror).toEqual({});
+    expect(resolveMirror(await vars()).packageMirror).toEqual({});
   });
 
   test('aliyun', async () => {
@@ -119,22 +119,22 @@ describe('mirrors', () => {
       'https://mirrors.aliyun.com/kubernetes-new/core/stable/v1.29/rpm/',
     );
     expect(pauseImage(aliyun)).toBe('registry.aliyuncs.com/google_containers/pause:3.9');
-    expect(mirrorOf(aliyun).packageMirror.rocky).toBe('https://mirrors.aliyun.com/rockylinux');
+    expect(resolveMirror(aliyun).packageMirror.rocky).toBe('https://mirrors.aliyun.com/rockylinux');
   });
 
   test('a site of its own: slashes at the end are dropped, several addresses are tried in order', async () => {
     const own = await vars(ownMirror);
     expect(packageRepositories(own).deb.uri).toBe('http://m.test/k8s/v1.29/deb/');
-    expect(artifact('runc', own).amd64?.urls).toEqual([
+    expect(artifactSources('runc', own).amd64?.urls).toEqual([
       'http://one.test/opencontainers/runc/releases/download/v1.1.12/runc.amd64',
       'https://two.test/github/opencontainers/runc/releases/download/v1.1.12/runc.amd64',
     ]);
-    expect(mirrorOf(own)).toMatchObject({
+    expect(resolveMirror(own)).toMatchObject({
       calicoImages: 'm.test:5000/calico',
       packageMirror: { debian: 'http://m.test/debian' },
     });
     const one = ownMirror.replace(/releases: .*/, 'releases: http://one.test').replace(/ {2}packageMirror.*\n/, '');
-    expect(mirrorOf(await vars(one))).toMatchObject({ releases: ['http://one.test'], packageMirror: {} });
+    expect(resolveMirror(await vars(one))).toMatchObject({ releases: ['http://one.test'], packageMirror: {} });
   });
 });
 
@@ -142,7 +142,7 @@ test('a pause image that is not known is asked for', async () => {
   const base = await vars();
   const pause = (tag: string | undefined) => pauseImage({ ...base, versions: { ...base.versions, pause: tag } });
   expect(pause('4.0')).toBe('registry.k8s.io/pause:4.0');
-  expect(messageOf(() => pause(undefined))).toContain('is not known');
+  expect(thrownMessage(() => pause(undefined))).toContain('is not known');
 });
 
 test('the endpoint is the name where there is one', async () => {
@@ -156,7 +156,7 @@ test('the endpoint is the name where there is one', async () => {
 });
 
 test('priorities fall with the place, unless a host has its own', async () => {
-  const planes = (await load()).hosts.slice(0, 3);
+  const planes = (await loadFixture()).hosts.slice(0, 3);
   expect(planes.map((host) => keepalivedPriority(host, planes))).toEqual([100, 99, 98]);
   const [own] = planes.map((host) => ({ ...host, vars: { keepalived: { ...host.vars.keepalived, priority: 7 } } }));
   expect(own && keepalivedPriority(own, planes)).toBe(7);
@@ -175,9 +175,9 @@ test('a role with a download of its own: from the mirror of the site, with the s
   };
   const own = await vars(`${ownMirror}checksums: { helm-3.16.3: { arm64: ${'b'.repeat(64)} } }\n`);
   const url = 'helm/helm/releases/download/v3.16.2/helm-v3.16.2-linux-amd64.tar.gz';
-  expect(filesOf(helm, '3.16.2', own)).toEqual({
+  expect(releaseSources(helm, '3.16.2', own)).toEqual({
     amd64: { urls: [`http://one.test/${url}`, `https://two.test/github/${url}`], sha256: 'a'.repeat(64) },
   });
-  expect(filesOf(helm, '3.16.3', own).arm64?.sha256).toBe('b'.repeat(64));
-  expect(messageOf(() => filesOf(helm, '3.16.4', own))).toContain('no sha256 is known for helm-3.16.4');
+  expect(releaseSources(helm, '3.16.3', own).arm64?.sha256).toBe('b'.repeat(64));
+  expect(thrownMessage(() => releaseSources(helm, '3.16.4', own))).toContain('no sha256 is known for helm-3.16.4');
 });

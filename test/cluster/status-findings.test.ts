@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { unreachable } from '../../lib/errors.ts';
-import { at, controlPlanes, inDays, type Otherwise, statusWith } from './sight.ts';
+import { at, controlPlanes, inDays, type SnapshotOverrides, statusWith } from './sight.ts';
 
 // Whatever status.ts can find, with the exit code that follows. Each answer is held against the documented shape.
 
 const down = { hosts: { mn02: unreachable('mn02: no route to host') } };
 const noApi = { api: { ready: false, version: undefined }, endpointMs: undefined };
 
-test.each<[string, Otherwise, number, readonly RegExp[]]>([
+test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
   ['a control plane is off', down, 4, [/^mn02: it does not answer: .*no route/]],
   [
     'no API anywhere',

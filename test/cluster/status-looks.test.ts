@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { apiLook } from '../../cluster/status/api-look.ts';
-import { hostLook } from '../../cluster/status/host-look.ts';
-import { standIns } from '../kubernetes/stand-ins.ts';
+import { apiDetailsProbe } from '../../cluster/status/api-look.ts';
+import { hostStatusProbe } from '../../cluster/status/host-look.ts';
+import { stubCommands } from '../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../resources/harness.ts';
 
 const question = { vip: '127.0.0.1', endpoint: 'https://api:8443', api: 'https://10.0.0.11:6443', livenessPort: 8404 };
@@ -22,8 +22,8 @@ const whole = {
 
 describe.each(shells)('%s', (shell) => {
   test('a control plane speaks for itself', async () => {
-    const probe = hostLook(question);
-    const { code, stdout } = await runOn(shell, probe.script, { path: [await standIns(whole)] });
+    const probe = hostStatusProbe(question);
+    const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands(whole)] });
     expect(code).toBe(0);
     expect(probe.parse(stdout)).toEqual({
       kubelet: 'active',
@@ -46,8 +46,8 @@ describe.each(shells)('%s', (shell) => {
 
   test('where nothing answers, nothing is taken for well', async () => {
     const silent = { kubectl: 'exit 1', kubelet: 'exit 1', systemctl: 'exit 3', chronyc: 'exit 1' };
-    const probe = hostLook({ ...question, vip: '192.0.2.1' });
-    const { code, stdout } = await runOn(shell, probe.script, { path: [await standIns(silent)] });
+    const probe = hostStatusProbe({ ...question, vip: '192.0.2.1' });
+    const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands(silent)] });
     expect(code).toBe(0);
     expect(probe.parse(stdout)).toMatchObject({
       kubelet: 'inactive',
@@ -61,17 +61,17 @@ describe.each(shells)('%s', (shell) => {
   });
 
   test('cordons, images, requests; and no half of an answer', async () => {
-    const probe = apiLook({ address: '10.0.0.11', port: 6443 });
+    const probe = apiDetailsProbe({ address: '10.0.0.11', port: 6443 });
     const said = `case "$*" in
   *"get nodes"*) printf 'mn01|\\nwn01|true\\n' ;;
   *"get pods"*) echo 'mn01|kube-apiserver|r/kube-apiserver:v1.29.6' ;;
   *signing*) printf 'csr-1|kubernetes.io/kubelet-serving|2026-12-19T11:00:00Z|\\ncsr-2|x|2026-12-19T11:00:00Z|Approved\\n' ;; esac`;
-    const { stdout } = await runOn(shell, probe.script, { path: [await standIns({ kubectl: said })] });
+    const { stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: said })] });
     const seen = probe.parse(stdout);
     expect([...seen.cordoned]).toEqual(['wn01']);
     expect(seen.images.get('mn01')).toEqual({ 'kube-apiserver': 'r/kube-apiserver:v1.29.6' });
     expect(seen.pending.map(({ name }) => name)).toEqual(['csr-1']);
     const broken = said.replace(/\*signing\*\) .*;; esac/, '*signing*) exit 1 ;; esac');
-    expect((await runOn(shell, probe.script, { path: [await standIns({ kubectl: broken })] })).code).toBe(1);
+    expect((await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: broken })] })).code).toBe(1);
   });
 });

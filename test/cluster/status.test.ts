@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { metricsOf, statusText } from '../../cluster/status/index.ts';
+import { formatMetrics, formatStatus } from '../../cluster/status/index.ts';
 import { statusWith } from './sight.ts';
 
 test('a whole cluster: nothing to say', async () => {
   const status = await statusWith();
   expect({ findings: status.findings, exitCode: status.exitCode }).toEqual({ findings: [], exitCode: 0 });
-  expect(statusText(status, (_, text) => text)).toMatchInlineSnapshot(`
+  expect(formatStatus(status, (_, text) => text)).toMatchInlineSnapshot(`
     "kubernetes: all is well
 
     host   node  kubelet  API server            etcd  endpoint  clock  certificates
@@ -19,7 +19,7 @@ test('a whole cluster: nothing to say', async () => {
     etcd    stacked, 3 members, 3.5.12, leader mn02
     backup  2026-12-18T12:00:01.000Z, 1.0 MiB, /b/kubernetes-x.tgz"
   `);
-  expect(metricsOf(status)).toMatchInlineSnapshot(`
+  expect(formatMetrics(status)).toMatchInlineSnapshot(`
     "# HELP konverge_exit_code exit code of npx konverge status: 0 is healthy
     # TYPE konverge_exit_code gauge
     konverge_exit_code 0

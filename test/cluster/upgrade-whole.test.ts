@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
 import { isSecret } from '../../lib/secret.ts';
 import { site } from '../../playbooks/site.ts';
 import { upgrade } from '../../playbooks/upgrade.ts';
-import { load } from '../inventory/base-vars.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 import { inventories } from './inventories.ts';
 
 const later = {
@@ -28,9 +28,9 @@ async function told(playbook: typeof site, versions: Readonly<Record<string, str
     'buildkit.enabled=true',
     'backup.schedule=01:30',
   ];
-  const loaded = await load({ ...external, overrides: await parseOverrides(overrides) });
+  const loaded = await loadFixture({ ...external, overrides: await parseOverrides(overrides) });
   const roles = new Map<string, string>();
-  for (const { hosts, steps } of playbook.build(clusterOf(loaded, ['etcd']))) {
+  for (const { hosts, steps } of playbook.build(createCluster(loaded, ['etcd']))) {
     for (const step of steps) {
       const vars = hosts.filter((host) => step.isFor(host)).map((host) => step.prepare(host, loaded.hosts).vars);
       const text = JSON.stringify(vars, (_, value) => (isSecret(value) ? '***' : value));

@@ -3,23 +3,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { hasNetwork } from '../../cluster/index.ts';
+import { hasNetworkPlugin } from '../../cluster/index.ts';
 import { networkPlugin } from '../../cluster/network/index.ts';
 import { deprecated } from '../../lib/compat/deprecation.ts';
-import type { Bench } from '../../lib/engine/bench.ts';
+import type { EnsureContext } from '../../lib/engine/bench.ts';
 import { ensureAll } from '../../lib/engine/ensure.ts';
-import { type AnyResource, badInput, clusterOf, defineRole, directory, sh } from '../../lib/index.ts';
-import { clusterShape, initConfig } from '../../lib/kubernetes/index.ts';
-import { contentOf, host, planOf, titles } from '../../lib/testing/index.ts';
+import { type AnyResource, badInput, createCluster, defineRole, directory, sh } from '../../lib/index.ts';
+import { buildInitConfig, clusterShape } from '../../lib/kubernetes/index.ts';
+import { host, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { crictl } from '../../roles/crictl/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
-import { baseVars, failureOf, load } from '../inventory/base-vars.ts';
-import { nothingChanged, probeOn } from '../resources/harness.ts';
+import { baseVars, loadFixture, rejectionMessage } from '../inventory/base-vars.ts';
+import { noPriorChanges, probeOn } from '../resources/harness.ts';
 import { shellSession } from '../run/shell-session.ts';
 
 const subnets = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' };
-const withVars = (text: string) => load({ files: { 'all.yaml': baseVars.replace(/^calico:\n.*\n/m, '') + text } });
+const withVars = (text: string) =>
+  loadFixture({ files: { 'all.yaml': baseVars.replace(/^calico:\n.*\n/m, '') + text } });
 
 test('a note is printed once, with the new form', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
@@ -36,7 +37,7 @@ test.each([
   ['calico: { enabled: true }\nnetwork: { plugin: none }\n', 'none', true],
 ])('%j selects the plugin %s', async (text, plugin, enabled) => {
   const { hosts } = await withVars(text);
-  const found = hosts.map((each) => [networkPlugin(each.vars).name, hasNetwork(each), each.vars.calico.enabled]);
+  const found = hosts.map((each) => [networkPlugin(each.vars).name, hasNetworkPlugin(each), each.vars.calico.enabled]);
   expect(found[0]).toEqual([plugin, plugin !== 'none', enabled]);
 });
 
@@ -47,12 +48,12 @@ test('a string from refuse is the message', () => {
 
 test('arguments that were optional still are', () => {
   expect(badInput('wrong')).toMatchObject({ code: 'BadInput', message: 'wrong' });
-  expect(clusterOf({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
+  expect(createCluster({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
 });
 
 describe('role vars', () => {
   async function opened(vars: Parameters<typeof firewalld>[0]) {
-    const xml = contentOf(await planOf(firewalld(vars)), '/etc/firewalld/services/konverge.xml');
+    const xml = plannedContent(await planRole(firewalld(vars)), '/etc/firewalld/services/konverge.xml');
     return [...xml.matchAll(/(?:port port|value)="([^"]+)"/g)].map(([, what = '']) => what).toSorted();
   }
   const ofWorker = ['10250', '10256', '179', '30000-32767', '30000-32767', '5473', '9098', 'ipencap'];
@@ -71,10 +72,10 @@ describe('role vars', () => {
   });
 
   test('firewalld trusts the subnets without nodeNetwork, and uses policies with it', async () => {
-    const older = titles(await planOf(firewalld({ mode: 'rules', ...subnets })));
+    const older = resourceTitles(await planRole(firewalld({ mode: 'rules', ...subnets })));
     expect(older).toContain('command firewalld lets the cluster through');
-    const plan = await planOf(firewalld({ mode: 'rules', ...subnets, nodeNetwork: '10.0.0.0/24' }));
-    expect(contentOf(plan, '/etc/firewalld/services/konverge-hosts.xml')).toContain('port="10250"');
+    const plan = await planRole(firewalld({ mode: 'rules', ...subnets, nodeNetwork: '10.0.0.0/24' }));
+    expect(plannedContent(plan, '/etc/firewalld/services/konverge-hosts.xml')).toContain('port="10250"');
   });
 
   test("preflight checks the cluster's ports", () => {
@@ -85,8 +86,8 @@ describe('role vars', () => {
 
   test('crictl uses socket', async () => {
     const source = { amd64: { urls: ['https://example.com/crictl.tar.gz'], sha256: 'a'.repeat(64) } };
-    const plan = await planOf(crictl({ source, socket: 'unix:///run/other.sock' }));
-    expect(contentOf(plan, '/etc/crictl.yaml')).toContain('unix:///run/other.sock');
+    const plan = await planRole(crictl({ source, socket: 'unix:///run/other.sock' }));
+    expect(plannedContent(plan, '/etc/crictl.yaml')).toContain('unix:///run/other.sock');
   });
 
   test("kubeadm's configuration has criSocket and the image of etcd", () => {
@@ -98,7 +99,7 @@ describe('role vars', () => {
       .strictObject(clusterShape)
       .parse({ version: '1.29.6', endpoint: '10.0.0.9', ...subnets, ...older });
     const machine = host('a', '10.0.0.1', 'controlPlane');
-    const config = JSON.stringify(initConfig({ settings, machine, controlPlanes: [machine] }));
+    const config = JSON.stringify(buildInitConfig({ settings, machine, controlPlanes: [machine] }));
     for (const value of ['unix:///run/other.sock', 'example.com/x', '3.5.9-0']) expect(config).toContain(value);
   });
 });
@@ -118,17 +119,17 @@ describe('apply(host, changes, state)', () => {
       apply,
     };
     const session = shellSession();
-    const bench: Bench = {
+    const bench: EnsureContext = {
       session,
       check: false,
-      ask: (scripts) => session.run(scripts, { repeatable: true }),
+      probe: (scripts) => session.run(scripts, { repeatable: true }),
       beforeApply: () => Promise.resolve(),
       afterApply: () => undefined,
       changed: new Set(),
-      pause: () => undefined,
-      allow: () => undefined,
+      throwIfInterrupted: () => undefined,
+      assertPlanned: () => undefined,
       report: () => undefined,
-      live: () => undefined,
+      reportOutput: () => undefined,
     };
     return ensureAll(bench, [resource]).then(
       () => 'applied',
@@ -164,12 +165,14 @@ describe('values that do no harm', () => {
   });
 
   test('another value stays refused', async () => {
-    expect(await failureOf(withVars('kubeadm: { kubelet: { clusterDNS: [172.16.0.11] } }\n'))).toContain('clusterDNS');
+    expect(await rejectionMessage(withVars('kubeadm: { kubelet: { clusterDNS: [172.16.0.11] } }\n'))).toContain(
+      'clusterDNS',
+    );
   });
 
   test('a system directory keeps its owner and mode', async () => {
     const tmp = directory('/tmp');
-    expect(tmp.diff(await probeOn('dash', tmp), nothingChanged)).toEqual([]);
-    expect(tmp.diff({ type: 'absent' }, nothingChanged)).toHaveLength(1);
+    expect(tmp.diff(await probeOn('dash', tmp), noPriorChanges)).toEqual([]);
+    expect(tmp.diff({ type: 'absent' }, noPriorChanges)).toHaveLength(1);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type MountPointOptions, type MountPointState, mountPoint } from '../../lib/compat/mount-point.ts';
 import { lines, sh } from '../../lib/sh.ts';
-import { localWriter, nothingChanged, probeOn, runOn, shells } from '../resources/harness.ts';
+import { localWriter, noPriorChanges, probeOn, runOn, shells } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 
 const xfs: MountPointOptions = { source: '/dev/sdb1', fstype: 'xfs', options: 'noatime,nofail' };
@@ -31,7 +31,7 @@ describe('what differs', () => {
     ],
   ])('%s', (_name, resource, is, expected) => {
     const state = { fstab: entry, mounted, device: '/dev/sdb1', ...is };
-    const changes = mountPoint('/data', resource).diff(state, nothingChanged);
+    const changes = mountPoint('/data', resource).diff(state, noPriorChanges);
     expect(changes).toHaveLength(expected.length);
     expect(changes).toMatchObject(expected);
   });
@@ -43,31 +43,31 @@ describe.each(shells)('really, in %s', (shell) => {
     await it.put('/etc/fstab', '# mine\n');
     const path = '/var/lib/try me';
     const resource = mountPoint(path, { source: 'tmpfs', fstype: 'tmpfs', options: 'size=64k,nosuid' });
-    const now = await probeOn(shell, resource, it.surroundings);
+    const now = await probeOn(shell, resource, it.environment);
     expect(now).toEqual({ fstab: '# mine\n', mounted: undefined, device: 'tmpfs' });
-    const writer = localWriter(shell, it.surroundings);
-    await resource.apply(writer, now, nothingChanged);
+    const writer = localWriter(shell, it.environment);
+    await resource.apply(writer, now, noPriorChanges);
     expect(await it.get('/etc/fstab')).toBe('# mine\ntmpfs /var/lib/try\\040me tmpfs size=64k,nosuid 0 0\n');
     // Each script has a mount namespace of its own, so what it mounts is asked in the same one.
-    const last = writer.ran.at(-1) ?? sh``;
-    const { stdout } = await runOn(shell, lines(last, resource.probe.script), it.surroundings);
+    const last = writer.scripts.at(-1) ?? sh``;
+    const { stdout } = await runOn(shell, lines(last, resource.probe.script), it.environment);
     const after = resource.probe.parse(stdout);
     expect(after.mounted).toMatchObject({ source: 'tmpfs', fstype: 'tmpfs' });
-    expect(resource.diff(after, nothingChanged)).toEqual([]);
+    expect(resource.diff(after, noPriorChanges)).toEqual([]);
 
     // Nothing is mounted in that script's own namespace, so it fails there.
     await resource
-      .apply(writer, { ...after, mounted: { source: 'tmpfs', fstype: 'tmpfs', options: [] } }, nothingChanged)
+      .apply(writer, { ...after, mounted: { source: 'tmpfs', fstype: 'tmpfs', options: [] } }, noPriorChanges)
       .catch(() => {});
-    const remount = writer.ran.at(-1) ?? sh``;
+    const remount = writer.scripts.at(-1) ?? sh``;
     const worse = sh`mount -o remount,suid ${path}`;
-    const both = await runOn(shell, lines(last, worse, remount, resource.probe.script), it.surroundings);
+    const both = await runOn(shell, lines(last, worse, remount, resource.probe.script), it.environment);
     expect(resource.probe.parse(both.stdout).mounted?.options).toContain('nosuid');
   });
 
   test('UUID and LABEL lead to devices', async () => {
     const it = await sandbox();
-    const at = (source: string) => probeOn(shell, mountPoint('/x', { source, fstype: 'xfs' }), it.surroundings);
+    const at = (source: string) => probeOn(shell, mountPoint('/x', { source, fstype: 'xfs' }), it.environment);
     expect((await at('UUID="1-2"')).device).toBe('/dev/disk/by-uuid/1-2');
     expect((await at('LABEL=a b')).device).toBe('/dev/disk/by-label/a b');
     expect((await at('OTHER=1')).device).toBe('OTHER=1');
@@ -77,7 +77,7 @@ describe.each(shells)('really, in %s', (shell) => {
 test('something else that is mounted there is never unmounted', async () => {
   const resource = mountPoint('/data', xfs);
   const state = { fstab: entry, device: '/dev/sdb1', mounted: { ...mounted, source: '/dev/sdc1' } };
-  await expect(resource.apply(localWriter(), state, nothingChanged)).rejects.toMatchObject({
+  await expect(resource.apply(localWriter(), state, noPriorChanges)).rejects.toMatchObject({
     message: '/data is a mount point of /dev/sdc1 (xfs)',
     details: { touched: false },
   });

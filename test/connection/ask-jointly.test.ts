@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { localSession } from '../../lib/connection/index.ts';
-import { kindOf } from '../../lib/joint.ts';
+import { connectLocal } from '../../lib/connection/index.ts';
+import { batchable } from '../../lib/joint.ts';
 import { type Script, sh } from '../../lib/sh.ts';
 
 /** Says each word; nothing can be told apart when there is a `?` among them, and with `bad` all fail. */
-const say = kindOf<{ readonly word: string }>(
+const say = batchable<{ readonly word: string }>(
   ({ word }) => sh`[ ${word} != bad ] || exit 3; echo ${word}`,
   (all) => ({
     script: sh`for each in ${all.map(({ word }) => word)}; do [ "$each" != bad ] || exit 4; echo "$each!"; done`,
@@ -16,7 +16,7 @@ const say = kindOf<{ readonly word: string }>(
 );
 
 async function asked(...scripts: readonly Script[]) {
-  const session = await localSession();
+  const session = await connectLocal();
   onTestFinished(() => session.close());
   const results = await session.run(scripts, { repeatable: true });
   return { told: results.map(({ code, stdout }) => `${code} ${stdout.toString().trim()}`), trips: session.trips };
@@ -24,7 +24,7 @@ async function asked(...scripts: readonly Script[]) {
 
 describe('questions of one kind', () => {
   it('are one script, in one trip; each has its own answer', async () => {
-    const counted = kindOf<object>(
+    const counted = batchable<object>(
       () => sh`echo one`,
       (all) => ({ script: sh`echo ${all.length}`, answers: (out) => all.map(() => out) }),
     );

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { collect } from '../../lib/connection/shell/collector.ts';
-import { frameText, inPackets } from '../../lib/connection/shell/frame.ts';
-import { splitAtMarks, splitLines } from '../../lib/connection/shell/splitter.ts';
+import { createCollector } from '../../lib/connection/shell/collector.ts';
+import { bufferFrameOutput, buildFrame } from '../../lib/connection/shell/frame.ts';
+import { splitAtMarkers, splitLines } from '../../lib/connection/shell/splitter.ts';
 import type { CommandResult } from '../../lib/resources/contract.ts';
 import { prepareMachine } from './sshd.ts';
 
@@ -20,7 +20,7 @@ function through(shell: readonly string[], scripts: readonly string[], stdin?: B
       child.stdin.end();
       resolve(results.map((each) => [each.code, String(each.stdout), String(each.stderr)]));
     };
-    const collector = collect({
+    const collector = createCollector({
       marker,
       count: scripts.length,
       maxOutput: 1e6,
@@ -35,7 +35,7 @@ function through(shell: readonly string[], scripts: readonly string[], stdin?: B
       stream === undefined
         ? ({ kind: 'none' } as const)
         : ({ kind: 'stream', size: stream.length - marker.length - 1 } as const);
-    child.stdin.write(frameText(marker, scripts, stdin === undefined ? input : { kind: 'inline', bytes: stdin }));
+    child.stdin.write(buildFrame(marker, scripts, stdin === undefined ? input : { kind: 'inline', bytes: stdin }));
     if (stream !== undefined && !stream.toString().endsWith(`${marker}\n`)) setTimeout(() => child.stdin.end(), 200);
   });
 }
@@ -55,10 +55,10 @@ async function chunksOf([command = 'sh', ...words]: readonly string[], text: str
 
 describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
   it('in packets prints the same bytes on both streams, all at once', async () => {
-    const frame = frameText(marker, ["printf 'a\\0'; echo e >&2; sleep 0.2", 'if then', 'echo b; sleep 0.2; exit 7'], {
+    const frame = buildFrame(marker, ["printf 'a\\0'; echo e >&2; sleep 0.2", 'if then', 'echo b; sleep 0.2; exit 7'], {
       kind: 'none',
     });
-    const [plain, gathered] = await Promise.all([chunksOf(shell, frame), chunksOf(shell, inPackets(frame))]);
+    const [plain, gathered] = await Promise.all([chunksOf(shell, frame), chunksOf(shell, bufferFrameOutput(frame))]);
     expect(plain[0]?.length).toBeGreaterThan(1);
     expect(gathered).toEqual(plain.map((chunks) => [chunks.join('')]));
   });
@@ -92,7 +92,7 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame
   });
 
   it('runs nothing of a frame that is cut', async () => {
-    const text = frameText(marker, ['echo ran'], { kind: 'none' });
+    const text = buildFrame(marker, ['echo ran'], { kind: 'none' });
     const [command = 'sh', ...words] = shell;
     const said = await new Promise<string>((resolve) => {
       const child = spawn(command, words);
@@ -111,7 +111,7 @@ describe('splitting', () => {
   it.each([1, 2, 3, 31, 32, 33, 1000])('finds the marks in chunks of %i bytes', (size) => {
     const seen: string[] = [];
     let bytes = '';
-    const feed = splitAtMarks(marker, {
+    const feed = splitAtMarkers(marker, {
       bytes: (part) => (bytes += part.toString()),
       mark: (tail) => {
         seen.push(bytes, tail);
@@ -134,7 +134,7 @@ describe('splitting', () => {
 
   it('refuses an answer that makes no sense', () => {
     const errors: string[] = [];
-    const collector = collect({
+    const collector = createCollector({
       marker,
       count: 1,
       maxOutput: 10,

@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { connect } from '../../lib/connection/index.ts';
 import {
   fingerprint,
-  judge,
   type KnownKey,
   parseKnownKeys,
   preferredAlgorithms,
+  verifyHostKey,
 } from '../../lib/connection/ssh/host-keys.ts';
 import type { SshSettings } from '../../lib/inventory/types.ts';
 import { sh } from '../../lib/sh.ts';
@@ -136,7 +136,7 @@ describe('the pure parts', () => {
     ['it, but revoked', [key('ssh-ed25519', 'shown'), key('ssh-ed25519', 'shown', true)], 'revoked'],
     ['another one revoked', [key('ssh-ed25519', 'other', true)], 'new'],
   ] as const)('judges when %s', (_, known, verdict) => {
-    expect(judge(known, Buffer.from('shown')).kind).toBe(verdict);
+    expect(verifyHostKey(known, Buffer.from('shown')).kind).toBe(verdict);
   });
 
   it('prefers the algorithms of known keys', () => {

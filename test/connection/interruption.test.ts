@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type ConnectOptions, connect, type Session } from '../../lib/connection/index.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
-import { isRunning, password, pidsOf, prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
+import { findPids, isRunning, password, prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
 
 let sshd: Sshd;
 const open: Session[] = [];
@@ -40,7 +40,7 @@ nohup sleep ${n} >/dev/null 2>&1 &
 sleep ${n} | cat
 echo unreachable`;
     const failed = session.run([script], { timeoutMs: 800 }).catch((thrown: unknown) => thrown);
-    await expect.poll(() => pidsOf(`sleep ${n}`).length).toBe(5);
+    await expect.poll(() => findPids(`sleep ${n}`).length).toBe(5);
     expect(await failed).toMatchObject({ code: 'TimedOut', message: 'n1: no end within 0.8 s' });
     expect(isRunning(`sleep ${n}`)).toBe(false);
     const [result] = await session.run([sh`echo again`]);

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { localSession } from '../../lib/connection/index.ts';
-import { startLocally } from '../../lib/connection/local-link.ts';
+import { connectLocal } from '../../lib/connection/index.ts';
+import { spawnLocalCommand } from '../../lib/connection/local-link.ts';
 import { sh } from '../../lib/sh.ts';
-import { isRunning, kill, pidsOf } from './sshd.ts';
+import { findPids, isRunning, kill } from './sshd.ts';
 
 describe('a session with the controller itself', () => {
   it('runs scripts like any other', async () => {
-    const session = await localSession({ name: 'controller' });
+    const session = await connectLocal({ name: 'controller' });
     expect(session.host).toBe('controller');
     const results = await session.run([sh`cat; echo err >&2; exit 3`, sh`pwd`], { stdin: Buffer.from('in\0') });
     expect(results.map((each) => [each.code, String(each.stdout), String(each.stderr)])).toEqual([
@@ -21,7 +21,7 @@ describe('a session with the controller itself', () => {
   });
 
   it('stops what timed out, and nothing else', async () => {
-    const session = await localSession();
+    const session = await connectLocal();
     await expect(session.run([sh`sleep 27.18 & sleep 27.18`], { timeoutMs: 200 })).rejects.toMatchObject({
       code: 'TimedOut',
     });
@@ -31,15 +31,15 @@ describe('a session with the controller itself', () => {
   });
 
   it('gets a new shell when the old one dies, though something keeps its output open', async () => {
-    const session = await localSession();
+    const session = await connectLocal();
     await expect(session.run([sh`sleep 27.18 & kill -9 $$`])).rejects.toMatchObject({ code: 'ConnectionLost' });
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
     await session.close();
-    for (const pid of pidsOf('sleep 27.18')) kill(pid);
+    for (const pid of findPids('sleep 27.18')) kill(pid);
   });
 
   it('stops on interrupt', async () => {
-    const session = await localSession();
+    const session = await connectLocal();
     const outcome = session.run([sh`sleep 27.19`]).catch((thrown: unknown) => thrown);
     await sleep(50);
     await session.interrupt();
@@ -50,7 +50,7 @@ describe('a session with the controller itself', () => {
 });
 
 it('programs start although the folder in which the first one started is gone', async () => {
-  const ended = async () => (await (await startLocally('exit 3')).closed).code;
+  const ended = async () => (await (await spawnLocalCommand('exit 3')).closed).code;
   const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'konverge-gone-'))];
   process.chdir(folder);
   try {

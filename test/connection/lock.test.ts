@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { lockRefusal } from '../../lib/connection/host-lock.ts';
-import { connect, localSession, type Session } from '../../lib/connection/index.ts';
+import { parseLockResult } from '../../lib/connection/host-lock.ts';
+import { connect, connectLocal, type Session } from '../../lib/connection/index.ts';
 import { sh } from '../../lib/sh.ts';
 import { prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
 
@@ -47,7 +47,7 @@ describe('the lock of a host', () => {
   it('outlives a timeout: it is taken again with the new shell', async () => {
     await expect(second.run([sh`sleep 5`], { timeoutMs: 100 })).rejects.toMatchObject({ code: 'TimedOut' });
     await second.run([sh`true`]);
-    const third = await localSession({ lockFile: join(folder, 'lock') });
+    const third = await connectLocal({ lockFile: join(folder, 'lock') });
     await expect(third.lock('carol')).rejects.toMatchObject({ code: 'Refused' });
     await third.close();
   });
@@ -66,7 +66,7 @@ describe('the lock of a host', () => {
     ['missing\n', 'there is no flock', 'install util-linux on the host'],
     ['busy\n', 'it did not give its name', 'wait until that run has ended'],
   ])('explains %j', (said, words, fix) => {
-    const refusal = lockRefusal('n1', '/run/lock', said);
+    const refusal = parseLockResult('n1', '/run/lock', said);
     expect(refusal?.message).toContain(words);
     expect(refusal?.details.fix).toContain(fix);
   });

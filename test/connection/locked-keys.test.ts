@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { connect, lockedKeys, type Target } from '../../lib/connection/index.ts';
+import { connect, findLockedKeys, type Target } from '../../lib/connection/index.ts';
 import type { SshSettings } from '../../lib/inventory/types.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
@@ -52,7 +52,7 @@ const target = (ssh: SshSettings = {}, address = 'h.example'): Target => ({
   become: { method: 'none' },
 });
 const filesOf = async (targets: readonly Target[], config = ''): Promise<readonly string[]> =>
-  (await lockedKeys(targets, { sshConfig: configOf(config) })).map(({ file }) => file.replace(`${folder}/`, ''));
+  (await findLockedKeys(targets, { sshConfig: configOf(config) })).map(({ file }) => file.replace(`${folder}/`, ''));
 const inAgent = (key: string): void => {
   process.env['SSH_AUTH_SOCK'] = agent.socket;
   expect(spawnSync('ssh-add', ['-q', key], { env: process.env }).status).toBe(0);
@@ -101,10 +101,10 @@ it('passes over ssh’s own keys where there is another way', async () => {
 });
 
 it.each(['locked', 'pem'])('%s: knows the right passphrase from a wrong one', async (name) => {
-  const [key] = await lockedKeys([target({ identity: join(folder, name) })], { sshConfig: configOf('') });
-  expect(await key?.opensWith(secret('open-sesame'))).toBe(true);
-  expect(await key?.opensWith(secret('open-sesam'))).toBe(false);
-  expect(await key?.opensWith(secret(''))).toBe(false);
+  const [key] = await findLockedKeys([target({ identity: join(folder, name) })], { sshConfig: configOf('') });
+  expect(await key?.acceptsPassphrase(secret('open-sesame'))).toBe(true);
+  expect(await key?.acceptsPassphrase(secret('open-sesam'))).toBe(false);
+  expect(await key?.acceptsPassphrase(secret(''))).toBe(false);
 });
 
 it('logs in with the passphrase of the inventory, and says when it is wrong', async () => {

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type ConnectOptions, connect, type Target } from '../../lib/connection/index.ts';
-import { authentication, credentialsOf } from '../../lib/connection/ssh/credentials.ts';
-import { parseJump, parseSettings, sshHostFrom } from '../../lib/connection/ssh/host.ts';
+import { createAuthHandler, loadCredentials } from '../../lib/connection/ssh/credentials.ts';
+import { buildSshHost, parseJump, parseSettings } from '../../lib/connection/ssh/host.ts';
 import { isEncrypted } from '../../lib/connection/ssh/key-file.ts';
-import { isBusy, loginFailure } from '../../lib/connection/ssh/login-failure.ts';
+import { isDroppedBeforeHandshake, toLoginError } from '../../lib/connection/ssh/login-failure.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
 import { freePort, keygen, kill, password, prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
@@ -106,7 +106,7 @@ describe('logging in', () => {
   it('an encrypted key is opened once for all hosts, and by its own passphrase alone', async () => {
     const keyBy = async (word: string): Promise<unknown> => {
       const settings = { identity: join(folder, 'locked'), passphrase: secret(word) };
-      const { usable } = await credentialsOf(sshHostFrom(parseSettings('hostname h'), settings, 'me'), {});
+      const { usable } = await loadCredentials(buildSshHost(parseSettings('hostname h'), settings, 'me'), {});
       return usable.map(({ method }) => method.type === 'publickey' && method.key)[0];
     };
     const key = await keyBy('open-sesame');
@@ -159,12 +159,12 @@ describe('logging in', () => {
 });
 
 describe('the order of the ways in', () => {
-  const host = sshHostFrom(parseSettings('hostname h'), { password: secret('pass-word') }, 'me');
+  const host = buildSshHost(parseSettings('hostname h'), { password: secret('pass-word') }, 'me');
   const agent = { label: 'agent', method: { type: 'agent', username: 'me', agent: '/a' } } as const;
 
   it('passes over what the server does not accept, and ends', async () => {
-    const { usable } = await credentialsOf({ ...host, agent: undefined }, {});
-    const { next, tried } = authentication([agent, ...usable]);
+    const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
+    const { next, tried } = createAuthHandler([agent, ...usable]);
     expect(next(null, null)).toMatchObject({ type: 'agent' });
     expect(next(['publickey', 'keyboard-interactive'], false)).toMatchObject({ type: 'keyboard-interactive' });
     expect(next(['publickey'], false)).toBe(false);
@@ -172,15 +172,15 @@ describe('the order of the ways in', () => {
   });
 
   it('starts anew when the server wants a second factor', async () => {
-    const { usable } = await credentialsOf({ ...host, agent: undefined }, {});
-    const { next } = authentication([...usable, agent]);
+    const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
+    const { next } = createAuthHandler([...usable, agent]);
     expect(next(null, null)).toMatchObject({ type: 'password' });
     expect(next(['publickey'], false)).toMatchObject({ type: 'agent' });
     expect(next(['password'], true)).toMatchObject({ type: 'password' });
   });
 
   it('answers every hidden question with the password, and no other', async () => {
-    const { usable } = await credentialsOf({ ...host, agent: undefined }, {});
+    const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
     const asking = usable.map(({ method }) => method).find(({ type }) => type === 'keyboard-interactive');
     if (asking === undefined || !('prompt' in asking)) throw new Error('there is no such way');
     const answers: string[][] = [];
@@ -195,7 +195,7 @@ describe('the order of the ways in', () => {
     await new Promise<void>((resolve) => server.listen(socket, resolve));
     const both = { ...host, password: undefined, agent: socket, identities: [sshd.key] };
     const labels = async (identitiesOnly: boolean): Promise<readonly string[]> =>
-      (await credentialsOf({ ...both, identitiesOnly }, {})).usable.map(({ label }) => label.split(' ')[0] ?? '');
+      (await loadCredentials({ ...both, identitiesOnly }, {})).usable.map(({ label }) => label.split(' ')[0] ?? '');
     expect(await labels(false)).toEqual(['agent', 'key']);
     expect(await labels(true)).toEqual(['key', 'agent']);
     server.close();
@@ -203,9 +203,9 @@ describe('the order of the ways in', () => {
 });
 
 describe('failures in words', () => {
-  const host = sshHostFrom(parseSettings('hostname h.example\nport 22'), {}, 'root');
+  const host = buildSshHost(parseSettings('hostname h.example\nport 22'), {}, 'root');
   const told = (thrown: unknown): string =>
-    loginFailure(thrown, { name: 'n1', host, timeoutMs: 5000, tried: [], leftOut: [], shown: undefined }).message;
+    toLoginError(thrown, { name: 'n1', host, timeoutMs: 5000, tried: [], leftOut: [], shown: undefined }).message;
 
   it.each([
     ['ETIMEDOUT', 'gave no answer within 5 s'],
@@ -229,7 +229,7 @@ describe('failures in words', () => {
 
   it('anything else, and what is not an error', () => {
     expect(told('odd')).toContain('does not complete the login: odd');
-    expect(isBusy('odd')).toBe(false);
+    expect(isDroppedBeforeHandshake('odd')).toBe(false);
   });
 });
 
@@ -256,7 +256,7 @@ hashknownhosts yes
 userknownhostsfile ~/known /second
 globalknownhostsfile /etc/known
 `;
-    expect(sshHostFrom(parseSettings(text), { identity: '/k/mine' }, 'me')).toMatchObject({
+    expect(buildSshHost(parseSettings(text), { identity: '/k/mine' }, 'me')).toMatchObject({
       host: 'h.example',
       port: 2200,
       user: 'me',
@@ -272,11 +272,11 @@ globalknownhostsfile /etc/known
     });
     process.env['KV_AGENT'] = '/run/agent';
     const agents = ['$KV_AGENT', '${KV_AGENT}', '/a/%r'].map(
-      (agent) => sshHostFrom(parseSettings(`hostname h\nidentityagent ${agent}`), {}, 'me').agent,
+      (agent) => buildSshHost(parseSettings(`hostname h\nidentityagent ${agent}`), {}, 'me').agent,
     );
     expect(agents).toEqual(['/run/agent', '/run/agent', '/a/me']);
     const command = parseSettings('hostname h\nproxycommand nc %h %p');
-    expect(() => sshHostFrom(command, {}, 'me')).toThrow('its ProxyCommand is not understood here');
+    expect(() => buildSshHost(command, {}, 'me')).toThrow('its ProxyCommand is not understood here');
   });
 
   it.each([
@@ -286,7 +286,7 @@ globalknownhostsfile /etc/known
     ['proxycommand ssh -W %h:%p -l %r gate', ['me@gate']],
     ['proxyjump 50%%@gate', ['50%@gate']],
   ])('a bastion may be named by what is known of the host: %s', (way, jumps) => {
-    expect(sshHostFrom(parseSettings(`hostname h\nport 2200\n${way}`), {}, 'me').jumps).toEqual(jumps);
+    expect(buildSshHost(parseSettings(`hostname h\nport 2200\n${way}`), {}, 'me').jumps).toEqual(jumps);
   });
 
   it.each([

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type ConnectOptions, connect, type Session } from '../../lib/connection/index.ts';
-import { sshDial } from '../../lib/connection/ssh/link.ts';
+import { createSshDialer } from '../../lib/connection/ssh/link.ts';
 import { type Script, sh } from '../../lib/sh.ts';
-import { isRunning, kill, pidsOf, prepareMachine, type Sshd, startSshd } from './sshd.ts';
+import { findPids, isRunning, kill, prepareMachine, type Sshd, startSshd } from './sshd.ts';
 
 let sshd: Sshd;
 let folder: string;
@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 afterAll(async () => {
   await sshd.remove();
-  for (const pid of pidsOf('sleep 31.41')) kill(pid);
+  for (const pid of findPids('sleep 31.41')) kill(pid);
 });
 
 const connectTo = async (options: ConnectOptions = {}, patience = 1): Promise<Session> => {
@@ -47,7 +47,7 @@ const slowOnce = (log: string): Script =>
 const lines = (file: string): readonly string[] => readFileSync(join(folder, file), 'utf8').trim().split('\n');
 
 it('a connection that broke right after the login is told as that', async () => {
-  const link = await sshDial(sshd.target(), {})();
+  const link = await createSshDialer(sshd.target(), {})();
   cut();
   await link.lost;
   await expect(link.exec('true')).rejects.toMatchObject({ code: 'ConnectionLost' });
@@ -83,7 +83,7 @@ describe('a cut connection', () => {
   });
 
   it('says so when the change is still at work and does not end', async () => {
-    const session = await connectTo({ orphanMs: 300 });
+    const session = await connectTo({ orphanTimeoutMs: 300 });
     const change = session.run([sh`sleep 31.41`]);
     await expect.poll(() => isRunning('sleep 31.41')).toBe(true);
     cut();
@@ -108,7 +108,7 @@ describe('a cut connection', () => {
   });
 
   it('gives up when the host does not come back, and tries again with the next call', async () => {
-    const session = await connectTo({ patienceMs: 700 });
+    const session = await connectTo({ reconnectTimeoutMs: 700 });
     await sshd.stop();
     await expect(session.run([sh`true`], { repeatable: true })).rejects.toMatchObject({
       code: 'ConnectionLost',
@@ -129,7 +129,7 @@ describe('a cut connection', () => {
   });
 
   it('is not waited for by an interrupted call', async () => {
-    const session = await connectTo({ patienceMs: 5000 });
+    const session = await connectTo({ reconnectTimeoutMs: 5000 });
     await sshd.stop();
     const outcome = session.run([sh`true`], { repeatable: true }).catch((thrown: unknown) => thrown);
     await sleep(100);
@@ -209,7 +209,7 @@ describe('a frozen host', () => {
 });
 
 function pidOf(command: string): number {
-  const found = pidsOf(command)[0];
+  const found = findPids(command)[0];
   if (found === undefined) throw new Error(`${command} does not run`);
   return found;
 }

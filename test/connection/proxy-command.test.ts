@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vites
 import { z } from 'zod';
 import { connect } from '../../lib/connection/index.ts';
 import type { ConnectOptions } from '../../lib/connection/target.ts';
-import { recogniseAnsible } from '../../lib/inventory/ansible/from-ansible.ts';
+import { detectAnsibleInventory } from '../../lib/inventory/ansible/from-ansible.ts';
 import { groupVars } from '../../lib/inventory/define.ts';
 import { sh } from '../../lib/sh.ts';
 import { keygen, prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
@@ -63,7 +63,7 @@ async function expectPassage(over: Sshd, target: Parameters<typeof connect>[0], 
 function targetOf(text: string) {
   const file = join(folder, 'hosts.ini');
   writeFileSync(file, text);
-  const { address, ssh = {} } = recogniseAnsible(file, own).hosts['n1'] ?? { address: '' };
+  const { address, ssh = {} } = detectAnsibleInventory(file, own).hosts['n1'] ?? { address: '' };
   return { name: 'n1', address, ssh, become: { method: 'auto' } } as const;
 }
 

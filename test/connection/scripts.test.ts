@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { lockScript } from '../../lib/connection/host-lock.ts';
-import { bootCommand, readyLine, startLine } from '../../lib/connection/shell/boot.ts';
-import { awaitScript, killScript } from '../../lib/connection/shell/orphan.ts';
+import { buildBootCommand, readyPattern, startLine } from '../../lib/connection/shell/boot.ts';
+import { killScript, waitScript } from '../../lib/connection/shell/orphan.ts';
 import { descendants, kill, prepareMachine } from './sshd.ts';
 
 let folder: string;
@@ -42,11 +42,11 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s',
 
   it('the boot command says who the shell is and drops lines until it is told to start', () => {
     const shell = [command, ...words].join(' ');
-    const text = bootCommand('mark', { kind: 'none' }, 1).replaceAll('exec sh', `exec ${shell}`);
+    const text = buildBootCommand('mark', { kind: 'none' }, 1).replaceAll('exec sh', `exec ${shell}`);
     const input = `a password\n${startLine('mark')}echo "$$ $LC_ALL $(pwd) $(umask)"\n`;
     const { stdout } = spawnSync(command, [...words, '-c', text], { encoding: 'utf8', input });
     const [first = '', second = ''] = stdout.split('\n');
-    const { id = '', uid } = readyLine('mark').exec(`${first}\n`)?.groups ?? {};
+    const { id = '', uid } = readyPattern('mark').exec(`${first}\n`)?.groups ?? {};
     expect([uid, id.split(' ')[2]]).toEqual(['0', bootId]);
     expect(second).toBe(`${id.split(' ')[0]} C / 0022`);
   });
@@ -56,10 +56,10 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s',
     const [pid, start] = idOf(root.pid).split(' ');
     for (const other of [`${pid} ${start} other-boot`, `${pid} 1 ${bootId}`, `4194000 1 ${bootId}`]) {
       expect(run(killScript(other).text)).toMatchObject({ status: 0, stdout: '', stderr: '' });
-      expect(run(awaitScript(other, 5).text)).toMatchObject({ status: 0, stdout: '', stderr: '' });
+      expect(run(waitScript(other, 5).text)).toMatchObject({ status: 0, stdout: '', stderr: '' });
     }
     expect(state(root.pid ?? 0)).toBe('S');
-    expect(run(awaitScript(idOf(root.pid), 0.4).text).status).toBe(1);
+    expect(run(waitScript(idOf(root.pid), 0.4).text).status).toBe(1);
     expect(run(killScript(idOf(root.pid)).text)).toMatchObject({ status: 0, stdout: '', stderr: '' });
     expect(pids.map(state).filter((each) => each !== 'gone' && each !== 'Z')).toEqual([]);
   });

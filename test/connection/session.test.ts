@@ -2,10 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect, type Session } from '../../lib/connection/index.ts';
-import { patiently } from '../../lib/patience.ts';
+import { scaledTimeout } from '../../lib/patience.ts';
 import { secret } from '../../lib/secret.ts';
 import { quote, sh } from '../../lib/sh.ts';
-import { tempFolder } from '../resources/harness.ts';
+import { tempDir } from '../resources/harness.ts';
 import { prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
 
 let sshd: Sshd;
@@ -53,7 +53,7 @@ describe('a session over a real sshd', () => {
 
   it('gives a slow host more time, and lets its scripts know', async () => {
     const slow = await connect({ ...sshd.target(), patience: 10 });
-    const [limit] = await slow.run([sh`sleep 0.5; echo ${patiently(15)}`], { timeoutMs: 200 });
+    const [limit] = await slow.run([sh`sleep 0.5; echo ${scaledTimeout(15)}`], { timeoutMs: 200 });
     await slow.close();
     expect(String(limit?.stdout)).toBe('150\n');
   });
@@ -120,7 +120,7 @@ text`,
 
   it('reports whole lines while the command is still running, redacted', async () => {
     const lines: string[] = [];
-    const received = join(await tempFolder(), 'received');
+    const received = join(await tempDir(), 'received');
     secret('hunter2-and-more');
     const onLine = (line: string): void => {
       lines.push(line);

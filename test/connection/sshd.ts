@@ -118,7 +118,7 @@ export async function startSshd({
       become,
       ssh: { port, user: 'root', identity: key, knownHosts, ...ssh },
     }),
-    sessions: () => descendants(daemon.pid ?? 0).filter((pid) => commandOf(pid).startsWith('sshd:')),
+    sessions: () => descendants(daemon.pid ?? 0).filter((pid) => readCommandLine(pid).startsWith('sshd:')),
     stop,
     async start() {
       daemon = await launch(folder, port, ownRun, log);
@@ -206,7 +206,7 @@ export function descendants(pid: number): readonly number[] {
   return found.slice(1);
 }
 
-export function commandOf(pid: number): string {
+export function readCommandLine(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'latin1').replaceAll('\0', ' ');
   } catch {
@@ -223,9 +223,9 @@ export function kill(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
 }
 
 /** Processes whose command line is `command`; the tests make theirs unique. */
-export function pidsOf(command: string): readonly number[] {
+export function findPids(command: string): readonly number[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  return pids.map(Number).filter((pid) => commandOf(pid).trim() === command);
+  return pids.map(Number).filter((pid) => readCommandLine(pid).trim() === command);
 }
 
-export const isRunning = (command: string): boolean => pidsOf(command).length > 0;
+export const isRunning = (command: string): boolean => findPids(command).length > 0;

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { connect, localSession, type Session } from '../../lib/connection/index.ts';
-import { shellOn } from '../../lib/connection/shell/shell.ts';
-import { uploadOf } from '../../lib/connection/shell/upload.ts';
+import { connect, connectLocal, type Session } from '../../lib/connection/index.ts';
+import { createShell } from '../../lib/connection/shell/shell.ts';
+import { prepareUpload } from '../../lib/connection/shell/upload.ts';
 import { sh } from '../../lib/sh.ts';
 import { prepareMachine, type Sshd, startSshd, users } from './sshd.ts';
 
@@ -79,7 +79,7 @@ describe('upload', () => {
   });
 
   it('from the controller to itself', async () => {
-    const self = await localSession();
+    const self = await connectLocal();
     const from = local('self', randomBytes(300_000));
     await self.upload(from, join(folder, 'copy'));
     expect(sum(join(folder, 'copy'))).toBe(sum(from));
@@ -87,7 +87,7 @@ describe('upload', () => {
   });
 
   it('is checked by its sha256', async () => {
-    const upload = await uploadOf('n1', local('checked', Buffer.from('x')), '/tmp/x');
+    const upload = await prepareUpload('n1', local('checked', Buffer.from('x')), '/tmp/x');
     const result = { code: 0, stdout: Buffer.from('0000  -\n'), stderr: Buffer.alloc(0), ms: 1 };
     expect(() => upload.check(result)).toThrow(/another sha256/);
   });
@@ -95,7 +95,7 @@ describe('upload', () => {
   it('gives the shell up when there are fewer bytes than promised', async () => {
     let go: (chunk: Buffer) => void = () => undefined;
     let destroyed = false;
-    const shell = shellOn(
+    const shell = createShell(
       {
         write(bytes) {
           const marker = /printf '([0-9a-f]{32}):go/.exec(bytes.toString())?.[1];

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { wayTo } from '../../lib/connection/index.ts';
+import { listConnectionSettings } from '../../lib/connection/index.ts';
 import type { BecomeSettings, SshSettings } from '../../lib/inventory/types.ts';
 import { secret } from '../../lib/secret.ts';
 
@@ -26,7 +26,7 @@ async function shown(
   become: BecomeSettings = { method: 'auto' },
   local = false,
 ) {
-  const way = await wayTo({ address, ssh, become, local }, { sshConfig });
+  const way = await listConnectionSettings({ address, ssh, become, local }, { sshConfig });
   return Object.fromEntries(way.map(({ path, value, origin }) => [path, `${value} (${origin})`]));
 }
 

@@ -6,10 +6,10 @@ import { parseFactsFlags } from '../../lib/command/adhoc/facts.ts';
 import { parseArguments } from '../../lib/command/arguments.ts';
 import { bundleFlags } from '../../lib/command/bundle.ts';
 import { parseFlags } from '../../lib/command/flags.ts';
-import { helpText } from '../../lib/command/help.ts';
+import { formatPlaybookHelp } from '../../lib/command/help.ts';
 import { importFlags } from '../../lib/command/import-kubespray.ts';
-import { specsOf } from '../../lib/command/own-flags.ts';
-import { helpOf } from '../../lib/command/secrets/help.ts';
+import { toFlagSpecs } from '../../lib/command/own-flags.ts';
+import { subcommandHelp } from '../../lib/command/secrets/help.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removing } from '../../playbooks/remove.ts';
 import { resetting } from '../../playbooks/reset.ts';
@@ -22,8 +22,8 @@ const own = {
   ...restoring.specs,
   ...removing.specs,
   ...resetting.specs,
-  ...specsOf(statusLook.flags),
-  ...specsOf(kubeconfig.flags),
+  ...toFlagSpecs(statusLook.flags),
+  ...toFlagSpecs(kubeconfig.flags),
 };
 const ownFlags = (args: readonly string[]): unknown => parseArguments(args, own);
 const programs: readonly ((args: readonly string[]) => unknown)[] = [
@@ -34,7 +34,7 @@ const programs: readonly ((args: readonly string[]) => unknown)[] = [
   (args) => parseArguments(args, bundleFlags),
   ownFlags,
 ];
-const secretsHelp = Object.values(helpOf)
+const secretsHelp = Object.values(subcommandHelp)
   .map((help) => help('secrets'))
   .join('\n');
 
@@ -72,7 +72,7 @@ it.each(pages())('%s: its links lead somewhere, its flags exist', (page) => {
 });
 
 it('--help names flags that exist', () => {
-  const named = helpText('site').match(/--[a-z][a-z-]*/g) ?? [];
+  const named = formatPlaybookHelp('site').match(/--[a-z][a-z-]*/g) ?? [];
   expect(named.length).toBeGreaterThan(12);
   expect(named.filter((flag) => !isFlag(flag))).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { KonvergeError } from '../../lib/errors.ts';
-import { failureText } from '../../lib/report/failure.ts';
+import { formatFailure } from '../../lib/report/failure.ts';
 import { file } from '../../lib/resources/files/file.ts';
 import { sh } from '../../lib/sh.ts';
 import { read, sources } from '../house/imports.ts';
@@ -30,14 +30,14 @@ it('quotes what is really said', () => {
 
 it('shows a failure as it is printed', async () => {
   const host = await sandbox();
-  await host.standIn('chronyd', 'echo "Fatal error : Could not parse pool directive at line 3" >&2; exit 1');
+  await host.stub('chronyd', 'echo "Fatal error : Could not parse pool directive at line 3" >&2; exit 1');
   const conf = file('/etc/chrony.conf', {
     content: 'pool\n',
     validate: (candidate) => sh`chronyd -p -f ${candidate}`,
   });
-  const failed = await converge('dash', conf, host.surroundings).catch((error: unknown) => error);
+  const failed = await converge('dash', conf, host.environment).catch((error: unknown) => error);
   if (!(failed instanceof KonvergeError)) throw new Error('it should have failed');
-  const shown = failureText(failed.at({ host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf' }));
+  const shown = formatFailure(failed.at({ host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf' }));
   const said = shown.replace(/(?<=\.konverge\.)[0-9a-f]+/, 'a9676efece9f');
   expect(page).toContain(`\`\`\`\n${said}\n\`\`\`\n`);
 });

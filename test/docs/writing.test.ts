@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { z } from 'zod';
 import type { Role } from '../../lib/index.ts';
-import { contentOf, planOf, titles } from '../../lib/testing/index.ts';
+import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { converge, shells } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
-import { applied, machine } from '../roles/applied.ts';
+import { applyRole, createRoleMachine } from '../roles/applied.ts';
 import { consoleOf, filesOf, page, repository, runIn, typeProblems } from './pages.ts';
 
 // Each script mounts its machine anew: seconds, and more where others work on the same processors.
@@ -109,13 +109,13 @@ describe('the playbook', () => {
 describe('the role journald', () => {
   it('does on a machine what it says', async () => {
     const journald = await roleOf('journald');
-    const host = await machine();
+    const host = await createRoleMachine();
     const limits = '/etc/systemd/journald.conf.d/50-limits.conf';
     for (const family of ['debian', 'rhel'] as const) {
-      const text = contentOf(await planOf(journald({ maxUse: '500M' }), { family }), limits);
+      const text = plannedContent(await planRole(journald({ maxUse: '500M' }), { family }), limits);
       expect(text).toContain('SystemMaxUse=500M\nMaxRetentionSec=30day\n');
     }
-    const run = async (vars: object) => applied(host, journald(vars));
+    const run = async (vars: object) => applyRole(host, journald(vars));
     const both = [`file ${limits}`, 'service systemd-journald.service'];
     expect(await run({ maxUse: '500M' })).toEqual(both);
     expect(await run({ maxUse: '500M' })).toEqual([]);
@@ -124,7 +124,7 @@ describe('the role journald', () => {
 
   it('leaves a container alone', async () => {
     const journald = await roleOf('journald');
-    expect(titles(await planOf(journald({ maxUse: '1G' }), { facts: { container: 'podman' } }))).toEqual([]);
+    expect(resourceTitles(await planRole(journald({ maxUse: '1G' }), { facts: { container: 'podman' } }))).toEqual([]);
   });
 });
 
@@ -135,8 +135,8 @@ describe.each(shells)('the resource group, in %s', (shell) => {
     const run = async (vars: object) => {
       const {
         resources: [group],
-      } = await planOf(operators(vars));
-      return group === undefined ? [] : converge(shell, group, host.surroundings);
+      } = await planRole(operators(vars));
+      return group === undefined ? [] : converge(shell, group, host.environment);
     };
     expect(await run({})).toEqual([{ path: 'gid', from: undefined, to: '2000' }]);
     expect(await host.get('/etc/group')).toMatch(/^operators:x:2000:$/m);

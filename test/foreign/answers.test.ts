@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseAll } from '../../lib/engine/answers.ts';
+import { parseStates } from '../../lib/engine/answers.ts';
 import { asKonvergeError } from '../../lib/errors.ts';
 import type { AnyResource, CommandResult } from '../../lib/resources/contract.ts';
 import { factsProbe } from '../../lib/resources/facts/probe.ts';
 import * as resources from '../../lib/resources/index.ts';
 import { noConflictingPackages } from '../../lib/resources/packages/conflicting.ts';
 import { sh } from '../../lib/sh.ts';
-import { holds, oddText } from './holds.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 const sha256 = '0'.repeat(64);
 const source = { urls: ['https://example.org/a.tar.gz'], sha256 };
@@ -29,7 +29,7 @@ const all: readonly AnyResource[] = [
   resources.command('a', { run: sh`a`, unless: sh`b` }),
   resources.directory('/etc/a'),
   resources.download('/opt/a', source),
-  resources.gate('a', { until: sh`a`, seconds: 1, fix: 'b' }),
+  resources.waitFor('a', { until: sh`a`, seconds: 1, fix: 'b' }),
   resources.hostname('a'),
   resources.image('docker.io/library/a:1'),
   resources.kernelModule('overlay', { persist: 'a' }),
@@ -106,7 +106,7 @@ const words = fc.constantFrom(
 const answer = fc.oneof(
   { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join(''))) },
   { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join('\n'))) },
-  { weight: 2, arbitrary: oddText(12).map((text) => Buffer.from(text)) },
+  { weight: 2, arbitrary: hostileText(12).map((text) => Buffer.from(text)) },
   { weight: 1, arbitrary: fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes)) },
 );
 
@@ -115,7 +115,7 @@ const resultOf = (stdout: Buffer): CommandResult => ({ code: 0, stdout, stderr: 
 /** `a state`, or the code of the failure. @throws what is no failure of ours */
 function outcomeOf(resource: AnyResource, out: Buffer): string {
   try {
-    const [state] = parseAll([resource], [resultOf(out)]);
+    const [state] = parseStates([resource], [resultOf(out)]);
     resource.diff(state, { changed: () => false });
     return 'a state';
   } catch (error) {
@@ -128,7 +128,7 @@ function outcomeOf(resource: AnyResource, out: Buffer): string {
 test.each(all.map((resource) => [resource.kind, resource] as const))(
   '%s: whatever a host answers is a state, or a failure with words of its own',
   async (_, resource) => {
-    await holds([answer], (out) => {
+    await assertProperty([answer], (out) => {
       expect(outcomeOf(resource, out)).not.toBe('BadInput');
     });
   },
@@ -144,14 +144,14 @@ test.each([
   ['JSON that is no object of Kubernetes', 'asked\n{"a":1}\n#said 0\n\n#end\n'],
   ['an answer that was cut off', 'asked\n'],
 ])('a cluster that answers %s: its state is not known, and none of it is repeated', (_, out) => {
-  const read = (): unknown => parseAll([manifest], [resultOf(Buffer.from(out))]);
+  const read = (): unknown => parseStates([manifest], [resultOf(Buffer.from(out))]);
   expect(read).toThrow(expect.objectContaining({ code: 'ProbeFailed' }));
   expect(read).not.toThrow(/hunter|aHVu/);
 });
 
 test('a key that all objects inherit is a key like any other', () => {
   const out = Buffer.from(`asked\n${JSON.stringify(live)}\n#said 0\n\n#end\n`);
-  const [state] = parseAll([manifest], [resultOf(out)]);
+  const [state] = parseStates([manifest], [resultOf(out)]);
   const paths = manifest.diff(Object(state), { changed: () => false }).map(({ path, from, to }) => [path, from, to]);
   expect(paths).toEqual([['ConfigMap b/a data.constructor', undefined, 'c']]);
 });

@@ -1,17 +1,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packageLists, printedFiles } from '../../lib/bundle/debian-index.ts';
-import { readManifest, reasonIn } from '../../lib/bundle/image-index.ts';
-import { lockText, parseLock } from '../../lib/bundle/lock.ts';
+import { parsePackageIndexes, parsePrintedUris } from '../../lib/bundle/debian-index.ts';
+import { parseImageManifest, parseSkopeoError } from '../../lib/bundle/image-index.ts';
+import { formatChecksums, parseChecksums } from '../../lib/bundle/lock.ts';
 import { manifestKinds } from '../../lib/bundle/manifest-kinds.ts';
-import { listsOf } from '../../lib/bundle/rpm-index.ts';
+import { parseRepomd } from '../../lib/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/errors.ts';
-import { holds, oddText } from './holds.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 const sum = 'a'.repeat(64);
 const digest = fc.constantFrom(`sha256:${sum}`, 'sha256:', 'constructor', 5, null);
 const described = fc.record(
-  { digest, platform: fc.record({ os: fc.constantFrom('linux', 5), architecture: oddText(1) }) },
+  { digest, platform: fc.record({ os: fc.constantFrom('linux', 5), architecture: hostileText(1) }) },
   { requiredKeys: [] },
 );
 const manifest = fc.record(
@@ -27,7 +27,7 @@ const manifest = fc.record(
 /** The kind of the manifest, or the code of the failure. */
 function readAs(text: string): string {
   try {
-    return readManifest(text, ['amd64']).kind;
+    return parseImageManifest(text, ['amd64']).kind;
   } catch (error) {
     return asKonvergeError(error).code;
   }
@@ -36,9 +36,9 @@ function readAs(text: string): string {
 test('whatever a registry answers is a manifest, or refused in words', async () => {
   const text = fc.oneof(
     manifest.map((each) => JSON.stringify(each)),
-    oddText(),
+    hostileText(),
   );
-  await holds([text], (answer) => {
+  await assertProperty([text], (answer) => {
     expect([...Object.values(manifestKinds), 'CommandFailed']).toContain(readAs(answer));
   });
 });
@@ -48,7 +48,7 @@ test.each([
   ['level=fatal msg="a\\x1b[31m \\\\n\\nb"', 'a\\x1b[31m \\n\nb'],
   ['level=fatal msg=short', 'level=fatal msg=short'],
 ])('%j of skopeo is %j', (said, reason) => {
-  expect(reasonIn(said)).toBe(reason);
+  expect(parseSkopeoError(said)).toBe(reason);
 });
 
 test('any index of packages and any lock can be read', async () => {
@@ -63,11 +63,11 @@ test('any index of packages and any lock can be read', async () => {
     `${sum}  a`,
     ' ',
   );
-  await holds([fc.array(fc.oneof(line, oddText(3)))], (lines) => {
+  await assertProperty([fc.array(fc.oneof(line, hostileText(3)))], (lines) => {
     const text = `${lines.join('\n')}\n`;
-    expect(packageLists(text, 'amd64', []).length).toBeLessThanOrEqual(1);
-    expect(listsOf(text).length).toBeLessThanOrEqual(lines.length);
-    expect(printedFiles(text, '/a').size).toBeLessThanOrEqual(lines.length);
-    expect(parseLock(lockText(parseLock(text)))).toEqual(parseLock(text));
+    expect(parsePackageIndexes(text, 'amd64', []).length).toBeLessThanOrEqual(1);
+    expect(parseRepomd(text).length).toBeLessThanOrEqual(lines.length);
+    expect(parsePrintedUris(text, '/a').size).toBeLessThanOrEqual(lines.length);
+    expect(parseChecksums(formatChecksums(parseChecksums(text)))).toEqual(parseChecksums(text));
   });
 });

@@ -1,16 +1,16 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseFlags, siteFlags } from '../../lib/command/flags.ts';
+import { parseFlags, playbookFlags } from '../../lib/command/flags.ts';
 import { runSecrets } from '../../lib/command/secrets/run.ts';
 import { asKonvergeError } from '../../lib/errors.ts';
 import { globMatcher } from '../../lib/glob.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
-import { plain } from '../../lib/inventory/tree.ts';
-import { failureText } from '../../lib/report/index.ts';
+import { toPlainValue } from '../../lib/inventory/tree.ts';
+import { formatFailure } from '../../lib/report/index.ts';
 import { secret } from '../../lib/secret.ts';
 import { selectHosts } from '../../lib/select/patterns.ts';
 import { closest } from '../../lib/suggest.ts';
-import { holds, oddText } from './holds.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 /** What an operator is told; '' when it was understood. @throws what is no refusal of ours */
 async function toldOf(work: () => unknown): Promise<string> {
@@ -20,7 +20,7 @@ async function toldOf(work: () => unknown): Promise<string> {
   } catch (error) {
     const known = asKonvergeError(error);
     if (known.code !== 'BadInput') throw error;
-    return failureText(known);
+    return formatFailure(known);
   }
 }
 
@@ -44,13 +44,13 @@ test.each(inherited)('there is no command %s', async (name) => {
 });
 
 const flag = fc.oneof(
-  fc.constantFrom(...Object.keys(siteFlags).map((name) => `--${name}`), '-l', '-e', '-k', '--', '-'),
-  oddText(3).map((text) => `--${text}`),
-  oddText(4),
+  fc.constantFrom(...Object.keys(playbookFlags).map((name) => `--${name}`), '-l', '-e', '-k', '--', '-'),
+  hostileText(3).map((text) => `--${text}`),
+  hostileText(4),
 );
 
 test('any command line is understood or refused', async () => {
-  await holds([fc.array(flag, { maxLength: 6 })], async (args) => {
+  await assertProperty([fc.array(flag, { maxLength: 6 })], async (args) => {
     expect(await toldOf(() => parseFlags(args))).toMatch(/^$|^✖ /);
   });
 });
@@ -73,7 +73,7 @@ test.each([
 });
 
 test('any --limit selects hosts of the inventory or is refused', async () => {
-  await holds([oddText(12)], (pattern) => {
+  await assertProperty([hostileText(12)], (pattern) => {
     const { hosts, problems } = selectHosts(pattern.replaceAll('~', ''), world);
     expect(hosts?.every((host) => world.hosts.includes(host)) ?? (problems ?? []).length > 0).toBe(true);
   });
@@ -81,7 +81,7 @@ test('any --limit selects hosts of the inventory or is refused', async () => {
 
 test('a glob fits what it says, and takes no time', async () => {
   const letters = fc.string({ unit: fc.constantFrom('a', 'b', '-', '.'), maxLength: 12 });
-  await holds([letters, fc.nat(12), fc.nat(12)], (name, from, length) => {
+  await assertProperty([letters, fc.nat(12), fc.nat(12)], (name, from, length) => {
     expect(globMatcher(`${name.slice(0, from)}*${name.slice(from + length)}`)(name)).toBe(true);
     expect(globMatcher(name.replaceAll(/[ab]/g, '[!.]').replaceAll('-', '?'))(name)).toBe(true);
     expect(globMatcher(`${name}?`)(name)).toBe(false);
@@ -99,23 +99,23 @@ test.each<readonly [string, unknown]>([
   ['a=[!env HOME]', { a: ['/home'] }],
   ['constructor=1', { constructor: 1 }],
 ])('-e %s', async (text, vars) => {
-  expect(plain(await parseOverrides([text], { HOME: '/home' }))).toEqual(vars);
+  expect(toPlainValue(await parseOverrides([text], { HOME: '/home' }))).toEqual(vars);
 });
 
 test('a value of nothing but brackets is text', async () => {
   const brackets = '['.repeat(50_000);
-  expect(plain(await parseOverrides([`a=${brackets}`]))).toEqual({ a: brackets });
+  expect(toPlainValue(await parseOverrides([`a=${brackets}`]))).toEqual({ a: brackets });
 });
 
 test('any -e is a var or refused', async () => {
   const path = fc.constantFrom('', 'a=', 'a.b=', '{', '"a.b".c=!env ', '{ a: ');
-  await holds([path, oddText(12)], async (before, text) => {
+  await assertProperty([path, hostileText(12)], async (before, text) => {
     expect(await toldOf(() => parseOverrides([before + text], {}))).toMatch(/^$|^✖ /);
   });
 });
 
 test('no name is too odd to look for one that is near', async () => {
-  await holds([oddText(), fc.array(oddText(3))], (word, names) => {
+  await assertProperty([hostileText(), fc.array(hostileText(3))], (word, names) => {
     expect([undefined, ...names]).toContain(closest(word, names));
   });
   expect(closest('a'.repeat(100_000), ['b'.repeat(100_000)])).toBeUndefined();

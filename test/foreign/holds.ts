@@ -8,7 +8,7 @@ const { KONVERGE_RUNS: runs, KONVERGE_SEED: given } = process.env;
 export const seed = Number(given ?? (runs === undefined ? 1 : Date.now() % 1e9));
 
 /** Tries `check` on so many values of each kind. What fails is made small, and printed with the seed that finds it again. */
-export async function holds<Ts extends [unknown, ...unknown[]]>(
+export async function assertProperty<Ts extends [unknown, ...unknown[]]>(
   kinds: { readonly [I in keyof Ts]: fc.Arbitrary<Ts[I]> },
   check: (...values: Ts) => void | Promise<void>,
   /** so many times fewer: of what starts a program each time */
@@ -19,7 +19,7 @@ export async function holds<Ts extends [unknown, ...unknown[]]>(
 }
 
 /** Text as somebody malicious or a broken program makes it: signs that mean something to a parser, codes, halves of characters. */
-export const oddText = (size = 40): fc.Arbitrary<string> =>
+export const hostileText = (size = 40): fc.Arbitrary<string> =>
   fc
     .array(
       fc.oneof(fc.constantFrom(...odd), fc.string({ unit: 'binary', maxLength: 3 }), fc.string({ maxLength: 8 })),

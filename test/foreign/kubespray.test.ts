@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { importCommand } from '../../lib/command/import-kubespray.ts';
-import { counterparts } from '../../lib/inventory/ansible/counterparts.ts';
-import { here } from '../adhoc/loopback.ts';
+import { varMappings } from '../../lib/inventory/ansible/counterparts.ts';
+import { callCommand } from '../adhoc/loopback.ts';
 import { installIn } from '../installed.ts';
-import { holds, oddText } from './holds.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-foreign-'));
 installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const name = fc.constantFrom(
-  ...counterparts.map(({ theirs }) => theirs),
+  ...varMappings.map(({ from: theirs }) => theirs),
   ...'ansible_host ansible_port ansible_user ansible_ssh_common_args ansible_become_pass ip constructor'.split(' '),
 );
 const value = fc.oneof(
@@ -27,13 +27,13 @@ const value = fc.oneof(
     '!vault |\n  $ANSIBLE_VAULT;1.1',
   ),
   fc.jsonValue({ maxDepth: 3 }).map((each) => JSON.stringify(each)),
-  oddText(4).map((text) => JSON.stringify(text)),
-  oddText(2),
+  hostileText(4).map((text) => JSON.stringify(text)),
+  hostileText(2),
 );
 
 test('any vars of Kubespray are written down in our words, or refused in some', async () => {
-  const host = fc.tuple(name, oddText(2));
-  await holds(
+  const host = fc.tuple(name, hostileText(2));
+  await assertProperty(
     [fc.array(fc.tuple(name, value), { maxLength: 12 }), fc.array(host, { maxLength: 3 })],
     async (vars, ofHost) => {
       const theirs = mkdtempSync(join(folder, 'theirs-'));
@@ -44,7 +44,7 @@ test('any vars of Kubespray are written down in our words, or refused in some', 
         join(theirs, 'inventory.ini'),
         `n1 ip=10.0.0.1 ${words}\nn2 ansible_host=10.0.0.2\n[kube_control_plane]\nn1\n[etcd]\nn1\n[kube_node]\nn2\n`,
       );
-      const { code, stderr } = await here(
+      const { code, stderr } = await callCommand(
         importCommand(['etcd']),
         [theirs, '--into', join(theirs, 'ours')],
         'import-kubespray.ts',

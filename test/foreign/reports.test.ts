@@ -2,18 +2,18 @@ import { spawnSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../lib/errors.ts';
-import { escape } from '../../lib/report/escape.ts';
+import { escapeMarkup } from '../../lib/report/escape.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { htmlDocument } from '../../lib/report/html/page.ts';
-import { viewFor } from '../../lib/report/index.ts';
-import { jsonOf } from '../../lib/report/json.ts';
-import { junitDocument } from '../../lib/report/junit.ts';
+import { createHtmlDocument } from '../../lib/report/html/page.ts';
+import { createView } from '../../lib/report/index.ts';
+import { serializeEvent } from '../../lib/report/json.ts';
+import { createJunitDocument } from '../../lib/report/junit.ts';
 import { oneLine, printable } from '../../lib/report/printable.ts';
-import { cells, cut } from '../../lib/report/width.ts';
-import { forgetSecrets, secret } from '../../lib/secret.ts';
-import { recapOf, resource } from '../report/sample.ts';
-import { fake } from '../report/streams.ts';
-import { holds, oddText } from './holds.ts';
+import { displayWidth, truncateToWidth } from '../../lib/report/width.ts';
+import { clearKnownSecrets, secret } from '../../lib/secret.ts';
+import { hostRecap, resourceEvent } from '../report/sample.ts';
+import { fakeStream } from '../report/streams.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 /** Control characters but tab and newline, and signs that turn the writing direction. */
 const obeyed = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/u;
@@ -23,7 +23,7 @@ const runOf = (text: string): readonly RunEvent[] => [
   { type: 'run-start', playbook: text, check: false, hosts: ['a'], at: 0 },
   { type: 'play-start', play: text, hosts: ['a'], at: 0 },
   { type: 'role-start', host: 'a', play: text, role: 'r', at: 0 },
-  resource('a', {
+  resourceEvent('a', {
     id: text,
     status: 'changed',
     changes: [{ path: text, from: text, to: `${text}!`, text: { before: '', after: text } }],
@@ -42,12 +42,12 @@ const runOf = (text: string): readonly RunEvent[] => [
       cause: new Error(text),
     }),
   },
-  { type: 'run-end', recap: [recapOf('a')], exitCode: 2, ms: 1, at: 1 },
+  { type: 'run-end', recap: [hostRecap('a')], exitCode: 2, ms: 1, at: 1 },
 ];
 
 async function shownBy(view: { readonly json: boolean }, text: string): Promise<string> {
-  const stdout = fake({ isTTY: false });
-  const made = viewFor({
+  const stdout = fakeStream({ isTTY: false });
+  const made = createView({
     ...view,
     plain: false,
     verbose: true,
@@ -63,19 +63,19 @@ async function shownBy(view: { readonly json: boolean }, text: string): Promise<
 }
 
 test.each([{ json: true }, { json: false }])('nothing that a terminal obeys is printed: %j', async (view) => {
-  await holds([oddText(8)], async (text) => {
+  await assertProperty([hostileText(8)], async (text) => {
     expect(await shownBy(view, text)).not.toMatch(obeyed);
   });
 });
 
 test('JSON says what was said', async () => {
-  await holds([oddText()], (text) => {
-    expect(JSON.parse(jsonOf({ type: 'note', host: 'a', role: 'r', text, at: 0 }))).toMatchObject({ text });
+  await assertProperty([hostileText()], (text) => {
+    expect(JSON.parse(serializeEvent({ type: 'note', host: 'a', role: 'r', text, at: 0 }))).toMatchObject({ text });
   });
 });
 
 test('what is printable stays as it is, and is one line where one is wanted', async () => {
-  await holds([oddText()], (text) => {
+  await assertProperty([hostileText()], (text) => {
     expect(printable(text)).not.toMatch(obeyed);
     expect(printable(printable(text))).toBe(printable(text));
     expect(oneLine(text)).not.toContain('\n');
@@ -84,8 +84,8 @@ test('what is printable stays as it is, and is one line where one is wanted', as
 });
 
 test('a text never takes more columns than it is given', async () => {
-  await holds([oddText(), fc.nat(40)], (text, columns) => {
-    expect(cells(cut(oneLine(text), columns))).toBeLessThanOrEqual(columns);
+  await assertProperty([hostileText(), fc.nat(40)], (text, columns) => {
+    expect(displayWidth(truncateToWidth(oneLine(text), columns))).toBeLessThanOrEqual(columns);
   });
 });
 
@@ -98,7 +98,7 @@ test.each([
   ['🇩🇪', 2],
   ['한글', 4],
 ])('%s takes %d columns', (text, columns) => {
-  expect(cells(text)).toBe(columns);
+  expect(displayWidth(text)).toBe(columns);
 });
 
 test('escaped text ends no element and no attribute, and is the same again', async () => {
@@ -109,9 +109,9 @@ test('escaped text ends no element and no attribute, and is the same again', asy
     '&quot;': '"',
     '&#39;': "'",
   };
-  await holds([oddText()], (text) => {
-    expect(escape(text)).not.toMatch(/[<>"']|&(?!(?:amp|lt|gt|quot|#39);)/);
-    const back = escape(text).replaceAll(/&[^;]+;/g, (entity) => plain[entity] ?? entity);
+  await assertProperty([hostileText()], (text) => {
+    expect(escapeMarkup(text)).not.toMatch(/[<>"']|&(?!(?:amp|lt|gt|quot|#39);)/);
+    const back = escapeMarkup(text).replaceAll(/&[^;]+;/g, (entity) => plain[entity] ?? entity);
     expect(back).toBe(
       Buffer.from(printable(text))
         .toString()
@@ -123,11 +123,11 @@ test('escaped text ends no element and no attribute, and is the same again', asy
 test('JUnit files are XML, whatever they tell of', async () => {
   const parse =
     'import sys, xml.dom.minidom\nfor each in sys.stdin.buffer.read().split(b"\\0"): xml.dom.minidom.parseString(each)';
-  await holds(
-    [fc.array(oddText(), { minLength: 30, maxLength: 30 })],
+  await assertProperty(
+    [fc.array(hostileText(), { minLength: 30, maxLength: 30 })],
     (texts) => {
       const files = texts.map((text) => {
-        const document = junitDocument();
+        const document = createJunitDocument();
         for (const event of runOf(text)) document.show(event);
         return document.text();
       });
@@ -139,10 +139,10 @@ test('JUnit files are XML, whatever they tell of', async () => {
 });
 
 test.each([
-  ['JUnit', junitDocument],
-  ['HTML', htmlDocument],
+  ['JUnit', createJunitDocument],
+  ['HTML', createHtmlDocument],
 ])('a secret with a terminal code in it does not stand in a file of %s', (_, made) => {
-  forgetSecrets();
+  clearKnownSecrets();
   secret('c4n4ry-7f3a<"quoted">');
   const document = made();
   for (const event of runOf('a c4n4ry\u001b[0m-7f3a<"quo\u001b]0;x\u0007ted"> z')) document.show(event);

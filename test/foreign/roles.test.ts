@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { asKonvergeError } from '../../lib/errors.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
 import type { Step } from '../../lib/play/role.ts';
-import { world } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../lib/testing/index.ts';
 import { backups } from '../../playbooks/backup.ts';
 import { defrag } from '../../playbooks/defrag.ts';
 import { remove } from '../../playbooks/remove.ts';
@@ -14,14 +14,14 @@ import { site } from '../../playbooks/site.ts';
 import { upgrade } from '../../playbooks/upgrade.ts';
 import { verify } from '../../roles/verify/index.ts';
 import { inventories } from '../cluster/inventories.ts';
-import { fiveHosts, type Given, load } from '../inventory/base-vars.ts';
-import { holds, oddText } from './holds.ts';
+import { fiveHosts, type InventoryFixture, loadFixture } from '../inventory/base-vars.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 /** One host leaves, so that there is work for those that see to it. */
 const leaving = { wn02: { address: '192.168.10.200', state: 'leaving' } } as const;
 const external = inventories['external etcd'];
 
-const given: Readonly<Record<string, Given>> = {
+const given: Readonly<Record<string, InventoryFixture>> = {
   'a cluster': { hosts: { ...fiveHosts, ...leaving } },
   'a cluster with an etcd of its own': { ...external, hosts: { ...external?.hosts, ...leaving } },
 };
@@ -43,9 +43,9 @@ interface Work {
 
 /** Each role on the first host of each play that has it. */
 async function workOf(name: string): Promise<{ readonly hosts: readonly HostView[]; readonly work: readonly Work[] }> {
-  const loaded = await load(given[name]);
+  const loaded = await loadFixture(given[name]);
   const work = new Map<string, Work>();
-  for (const play of books.flatMap((book) => book.build(clusterOf(loaded, ['etcd'])))) {
+  for (const play of books.flatMap((book) => book.build(createCluster(loaded, ['etcd'])))) {
     for (const step of play.steps) {
       const [first] = play.hosts.filter((host) => step.isFor(host));
       if (first !== undefined) work.set(`${step.role} ${first.name}`, { step, on: first.name });
@@ -68,7 +68,11 @@ const ownWords = (script: string): readonly string[] =>
     (found[1] ?? found[2] ?? found[3] ?? '').replaceAll("'", ''),
   );
 
-const pick = fc.record({ word: fc.nat(1e6), end: fc.constantFrom('\n', '\n', ' ', ''), odd: fc.option(oddText(3)) });
+const pick = fc.record({
+  word: fc.nat(1e6),
+  end: fc.constantFrom('\n', '\n', ' ', ''),
+  odd: fc.option(hostileText(3)),
+});
 type Pick = typeof pick extends fc.Arbitrary<infer Each> ? Each : never;
 
 /** Hosts that say something else each time, the same again for the same picks. */
@@ -96,11 +100,11 @@ test.each(Object.keys(given))('%s: whatever hosts answer, a role ends well or in
 });
 
 async function endsInWords(hosts: readonly HostView[], { step, on }: Work): Promise<void> {
-  await holds(
+  await assertProperty(
     [fc.array(pick, { minLength: 1, maxLength: 40 })],
     async (picks) => {
       const says = babbling(picks);
-      const code = await world({ hosts, answer: says, reply: says })
+      const code = await fakeHosts({ hosts, answer: says, reply: says })
         .run(step, on)
         .then(
           () => 'well',

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { forgetSecrets, redact, secret } from '../../lib/secret.ts';
-import { holds, seed } from './holds.ts';
+import { clearKnownSecrets, redact, secret } from '../../lib/secret.ts';
+import { assertProperty, seed } from './holds.ts';
 
 const mask = '•••••';
 
@@ -42,8 +42,8 @@ const spellings: readonly (readonly [string, (text: string) => string])[] = [
 ];
 
 test.each(spellings)('a secret is masked in this spelling: %s', async (_, spell) => {
-  await holds([password], (text) => {
-    forgetSecrets();
+  await assertProperty([password], (text) => {
+    clearKnownSecrets();
     secret(text);
     expect(redact(`a [${spell(text)}] z`)).toBe(`a [${mask}] z`);
   });
@@ -51,10 +51,10 @@ test.each(spellings)('a secret is masked in this spelling: %s', async (_, spell)
 
 test('a secret is masked in base64, whoever it stands with', async () => {
   const encodings = fc.constantFrom<BufferEncoding>('base64', 'base64url');
-  await holds(
+  await assertProperty(
     [password, fc.string({ maxLength: 12 }), fc.string({ maxLength: 12 }), encodings],
     (text, before, after, encoding) => {
-      forgetSecrets();
+      clearKnownSecrets();
       secret(text);
       const made = Buffer.from(`${before}${text}${after}`).toString(encoding);
       const clean = redact(`Basic ${made}`);
@@ -85,10 +85,10 @@ const pem = fc
   .map((rows) => ['-----BEGIN PRIVATE KEY-----', ...rows, '-----END PRIVATE KEY-----', ''].join('\n'));
 
 test.each(manyLines)('a long secret is masked in base64 over several lines: %s', async (_, wrap) => {
-  await holds(
+  await assertProperty(
     [fc.oneof(token, pem), fc.string({ unit: fc.constantFrom('a', 'B', ':'), maxLength: 90 })],
     (text, before) => {
-      forgetSecrets();
+      clearKnownSecrets();
       secret(text);
       const clean = redact(`key is\n${wrap(Buffer.from(before + text).toString('base64'))}\n\nhost a is well`);
       // The line end that a key ends with is no secret, and may have a line of base64 for itself.
@@ -120,13 +120,16 @@ const codes = fc.constantFrom(
 );
 
 test('a secret is masked with terminal codes in it', async () => {
-  await holds([password, fc.array(fc.tuple(fc.nat(30), codes), { minLength: 1, maxLength: 4 })], (text, places) => {
-    forgetSecrets();
-    secret(text);
-    const signs = Array.from(text);
-    for (const [at, code] of places) signs.splice(1 + (at % (signs.length - 1)), 0, code);
-    expect(redact(`a [${signs.join('')}] z`)).toContain(`[${mask}] z`);
-  });
+  await assertProperty(
+    [password, fc.array(fc.tuple(fc.nat(30), codes), { minLength: 1, maxLength: 4 })],
+    (text, places) => {
+      clearKnownSecrets();
+      secret(text);
+      const signs = Array.from(text);
+      for (const [at, code] of places) signs.splice(1 + (at % (signs.length - 1)), 0, code);
+      expect(redact(`a [${signs.join('')}] z`)).toContain(`[${mask}] z`);
+    },
+  );
 });
 
 const values = fc.sample(

@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { collect } from '../../lib/connection/shell/collector.ts';
-import { frameText } from '../../lib/connection/shell/frame.ts';
+import { createCollector } from '../../lib/connection/shell/collector.ts';
+import { buildFrame } from '../../lib/connection/shell/frame.ts';
 import type { CommandResult } from '../../lib/resources/contract.ts';
 import { quote, sh } from '../../lib/sh.ts';
-import { holds, oddText } from './holds.ts';
+import { assertProperty, hostileText } from './holds.ts';
 
 const shells: readonly (readonly [string, readonly string[]])[] = [
   ['dash', []],
@@ -14,14 +14,14 @@ const shells: readonly (readonly [string, readonly string[]])[] = [
   ['bash', ['--posix']],
 ];
 const word = fc
-  .oneof(oddText(8), fc.string({ unit: fc.constantFrom(...Array.from('\'"\\$`!#~*?[]{}();&|<> \t\n-=\r')) }))
+  .oneof(hostileText(8), fc.string({ unit: fc.constantFrom(...Array.from('\'"\\$`!#~*?[]{}();&|<> \t\n-=\r')) }))
   .map((text) =>
     // A shell knows neither NUL nor halves of characters.
     Buffer.from(text.replaceAll('\0', '')).toString(),
   );
 
 test.each(shells)('%s reads back every quoted word', async (program, args) => {
-  await holds(
+  await assertProperty(
     [fc.array(fc.array(word, { maxLength: 5 }), { minLength: 20, maxLength: 20 })],
     (lists) => {
       const script = lists.map((words) => sh`printf '%s\0' ${words.length} ${words}`.text).join('\n');
@@ -38,7 +38,7 @@ const unclosed = "echo 'and so on";
 test.each(shells)('%s: every script of a frame has its own output and exit code', async (program, args) => {
   const before = fc.constantFrom('', 'exit 3; ', 'cd /nowhere; ', 'exec 2>&1; ', unclosed);
   const script = fc.tuple(word, word, fc.nat(255), before);
-  await holds(
+  await assertProperty(
     [fc.array(script, { minLength: 1, maxLength: 10 }), fc.nat(50)],
     (scripts, size) => {
       const marker = randomBytes(16).toString('hex');
@@ -46,7 +46,7 @@ test.each(shells)('%s: every script of a frame has its own output and exit code'
         ([out, said, code]) => `printf %s ${quote(out)}; printf %s ${quote(said)} >&2; (exit ${code})`,
       );
       const broken = scripts.map(([, , , first], i) => (first === unclosed ? first : first + (texts[i] ?? '')));
-      const run = spawnSync(program, args, { input: frameText(marker, [...texts, ...broken], { kind: 'none' }) });
+      const run = spawnSync(program, args, { input: buildFrame(marker, [...texts, ...broken], { kind: 'none' }) });
       const results = collected(marker, texts.length * 2, run.stdout, run.stderr, size + 1);
       const expected = scripts.map(([out, said, code]) => [out, said, code]);
       expect(
@@ -70,7 +70,7 @@ function collected(
   const onError = (error: Error): void => {
     throw error;
   };
-  const collector = collect({
+  const collector = createCollector({
     marker,
     count,
     maxOutput: 1e9,

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { counterparts } from '../../lib/inventory/ansible/counterparts.ts';
-import { missing } from '../../lib/inventory/ansible/no-counterparts.ts';
+import { varMappings } from '../../lib/inventory/ansible/counterparts.ts';
+import { unsupportedVars } from '../../lib/inventory/ansible/no-counterparts.ts';
 import { root } from './imports.ts';
 
 export const page = join(root, 'docs/from-kubespray.md');
@@ -11,9 +11,12 @@ export const page = join(root, 'docs/from-kubespray.md');
 const tables: Readonly<Record<string, string>> = {
   counterparts: markdown([
     ['Kubespray', 'konverge', ''],
-    ...counterparts.map(({ theirs, ours, word = '' }) => [`\`${theirs}\``, `\`${ours}\``, word]),
+    ...varMappings.map(({ from: theirs, to: ours, remark: word = '' }) => [`\`${theirs}\``, `\`${ours}\``, word]),
   ]),
-  missing: markdown([['Kubespray', 'instead'], ...missing.map(({ theirs, instead }) => [`\`${theirs}\``, instead])]),
+  missing: markdown([
+    ['Kubespray', 'instead'],
+    ...unsupportedVars.map(({ name: theirs, alternative: instead }) => [`\`${theirs}\``, instead]),
+  ]),
 };
 
 /** The text with the tables as the data has them. */

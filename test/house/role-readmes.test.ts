@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { tempFolder } from '../resources/harness.ts';
+import { tempDir } from '../resources/harness.ts';
 import { root } from './imports.ts';
 import { readmeOf, roleNames, withTable } from './role-readmes.ts';
 
@@ -20,7 +20,7 @@ const marked = (table: string): string =>
   `# x\n\n<!-- vars: written by test/house/role-readmes.ts from the schema of the role -->\n${table}<!-- end of vars -->\nend\n`;
 
 it('a table that is not the one of the schema, or has no place, is noticed', async () => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   mkdirSync(join(folder, 'my-role'));
   const lib = JSON.stringify(join(root, 'lib/index.ts'));
   const zod = JSON.stringify(join(root, 'node_modules/zod/index.js'));
@@ -41,7 +41,7 @@ export const myRole = defineRole({ name: 'my-role', vars, run: async () => {} })
 });
 
 it('a folder without a role of its name is an error', async () => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   mkdirSync(join(folder, 'my-role'));
   writeFileSync(join(folder, 'my-role/index.ts'), 'export const other = 1;\n');
   await expect(readmeOf('my-role', folder)).rejects.toThrow('does not export a role myRole');

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { type ZodType, z } from 'zod';
-import { calicoOf } from '../../cluster/network/calico.ts';
-import { networkManifestOf } from '../../cluster/network/manifest.ts';
+import { buildCalicoVars } from '../../cluster/network/calico.ts';
+import { buildNetworkManifestVars } from '../../cluster/network/manifest.ts';
 import { type ClusterVars, clusterVars } from '../../cluster/schema.ts';
-import { settingsOf } from '../../cluster/settings/index.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { roleVars } from '../../cluster/settings/index.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
 import { inventories } from '../cluster/inventories.ts';
-import { load } from '../inventory/base-vars.ts';
+import { loadFixture } from '../inventory/base-vars.ts';
 import { roleNames, schemaOf } from './role-readmes.ts';
 
 const camelCase = (role: string): string => role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
@@ -35,9 +35,9 @@ function withAll(host: HostView<ClusterVars>, role: string): HostView<ClusterVar
 async function told(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const names = new Map<string, Set<string>>();
   for (const given of Object.values(inventories)) {
-    const loaded = await load(given);
-    const { group } = clusterOf(loaded, ['etcd']);
-    const all = { ...settingsOf(group), calico: calicoOf, networkManifest: networkManifestOf };
+    const loaded = await loadFixture(given);
+    const { group } = createCluster(loaded, ['etcd']);
+    const all = { ...roleVars(group), calico: buildCalicoVars, networkManifest: buildNetworkManifestVars };
     for (const [role, select] of Object.entries(all)) {
       const known = names.get(role) ?? new Set();
       for (const host of loaded.hosts) for (const name of Object.keys(select(withAll(host, role)))) known.add(name);

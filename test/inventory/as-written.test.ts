@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { groupVars } from '../../lib/inventory/define.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
-import { failureOf, folderWith } from './base-vars.ts';
+import { createInventoryFolder, rejectionMessage } from './base-vars.ts';
 
 const schema = z.strictObject({
   either: z.record(z.string(), z.union([z.number(), z.string()])).default({}),
@@ -14,7 +14,7 @@ const schema = z.strictObject({
 });
 
 async function load(yaml: string, vars: Record<string, unknown> = {}, typed: readonly string[] = []) {
-  const folder = folderWith({ 'all.yaml': yaml });
+  const folder = createInventoryFolder({ 'all.yaml': yaml });
   const definition = { vars: groupVars('group_vars', schema), hosts: { a: { address: '10.0.0.1', vars } }, groups: {} };
   const overrides = await parseOverrides(typed);
   const inventory = await loadInventory(definition, { file: `${folder}/hosts.ts`, cwd: folder, overrides });
@@ -45,11 +45,11 @@ test.each([
   ['number: 1e999', 'number: has more digits'],
   ['text: 1.30', 'text: is a number where text is wanted'],
 ])('%s is refused', async (yaml, words) => {
-  expect(await failureOf(load(yaml))).toContain(words);
+  expect(await rejectionMessage(load(yaml))).toContain(words);
 });
 
 test('what hosts.ts has lost is told too, and the command line loses nothing', async () => {
-  expect(await failureOf(load('', { number: 2 ** 60 }))).toContain('number: has more digits');
+  expect(await rejectionMessage(load('', { number: 2 ** 60 }))).toContain('number: has more digits');
   expect(await load('', {}, ['either.a=9223372036854775807', 'text=1.30'])).toEqual({
     either: { a: '9223372036854775807' },
     text: '1.30',

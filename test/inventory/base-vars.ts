@@ -43,7 +43,7 @@ export const fiveHosts: Hosts = {
 
 const fiveGroups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'] };
 
-export interface Given {
+export interface InventoryFixture {
   /** files of group_vars by name; all.yaml is `baseVars` unless given */
   readonly files?: Readonly<Record<string, string>>;
   readonly hosts?: Hosts;
@@ -53,15 +53,21 @@ export interface Given {
 }
 
 /** Loads an inventory from a folder of its own; messages are relative to that folder. */
-export function load({ files = {}, hosts = fiveHosts, groups = fiveGroups, env = {}, overrides }: Given = {}) {
+export function loadFixture({
+  files = {},
+  hosts = fiveHosts,
+  groups = fiveGroups,
+  env = {},
+  overrides,
+}: InventoryFixture = {}) {
   const definition = { vars: groupVars('group_vars', clusterVars, checkCluster), hosts, groups };
-  return loadIn(folderWith({ 'all.yaml': baseVars, ...files }), definition, {
+  return loadFromFolder(createInventoryFolder({ 'all.yaml': baseVars, ...files }), definition, {
     env,
     ...(overrides === undefined ? {} : { overrides }),
   });
 }
 
-export function loadIn<G extends string, V>(
+export function loadFromFolder<G extends string, V>(
   folder: string,
   definition: InventoryDefinition<G, V>,
   options: Partial<LoadOptions> = {},
@@ -70,7 +76,7 @@ export function loadIn<G extends string, V>(
 }
 
 /** A folder with these files in group_vars (names with a slash: beside it), gone after the test. */
-export function folderWith(files: Readonly<Record<string, string>>): string {
+export function createInventoryFolder(files: Readonly<Record<string, string>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-inventory-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'group_vars'));
@@ -83,14 +89,14 @@ export function folderWith(files: Readonly<Record<string, string>>): string {
 }
 
 /** The message of the error that loading throws, line by line, without its title. */
-export async function problemsOf(given: Given): Promise<readonly string[]> {
-  return (await failureOf(load(given)))
+export async function loadProblems(given: InventoryFixture): Promise<readonly string[]> {
+  return (await rejectionMessage(loadFixture(given)))
     .split('\n')
     .slice(1)
     .map((line) => line.trim());
 }
 
-export function messageOf(run: () => unknown): string {
+export function thrownMessage(run: () => unknown): string {
   try {
     run();
   } catch (error) {
@@ -100,7 +106,7 @@ export function messageOf(run: () => unknown): string {
 }
 
 /** The message that `work` fails with. */
-export async function failureOf(work: Promise<unknown>): Promise<string> {
+export async function rejectionMessage(work: Promise<unknown>): Promise<string> {
   try {
     await work;
   } catch (error) {

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import {
   addressAt,
   type Cidr,
-  contains,
+  cidrContains,
+  cidrsOverlap,
   formatAddress,
-  isReservedIn,
-  networkOf,
-  overlap,
+  formatNetwork,
+  isReservedAddress,
   parseAddress,
   parseCidr,
 } from '../../lib/cidr.ts';
@@ -49,9 +49,9 @@ test('a network is its first bits', () => {
     expect(bits(network.first, prefix)).toBe(bits(address, prefix));
     expect(network.last - network.first + 1).toBe(2 ** (32 - prefix));
     expect(network.hostBits).toBe(network.first !== address);
-    expect(contains(network, address)).toBe(true);
-    expect(contains(network, other)).toBe(bits(address, prefix) === bits(other, prefix));
-    expect(parseCidr(networkOf(network))?.hostBits).toBe(false);
+    expect(cidrContains(network, address)).toBe(true);
+    expect(cidrContains(network, other)).toBe(bits(address, prefix) === bits(other, prefix));
+    expect(parseCidr(formatNetwork(network))?.hostBits).toBe(false);
   }
 });
 
@@ -61,8 +61,8 @@ test('networks overlap when the shorter prefix is the same', () => {
     const shared = Math.min(prefix, otherPrefix);
     const expected = bits(address, shared) === bits(other, shared);
     if (expected) overlapping += 1;
-    expect(overlap(cidr(address, prefix), cidr(other, otherPrefix))).toBe(expected);
-    expect(overlap(cidr(other, otherPrefix), cidr(address, prefix))).toBe(expected);
+    expect(cidrsOverlap(cidr(address, prefix), cidr(other, otherPrefix))).toBe(expected);
+    expect(cidrsOverlap(cidr(other, otherPrefix), cidr(address, prefix))).toBe(expected);
   }
   expect(overlapping).toBeGreaterThan(10);
 });
@@ -84,16 +84,16 @@ test.each(['10.0.0.0', '10.0.0.0/', '10.0.0.0/33', '10.0.0.0/-1', '10.0.0.0/8/8'
 test("the article's pod network is not what it says", () => {
   const pods = cidr(parseAddress('10.96.0.0') ?? 0, 8);
   expect(pods).toMatchObject({ text: '10.96.0.0/8', hostBits: true });
-  expect(networkOf(pods)).toBe('10.0.0.0/8');
+  expect(formatNetwork(pods)).toBe('10.0.0.0/8');
 });
 
 test('addresses no host can have', () => {
   const network = cidr(parseAddress('192.168.10.0') ?? 0, 24);
-  expect(isReservedIn(network, network.first)).toBe(true);
-  expect(isReservedIn(network, network.last)).toBe(true);
-  expect(isReservedIn(network, network.first + 1)).toBe(false);
+  expect(isReservedAddress(network, network.first)).toBe(true);
+  expect(isReservedAddress(network, network.last)).toBe(true);
+  expect(isReservedAddress(network, network.first + 1)).toBe(false);
   const pair = cidr(parseAddress('192.168.10.0') ?? 0, 31);
-  expect(isReservedIn(pair, pair.first)).toBe(false);
+  expect(isReservedAddress(pair, pair.first)).toBe(false);
 });
 
 test('the nth address of a network', () => {

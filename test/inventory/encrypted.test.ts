@@ -5,10 +5,10 @@ import { z } from 'zod';
 import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
 import { secretString } from '../../lib/inventory/secret-schema.ts';
-import { originAt, originText, plain } from '../../lib/inventory/tree.ts';
+import { formatOrigin, originAt, toPlainValue } from '../../lib/inventory/tree.ts';
 import { isSecret, reveal } from '../../lib/secret.ts';
-import { ageBlock, type Identity, identity } from '../secrets/identities.ts';
-import { failureOf, folderWith, loadIn } from './base-vars.ts';
+import { ageBlock, createTestIdentity, type Identity } from '../secrets/identities.ts';
+import { createInventoryFolder, loadFromFolder, rejectionMessage } from './base-vars.ts';
 
 const schema = z.strictObject({
   name: z.string().default('none'),
@@ -26,20 +26,20 @@ const definition = defineInventory({
   groups: { web: ['b'] },
 });
 
-const mine = await identity();
-const other = await identity();
+const mine = await createTestIdentity();
+const other = await createTestIdentity();
 const env = (who: Identity = mine) => ({ KONVERGE_AGE_IDENTITY: who.key });
 const loadWith = async (files: Readonly<Record<string, string>>, given: Readonly<Record<string, string>> = env()) =>
-  loadIn(folderWith(files), definition, { env: given });
+  loadFromFolder(createInventoryFolder(files), definition, { env: given });
 const problems = async (files: Readonly<Record<string, string>>, given?: Readonly<Record<string, string>>) =>
-  (await failureOf(loadWith(files, given))).split('\n').slice(1);
+  (await rejectionMessage(loadWith(files, given))).split('\n').slice(1);
 const opened = (value: unknown) => (isSecret<string>(value) ? reveal(value) : `not a secret: ${String(value)}`);
 
 describe('!age', () => {
   test('is a Secret, wherever a secret is wanted', async () => {
-    const text = `name: x\npass: ${ageBlock(await mine.seal('open-sesame'))}users:
+    const text = `name: x\npass: ${ageBlock(await mine.encrypt('open-sesame'))}users:
   - name: u
-    key: ${ageBlock(await mine.seal('two\nlines\n'), 6)}`;
+    key: ${ageBlock(await mine.encrypt('two\nlines\n'), 6)}`;
     const loaded = await loadWith({ 'all.yaml': text });
     const [host] = loaded.hosts;
     expect(opened(host?.vars.pass)).toBe('open-sesame');
@@ -68,14 +68,14 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
   });
 
   test('an anchor, and the vars of a group over those of all', async () => {
-    const all = `pass: &p ${ageBlock(await mine.seal('of-all'))}users: [{ name: u, key: *p }]\n`;
-    const loaded = await loadWith({ 'all.yaml': all, 'web.yaml': `pass: ${ageBlock(await mine.seal('of-web'))}` });
+    const all = `pass: &p ${ageBlock(await mine.encrypt('of-all'))}users: [{ name: u, key: *p }]\n`;
+    const loaded = await loadWith({ 'all.yaml': all, 'web.yaml': `pass: ${ageBlock(await mine.encrypt('of-web'))}` });
     expect(loaded.hosts.map(({ vars }) => opened(vars.pass))).toEqual(['of-all', 'of-web']);
     expect(opened(loaded.hosts[0]?.vars.users[0]?.key)).toBe('of-all');
   });
 
   test.each(['name', 'level', 'count', 'loud', 'map', 'list'])('is refused as %s, which is no secret', async (key) => {
-    const text = `pass: x\n${key}: ${ageBlock(await mine.seal('open-sesame'))}`;
+    const text = `pass: x\n${key}: ${ageBlock(await mine.encrypt('open-sesame'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       `  group_vars/all.yaml:2:1  ${key}: is encrypted, but this var is no secret: it would be shown in diffs and logs`,
       '      fix: write it in plain text',
@@ -83,7 +83,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
   });
 
   test('obeys the schema, and is not repeated', async () => {
-    const text = `pass: ${ageBlock(await mine.seal('much-too-long-a-secret'))}`;
+    const text = `pass: ${ageBlock(await mine.encrypt('much-too-long-a-secret'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       '  group_vars/all.yaml:1:1  pass: is 22 characters long, at most 13 are allowed',
       '      fix: take a shorter one',
@@ -91,8 +91,8 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
   });
 
   test('without an identity', async () => {
-    const text = `\npass: ${ageBlock(await mine.seal('open-sesame'))}`;
-    const folder = folderWith({});
+    const text = `\npass: ${ageBlock(await mine.encrypt('open-sesame'))}`;
+    const folder = createInventoryFolder({});
     expect(await problems({ 'all.yaml': text }, { HOME: folder })).toEqual([
       '  group_vars/all.yaml:2:1  pass: is encrypted, and there is no age identity',
       expect.stringMatching(
@@ -104,7 +104,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
   });
 
   test('with an identity of somebody else', async () => {
-    const text = `pass: ${ageBlock(await other.seal('open-sesame'))}`;
+    const text = `pass: ${ageBlock(await other.encrypt('open-sesame'))}`;
     expect(await problems({ 'all.yaml': text })).toEqual([
       '  group_vars/all.yaml:1:1  pass: is encrypted for others: your age identity does not open it',
       expect.stringContaining('npx konverge secrets rekey'),
@@ -116,7 +116,7 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
     ['only a part', (armored: string) => armored.split('\n').slice(0, 2).join('\n')],
     ['no age file at all', () => 'sesame'],
   ])('%s', async (_, damage) => {
-    const text = `pass: ${ageBlock(damage(await mine.seal('open-sesame')))}`;
+    const text = `pass: ${ageBlock(damage(await mine.encrypt('open-sesame')))}`;
     expect((await problems({ 'all.yaml': text }))[0]).toMatch(
       /^ {2}group_vars\/all\.yaml:1:1 {2}pass: cannot be decrypted/,
     );
@@ -125,12 +125,12 @@ lZ/0oYAnqwS1rS028EE5YXvyLhVv
 
 describe('an identity file', () => {
   const fileWith = (text: string, mode: number): string => {
-    const file = join(folderWith({}), 'age.txt');
+    const file = join(createInventoryFolder({}), 'age.txt');
     writeFileSync(file, text);
     chmodSync(file, mode);
     return file;
   };
-  const sealed = async () => ({ 'all.yaml': `pass: ${ageBlock(await mine.seal('open-sesame'))}` });
+  const sealed = async () => ({ 'all.yaml': `pass: ${ageBlock(await mine.encrypt('open-sesame'))}` });
 
   test('with comments, and with several keys', async () => {
     const file = fileWith(`# created: today\n# public key: age1…\n${other.key}\n\n${mine.key}\n`, 0o600);
@@ -159,7 +159,7 @@ describe('a whole file', () => {
   test.each(['web.yaml.age', 'web.yaml'])(
     '%s: strings where text is wanted, Secrets where secrets are',
     async (name) => {
-      const sealed = await mine.seal('# hello\nname: hidden-name\npass: open-sesame\nlist: [x1, x2]\n');
+      const sealed = await mine.encrypt('# hello\nname: hidden-name\npass: open-sesame\nlist: [x1, x2]\n');
       const loaded = await loadWith({ 'all.yaml': 'name: plain\n', [name]: sealed });
       expect(loaded.hosts[0]?.vars.name).toBe('plain');
       expect(loaded.hosts[1]?.vars).toMatchObject({ name: 'hidden-name', list: ['x1', 'x2'] });
@@ -175,7 +175,9 @@ describe('a whole file', () => {
   );
 
   test('its problems name its lines and none of its values', async () => {
-    const sealed = await mine.seal('name: 17\nlevel: canary-1\ncount: canary-2\npass: canary-is-too-long\nlits: x\n');
+    const sealed = await mine.encrypt(
+      'name: 17\nlevel: canary-1\ncount: canary-2\npass: canary-is-too-long\nlits: x\n',
+    );
     const lines = await problems({ 'all.yaml.age': sealed });
     expect(lines).toEqual([
       '  group_vars/all.yaml.age:1:1  name: is a number where text is wanted',
@@ -192,13 +194,13 @@ describe('a whole file', () => {
   });
 
   test('broken YAML in it', async () => {
-    const lines = await problems({ 'all.yaml.age': await mine.seal('name: x\ncanary-3 canary-4\n- canary-5: [\n') });
+    const lines = await problems({ 'all.yaml.age': await mine.encrypt('name: x\ncanary-3 canary-4\n- canary-5: [\n') });
     expect(lines[0]).toMatch(/group_vars\/all\.yaml\.age:2:1 {2}is no YAML \(\w+\)/);
     expect(lines.join('\n')).not.toContain('canary');
   });
 
   test('with no identity, and with a name that lies', async () => {
-    const sealed = await mine.seal('name: x\n');
+    const sealed = await mine.encrypt('name: x\n');
     expect((await problems({ 'all.yaml.age': sealed }, { HOME: '/nowhere' }))[0]).toBe(
       '  group_vars/all.yaml.age  is encrypted, and there is no age identity',
     );
@@ -212,14 +214,14 @@ describe('a whole file', () => {
   });
 
   test('of -e, and an encrypted value in it', async () => {
-    const folder = folderWith({
-      'more.yaml.age': await mine.seal('name: x\n'),
-      'some.yaml': `pass: ${ageBlock(await mine.seal('open-sesame'))}`,
+    const folder = createInventoryFolder({
+      'more.yaml.age': await mine.encrypt('name: x\n'),
+      'some.yaml': `pass: ${ageBlock(await mine.encrypt('open-sesame'))}`,
     });
     const given = [`@${folder}/group_vars/more.yaml.age`, `@${folder}/group_vars/some.yaml`];
     const tree = await parseOverrides(given, env());
-    expect(plain(tree)).toMatchObject({ name: 'x' });
-    expect(originText(originAt(tree, ['pass']))).toBe(`${folder}/group_vars/some.yaml:1:1`);
-    expect(await failureOf(parseOverrides(given, env(other)))).toContain('is encrypted for others');
+    expect(toPlainValue(tree)).toMatchObject({ name: 'x' });
+    expect(formatOrigin(originAt(tree, ['pass']))).toBe(`${folder}/group_vars/some.yaml:1:1`);
+    expect(await rejectionMessage(parseOverrides(given, env(other)))).toContain('is encrypted for others');
   });
 });

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { KonvergeError } from '../../lib/errors.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
 import { secretString } from '../../lib/inventory/secret-schema.ts';
 import { isSecret, reveal } from '../../lib/secret.ts';
-import { failureOf, folderWith, loadIn } from './base-vars.ts';
+import { createInventoryFolder, loadFromFolder, rejectionMessage } from './base-vars.ts';
 
 const schema = z.strictObject({
   level: z.string().default('none'),
@@ -26,7 +26,7 @@ const small = (
     hosts: { a: { address: '10.0.0.1' }, b: { address: '10.0.0.2', vars: { level: 'host' } } },
     groups: { bigOnes: ['a', 'b'], small2: ['a'] },
   });
-  return { folder: folderWith(files), definition };
+  return { folder: createInventoryFolder(files), definition };
 };
 
 describe('precedence', () => {
@@ -39,11 +39,11 @@ describe('precedence', () => {
 
   test('all, groups in order, the host, the command line; maps merge and lists replace', async () => {
     const { folder, definition } = small(files);
-    const [a, b] = (await loadIn(folder, definition)).hosts;
+    const [a, b] = (await loadFromFolder(folder, definition)).hosts;
     expect(a?.vars).toEqual({ level: 'small', map: { x: 1, y: 2, z: 3 }, list: ['c'] });
     expect(b?.vars).toEqual({ level: 'host', map: { x: 1, y: 2, z: 1 }, list: ['a', 'b'] });
     const overrides = await parseOverrides(['level=typed', 'map.z=9']);
-    expect((await loadIn(folder, definition, { overrides })).hosts[1]?.vars).toMatchObject({
+    expect((await loadFromFolder(folder, definition, { overrides })).hosts[1]?.vars).toMatchObject({
       level: 'typed',
       map: { z: 9 },
     });
@@ -51,7 +51,9 @@ describe('precedence', () => {
 
   test('every var knows where it comes from', async () => {
     const { folder, definition } = small({ ...files, '/hosts.ts': "hosts: {\n  a: {},\n  'b': {},\n}" });
-    const shown = (await loadIn(folder, definition, { overrides: await parseOverrides(['map.x=5']) })).showVars('b');
+    const shown = (await loadFromFolder(folder, definition, { overrides: await parseOverrides(['map.x=5']) })).showVars(
+      'b',
+    );
     expect(shown?.map(({ path, value, origin }) => `${path} ${value} ${origin}`)).toEqual([
       'level "host" hosts.ts:3:3',
       'map.x 5 -e map.x',
@@ -59,12 +61,12 @@ describe('precedence', () => {
       'map.z 1 group_vars/all.yaml:2:20',
       'list ["a","b"] group_vars/all.yaml:3:1',
     ]);
-    expect((await loadIn(folder, definition)).showVars('nobody')).toBeUndefined();
+    expect((await loadFromFolder(folder, definition)).showVars('nobody')).toBeUndefined();
   });
 
   test('defaults and secrets are shown as such', async () => {
     const { folder, definition } = small({ 'all.yaml': 'pass: open-sesame\n' });
-    expect((await loadIn(folder, definition)).showVars('a')).toEqual([
+    expect((await loadFromFolder(folder, definition)).showVars('a')).toEqual([
       { path: 'level', value: '"none"', origin: 'default' },
       { path: 'map', value: '{}', origin: 'default' },
       { path: 'list', value: '[]', origin: 'default' },
@@ -74,7 +76,9 @@ describe('precedence', () => {
 
   test.each([['pass=open-sesame'], ['{ pass: open-sesame }']])('a secret is not taken from -e %s', async (text) => {
     const { folder, definition } = small({});
-    const message = await failureOf(loadIn(folder, definition, { overrides: await parseOverrides([text]) }));
+    const message = await rejectionMessage(
+      loadFromFolder(folder, definition, { overrides: await parseOverrides([text]) }),
+    );
     expect(message).toContain('pass: is a secret, and on the command line all users of this machine can read it');
     expect(message).toContain("-e 'pass=!env NAME'");
     expect(message).not.toContain('sesame');
@@ -84,14 +88,14 @@ describe('precedence', () => {
     const { folder, definition } = small({ '/mine.yaml': 'pass: open-sesame\n' });
     for (const text of ['pass=!env PASS', '{ pass: !env PASS }', `@${folder}/mine.yaml`]) {
       const overrides = await parseOverrides([text], { PASS: 'open-sesame' });
-      const pass = (await loadIn(folder, definition, { overrides })).hosts[0]?.vars.pass;
+      const pass = (await loadFromFolder(folder, definition, { overrides })).hosts[0]?.vars.pass;
       expect(isSecret<string>(pass) && reveal(pass)).toBe('open-sesame');
     }
   });
 
   test('what comes from the environment is never shown, secret or not', async () => {
     const { folder, definition } = small({ 'all.yaml': 'level: !env L\npass: !env P\n' });
-    const loaded = await loadIn(folder, definition, { env: { L: 'abc', P: 'very-secret' } });
+    const loaded = await loadFromFolder(folder, definition, { env: { L: 'abc', P: 'very-secret' } });
     expect(loaded.showVars('a')?.[0]).toEqual({
       path: 'level',
       value: '"•••••"',
@@ -109,7 +113,7 @@ describe('problems', () => {
       'small2.yaml': 'list: x\nleval: y\n',
       'stray.yaml': 'a: 1\n',
     });
-    const error = await rejectionOf(loadIn(folder, definition));
+    const error = await rejectionOf(loadFromFolder(folder, definition));
     expect(error.code).toBe('BadInput');
     expect(error.details.touched).toBe(false);
     expect(error.message).toBe(`5 problems in the inventory, nothing was contacted:
@@ -132,7 +136,9 @@ describe('problems', () => {
       hosts: Object.fromEntries([...names, 'other'].map((name, i) => [name, { address: `10.0.0.${i}` }])),
       groups: { g: [...names] },
     });
-    const message = await failureOf(loadIn(folderWith({ 'g.yaml': 'level: 1\n' }), definition));
+    const message = await rejectionMessage(
+      loadFromFolder(createInventoryFolder({ 'g.yaml': 'level: 1\n' }), definition),
+    );
     expect(message).toContain('(h1, h2, h3, h4 and 2 more)');
   });
 
@@ -145,7 +151,9 @@ describe('problems', () => {
       { path: ['map', 'x'], message: 'written nowhere', fix: 'write it' },
       { path: [], message: 'only a note', severity: 'note' },
     ]);
-    expect(await failureOf(loadIn(folder, definition))).toBe(`5 problems in the inventory, nothing was contacted:
+    expect(
+      await rejectionMessage(loadFromFolder(folder, definition)),
+    ).toBe(`5 problems in the inventory, nothing was contacted:
   group_vars/all.yaml:1:1  level: level of all
       fix: lower
   group_vars/all.yaml:1:1  map.x: written nowhere
@@ -157,25 +165,25 @@ describe('problems', () => {
   hosts.ts:2:1  level: level of b (b)
       fix: less`);
     const { folder: broken } = small({ 'all.yaml': 'level: 1\n' });
-    expect(await failureOf(loadIn(broken, definition))).toContain('1 problem in the inventory');
+    expect(await rejectionMessage(loadFromFolder(broken, definition))).toContain('1 problem in the inventory');
   });
 
   test('a folder that is not there', async () => {
     const { definition } = small({});
-    const message = await failureOf(loadInventory(definition, { file: '/nowhere/at/all/hosts.ts' }));
+    const message = await rejectionMessage(loadInventory(definition, { file: '/nowhere/at/all/hosts.ts' }));
     expect(message).toContain('/nowhere/at/all/group_vars  cannot be read: ENOENT');
   });
 
   test('two files for one group', async () => {
     const { folder, definition } = small({ 'all.yaml': '', 'all.yml': '' });
-    expect(await failureOf(loadIn(folder, definition))).toContain(
+    expect(await rejectionMessage(loadFromFolder(folder, definition))).toContain(
       'all.yml  stands for the same group as group_vars/all.yaml',
     );
   });
 
   test('paths outside the working directory are whole', async () => {
     const { folder, definition } = small({ 'all.yaml': 'x: 1\n' });
-    const message = await failureOf(loadInventory(definition, { file: join(folder, 'hosts.ts') }));
+    const message = await rejectionMessage(loadInventory(definition, { file: join(folder, 'hosts.ts') }));
     expect(message).toContain(`${folder}/group_vars/all.yaml:1:1`);
   });
 });
@@ -193,7 +201,9 @@ describe('hosts and groups', () => {
   };
 
   test('are checked by themselves', async () => {
-    expect((await failureOf(loadIn(folderWith({}), definition))).split('\n').slice(1)).toEqual([
+    expect(
+      (await rejectionMessage(loadFromFolder(createInventoryFolder({}), definition))).split('\n').slice(1),
+    ).toEqual([
       "  hosts.ts  'Bad_Name' is no host name",
       '      fix: use lower case letters, digits and -',
       '  hosts.ts  ok has the address 1, and so has Bad_Name',
@@ -219,13 +229,13 @@ describe('hosts and groups', () => {
 
   test('there is one at least', async () => {
     const empty = { vars: definition.vars, hosts: {}, groups: {} };
-    expect(await failureOf(loadIn(folderWith({}), empty))).toContain('there are no hosts');
+    expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), empty))).toContain('there are no hosts');
   });
 
   test('ssh and become as given, else the defaults', async () => {
     const { folder, definition: two } = small({});
     const hosts = { ...two.hosts, b: { address: '10.0.0.2', ssh: { port: 22 }, become: { method: 'none' as const } } };
-    const [a, b] = (await loadIn(folder, { ...two, hosts })).hosts;
+    const [a, b] = (await loadFromFolder(folder, { ...two, hosts })).hosts;
     expect(a).toMatchObject({ ssh: {}, become: { method: 'auto' }, groups: ['bigOnes', 'small2'] });
     expect(b).toMatchObject({ ssh: { port: 22 }, become: { method: 'none' }, groups: ['bigOnes'] });
   });
@@ -237,7 +247,7 @@ describe('the cluster that a playbook sees', () => {
     hosts: { a: { address: '1' }, b: { address: '2' }, c: { address: '3' } },
     groups: { one: ['c', 'a'], two: ['b', 'a'], none: [] },
   });
-  const cluster = async () => clusterOf(await loadIn(folderWith({}), definition));
+  const cluster = async () => createCluster(await loadFromFolder(createInventoryFolder({}), definition));
   const names = (hosts: readonly { readonly name: string }[]) => hosts.map(({ name }) => name).join('');
 
   test('a union is in inventory order, each host once', async () => {
@@ -254,19 +264,23 @@ describe('the cluster that a playbook sees', () => {
 
   test('a host that is leaving is in no group, and beside them', async () => {
     const hosts = { ...definition.hosts, b: { address: '2', state: 'leaving' as const } };
-    const { all, group, leaving } = clusterOf(await loadIn(folderWith({}), { ...definition, hosts }));
+    const { all, group, leaving } = createCluster(
+      await loadFromFolder(createInventoryFolder({}), { ...definition, hosts }),
+    );
     expect([names(all.hosts), names(group('one', 'two').hosts), names(leaving.hosts)]).toEqual(['ac', 'ac', 'b']);
     const typo = { ...definition, hosts: { ...hosts, b: { address: '2', state: 'leavin' } } };
     // @ts-expect-error a file need not be compiled
-    expect(await failureOf(loadIn(folderWith({}), typo))).toContain("b: there is no state 'leavin'");
+    expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), typo))).toContain(
+      "b: there is no state 'leavin'",
+    );
   });
 
   test('a group nobody has', async () => {
-    const untyped = await loadIn<string, unknown>(folderWith({}), definition);
-    const error = errorOf(() => clusterOf(untyped).group('onee'));
+    const untyped = await loadFromFolder<string, unknown>(createInventoryFolder({}), definition);
+    const error = errorOf(() => createCluster(untyped).group('onee'));
     expect([error.message, error.details.fix]).toEqual(["the inventory has no group 'onee'", "did you mean 'one'?"]);
-    expect(clusterOf(untyped, ['onee']).group('onee').hosts).toEqual([]);
-    expect(errorOf(() => clusterOf(untyped).group('zzzzzz')).details.fix).toBe('its groups are one, two, none');
+    expect(createCluster(untyped, ['onee']).group('onee').hosts).toEqual([]);
+    expect(errorOf(() => createCluster(untyped).group('zzzzzz')).details.fix).toBe('its groups are one, two, none');
   });
 });
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
-import { originAt, originText, plain } from '../../lib/inventory/tree.ts';
-import { failureOf, folderWith } from './base-vars.ts';
+import { formatOrigin, originAt, toPlainValue } from '../../lib/inventory/tree.ts';
+import { createInventoryFolder, rejectionMessage } from './base-vars.ts';
 
-const given = async (...args: string[]) => plain(await parseOverrides(args, { PASS: 'x' }));
+const given = async (...args: string[]) => toPlainValue(await parseOverrides(args, { PASS: 'x' }));
 
 describe('-e', () => {
   test.each<readonly [string, unknown]>([
@@ -32,29 +32,33 @@ describe('-e', () => {
   });
 
   test('a file', async () => {
-    const folder = folderWith({ 'more.yaml': 'a:\n  b: 1\n' });
+    const folder = createInventoryFolder({ 'more.yaml': 'a:\n  b: 1\n' });
     const tree = await parseOverrides([`@${folder}/group_vars/more.yaml`]);
-    expect(originText(originAt(tree, ['a', 'b']))).toBe(`${folder}/group_vars/more.yaml:2:3`);
-    expect(await failureOf(parseOverrides(['@/nowhere.yaml']))).toContain('-e @/nowhere.yaml cannot be read: ENOENT');
+    expect(formatOrigin(originAt(tree, ['a', 'b']))).toBe(`${folder}/group_vars/more.yaml:2:3`);
+    expect(await rejectionMessage(parseOverrides(['@/nowhere.yaml']))).toContain(
+      '-e @/nowhere.yaml cannot be read: ENOENT',
+    );
   });
 
   test('an environment variable that is not set is a problem of that var', async () => {
-    expect(await failureOf(parseOverrides(['a.b=!env NOWHERE'], {}))).toContain(
+    expect(await rejectionMessage(parseOverrides(['a.b=!env NOWHERE'], {}))).toContain(
       'a.b: the environment variable NOWHERE is not set',
     );
   });
 
   test('the place of a var never holds its value', async () => {
     expect(
-      originText(originAt(await parseOverrides(['keepalived.authPass=hunter2']), ['keepalived', 'authPass'])),
+      formatOrigin(originAt(await parseOverrides(['keepalived.authPass=hunter2']), ['keepalived', 'authPass'])),
     ).toBe('-e keepalived.authPass');
   });
 
   test.each(['word', '=x', '.=x'])('%s is refused', async (text) => {
-    expect(await failureOf(parseOverrides([text]))).toBe(`-e ${text}: not a var`);
+    expect(await rejectionMessage(parseOverrides([text]))).toBe(`-e ${text}: not a var`);
   });
 
   test('YAML that is none', async () => {
-    expect(await failureOf(parseOverrides(['{ a: 1, a: 2 }']))).toContain('-e:1:9  a: is given twice, first at -e:1:3');
+    expect(await rejectionMessage(parseOverrides(['{ a: 1, a: 2 }']))).toContain(
+      '-e:1:9  a: is given twice, first at -e:1:3',
+    );
   });
 });

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { network, version } from '../../lib/fields.ts';
 import { schemaProblems } from '../../lib/inventory/schema-problem.ts';
-import { descriptionAt, keysAt, pathsOf } from '../../lib/inventory/schema-shape.ts';
-import { plain } from '../../lib/inventory/tree.ts';
-import { readVars } from '../../lib/inventory/yaml-tree.ts';
+import { descriptionAt, findKeyPaths, keysAt } from '../../lib/inventory/schema-shape.ts';
+import { toPlainValue } from '../../lib/inventory/tree.ts';
+import { parseVarsYaml } from '../../lib/inventory/yaml-tree.ts';
 
 const inner = z.strictObject({ deep: z.boolean(), other: z.string().optional() });
 const schema = z.strictObject({
@@ -24,9 +24,9 @@ const schema = z.strictObject({
 });
 
 function said(text: string, env = {}): readonly string[] {
-  const { tree } = readVars(text, 'v', env);
+  const { tree } = parseVarsYaml(text, 'v', env);
   if (tree === undefined) throw new Error('no tree');
-  const issues = schema.safeParse(plain(tree)).error?.issues ?? [];
+  const issues = schema.safeParse(toPlainValue(tree)).error?.issues ?? [];
   return schemaProblems(issues, tree, schema, 'h').map(({ path, message, fix }) =>
     [`${path.join('.')}: ${message}`, fix].filter((part) => part !== undefined).join(' → '),
   );
@@ -89,6 +89,6 @@ describe('the shape of a schema', () => {
     expect(keysAt(schema, ['nothing', 'x'])).toBeUndefined();
     expect(descriptionAt(schema, ['text'])).toBe('a text');
     expect(descriptionAt(schema, ['count'])).toBeUndefined();
-    expect(pathsOf(schema, 'other')[0]).toEqual(['wrapped', 'other']);
+    expect(findKeyPaths(schema, 'other')[0]).toEqual(['wrapped', 'other']);
   });
 });

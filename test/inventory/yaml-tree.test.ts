@@ -1,26 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import { originAt, originText, plain, treeAt } from '../../lib/inventory/tree.ts';
-import { readVars } from '../../lib/inventory/yaml-tree.ts';
+import { formatOrigin, originAt, toPlainValue, treeAt } from '../../lib/inventory/tree.ts';
+import { parseVarsYaml } from '../../lib/inventory/yaml-tree.ts';
 
-const read = (text: string, env = {}) => readVars(text, 'v.yaml', env);
+const read = (text: string, env = {}) => parseVarsYaml(text, 'v.yaml', env);
 const told = (text: string, env = {}) =>
-  read(text, env).problems.map(({ origin, path, message, fix }) => [originText(origin), path.join('.'), message, fix]);
+  read(text, env).problems.map(({ origin, path, message, fix }) => [
+    formatOrigin(origin),
+    path.join('.'),
+    message,
+    fix,
+  ]);
 
 describe('values', () => {
   test('YAML 1.2: off and yes are text, 0644 is a number, numbers keep their text', () => {
     const { tree } = read('a: off\nb: yes\nc: 0644\nd: 1.30\ne: ~\nf: true\n');
-    expect(tree && plain(tree)).toEqual({ a: 'off', b: 'yes', c: 644, d: 1.3, e: null, f: true });
+    expect(tree && toPlainValue(tree)).toEqual({ a: 'off', b: 'yes', c: 644, d: 1.3, e: null, f: true });
     expect(tree && treeAt(tree, ['d'])).toMatchObject({ value: 1.3, source: '1.30' });
   });
 
   test('keys are text, as they were typed', () => {
     const { tree } = read('1.30: a\ntrue: b\n"x y": c\n');
-    expect(tree && plain(tree)).toEqual({ '1.30': 'a', true: 'b', 'x y': 'c' });
+    expect(tree && toPlainValue(tree)).toEqual({ '1.30': 'a', true: 'b', 'x y': 'c' });
   });
 
   test('a key named __proto__ is only a key', () => {
     const { tree } = read('__proto__: { polluted: 1 }\n');
-    expect(JSON.stringify(tree && plain(tree))).toBe('{"__proto__":{"polluted":1}}');
+    expect(JSON.stringify(tree && toPlainValue(tree))).toBe('{"__proto__":{"polluted":1}}');
   });
 
   test.each(['', '# nothing\n', '---\n', '~\n'])('%j is a file without vars', (text) => {
@@ -30,7 +35,7 @@ describe('values', () => {
 
 describe('places', () => {
   const { tree } = read('a:\n  b:\n    - x\n    - y: 1\n  c: {d: 2}\n');
-  const at = (...path: (string | number)[]) => (tree === undefined ? '' : originText(originAt(tree, path)));
+  const at = (...path: (string | number)[]) => (tree === undefined ? '' : formatOrigin(originAt(tree, path)));
 
   test('every key and item has its own', () => {
     expect(at('a')).toBe('v.yaml:1:1');
@@ -51,9 +56,9 @@ describe('anchors', () => {
   test('aliases and merge keys, with the places of what they stand for', () => {
     const { tree, problems } = read('x: &x { p: 1, q: 1 }\ny: &y { q: 2, r: 2 }\na: *x\nb:\n  <<: [*x, *y]\n  p: 3\n');
     expect(problems).toEqual([]);
-    expect(tree && plain(tree)).toMatchObject({ a: { p: 1, q: 1 }, b: { p: 3, q: 1, r: 2 } });
-    expect(tree && originText(originAt(tree, ['b', 'r']))).toBe('v.yaml:2:15');
-    expect(tree && originText(originAt(tree, ['a']))).toBe('v.yaml:3:1');
+    expect(tree && toPlainValue(tree)).toMatchObject({ a: { p: 1, q: 1 }, b: { p: 3, q: 1, r: 2 } });
+    expect(tree && formatOrigin(originAt(tree, ['b', 'r']))).toBe('v.yaml:2:15');
+    expect(tree && formatOrigin(originAt(tree, ['a']))).toBe('v.yaml:3:1');
   });
 
   test.each([

@@ -7,15 +7,15 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
-import { lookCommand } from '../../lib/command/adhoc/look.ts';
-import { commandOf } from '../../lib/command/main.ts';
+import { createReadCommand } from '../../lib/command/adhoc/look.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import { defineRole, hostSet, play, playbook, refused } from '../../lib/index.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { site } from '../../playbooks/site.ts';
 import { prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
 import { installIn } from '../installed.ts';
 import { baseVars } from '../inventory/base-vars.ts';
-import { inProcess } from '../run/in-process.ts';
+import { runInProcess } from '../run/in-process.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -78,7 +78,7 @@ export const inventory = defineInventory({
   );
   const at = (args: string[]) => ({ folder, file: join(folder, 'x.ts'), args: ['-i', 'hosts.ts', ...args] });
   const run = async (...args: string[]) => {
-    const ended = await inProcess(lookCommand(kubeconfig), at(args));
+    const ended = await runInProcess(createReadCommand(kubeconfig), at(args));
     expect(ended.stdout + ended.stderr).not.toContain(base64('admin.key').slice(40, 100));
     return ended;
   };
@@ -181,7 +181,10 @@ test('the epilogue of site follows only a successful run of the whole playbook',
   });
   const output = async (fails: boolean, ...args: string[]) => {
     const book = playbook('stub', ({ all }) => [play('Run', hostSet(all.hosts.slice(0, 1)), [role({ fails })])]);
-    const { code, stdout } = await inProcess(commandOf({ ...site, build: (cluster) => book.build(cluster) }), at(args));
+    const { code, stdout } = await runInProcess(
+      playbookCommand({ ...site, build: (cluster) => book.build(cluster) }),
+      at(args),
+    );
     expect(code).toBe(fails ? 2 : 0);
     return stdout;
   };

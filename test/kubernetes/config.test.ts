@@ -3,21 +3,21 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { caCertHash } from '../../lib/kubernetes/ca-hash.ts';
-import { initConfig, joinConfig } from '../../lib/kubernetes/kubeadm/config.ts';
+import { buildInitConfig, buildJoinConfig } from '../../lib/kubernetes/kubeadm/config.ts';
 import { atLeast } from '../../lib/kubernetes/version.ts';
-import { controlPlanes, settings } from './settings.ts';
+import { clusterSettings, controlPlanes } from './settings.ts';
 
 type Plain = Record<string, unknown>;
 const documents = (text: string): Plain[] => parseAllDocuments(text).map((each): Plain => each.toJS());
 const machine = controlPlanes[1];
-const init = (version: string, more: Parameters<typeof settings>[0] = {}) =>
-  documents(initConfig({ settings: settings({ version, ...more }), machine, controlPlanes }));
+const init = (version: string, more: Parameters<typeof clusterSettings>[0] = {}) =>
+  documents(buildInitConfig({ settings: clusterSettings({ version, ...more }), machine, controlPlanes }));
 const joinInput = { machine, token: 'tokeni.0123456789abcdef', caCertHash: 'sha256:00' };
 const join = (version: string, certificateKey?: string) =>
   documents(
-    joinConfig({
+    buildJoinConfig({
       ...joinInput,
-      settings: settings({ version }),
+      settings: clusterSettings({ version }),
       ...(certificateKey === undefined ? {} : { certificateKey }),
     }),
   )[0];
@@ -99,7 +99,9 @@ test('time limits: beside the API server until v1beta3, in timeouts since v1beta
 
 test('a slow host is given more time for all that kubeadm waits for', () => {
   const slow = { ...machine, patience: 4 };
-  const [first] = documents(initConfig({ settings: settings({ version: '1.31.0' }), machine: slow, controlPlanes }));
+  const [first] = documents(
+    buildInitConfig({ settings: clusterSettings({ version: '1.31.0' }), machine: slow, controlPlanes }),
+  );
   expect(first).toMatchObject({ timeouts: { kubeletHealthCheck: '1200s', kubernetesAPICall: '240s' } });
 });
 
@@ -125,20 +127,25 @@ test.each(['1.29.6', '1.33.0'])('a worker joins without, a control plane with it
 
 test('text stays text for a YAML 1.1 reader', () => {
   const more = { apiServer: { extraArgs: { a: 'no', b: '1.30', c: '0644', d: '12:30' } } };
-  const text = initConfig({ settings: settings(more), machine, controlPlanes });
+  const text = buildInitConfig({ settings: clusterSettings(more), machine, controlPlanes });
   for (const quoted of ['a: "no"', 'b: "1.30"', 'c: "0644"', 'd: "12:30"']) expect(text).toContain(quoted);
   expect(Math.max(...text.split('\n').map((each) => each.length))).toBeLessThan(120);
 });
 
 test('the whole file of a small cluster', () => {
-  const text = initConfig({ settings: settings({ version: '1.29.6' }), machine, controlPlanes, token: 'a.b' });
+  const text = buildInitConfig({
+    settings: clusterSettings({ version: '1.29.6' }),
+    machine,
+    controlPlanes,
+    token: 'a.b',
+  });
   expect(text).toMatchSnapshot();
 });
 
 test('settings that would do harm are refused', () => {
-  expect(() => settings({ ignorePreflightErrors: ['All'] })).toThrow(/would hide what breaks/);
-  expect(() => settings({ version: 'v1.29.6' })).toThrow(/begins with v/);
-  expect(() => settings({ podSubnet: '10.244.0.0' })).toThrow(/podSubnet/);
+  expect(() => clusterSettings({ ignorePreflightErrors: ['All'] })).toThrow(/would hide what breaks/);
+  expect(() => clusterSettings({ version: 'v1.29.6' })).toThrow(/begins with v/);
+  expect(() => clusterSettings({ podSubnet: '10.244.0.0' })).toThrow(/podSubnet/);
 });
 
 test('atLeast', () => {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { decide, type Witnesses } from '../../lib/kubernetes/decide.ts';
+import { decideJoin, type JoinState } from '../../lib/kubernetes/decide.ts';
 import type { EtcdMember } from '../../lib/kubernetes/etcd/members.ts';
-import type { NodeView } from '../../lib/kubernetes/node-view.ts';
+import type { NodeSummary } from '../../lib/kubernetes/node-view.ts';
 
-const node = (more: Partial<NodeView> = {}): NodeView => ({
+const node = (more: Partial<NodeSummary> = {}): NodeSummary => ({
   name: 'mn02',
   ready: true,
   internalIP: '10.0.0.22',
@@ -26,7 +26,7 @@ const dead = member({ healthy: false });
 const unstarted = member({ name: '', clientUrls: [], healthy: false });
 const other = member({ id: 'a1', name: 'mn01', peerUrls: ['https://10.0.0.11:2380'] });
 
-const bare: Witnesses = {
+const bare: JoinState = {
   role: 'control-plane',
   name: 'mn02',
   address: '10.0.0.22',
@@ -38,7 +38,7 @@ const bare: Witnesses = {
   node: undefined,
   members: [other],
 };
-const joined: Witnesses = {
+const joined: JoinState = {
   ...bare,
   files: 'all',
   etcdData: true,
@@ -47,13 +47,13 @@ const joined: Witnesses = {
   node: node(),
   members: [other, member()],
 };
-const steps = (witnesses: Witnesses): readonly string[] | string => {
-  const decision = decide(witnesses);
+const steps = (witnesses: JoinState): readonly string[] | string => {
+  const decision = decideJoin(witnesses);
   return decision.refuse ?? decision.steps;
 };
 
 describe('a control plane', () => {
-  test.each<[string, Witnesses, readonly string[]]>([
+  test.each<[string, JoinState, readonly string[]]>([
     ['no files, no Node, no member: clean', bare, ['join']],
     ['ghost member that never started', { ...bare, members: [other, unstarted] }, ['remove-member', 'join']],
     ['ghost member that once ran', { ...bare, members: [other, dead] }, ['remove-member', 'join']],
@@ -117,7 +117,7 @@ describe('a control plane', () => {
     expect(steps(witnesses)).toEqual(wished);
   });
 
-  test.each<[string, Witnesses, RegExp]>([
+  test.each<[string, JoinState, RegExp]>([
     ['another cluster’s CA', { ...joined, sameCluster: false }, /another cluster/],
     ['healthy etcd, files missing', { ...joined, files: 'kubelet' }, /healthy member.*not complete/],
     ['healthy etcd on a host without files', { ...bare, members: [other, member()] }, /healthy member/],
@@ -125,13 +125,13 @@ describe('a control plane', () => {
     ['known to etcd under another address', { ...joined, address: '10.9.9.9' }, /10\.0\.0\.22.*10\.9\.9\.9/],
   ])('refuses: %s', (_, witnesses, why) => {
     expect(steps(witnesses)).toMatch(why);
-    expect(decide(witnesses)).toHaveProperty('fix');
+    expect(decideJoin(witnesses)).toHaveProperty('fix');
   });
 });
 
 describe('a control plane over an external etcd', () => {
-  const outside: Witnesses = { ...joined, etcdData: false, members: undefined };
-  test.each<[string, Witnesses, readonly string[]]>([
+  const outside: JoinState = { ...joined, etcdData: false, members: undefined };
+  test.each<[string, JoinState, readonly string[]]>([
     ['clean', { ...bare, members: undefined }, ['join']],
     ['joined: no member is missed', outside, []],
     ['built anew', { ...bare, members: undefined, node: node({ ready: false }) }, ['delete-node', 'join']],
@@ -148,10 +148,10 @@ describe('a control plane over an external etcd', () => {
 });
 
 describe('a worker', () => {
-  const worker: Witnesses = { ...bare, role: 'worker', name: 'wn01', address: '10.0.0.100', members: [] };
+  const worker: JoinState = { ...bare, role: 'worker', name: 'wn01', address: '10.0.0.100', members: [] };
   const asNode = node({ name: 'wn01', internalIP: '10.0.0.100', controlPlane: false });
-  const inside: Witnesses = { ...worker, files: 'all', sameCluster: true, kubelet: 'healthy', node: asNode };
-  test.each<[string, Witnesses, readonly string[]]>([
+  const inside: JoinState = { ...worker, files: 'all', sameCluster: true, kubelet: 'healthy', node: asNode };
+  test.each<[string, JoinState, readonly string[]]>([
     ['clean', worker, ['join']],
     ['built anew', { ...worker, node: { ...asNode, ready: false } }, ['delete-node', 'join']],
     ['built anew just now', { ...worker, node: asNode }, ['wait-not-ready', 'delete-node', 'join']],

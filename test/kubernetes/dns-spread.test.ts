@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { dnsSpread } from '../../lib/kubernetes/index.ts';
 import { converge, shells } from '../resources/harness.ts';
-import { standIns } from './stand-ins.ts';
+import { stubCommands } from './stand-ins.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
 const two = 'mn01|True|\nwn01|True|';
@@ -14,7 +14,7 @@ async function cluster(
   nodes: string,
   pods: string,
 ): Promise<{ readonly path: readonly string[]; readonly did: () => string }> {
-  const folder = await standIns({
+  const folder = await stubCommands({
     kubectl: `here=\${0%/*}
 case "$*" in
   *'get nodes'*) printf '%b\\n@@\\n' '${nodes.replaceAll('\n', '\\n')}'; cat "$here/tried" 2>/dev/null
@@ -54,7 +54,7 @@ describe.each(shells)('%s', (shell) => {
   });
 
   test('an API that does not answer is no answer', async () => {
-    const path = [await standIns({ kubectl: 'exit 1' })];
+    const path = [await stubCommands({ kubectl: 'exit 1' })];
     await expect(converge(shell, dnsSpread(api), { path })).rejects.toMatchObject({ code: 'ProbeFailed' });
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { documentsOf, inTurns } from '../../lib/kubernetes/documents.ts';
+import { parseDocuments, parseDocumentsAsync } from '../../lib/kubernetes/documents.ts';
 import { labManifest } from '../roles/calico/lab-manifest.ts';
 import { describeUpstream, readUpstream } from '../upstream.ts';
 
@@ -13,15 +13,17 @@ test.each<[string, unknown]>([
   ['[2020-01-01, 2020-01-01T00:00:00Z]', ['2020-01-01', '2020-01-01T00:00:00Z']],
   ['{d: 1, d: 2}', { d: 2 }],
   ['{<<: {a: 1}, b: 2}', { a: 1, b: 2 }],
-])('%s', (text, value) => expect(documentsOf(text)).toEqual([value]));
+])('%s', (text, value) => expect(parseDocuments(text)).toEqual([value]));
 
 test('documents, empty ones, aliases, and what only looks like the beginning of one', () => {
   const text = '# first\n---\n---\r\na: |\n  ---\n---b: 1\n...\n--- [&x 1, *x]\n---';
-  expect(documentsOf(text)).toEqual([{ a: '---\n', '---b': 1 }, [1, 1]]);
+  expect(parseDocuments(text)).toEqual([{ a: '---\n', '---b': 1 }, [1, 1]]);
 });
 
 async function expectSameAsYamlPackage(text: string): Promise<void> {
-  expect(await inTurns(text)).toEqual(parseAllDocuments(text, { version: '1.1' }).map((each): unknown => each.toJS()));
+  expect(await parseDocumentsAsync(text)).toEqual(
+    parseAllDocuments(text, { version: '1.1' }).map((each): unknown => each.toJS()),
+  );
 }
 
 test("the lab's manifest is read as the yaml package reads it", () => expectSameAsYamlPackage(labManifest.text));
@@ -36,4 +38,4 @@ test.each([
   ['a: *nobody', /no YAML: .*alias/],
   ['&a [*a]', /aliases/],
   [`- &a0 1\n${Array.from({ length: 40 }, (_, i) => `- &a${i + 1} [*a${i}, *a${i}]\n`).join('')}`, /far too much/],
-])('refused: %#', (text, why) => expect(() => documentsOf(text)).toThrow(why));
+])('refused: %#', (text, why) => expect(() => parseDocuments(text)).toThrow(why));

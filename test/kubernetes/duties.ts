@@ -1,7 +1,7 @@
-import type { Duties } from '../../lib/kubernetes/index.ts';
+import type { NodeRoles } from '../../lib/kubernetes/index.ts';
 
 /** A plain worker without a network. */
-export const nothingYet: Duties = {
+export const workerRoles: NodeRoles = {
   controlPlane: false,
   node: true,
   etcd: false,

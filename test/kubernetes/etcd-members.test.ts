@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type EtcdMember, parseMembers, quorumOf, removal } from '../../lib/kubernetes/etcd/members.ts';
+import { checkMemberRemoval, type EtcdMember, parseMembers, quorumSize } from '../../lib/kubernetes/etcd/members.ts';
 
 // As etcdctl 3.4 prints it: ids are numbers beyond 2^53, what is empty or false is left out.
 const list = `{"header":{"cluster_id":10316109323310759371,"member_id":17237436991929493444,"raft_term":2},
@@ -27,7 +27,7 @@ test.each([
   [4, 3],
   [5, 3],
 ])('of %i voters, %i must agree', (voters, quorum) => {
-  expect(quorumOf(voters)).toBe(quorum);
+  expect(quorumSize(voters)).toBe(quorum);
 });
 
 const of = (letter: string, healthy: boolean, learner = false): EtcdMember => ({
@@ -51,12 +51,12 @@ test.each<[string, readonly EtcdMember[], boolean]>([
 ])('may a go? %s', (_, members, allowed) => {
   const [first] = members;
   if (first === undefined) throw new Error('no member');
-  expect(removal(members, first)).toMatchObject({ allowed });
+  expect(checkMemberRemoval(members, first)).toMatchObject({ allowed });
 });
 
 test('the sum is said in words', () => {
   const members = [of('a', false), of('b', true), of('c', true)];
-  expect(removal(members, of('a', false)).sum).toBe(
+  expect(checkMemberRemoval(members, of('a', false)).sum).toBe(
     '3 voting members, 2 healthy without a; quorum is 2 now and 2 of 2 afterwards',
   );
 });

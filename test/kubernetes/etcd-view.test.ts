@@ -1,8 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { type EtcdView, etcdFindings, etcdView, lagOf, leaderOf, podEtcdctl } from '../../lib/kubernetes/index.ts';
+import {
+  defineStackedEtcdctl,
+  type EtcdState,
+  etcdStateProbe,
+  findEtcdProblems,
+  findLeader,
+  raftLag,
+} from '../../lib/kubernetes/index.ts';
 import { runOn, shells } from '../resources/harness.ts';
 import { controlPlanes } from './settings.ts';
-import { standIns } from './stand-ins.ts';
+import { stubCommands } from './stand-ins.ts';
 
 // Ids beyond 2^53, as etcd has them.
 const ids = ['17237436991929493444', '9372538179322589801', '10501334649042878790'];
@@ -32,12 +39,12 @@ const text = ({
   health = healthOf(),
   status = wholeStatus,
 }: Said = {}): string => [list(rows), alarms, health, status].join('\n@@\n');
-const probe = etcdView(podEtcdctl({ name: 'mn01', address: '10.0.0.11', port: 6443 }));
-const view = (said?: Said): EtcdView => probe.parse(Buffer.from(text(said)));
+const probe = etcdStateProbe(defineStackedEtcdctl({ name: 'mn01', address: '10.0.0.11', port: 6443 }));
+const view = (said?: Said): EtcdState => probe.parse(Buffer.from(text(said)));
 
 test('a whole etcd', () => {
-  expect(etcdFindings(view(), controlPlanes)).toEqual([]);
-  expect(leaderOf(view())).toBe('mn02');
+  expect(findEtcdProblems(view(), controlPlanes)).toEqual([]);
+  expect(findLeader(view())).toBe('mn02');
 });
 
 test('what each member says of itself', () => {
@@ -53,7 +60,7 @@ test('what each member says of itself', () => {
     revision: 7,
     leader: '8211f1d0f64f3269',
   });
-  expect(seen.statuses.map((each) => lagOf(seen, each))).toEqual([10, 0]);
+  expect(seen.statuses.map((each) => raftLag(seen, each))).toEqual([10, 0]);
 });
 
 const rows = members.map((each) => each.json);
@@ -85,7 +92,7 @@ test.each<[string, Said, readonly RegExp[]]>([
   ['an alarm', { alarms: `{"alarms":[{"memberID":${ids[1]},"alarm":1}]}` }, [/alarm NOSPACE on 8211f1d0f64f3269/]],
   ['an alarm without a name', { alarms: `{"alarms":[{"memberID":1,"alarm":9}]}` }, [/alarm 9 on 1/]],
 ])('%s', (_, said, wished) => {
-  const findings = etcdFindings(view(said), controlPlanes);
+  const findings = findEtcdProblems(view(said), controlPlanes);
   expect(findings).toHaveLength(wished.length);
   for (const [i, pattern] of wished.entries()) expect(findings[i]).toMatch(pattern);
 });
@@ -95,9 +102,9 @@ describe.each(shells)('%s', (shell) => {
     const kubectl = `case "$*" in
       *"member list"*) echo '${list(rows)}' ;; *"alarm list"*) echo '{}' ;;
       *"endpoint health"*) echo '${healthOf(['mn03'])}'; echo unhealthy >&2; exit 1 ;; *"endpoint status"*) echo '${wholeStatus}' ;; esac`;
-    const { code, stdout } = await runOn(shell, probe.script, { path: [await standIns({ kubectl })] });
+    const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl })] });
     expect(code).toBe(0);
-    expect(etcdFindings(probe.parse(stdout), controlPlanes)).toEqual(['etcd: mn03 is not healthy']);
-    expect((await runOn(shell, probe.script, { path: [await standIns({ kubectl: 'exit 1' })] })).code).toBe(1);
+    expect(findEtcdProblems(probe.parse(stdout), controlPlanes)).toEqual(['etcd: mn03 is not healthy']);
+    expect((await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: 'exit 1' })] })).code).toBe(1);
   });
 });

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../lib/index.ts';
-import { ledByAnother } from '../../lib/kubernetes/index.ts';
-import { converge, probeOn, shells, tempFolder } from '../resources/harness.ts';
+import { transferLeadership } from '../../lib/kubernetes/index.ts';
+import { converge, probeOn, shells, tempDir } from '../resources/harness.ts';
 
 interface Etcd {
   /** whom each member takes for the leader */
@@ -25,7 +25,7 @@ function said({ leaders, healthy = [true, true, true], learners = [] }: Etcd): s
   return [{ members }, {}, health, status].map((each) => JSON.stringify(each)).join('\n@@\n');
 }
 
-const own = ledByAnother('mn01', sh`:`);
+const own = transferLeadership('mn01', sh`:`);
 const heirOf = (etcd: string): string | undefined => {
   const [change] = own.diff(own.probe.parse(Buffer.from(etcd)), { changed: () => false });
   return change?.to;
@@ -42,7 +42,7 @@ test.each<[string, string, string | undefined]>([
 ])('%s', (_, etcd, heir) => expect(heirOf(etcd)).toBe(heir));
 
 test.each(shells)('%s: really asked, of an etcdctl that stands in; then another one leads', async (shell) => {
-  const leader = join(await tempFolder(), 'leader');
+  const leader = join(await tempDir(), 'leader');
   const answers = said({ leaders: [7, 7, 7] }).split('\n@@\n');
   const [members = '', alarms = '', health = '', status = ''] = answers;
   const etcdctl = sh`e() {
@@ -55,8 +55,10 @@ test.each(shells)('%s: really asked, of an etcdctl that stands in; then another 
     *) return 1 ;;
   esac
 }`;
-  expect(await converge(shell, ledByAnother('mn01', etcdctl))).toEqual([{ path: 'leader', from: 'mn01', to: 'mn02' }]);
-  expect(await converge(shell, ledByAnother('mn01', etcdctl))).toEqual([]);
-  const silent = ledByAnother('mn01', sh`e() { echo 'context deadline exceeded' >&2; return 1; }`);
+  expect(await converge(shell, transferLeadership('mn01', etcdctl))).toEqual([
+    { path: 'leader', from: 'mn01', to: 'mn02' },
+  ]);
+  expect(await converge(shell, transferLeadership('mn01', etcdctl))).toEqual([]);
+  const silent = transferLeadership('mn01', sh`e() { echo 'context deadline exceeded' >&2; return 1; }`);
   expect(await probeOn(shell, silent)).toBeUndefined();
 });

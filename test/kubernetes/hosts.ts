@@ -17,7 +17,7 @@ export const caPem = execFileSync(
 const manifests = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
 /** What the probe of a host prints, by what the host is. */
-export const hostSays = {
+export const kubeadmStateOutput = {
   bare: '',
   controlPlane: [
     ...['admin.conf', 'kubelet.conf', 'pki/ca.crt'].map((path) => `file /etc/kubernetes/${path}`),
@@ -49,7 +49,7 @@ interface ClusterSays {
 }
 
 /** What the probe of the cluster prints. */
-export function clusterSays({ node = '', members = [] }: ClusterSays): string {
+export function membershipOutput({ node = '', members = [] }: ClusterSays): string {
   const list = members.map(({ name, address }, i) => ({
     ID: i + 161,
     name,

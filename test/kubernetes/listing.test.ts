@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { askJointly } from '../../lib/connection/ask-jointly.ts';
+import { runBatched } from '../../lib/connection/ask-jointly.ts';
 import { type Script, sh } from '../../lib/index.ts';
-import { nodesReady, readRows, rolledOut, sharing } from '../../lib/kubernetes/index.ts';
+import { readRows, waitForNodesReady, waitForRollout, withSharedListing } from '../../lib/kubernetes/index.ts';
 import { runOn, shells } from '../resources/harness.ts';
-import { standIns } from './stand-ins.ts';
+import { stubCommands } from './stand-ins.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
 
 function question(kinds: readonly string[], rows: string, namespace = 'one'): Script {
   const listing = { api, namespace, kinds, rows };
-  return sharing(
+  return withSharedListing(
     listing,
     sh`${readRows(listing)}
 printf '[%s]' "$rows"`,
@@ -23,8 +23,8 @@ const echoing = `for last; do :; done; printf %b "$(printf %s "\${last#jsonpath=
 
 describe.each(shells)('%s', (shell) => {
   async function asked(kubectl: string, questions: readonly Script[]) {
-    const folder = await standIns({ kubectl: `echo "$7 $9" >>"\${0%/*}/calls"\n${kubectl}` });
-    const results = await askJointly(questions, (all) =>
+    const folder = await stubCommands({ kubectl: `echo "$7 $9" >>"\${0%/*}/calls"\n${kubectl}` });
+    const results = await runBatched(questions, (all) =>
       Promise.all(all.map((each) => runOn(shell, each, { path: [folder] }))),
     );
     const calls = readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n').toSorted();
@@ -48,7 +48,7 @@ describe.each(shells)('%s', (shell) => {
   });
 
   test('where the API is silent a gate is shut, and a question fails with the reason', async () => {
-    const questions = [nodesReady(1, api).probe.script, question(['pods'], '', 'kube-system')];
+    const questions = [waitForNodesReady(1, api).probe.script, question(['pods'], '', 'kube-system')];
     expect((await asked('echo refused >&2; exit 1', questions)).answers).toEqual(['0 no', '1 refused']);
   });
 
@@ -58,11 +58,11 @@ describe.each(shells)('%s', (shell) => {
     ['no', 'a: Ready= \\n'],
     ['no', ''],
   ])('every Node is Ready: %s (%s)', async (yes, rows) => {
-    expect((await asked(`printf '${rows}'`, [nodesReady(1, api).probe.script])).answers).toEqual([`0 ${yes}`]);
+    expect((await asked(`printf '${rows}'`, [waitForNodesReady(1, api).probe.script])).answers).toEqual([`0 ${yes}`]);
   });
 
   test('a workload that is not there is not rolled out', async () => {
-    const { probe } = rolledOut({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, fix: '' }, api);
+    const { probe } = waitForRollout({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, fix: '' }, api);
     expect((await asked('echo Deployment/a,1,1,1,1,1', [probe.script])).answers).toEqual(['0 no']);
   });
 });

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
-import { defineKubectl, definitionsServed } from '../../lib/kubernetes/index.ts';
+import { defineKubectl, waitForCrds } from '../../lib/kubernetes/index.ts';
 import { sh } from '../../lib/sh.ts';
 import { runOn } from '../resources/harness.ts';
-import { sandbox } from '../resources/package-sandbox.ts';
+import { packageSandbox } from '../resources/package-sandbox.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'peek-'));
 const at = (name: string): string => join(folder, name);
@@ -80,7 +80,7 @@ afterAll(() => {
 const port = (): number => z.object({ port: z.number() }).parse(server.address()).port;
 
 async function node() {
-  const host = await sandbox();
+  const host = await packageSandbox();
   await host.inside(sh`mkdir -p /etc/kubernetes/pki /var/lib/kubelet/pki
 cp ${at('ca')} /etc/kubernetes/pki/ca.crt
 cp ${at('kubelet.pem')} /var/lib/kubelet/pki/kubelet-client-current.pem
@@ -92,7 +92,7 @@ chmod 755 /usr/bin/kubectl`);
 it('definitions that the API lists are served; of others kubectl must say so', async () => {
   const host = await node();
   const served = async (...names: readonly string[]): Promise<string> => {
-    const { script } = definitionsServed(names, { address: '127.0.0.1', port: port() }).probe;
+    const { script } = waitForCrds(names, { address: '127.0.0.1', port: port() }).probe;
     return (await runOn('dash', script, host)).stdout.toString().trim();
   };
   expect(await served('pools.x.org', 'peers.x.org')).toBe('yes');

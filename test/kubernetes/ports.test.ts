@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { type Duties, isPort, type Port, portsOf } from '../../lib/kubernetes/index.ts';
+import { includesTcpPort, type NodeRoles, type Port, requiredPorts } from '../../lib/kubernetes/index.ts';
 import { calicoPorts } from '../../roles/calico/index.ts';
-import { nothingYet } from './duties.ts';
+import { workerRoles } from './duties.ts';
 
 const worker = '10250/tcp';
 const controlPlane = '10257/tcp 10259/tcp vrrp';
@@ -9,7 +9,7 @@ const etcd = '2379/tcp 2380/tcp';
 const published = '10256/tcp 30000-32767/tcp 30000-32767/udp';
 const endpoint = '6443/tcp 8443/tcp';
 
-test.each<[string, Partial<Duties>, string, string]>([
+test.each<[string, Partial<NodeRoles>, string, string]>([
   ['a worker', {}, worker, published],
   ['a worker with a member of etcd', { etcd: true }, `${worker} ${etcd}`, published],
   [
@@ -46,7 +46,7 @@ test.each<[string, Partial<Duties>, string, string]>([
     published,
   ],
 ])('what other hosts, and anyone, ask of %s', (_, duties, hosts, anyone) => {
-  const ports = portsOf({ ...nothingYet, ...duties });
+  const ports = requiredPorts({ ...workerRoles, ...duties });
   const askedBy = (who: Port['askedBy']): string =>
     ports.flatMap((port) => (port.askedBy === who ? port.what : [])).join(' ');
   expect([askedBy('hosts'), askedBy('anyone')]).toEqual([hosts, anyone]);
@@ -60,5 +60,5 @@ test.each([
   ['8472/udp', 8472, false],
   ['vrrp', 112, false],
 ])('%s and %i', (what, number, is) => {
-  expect(isPort({ what, askedBy: 'anyone' }, number)).toBe(is);
+  expect(includesTcpPort({ what, askedBy: 'anyone' }, number)).toBe(is);
 });

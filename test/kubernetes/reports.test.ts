@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { kubeletReports } from '../../lib/kubernetes/index.ts';
+import { kubeletHeartbeatProbe } from '../../lib/kubernetes/index.ts';
 import { runOn, shells } from '../resources/harness.ts';
-import { standIns } from './stand-ins.ts';
+import { stubCommands } from './stand-ins.ts';
 
-const probe = kubeletReports('wn01', { address: '10.0.0.11', port: 6443 });
+const probe = kubeletHeartbeatProbe('wn01', { address: '10.0.0.11', port: 6443 });
 
 /** What is said of a Node whose lease kubectl shows in this way; how long is slept does not matter here. */
 async function said(shell: (typeof shells)[number], kubectl: string): Promise<boolean> {
-  const folder = await standIns({ kubectl, sleep: `echo >>"\${0%/*}/slept"` });
+  const folder = await stubCommands({ kubectl, sleep: `echo >>"\${0%/*}/slept"` });
   const { code, stdout } = await runOn(shell, probe.script, { path: [folder] });
   if (code !== 0) throw new Error(`exit ${code}`);
   return probe.parse(stdout);

@@ -4,11 +4,11 @@ import { type ClusterSettings, clusterShape } from '../../lib/kubernetes/index.t
 const schema = z.strictObject(clusterShape);
 
 /** Settings of a small cluster; every default is the schema’s own. */
-export function settings(more: Partial<z.input<typeof schema>> = {}): ClusterSettings {
-  return schema.parse(given(more));
+export function clusterSettings(more: Partial<z.input<typeof schema>> = {}): ClusterSettings {
+  return schema.parse(clusterInput(more));
 }
 
-export function given(more: Partial<z.input<typeof schema>> = {}): z.input<typeof schema> {
+export function clusterInput(more: Partial<z.input<typeof schema>> = {}): z.input<typeof schema> {
   return {
     version: '1.29.6',
     endpoint: 'k8s-api.example',

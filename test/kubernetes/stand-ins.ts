@@ -1,14 +1,14 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Script } from '../../lib/index.ts';
-import { tempFolder } from '../resources/harness.ts';
+import { tempDir } from '../resources/harness.ts';
 
 /**
  * A folder with programs of these names and bodies, to be put before the system's in PATH. What runs on this machine is hidden:
  * a real etcd of another test is no etcd of the host that is played here.
  */
-export async function standIns(programs: Readonly<Record<string, string>>): Promise<string> {
-  const folder = await tempFolder();
+export async function stubCommands(programs: Readonly<Record<string, string>>): Promise<string> {
+  const folder = await tempDir();
   for (const [name, body] of Object.entries({ pidof: 'exit 1', ...programs })) {
     await writeFile(join(folder, name), `#!/bin/sh\n${body}\n`);
     await chmod(join(folder, name), 0o755);
@@ -17,13 +17,13 @@ export async function standIns(programs: Readonly<Record<string, string>>): Prom
 }
 
 /** The same script with /etc/kubernetes, /var/lib and /run below another root. */
-export function below(root: string, script: Script): Script {
+export function rebaseScript(root: string, script: Script): Script {
   return { ...script, text: script.text.replaceAll(/(?<![\w.])\/(etc\/kubernetes|var\/lib|run)\b/g, `${root}/$1`) };
 }
 
 /** Files with these contents below a new root, which also has an empty /run. */
-export async function tree(files: Readonly<Record<string, string>>): Promise<string> {
-  const root = await tempFolder();
+export async function createFileTree(files: Readonly<Record<string, string>>): Promise<string> {
+  const root = await tempDir();
   await mkdir(join(root, 'run'));
   for (const [path, content] of Object.entries(files)) {
     await mkdir(join(root, path, '..'), { recursive: true });

@@ -2,17 +2,17 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Script } from '../../lib/index.ts';
-import { foreignMounts, unmounted } from '../../lib/kubernetes/kubeadm/unmounted.ts';
+import { listUnmanagedMounts, stopPodsAndUnmount } from '../../lib/kubernetes/kubeadm/unmounted.ts';
 import { runOn, type Shell, shells } from '../resources/harness.ts';
-import { below, standIns, tree } from './stand-ins.ts';
+import { createFileTree, rebaseScript, stubCommands } from './stand-ins.ts';
 
 const gone = ['/etc/kubernetes/pki', '/var/lib/etcd/member'];
 const volume = 'var/lib/kubelet/pods/1/volumes/kubernetes.io~nfs/a b';
 
 /** Runs it where `mount` has mounted things below `root`, in a mount namespace of its own; what is mounted afterwards. */
 async function inside(shell: Shell, root: string, mount: string, after = ':', script?: Script) {
-  const path = [await standIns({ systemctl: `echo "$*" >>${root}/said` })];
-  const { stdout } = await runOn(shell, below(root, script ?? (await scriptOf())), {
+  const path = [await stubCommands({ systemctl: `echo "$*" >>${root}/said` })];
+  const { stdout } = await runOn(shell, rebaseScript(root, script ?? (await scriptOf())), {
     path,
     wrap: ['unshare', '-m', 'sh', '-c', `cd ${root}; ${mount}\n"$@"; echo "code $?"; ${after}`, 'sh'],
   });
@@ -25,14 +25,14 @@ async function scriptOf(): Promise<Script> {
     scripts.push(script);
     return Promise.resolve({ code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 1 });
   };
-  await unmounted({ host: 'wn01', run, upload: () => Promise.resolve() }, gone);
+  await stopPodsAndUnmount({ host: 'wn01', run, upload: () => Promise.resolve() }, gone);
   const [script] = scripts;
   if (script === undefined) throw new Error('nothing was run');
   return script;
 }
 
 async function host(): Promise<string> {
-  const root = await tree({ 'share/data': 'precious', 'var/lib/kubelet/config.yaml': '' });
+  const root = await createFileTree({ 'share/data': 'precious', 'var/lib/kubelet/config.yaml': '' });
   await mkdir(join(root, volume), { recursive: true });
   await mkdir(join(root, 'var/lib/kubelet/mine'));
   await writeFile(join(root, 'said'), '');
@@ -83,7 +83,9 @@ test('volumes of pods are unmounted where the folder is a link too', async () =>
 test('a look alone finds it too', async () => {
   const root = await host();
   const mount = `mount --bind share var/lib/kubelet/mine; mount --bind share '${volume}'`;
-  expect(await inside('dash', root, mount, ':', foreignMounts(gone))).toBe('mounted /var/lib/kubelet/mine\ncode 0\n');
+  expect(await inside('dash', root, mount, ':', listUnmanagedMounts(gone))).toBe(
+    'mounted /var/lib/kubelet/mine\ncode 0\n',
+  );
 });
 
 test('a volume that is in use is named', async () => {
@@ -95,7 +97,7 @@ test('a volume that is in use is named', async () => {
 
 test('both are refused, and only the second has touched the host', async () => {
   const answer = (stdout: string) =>
-    unmounted(
+    stopPodsAndUnmount(
       {
         host: 'wn01',
         run: () => Promise.resolve({ code: 65, stdout: Buffer.from(stdout), stderr: Buffer.alloc(0), ms: 1 }),

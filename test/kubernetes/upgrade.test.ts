@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
-  addonsLag,
-  type RunningCluster,
-  runningCluster,
+  type ClusterVersions,
+  clusterVersionsProbe,
+  decideUpgradeStep,
+  needsAddonUpgrade,
   skewHindrances,
-  upgradeStep,
 } from '../../lib/kubernetes/index.ts';
 
 interface Runs {
@@ -21,7 +21,7 @@ interface Runs {
 const parts = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
 /** As the probe prints it, read by the probe. */
-function running({ recorded, planes, kubelets = planes, proxy = planes[0], api = planes[0] }: Runs): RunningCluster {
+function running({ recorded, planes, kubelets = planes, proxy = planes[0], api = planes[0] }: Runs): ClusterVersions {
   const pods = planes.flatMap((version, i) =>
     parts.map((part) => `${part}|mn0${i + 1}|mirror:5000/${part}:v${version}|mirror:5000/${part}:v${version}|true`),
   );
@@ -33,7 +33,7 @@ function running({ recorded, planes, kubelets = planes, proxy = planes[0], api =
     proxy === '' ? '' : `mirror:5000/kube-proxy:v${proxy}`,
     nodes.join('\n'),
   ];
-  return runningCluster({ address: '10.0.0.1', port: 6443 }).parse(
+  return clusterVersionsProbe({ address: '10.0.0.1', port: 6443 }).parse(
     Buffer.from(text.map((part) => `${part}\n@@\n`).join('')),
   );
 }
@@ -41,7 +41,7 @@ function running({ recorded, planes, kubelets = planes, proxy = planes[0], api =
 const [old, next] = ['1.31.4', '1.31.9'];
 
 describe('what kubeadm is to do on mn01', () => {
-  test.each<[string, Runs, ReturnType<typeof upgradeStep>]>([
+  test.each<[string, Runs, ReturnType<typeof decideUpgradeStep>]>([
     ['nothing is upgraded', { recorded: old, planes: [old, old, old] }, 'apply'],
     ['all is', { recorded: next, planes: [next, next, next] }, undefined],
     ['another one was first', { recorded: next, planes: [old, next, old] }, 'node'],
@@ -53,22 +53,22 @@ describe('what kubeadm is to do on mn01', () => {
     ],
     ['no version is noted', { planes: [old, old, old] }, 'apply'],
   ])('%s', (_, runs, step) => {
-    expect(upgradeStep('mn01', next, running(runs))).toBe(step);
+    expect(decideUpgradeStep('mn01', next, running(runs))).toBe(step);
   });
 
   test('one whose pods are new is not done while kubeadm has not come to its end there', () => {
     const done = running({ recorded: next, planes: [next, next, next] });
-    expect(upgradeStep('mn01', next, { ...done, unfinished: next })).toBe('apply');
-    expect(upgradeStep('mn01', next, { ...done, unfinished: old })).toBeUndefined();
+    expect(decideUpgradeStep('mn01', next, { ...done, unfinished: next })).toBe('apply');
+    expect(decideUpgradeStep('mn01', next, { ...done, unfinished: old })).toBeUndefined();
   });
 
   test('a control plane without its pods follows', () => {
-    expect(upgradeStep('mn04', next, running({ recorded: next, planes: [next, next, next] }))).toBe('node');
+    expect(decideUpgradeStep('mn04', next, running({ recorded: next, planes: [next, next, next] }))).toBe('node');
   });
 });
 
 test('kube-proxy is left to the last control plane, and to nobody when that one died', () => {
-  const lag = (runs: Runs): boolean => addonsLag(running({ recorded: next, ...runs }), next);
+  const lag = (runs: Runs): boolean => needsAddonUpgrade(running({ recorded: next, ...runs }), next);
   expect(lag({ planes: [next, next, old], proxy: old })).toBe(false);
   expect(lag({ planes: [next, next, next], proxy: old })).toBe(true);
   expect(lag({ planes: [next, next, next] })).toBe(false);

@@ -2,18 +2,23 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Writer } from '../../lib/index.ts';
-import { clusterWitness } from '../../lib/kubernetes/cluster-witness.ts';
-import { type EndpointState, endpointState } from '../../lib/kubernetes/endpoint.ts';
-import { podEtcdctl } from '../../lib/kubernetes/etcd/etcdctl.ts';
-import { etcdSettled, nodeRegistered } from '../../lib/kubernetes/gates.ts';
-import { fileState, type HostWitness, hostWitness, onlyAuthority } from '../../lib/kubernetes/host-witness.ts';
+import { membershipProbe } from '../../lib/kubernetes/cluster-witness.ts';
+import { type EndpointState, endpointStateProbe } from '../../lib/kubernetes/endpoint.ts';
+import { defineStackedEtcdctl } from '../../lib/kubernetes/etcd/etcdctl.ts';
+import { waitForEtcdMember, waitForNodeRegistered } from '../../lib/kubernetes/gates.ts';
+import {
+  classifyKubeadmFiles,
+  hasOnlyCaFiles,
+  type KubeadmState,
+  kubeadmStateProbe,
+} from '../../lib/kubernetes/host-witness.ts';
 import { resetHost } from '../../lib/kubernetes/kubeadm/reset.ts';
 import { nodesTemplate, parseNode } from '../../lib/kubernetes/node-view.ts';
 import { quote } from '../../lib/sh.ts';
-import { nothingChanged, runOn, type Shell, shells } from '../resources/harness.ts';
+import { noPriorChanges, runOn, type Shell, shells } from '../resources/harness.ts';
 import { caPem, inventory } from './hosts.ts';
-import { settings } from './settings.ts';
-import { below, standIns, tree } from './stand-ins.ts';
+import { clusterSettings } from './settings.ts';
+import { createFileTree, rebaseScript, stubCommands } from './stand-ins.ts';
 
 const api = { address: '10.0.0.22', port: 6443 };
 const conf = 'apiVersion: v1\nclusters:\n- cluster:\n    server: https://k8s-api.example:8443\n';
@@ -42,10 +47,10 @@ async function look(
   files: Record<string, string>,
   programs: Record<string, string>,
   env: Record<string, string> = {},
-): Promise<HostWitness> {
-  const root = await tree(files);
-  const probe = hostWitness('mn02', api, '/var/lib/etcd');
-  const result = await runOn(shell, below(root, probe.script), { path: [await standIns(programs)], env });
+): Promise<KubeadmState> {
+  const root = await createFileTree(files);
+  const probe = kubeadmStateProbe('mn02', api, '/var/lib/etcd');
+  const result = await runOn(shell, rebaseScript(root, probe.script), { path: [await stubCommands(programs)], env });
   expect([result.code, result.stderr.toString()]).toEqual([0, '']);
   return probe.parse(Buffer.from(result.stdout.toString().replaceAll(`${root}/`, '/')));
 }
@@ -69,7 +74,7 @@ describe.each(shells)('%s', (shell) => {
 
   test('a whole control plane', async () => {
     const witness = await look(shell, complete, { kubectl, systemctl: 'echo active' });
-    expect(fileState(witness.files, 'control-plane')).toBe('all');
+    expect(classifyKubeadmFiles(witness.files, 'control-plane')).toBe('all');
     expect(witness).toMatchObject({
       ca: createHash('sha256').update(caPem).digest('hex'),
       server: 'https://k8s-api.example:8443',
@@ -89,7 +94,7 @@ describe.each(shells)('%s', (shell) => {
       name,
       `exec /usr/bin/${name} "$@"`,
     ]);
-    const alone = await standIns({ ...Object.fromEntries(others), systemctl: 'echo active', curl });
+    const alone = await stubCommands({ ...Object.fromEntries(others), systemctl: 'echo active', curl });
     const { kubelet, node, api: answer } = await look(shell, { ...complete, ...certificate }, {}, { PATH: alone });
     expect({ kubelet, node, answer }).toEqual({ kubelet: 'healthy', node: undefined, answer: undefined });
   });
@@ -157,12 +162,12 @@ describe.each(shells)('%s', (shell) => {
       *"endpoint health"*) echo '[{"endpoint":"https://10.0.0.11:2379","health":true}]'; exit 1 ;;
       *) exit 1 ;;
     esac`;
-    const root = await tree({ 'etc/kubernetes/pki/ca.crt': caPem });
+    const root = await createFileTree({ 'etc/kubernetes/pki/ca.crt': caPem });
     const question = { about: 'mn02', via: { name: 'mn01', address: '10.0.0.11', port: 6443 } };
-    const path = [await standIns({ kubectl: say })];
+    const path = [await stubCommands({ kubectl: say })];
     for (const etcd of [true, false]) {
-      const probe = clusterWitness({ ...question, etcd });
-      const { code, stdout } = await runOn(shell, below(root, probe.script), { path });
+      const probe = membershipProbe({ ...question, etcd });
+      const { code, stdout } = await runOn(shell, rebaseScript(root, probe.script), { path });
       expect(code).toBe(0);
       expect(probe.parse(stdout)).toMatchObject({
         node: { name: 'mn02', ready: false },
@@ -171,8 +176,8 @@ describe.each(shells)('%s', (shell) => {
         caPem: caPem.trim(),
       });
     }
-    const dumb = { path: [await standIns({ kubectl: 'exit 1' })] };
-    expect((await runOn(shell, clusterWitness({ ...question, etcd: true }).script, dumb)).code).not.toBe(0);
+    const dumb = { path: [await stubCommands({ kubectl: 'exit 1' })] };
+    expect((await runOn(shell, membershipProbe({ ...question, etcd: true }).script, dumb)).code).not.toBe(0);
   });
 
   test.each<[EndpointState, string]>([
@@ -194,8 +199,8 @@ describe.each(shells)('%s', (shell) => {
       'echo "Unable to connect to the server: read tcp 10.0.0.11:1: read: connection reset by peer" >&2; exit 1',
     ],
   ])('an endpoint is %s when kubectl says: %s', async (state, body) => {
-    const probe = endpointState(settings());
-    const { code, stdout } = await runOn(shell, probe.script, { path: [await standIns({ kubectl: body })] });
+    const probe = endpointStateProbe(clusterSettings());
+    const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: body })] });
     expect([code, probe.parse(stdout)]).toEqual([0, state]);
   });
 
@@ -219,8 +224,12 @@ describe.each(shells)('%s', (shell) => {
     const body = `case "$*" in *"member list") ${list} ;; *"endpoint health"*) ${health} ;; *"endpoint status"*) ${status} ;; esac`;
     const mn02 = inventory[1];
     if (mn02 === undefined) throw new Error('no mn02');
-    const { probe } = etcdSettled(mn02, podEtcdctl({ name: 'mn01', address: '10.0.0.11', port: 6443 }), 'the log');
-    const { stdout } = await runOn(shell, probe.script, { path: [await standIns({ kubectl: body })] });
+    const { probe } = waitForEtcdMember(
+      mn02,
+      defineStackedEtcdctl({ name: 'mn01', address: '10.0.0.11', port: 6443 }),
+      'the log',
+    );
+    const { stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: body })] });
     expect(probe.parse(stdout)).toEqual({ yes: whole_ });
   });
 
@@ -232,9 +241,9 @@ describe.each(shells)('%s', (shell) => {
   ])('registered with the right address: %s %s', async (yes, said) => {
     const mn02 = inventory[1];
     if (mn02 === undefined) throw new Error('no mn02');
-    const { probe } = nodeRegistered(mn02);
+    const { probe } = waitForNodeRegistered(mn02);
     const { stdout } = await runOn(shell, probe.script, {
-      path: [await standIns({ kubectl: `printf '%s' '${said}'` })],
+      path: [await stubCommands({ kubectl: `printf '%s' '${said}'` })],
     });
     expect(probe.parse(stdout)).toEqual({ yes });
   });
@@ -243,28 +252,28 @@ describe.each(shells)('%s', (shell) => {
     ['nothing', false, []],
     ['nothing but its CA, for the init that follows,', true, ['ca.crt', 'ca.key', 'etcd']],
   ])('a reset leaves %s of kubeadm’s, and others’ things alone', async (_, beforeInit, left) => {
-    const root = await tree({
+    const root = await createFileTree({
       ...complete,
       'etc/kubernetes/manifests/haproxy.yaml': 'theirs',
       'etc/kubernetes/pki/ca.key': '',
       'etc/kubernetes/pki/apiserver.crt': '',
     });
     const kubeadm = `rm -f ${root}/etc/kubernetes/manifests/*`;
-    const path = [await standIns({ kubeadm, systemctl: 'echo inactive', kubectl: 'exit 1' })];
-    const reset = resetHost({ name: 'mn02', api }, settings(), beforeInit);
+    const path = [await stubCommands({ kubeadm, systemctl: 'echo inactive', kubectl: 'exit 1' })];
+    const reset = resetHost({ name: 'mn02', api }, clusterSettings(), beforeInit);
     const ran: number[] = [];
     const writer = {
       host: 'mn02',
-      run: async (script: Parameters<typeof below>[1]) => {
-        const result = await runOn(shell, below(root, script), { path });
+      run: async (script: Parameters<typeof rebaseScript>[1]) => {
+        const result = await runOn(shell, rebaseScript(root, script), { path });
         ran.push(result.code);
         return result;
       },
       upload: () => Promise.resolve(),
     };
-    const before = await runOn(shell, below(root, reset.probe.script), { path });
-    await reset.apply(writer, reset.probe.parse(before.stdout), nothingChanged);
-    const { stdout } = await runOn(shell, below(root, reset.probe.script), { path });
+    const before = await runOn(shell, rebaseScript(root, reset.probe.script), { path });
+    await reset.apply(writer, reset.probe.parse(before.stdout), noPriorChanges);
+    const { stdout } = await runOn(shell, rebaseScript(root, reset.probe.script), { path });
     const after = Buffer.from(stdout.toString().replaceAll(root, ''));
     expect(ran).toEqual([0, 0]);
     expect(reset.diff(reset.probe.parse(before.stdout), { changed: () => false })).not.toEqual([]);
@@ -283,14 +292,17 @@ test.each([
   ['kubelet', ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt']],
   ['all', ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt', '/var/lib/kubelet/config.yaml']],
 ])('a worker’s files: %s', (state, files) => {
-  expect(fileState(new Set(files), 'worker')).toBe(state);
+  expect(classifyKubeadmFiles(new Set(files), 'worker')).toBe(state);
 });
 
 test('a control plane over an external etcd is complete without the manifest of one', () => {
   const files = new Set(Object.keys(complete).map((path) => `/${path}`));
   const without = new Set([...files].filter((path) => !path.endsWith('/etcd.yaml')));
-  expect([fileState(files, 'control-plane'), fileState(without, 'control-plane')]).toEqual(['all', 'kubelet']);
-  expect(fileState(without, 'control-plane', 'external')).toBe('all');
+  expect([classifyKubeadmFiles(files, 'control-plane'), classifyKubeadmFiles(without, 'control-plane')]).toEqual([
+    'all',
+    'kubelet',
+  ]);
+  expect(classifyKubeadmFiles(without, 'control-plane', 'external')).toBe('all');
 });
 
 test.each(shells)(
@@ -302,20 +314,22 @@ test.each(shells)(
       certFile: '/etc/x/client.crt',
       keyFile: '/etc/x/client.key',
     };
-    const root = await tree({
+    const root = await createFileTree({
       'var/lib/etcd/member/wal/0.wal': 'data',
       'etc/kubernetes/manifests/kube-apiserver.yaml': 'x',
     });
-    const path = [await standIns({ kubeadm: 'exit 0', systemctl: 'exit 0' })];
-    const resource = resetHost({ name: 'mn02', api }, settings({ etcd: { external } }));
-    const before = resource.probe.parse((await runOn(shell, below(root, resource.probe.script), { path })).stdout);
+    const path = [await stubCommands({ kubeadm: 'exit 0', systemctl: 'exit 0' })];
+    const resource = resetHost({ name: 'mn02', api }, clusterSettings({ etcd: { external } }));
+    const before = resource.probe.parse(
+      (await runOn(shell, rebaseScript(root, resource.probe.script), { path })).stdout,
+    );
     expect(before.etcdData).toBeUndefined();
     const writer: Writer = {
       host: 'mn02',
-      run: (script) => runOn(shell, below(root, script), { path }),
+      run: (script) => runOn(shell, rebaseScript(root, script), { path }),
       upload: () => Promise.resolve(),
     };
-    await resource.apply(writer, before, nothingChanged);
+    await resource.apply(writer, before, noPriorChanges);
     expect(existsSync(`${root}/var/lib/etcd/member/wal/0.wal`)).toBe(true);
     expect(existsSync(`${root}/etc/kubernetes/manifests/kube-apiserver.yaml`)).toBe(false);
   },
@@ -325,8 +339,8 @@ test('a CA alone may wait for init', () => {
   const own = ['ca.crt', 'ca.key', 'etcd/ca.crt', 'front-proxy-ca.key', 'sa.pub'].map(
     (name) => `/etc/kubernetes/pki/${name}`,
   );
-  expect(onlyAuthority(new Set(own))).toBe(true);
-  expect(onlyAuthority(new Set([...own, '/etc/kubernetes/pki/apiserver.crt']))).toBe(false);
+  expect(hasOnlyCaFiles(new Set(own))).toBe(true);
+  expect(hasOnlyCaFiles(new Set([...own, '/etc/kubernetes/pki/apiserver.crt']))).toBe(false);
 });
 
 test('a Node in one line', () => {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../lib/errors.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { viewFor } from '../../lib/report/index.ts';
+import { createView } from '../../lib/report/index.ts';
 import { secret } from '../../lib/secret.ts';
-import { recapOf, resource } from './sample.ts';
-import { fake } from './streams.ts';
+import { hostRecap, resourceEvent } from './sample.ts';
+import { fakeStream } from './streams.ts';
 
 const canary = 'c4n4ry-7f3a"quoted"';
 
@@ -13,12 +13,12 @@ const careless: readonly RunEvent[] = [
   { type: 'run-start', playbook: 'site', check: false, hosts: ['a'], at: 0 },
   { type: 'play-start', play: `play ${canary}`, hosts: ['a'], at: 0 },
   { type: 'role-start', host: 'a', play: 'p', role: 'r', at: 0 },
-  resource('a', {
+  resourceEvent('a', {
     id: `/etc/${canary}`,
     status: 'changed',
     changes: [{ path: canary, from: canary, to: `new ${canary}`, text: { before: 'x\n', after: `pass ${canary}\n` } }],
   }),
-  resource('a', { id: canary }),
+  resourceEvent('a', { id: canary }),
   { type: 'note', host: 'a', role: 'r', text: canary, at: 0 },
   { type: 'output', host: 'a', role: 'r', what: canary, line: `it says ${canary}`, at: 0 },
   {
@@ -33,7 +33,7 @@ const careless: readonly RunEvent[] = [
     }),
     at: 0,
   },
-  { type: 'run-end', recap: [recapOf('a')], exitCode: 2, ms: 1, at: 1 },
+  { type: 'run-end', recap: [hostRecap('a')], exitCode: 2, ms: 1, at: 1 },
 ];
 
 test.each([
@@ -42,8 +42,8 @@ test.each([
   { json: false, plain: false, isTTY: true },
 ])('no view ever shows a secret: %j', async ({ isTTY, ...view }) => {
   secret(canary);
-  const stdout = fake({ isTTY, columns: 200 });
-  const made = viewFor({ ...view, verbose: true, diff: true, check: false, profile: true, stdout, env: {} });
+  const stdout = fakeStream({ isTTY, columns: 200 });
+  const made = createView({ ...view, verbose: true, diff: true, check: false, profile: true, stdout, env: {} });
   for (const event of careless) {
     made.show(event);
     // The live view draws ten times a second.

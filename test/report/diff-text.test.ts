@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { fold, unifiedDiff } from '../../lib/report/diff-text.ts';
+import { groupByText, unifiedDiff } from '../../lib/report/diff-text.ts';
 
 const lines = (count: number, word: string): string =>
   Array.from({ length: count }, (_, i) => `${word} ${i}\n`).join('');
@@ -70,9 +70,9 @@ test('equal diffs of several hosts become one', () => {
     { text: 'B', of: 'mn02' },
     { text: 'A', of: 'mn03' },
   ];
-  expect(fold(entries)).toEqual([
+  expect(groupByText(entries)).toEqual([
     { text: 'A', of: ['mn01', 'mn03'] },
     { text: 'B', of: ['mn02'] },
   ]);
-  expect(fold([])).toEqual([]);
+  expect(groupByText([])).toEqual([]);
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { commandFailed, interrupted, unreachable } from '../../lib/errors.ts';
 import type { ExecEvent } from '../../lib/report/exec/events.ts';
-import { execView } from '../../lib/report/exec/index.ts';
+import { createExecView } from '../../lib/report/exec/index.ts';
 import { secret } from '../../lib/secret.ts';
-import { fake } from './streams.ts';
+import { fakeStream } from './streams.ts';
 
 const line = (host: string, text: string, stream: 'stdout' | 'stderr' = 'stdout'): ExecEvent => ({
   type: 'exec-line',
@@ -20,9 +20,9 @@ async function shown(
   events: readonly ExecEvent[],
   over: { fold?: boolean; json?: boolean; env?: NodeJS.ProcessEnv } = {},
 ) {
-  const stdout = fake();
-  const stderr = fake();
-  const view = execView({ json: false, fold: false, verbose: false, env: {}, ...over, stdout, stderr });
+  const stdout = fakeStream();
+  const stderr = fakeStream();
+  const view = createExecView({ json: false, fold: false, verbose: false, env: {}, ...over, stdout, stderr });
   for (const event of events) view.show(event);
   await view.close();
   return { stdout: stdout.text(), stderr: stderr.text() };

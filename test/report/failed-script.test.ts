@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { scriptFix } from '../../lib/engine/script-fix.ts';
+import { suggestScriptFix } from '../../lib/engine/script-fix.ts';
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../lib/errors.ts';
 import { board } from '../../lib/report/board.ts';
-import { failureLine, failureText } from '../../lib/report/failure.ts';
-import { jsonOf } from '../../lib/report/json.ts';
+import { formatFailure, formatFailureLine } from '../../lib/report/failure.ts';
+import { serializeEvent } from '../../lib/report/json.ts';
 import { noPaint } from '../../lib/report/paint.ts';
-import { recapText } from '../../lib/report/recap.ts';
-import { causeIn, relevantLines, shortened } from '../../lib/report/relevant-output.ts';
+import { formatRecap } from '../../lib/report/recap.ts';
+import { findCause, selectRelevantLines, truncateMiddle } from '../../lib/report/relevant-output.ts';
 import { command } from '../../lib/resources/command.ts';
 import { secret } from '../../lib/secret.ts';
 import { type Script, sh } from '../../lib/sh.ts';
@@ -38,7 +38,7 @@ printf '%s\n' ${preflight(forwarding, 'Port-6443]: Port 6443 is in use').split('
 exit 1`;
 
   it('leads with the cause, and shows one line for the command, the errors and their fixes', async () => {
-    const text = failureText(await failureOf(run, 'kubeadm init'));
+    const text = formatFailure(await failureOf(run, 'kubeadm init'));
     expect(text.replace(/[\d.]+ s\)/, '0.1 s)')).toMatchInlineSnapshot(`
       "✖ command x: kubeadm init failed (exit 1, 0.1 s): /proc/sys/net/ipv4/ip_forward contents are not set to 1 (and 1 more error)
         command: kubeadm init (script of 3 lines, see --verbose)
@@ -52,10 +52,10 @@ exit 1`;
 
   it('has the script and the whole output in --verbose and in JSON', async () => {
     const error = await failureOf(run, 'kubeadm init');
-    const text = failureText(error, { verbose: true });
+    const text = formatFailure(error, { verbose: true });
     expect(text).toContain('\n  output:  [preflight] Running pre-flight checks\n');
     expect(text).toMatch(/\n {2}fix: [^]*\n {2}script: {2}: our own shell\n/);
-    const { error: json } = JSON.parse(jsonOf({ type: 'host-failed', host: 'a', at: 0, error }));
+    const { error: json } = JSON.parse(serializeEvent({ type: 'host-failed', host: 'a', at: 0, error }));
     expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'fix', 'touched']);
     expect(json.ran).toBe(run.text);
   });
@@ -67,7 +67,7 @@ exit 1`;
   });
 
   it('names the program that is missing', async () => {
-    const text = failureText(await failureOf(sh`no-such-program --version`, 'version check'));
+    const text = formatFailure(await failureOf(sh`no-such-program --version`, 'version check'));
     expect(text).toContain('\n  command: no-such-program --version\n');
     expect(text).toContain('\n  fix:     install no-such-program on the host');
   });
@@ -76,7 +76,7 @@ exit 1`;
     const failures = ['0.1', '2.3'].map((seconds, i) =>
       commandFailed(`x failed (exit 1, ${seconds} s)`, { said: 'no', place: { host: `h${i}` } }),
     );
-    const text = recapText(
+    const text = formatRecap(
       { recap: [], failures, check: false, exitCode: 2, ms: 1 },
       { verbose: false, paint: noPaint },
     );
@@ -86,8 +86,8 @@ exit 1`;
   it('shows no part of a secret where a line is cut or a word is quoted', () => {
     secret(`${'canary'.repeat(60)}: tail-of-secret`);
     const said = `sh: 1: ${'canary'.repeat(60)}: tail-of-secret: not found`;
-    const error = commandFailed('x failed (exit 127)', { said, ran: said, fix: scriptFix(127, said) });
-    expect(failureText(error)).not.toMatch(/canary|tail-of/);
+    const error = commandFailed('x failed (exit 127)', { said, ran: said, fix: suggestScriptFix(127, said) });
+    expect(formatFailure(error)).not.toMatch(/canary|tail-of/);
   });
 });
 
@@ -99,8 +99,8 @@ it.each([
   ['the only line.', 'the only line'],
   ['one\ntwo', undefined],
 ])('the cause in %j', (said, cause) => {
-  expect(causeIn(said.split('\n'))).toBe(cause);
-  expect(failureLine(commandFailed('x failed (exit 1)', { said }))).toBe(
+  expect(findCause(said.split('\n'))).toBe(cause);
+  expect(formatFailureLine(commandFailed('x failed (exit 1)', { said }))).toBe(
     `x failed (exit 1)${cause ? `: ${cause}` : ''}`,
   );
 });
@@ -115,13 +115,13 @@ it.each([
   ['ImagePull', 'image registry'],
   ['NewCheck', 'add NewCheck to kubeadm.ignorePreflightErrors'],
 ])('the preflight check %s has one fix, however often it fails', (check, fix) => {
-  const fixes = scriptFix(1, preflight(`${check}]: a`, `${check}]: b`)).split('\n');
+  const fixes = suggestScriptFix(1, preflight(`${check}]: a`, `${check}]: b`)).split('\n');
   expect(fixes).toEqual([expect.stringContaining(fix)]);
 });
 
 it('an error in the middle of a long output is shown', () => {
   const lines = Array.from({ length: 100 }, (_, i) => (i === 40 ? 'error: it broke' : `line ${i}`));
-  expect(relevantLines(lines).slice(2, 6)).toEqual([
+  expect(selectRelevantLines(lines).slice(2, 6)).toEqual([
     'line 2',
     '(37 more lines, see --verbose)',
     'error: it broke',
@@ -133,7 +133,7 @@ it('every line of an output is shown or counted, and what is shown is short', ()
   const line = fc.oneof(fc.string(), fc.constantFrom('error: x', '[ERROR A]: x', 'x'.repeat(2000)));
   fc.assert(
     fc.property(fc.array(line, { maxLength: 80, size: 'max' }), (lines) => {
-      const shown = relevantLines(lines);
+      const shown = selectRelevantLines(lines);
       const omitted = shown.flatMap((each) => /^\((\d+) more lines?, see/.exec(each)?.[1] ?? []).map(Number);
       expect(shown.length - omitted.length).toBeLessThanOrEqual(20);
       expect(omitted.reduce((sum, n) => sum + n, shown.length - omitted.length)).toBe(lines.length);
@@ -144,6 +144,6 @@ it('every line of an output is shown or counted, and what is shown is short', ()
 });
 
 it('a long line keeps both ends, and whole characters', () => {
-  expect(shortened(`pull ${'x'.repeat(100)} refused`, 21)).toBe('pull xxxx … x refused');
-  expect(shortened('😀'.repeat(20), 13)).toBe('😀😀 … 😀😀');
+  expect(truncateMiddle(`pull ${'x'.repeat(100)} refused`, 21)).toBe('pull xxxx … x refused');
+  expect(truncateMiddle('😀'.repeat(20), 13)).toBe('😀😀 … 😀😀');
 });

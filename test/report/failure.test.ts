@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError, unreachable } from '../../lib/errors.ts';
-import { failureLine, failureText } from '../../lib/report/failure.ts';
-import { invalid } from './sample.ts';
+import { formatFailure, formatFailureLine } from '../../lib/report/failure.ts';
+import { validationError } from './sample.ts';
 
 test('a failure shows where, what, the command, its output, the source line and the fix', () => {
-  expect(failureText(invalid)).toMatchInlineSnapshot(`
+  expect(formatFailure(validationError)).toMatchInlineSnapshot(`
     "✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
@@ -28,13 +28,13 @@ test.each([
   [unreachable('wn02: no route', { place: { host: 'wn01' } }), 'wn01: wn02: no route'],
   [new KonvergeError('Odd', ''), 'Odd'],
 ] satisfies [KonvergeError, string][])('%s: %s', (error, line) => {
-  expect(failureLine(error)).toBe(line);
-  expect(failureText(error)).toBe(`✖ ${line}`);
+  expect(formatFailureLine(error)).toBe(line);
+  expect(formatFailure(error)).toBe(`✖ ${line}`);
 });
 
 test('of a long output the start and the end are shown, with --verbose all of it', () => {
   const said = Array.from({ length: 30 }, (_, i) => `line ${i}`).join('\n');
-  const short = failureText(commandFailed('failed', { said })).split('\n');
+  const short = formatFailure(commandFailed('failed', { said })).split('\n');
   expect(short.slice(1, 6).map((line) => line.trim())).toEqual([
     'output:  line 0',
     'line 1',
@@ -43,7 +43,7 @@ test('of a long output the start and the end are shown, with --verbose all of it
     'line 13',
   ]);
   expect(short.at(-1)).toBe('           line 29');
-  expect(failureText(commandFailed('failed', { said }), { verbose: true })).toContain(
+  expect(formatFailure(commandFailed('failed', { said }), { verbose: true })).toContain(
     '  output:  line 0\n           line 1\n',
   );
 });
@@ -51,19 +51,19 @@ test('of a long output the start and the end are shown, with --verbose all of it
 test('--verbose adds the stack and its causes, no more than five deep', () => {
   let cause: Error = new Error('the bottom');
   for (const i of [5, 4, 3, 2, 1]) cause = new Error(`reason ${i}`, { cause });
-  const text = failureText(commandFailed('failed', { cause }), { verbose: true });
+  const text = formatFailure(commandFailed('failed', { cause }), { verbose: true });
   expect(text).toMatch(/\n {2}stack: {3}CommandFailed: failed|\n {2}stack: {3}Error: failed/);
   expect(text).toContain('\n  cause:   Error: reason 4');
   expect(text).not.toContain('the bottom');
-  expect(failureText(commandFailed('failed', { cause }))).toBe('✖ failed');
+  expect(formatFailure(commandFailed('failed', { cause }))).toBe('✖ failed');
   const bare = new Error('no stack');
   delete bare.stack;
-  expect(failureText(commandFailed('failed', { cause: bare }), { verbose: true })).toContain(
+  expect(formatFailure(commandFailed('failed', { cause: bare }), { verbose: true })).toContain(
     'cause:   Error: no stack',
   );
 });
 
 test('a host cannot move the cursor, colour the text or reverse it', () => {
-  const text = failureText(commandFailed('a\u001b[2J\u202eb', { said: '\u001b]0;title\u0007x\u0008y\r\nz' }));
+  const text = formatFailure(commandFailed('a\u001b[2J\u202eb', { said: '\u001b]0;title\u0007x\u0008y\r\nz' }));
   expect(text).toBe('✖ ab\n  output:  xy\n           z');
 });

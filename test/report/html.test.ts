@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../lib/errors.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { htmlView, junitView } from '../../lib/report/files.ts';
+import { createHtmlView, createJunitView } from '../../lib/report/files.ts';
 import { html } from '../../lib/report/html/markup.ts';
-import { gatherer } from '../../lib/report/html/model.ts';
-import { htmlDocument } from '../../lib/report/html/page.ts';
+import { createModelBuilder } from '../../lib/report/html/model.ts';
+import { createHtmlDocument } from '../../lib/report/html/page.ts';
 import { secret } from '../../lib/secret.ts';
-import { recapOf, resource, sampleRun } from './sample.ts';
+import { hostRecap, resourceEvent, sampleRun } from './sample.ts';
 import { siteRun } from './site-sample.ts';
 
 function pageOf(events: readonly RunEvent[]): string {
-  const document = htmlDocument(new Date('2026-03-04T05:06:07Z'));
+  const document = createHtmlDocument(new Date('2026-03-04T05:06:07Z'));
   for (const event of events) document.show(event);
   return document.text();
 }
@@ -111,7 +111,7 @@ test('equal changes of several hosts are told once', () => {
 
 const end = (exitCode: number, changed = 0): RunEvent => ({
   type: 'run-end',
-  recap: [recapOf('a', { changed })],
+  recap: [hostRecap('a', { changed })],
   exitCode,
   ms: 5,
   at: 5,
@@ -131,7 +131,7 @@ test.each([
 test('a host that was never reached has an empty lane, a removed line is marked', () => {
   const text = pageOf([
     ...sampleRun(),
-    resource('mn01', {
+    resourceEvent('mn01', {
       status: 'changed',
       changes: [{ path: 'content', from: 'a', to: 'b', text: { before: 'x\n', after: 'y\n' } }],
     }),
@@ -142,7 +142,7 @@ test('a host that was never reached has an empty lane, a removed line is marked'
 });
 
 test('a play that ended twice or never', () => {
-  const gathered = gatherer();
+  const gathered = createModelBuilder();
   gathered.show({ type: 'play-end', play: 'none', ms: 1, at: 1 });
   gathered.show({ type: 'play-start', play: 'p', hosts: [], at: 2 });
   gathered.show({ type: 'host-connected', host: 'late', ms: 1, at: 9 });
@@ -157,7 +157,7 @@ test('nothing in a run can become markup, and no secret is shown', () => {
     { type: 'run-start', playbook: evil, check: false, hosts: [evil], at: 0 },
     { type: 'play-start', play: evil, hosts: [evil], at: 0 },
     { type: 'role-start', host: evil, play: evil, role: evil, at: 0 },
-    resource(evil, {
+    resourceEvent(evil, {
       id: evil,
       role: evil,
       status: 'changed',
@@ -177,7 +177,7 @@ test('markup', () => {
 
 test('both files are written when their views are closed', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'report-'));
-  const views = [htmlView(join(dir, 'a.html')), junitView(join(dir, 'a.xml'))];
+  const views = [createHtmlView(join(dir, 'a.html')), createJunitView(join(dir, 'a.xml'))];
   for (const event of siteRun()) for (const view of views) view.show(event);
   await Promise.all(views.map((view) => view.close()));
   expect(readFileSync(join(dir, 'a.html'), 'utf8')).toContain('✖ 1 failure');

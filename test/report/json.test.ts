@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { viewFor } from '../../lib/report/index.ts';
-import { jsonOf } from '../../lib/report/json.ts';
+import { createView } from '../../lib/report/index.ts';
+import { serializeEvent } from '../../lib/report/json.ts';
 import { secret } from '../../lib/secret.ts';
-import { invalid, resource, sampleRun } from './sample.ts';
-import { fake } from './streams.ts';
+import { resourceEvent, sampleRun, validationError } from './sample.ts';
+import { fakeStream } from './streams.ts';
 
 test('one event a line, whatever the terminal, nothing else', async () => {
-  const stdout = fake({ isTTY: true });
-  const view = viewFor({ json: true, plain: false, verbose: true, diff: true, check: false, stdout });
+  const stdout = fakeStream({ isTTY: true });
+  const view = createView({ json: true, plain: false, verbose: true, diff: true, check: false, stdout });
   for (const event of sampleRun()) view.show(event);
   await view.close();
   const lines = stdout.text().trimEnd().split('\n');
@@ -21,17 +21,17 @@ const isVersioned = (event: unknown): boolean =>
   typeof event === 'object' && event !== null && 'v' in event && event.v === 1 && 'type' in event;
 
 test('a failure has what the text view shows of it, and no stack', () => {
-  expect(JSON.parse(jsonOf({ type: 'host-failed', host: 'mn01', error: invalid, at: 5 }))).toEqual({
+  expect(JSON.parse(serializeEvent({ type: 'host-failed', host: 'mn01', error: validationError, at: 5 }))).toEqual({
     v: 1,
     type: 'host-failed',
     host: 'mn01',
-    error: { code: 'CommandFailed', message: 'validation failed', ...invalid.details },
+    error: { code: 'CommandFailed', message: 'validation failed', ...validationError.details },
     at: 5,
   });
 });
 
 test('a secret is masked even where JSON would escape it', () => {
   secret('can"ary\\with\tescapes');
-  const event = resource('a', { changes: [{ path: 'x', to: 'is can"ary\\with\tescapes here' }] });
-  expect(JSON.parse(jsonOf(event))).toMatchObject({ changes: [{ to: 'is ••••• here' }] });
+  const event = resourceEvent('a', { changes: [{ path: 'x', to: 'is can"ary\\with\tescapes here' }] });
+  expect(JSON.parse(serializeEvent(event))).toMatchObject({ changes: [{ to: 'is ••••• here' }] });
 });

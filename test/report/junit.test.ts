@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../lib/errors.ts';
-import { escape } from '../../lib/report/escape.ts';
-import { fileView } from '../../lib/report/file-view.ts';
-import { junitDocument } from '../../lib/report/junit.ts';
+import { escapeMarkup } from '../../lib/report/escape.ts';
+import { createFileView } from '../../lib/report/file-view.ts';
+import { createJunitDocument } from '../../lib/report/junit.ts';
 import { secret } from '../../lib/secret.ts';
-import { resource, sampleRun } from './sample.ts';
+import { resourceEvent, sampleRun } from './sample.ts';
 
 test('a suite a host, a case a resource', () => {
-  const document = junitDocument(new Date('2026-03-04T05:06:07Z'));
+  const document = createJunitDocument(new Date('2026-03-04T05:06:07Z'));
   for (const event of sampleRun()) document.show(event);
   expect(document.text()).toMatchInlineSnapshot(`
     "<?xml version="1.0" encoding="UTF-8"?>
@@ -37,9 +37,9 @@ test('a suite a host, a case a resource', () => {
 });
 
 test('a failed resource without a reason, a failure without a resource, awkward names', () => {
-  const document = junitDocument();
-  document.show(resource('a', { status: 'failed', id: `<&"'>\u0001\ud800\uffff` }));
-  document.show(resource('b', { status: 'would-change', changes: [{ path: 'mode', from: '1', to: '2' }] }));
+  const document = createJunitDocument();
+  document.show(resourceEvent('a', { status: 'failed', id: `<&"'>\u0001\ud800\uffff` }));
+  document.show(resourceEvent('b', { status: 'would-change', changes: [{ path: 'mode', from: '1', to: '2' }] }));
   document.show({ type: 'host-failed', host: 'b', error: commandFailed('facts'), at: 7 });
   const text = document.text();
   expect(text).toContain('name="file &lt;&amp;&quot;&#39;&gt;\ufffd" time="0.012"><failure/>');
@@ -49,9 +49,9 @@ test('a failed resource without a reason, a failure without a resource, awkward 
 });
 
 test('it is well-formed: elements nest, attributes are quoted, nothing is left bare', () => {
-  const document = junitDocument();
+  const document = createJunitDocument();
   for (const event of sampleRun()) document.show(event);
-  document.show(resource('x', { id: ']]> &amp; <b>\u000b' }));
+  document.show(resourceEvent('x', { id: ']]> &amp; <b>\u000b' }));
   const tags = document.text().match(/<[^>]*>/g) ?? [];
   const open: string[] = [];
   for (const tag of tags.slice(1)) {
@@ -68,7 +68,7 @@ test('the file is there when the view is closed, whole, and without secrets', as
   const dir = mkdtempSync(join(tmpdir(), 'junit-'));
   const path = join(dir, 'out.xml');
   secret('canary-in-a-file');
-  const view = fileView(path, { show: () => undefined, text: () => 'a canary-in-a-file b' });
+  const view = createFileView(path, { show: () => undefined, text: () => 'a canary-in-a-file b' });
   expect(readdirSync(dir)).toEqual(['out.xml.part']);
   view.show({ type: 'play-end', play: 'p', ms: 1, at: 1 });
   await view.close();
@@ -78,12 +78,12 @@ test('the file is there when the view is closed, whole, and without secrets', as
 });
 
 test('a file that cannot be written is refused before the run', () => {
-  expect(() => fileView('/nonexistent/folder/out.xml', junitDocument())).toThrow(KonvergeError);
-  expect(() => fileView('/nonexistent/folder/out.xml', junitDocument())).toThrow(
+  expect(() => createFileView('/nonexistent/folder/out.xml', createJunitDocument())).toThrow(KonvergeError);
+  expect(() => createFileView('/nonexistent/folder/out.xml', createJunitDocument())).toThrow(
     /cannot write '\/nonexistent\/folder\/out.xml': ENOENT/,
   );
 });
 
 test('escape', () => {
-  expect(escape('a\u001b[31m<b>\u001b[0m')).toBe('a&lt;b&gt;');
+  expect(escapeMarkup('a\u001b[31m<b>\u001b[0m')).toBe('a&lt;b&gt;');
 });

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { board } from '../../lib/report/board.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { frame } from '../../lib/report/frame.ts';
-import { viewFor } from '../../lib/report/index.ts';
+import { renderFrame } from '../../lib/report/frame.ts';
+import { createView } from '../../lib/report/index.ts';
 import { noPaint } from '../../lib/report/paint.ts';
-import { screen } from '../../lib/report/screen.ts';
-import { invalid, resource, sampleRun } from './sample.ts';
-import { fake, screenAfter } from './streams.ts';
+import { createScreen } from '../../lib/report/screen.ts';
+import { resourceEvent, sampleRun, validationError } from './sample.ts';
+import { fakeStream, renderTerminal } from './streams.ts';
 
 const flags = { json: false, plain: false, verbose: false, diff: false, check: false, env: {} };
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -16,7 +16,7 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 function frameAfter(events: readonly RunEvent[], lines = 20, columns = 80): readonly string[] {
   const state = board();
   for (const event of events) state.show(event);
-  return frame(state, 61_000, { columns, lines }, noPaint);
+  return renderFrame(state, 61_000, { columns, lines }, noPaint);
 }
 
 test('one row a host, failures first', () => {
@@ -44,12 +44,12 @@ test('a host that has done its last role is done, before the play ends', () => {
 test('live output is shown until the next resource', () => {
   const events = sampleRun().slice(0, 11);
   expect(frameAfter(events).join('\n')).toMatch(/chrony · chronyc waitsync {2}try: 1, refid: 0$/m);
-  expect(frameAfter([...events, resource('mn01')]).join('\n')).not.toContain('refid');
+  expect(frameAfter([...events, resourceEvent('mn01')]).join('\n')).not.toContain('refid');
 });
 
 test('a host that was lost stays lost in the next play; what is done elsewhere counts there', () => {
   const next: RunEvent = { type: 'play-start', play: 'Next', hosts: ['mn01', 'wn01'], at: 700 };
-  const rows = frameAfter([...sampleRun().slice(0, -1), next, resource('wn01', { on: 'wn02' })]);
+  const rows = frameAfter([...sampleRun().slice(0, -1), next, resourceEvent('wn01', { on: 'wn02' })]);
   expect(rows[0]).toBe('Next  0 of 3 hosts done  2 failed  1 m 01 s');
   expect(rows.slice(2).map((row) => row.slice(0, 27).trimEnd())).toEqual([
     '✖ mn01     1    0  1',
@@ -65,7 +65,7 @@ test('what does not fit is counted; failures, then running hosts come first', ()
   const events: RunEvent[] = [
     start,
     { type: 'role-start', host: 'h7', play: 'p', role: 'chrony', at: 0 },
-    { type: 'host-failed', host: 'h29', error: invalid, at: 0 },
+    { type: 'host-failed', host: 'h29', error: validationError, at: 0 },
   ];
   const rows = frameAfter(events, 6);
   expect(rows).toHaveLength(6);
@@ -76,12 +76,14 @@ test('what does not fit is counted; failures, then running hosts come first', ()
 });
 
 test('failures leave half of the rows to the hosts still at work', () => {
-  const failed = many.slice(0, 20).map((host): RunEvent => ({ type: 'host-failed', host, error: invalid, at: 0 }));
+  const failed = many
+    .slice(0, 20)
+    .map((host): RunEvent => ({ type: 'host-failed', host, error: validationError, at: 0 }));
   const symbols = frameAfter([start, ...failed], 9)
     .slice(2, 8)
     .map((row) => row[0]);
   expect(symbols.join('')).toBe('✖✖✖···');
-  const lost = many.map((host): RunEvent => ({ type: 'host-failed', host, error: invalid, at: 0 }));
+  const lost = many.map((host): RunEvent => ({ type: 'host-failed', host, error: validationError, at: 0 }));
   expect(frameAfter([start, ...lost], 9).filter((row) => row.startsWith('✖'))).toHaveLength(6);
 });
 
@@ -92,7 +94,7 @@ test.each([20, 40, 80])('no line is wider than %d columns', (columns) => {
 
 test('only what differs is written', () => {
   const written: string[] = [];
-  const drawn = screen((text) => written.push(text));
+  const drawn = createScreen((text) => written.push(text));
   drawn.draw(['a', 'b']);
   drawn.draw(['a', 'b']);
   drawn.draw(['a', 'c']);
@@ -102,28 +104,28 @@ test('only what differs is written', () => {
   drawn.draw(['a']);
   drawn.forget();
   drawn.draw(['a']);
-  expect(screenAfter(written.join(''))).toEqual(['above', 'a', '']);
+  expect(renderTerminal(written.join(''))).toEqual(['above', 'a', '']);
   drawn.close();
   drawn.close();
-  expect(screenAfter(written.join(''))).toEqual(['above', '']);
+  expect(renderTerminal(written.join(''))).toEqual(['above', '']);
   expect(written).toHaveLength(6);
 });
 
 test('in a terminal: rows while it runs, then the recap in their place and the cursor back', async () => {
-  const stdout = fake({ isTTY: true, rows: 10 });
-  const view = viewFor({ ...flags, stdout });
+  const stdout = fakeStream({ isTTY: true, rows: 10 });
+  const view = createView({ ...flags, stdout });
   const events = sampleRun();
   for (const event of events.slice(0, 13)) view.show(event);
   // The first tick after the first frame waits for listr2 to be loaded.
-  await expect.poll(() => screenAfter(stdout.text()).join('\n')).toContain('✖ mn01     1    0  1');
+  await expect.poll(() => renderTerminal(stdout.text()).join('\n')).toContain('✖ mn01     1    0  1');
   expect(stdout.text()).toContain('\u001b[?25l');
-  expect(screenAfter(stdout.text())[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
+  expect(renderTerminal(stdout.text())[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
   stdout.columns = 60;
   await pause(150);
   for (const event of events.slice(13)) view.show(event);
   await pause(150);
   await view.close();
-  const last = screenAfter(stdout.text());
+  const last = renderTerminal(stdout.text());
   expect(last[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
   expect(last[2]).toMatch(/^host {3}ok {2}changed/);
   expect(last.join('\n')).not.toContain('role · resource');
@@ -132,21 +134,21 @@ test('in a terminal: rows while it runs, then the recap in their place and the c
 });
 
 test('a check tells every change, as there is nothing else to see of it', async () => {
-  const stdout = fake({ isTTY: true });
-  const view = viewFor({ ...flags, check: true, stdout });
+  const stdout = fakeStream({ isTTY: true });
+  const view = createView({ ...flags, check: true, stdout });
   for (const event of sampleRun(true)) view.show(event);
   await view.close();
-  expect(screenAfter(stdout.text()).join('\n')).toContain(
+  expect(renderTerminal(stdout.text()).join('\n')).toContain(
     '± wn01 · chrony · file /etc/chrony.conf: would change: content',
   );
 });
 
 test('closed before the run began, or in the middle of it', async () => {
-  const before = fake({ isTTY: true });
-  await viewFor({ ...flags, stdout: before }).close();
+  const before = fakeStream({ isTTY: true });
+  await createView({ ...flags, stdout: before }).close();
   expect(before.text()).toBe('');
-  const stdout = fake({ isTTY: true });
-  const view = viewFor({ ...flags, stdout });
+  const stdout = fakeStream({ isTTY: true });
+  const view = createView({ ...flags, stdout });
   view.show(start);
   await pause(20);
   await view.close();
@@ -158,8 +160,8 @@ test.each([
   [{ isTTY: false }, {}],
   [{}, { TERM: 'dumb' }],
 ])('plain lines where rows cannot be drawn: %j %j', async (settings, env) => {
-  const stdout = fake({ isTTY: true, ...settings });
-  const view = viewFor({ ...flags, stdout, env });
+  const stdout = fakeStream({ isTTY: true, ...settings });
+  const view = createView({ ...flags, stdout, env });
   for (const event of sampleRun()) view.show(event);
   await view.close();
   expect(stdout.text()).toContain('— chrony');
@@ -167,13 +169,13 @@ test.each([
 });
 
 test('a terminal that forgets its size in the middle is drawn as 80×24', async () => {
-  const stdout = fake({ isTTY: true });
-  const view = viewFor({ ...flags, stdout });
+  const stdout = fakeStream({ isTTY: true });
+  const view = createView({ ...flags, stdout });
   stdout.columns = 0;
   stdout.rows = 0;
   view.show(start);
   await pause(20);
-  expect(screenAfter(stdout.text())).toHaveLength(23);
+  expect(renderTerminal(stdout.text())).toHaveLength(23);
   await view.close();
 });
 

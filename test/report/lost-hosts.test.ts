@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { tally } from '../../lib/engine/tally.ts';
+import { createRecapCounter } from '../../lib/engine/tally.ts';
 import { commandFailed, connectionLost, KonvergeError, unreachable } from '../../lib/errors.ts';
 import { board } from '../../lib/report/board.ts';
-import { junitDocument } from '../../lib/report/junit.ts';
+import { createJunitDocument } from '../../lib/report/junit.ts';
 
 const noSudo = new KonvergeError('BecomeFailed', 'a: sudo wants a password', { place: { host: 'a' } });
 
@@ -15,9 +15,9 @@ test.each([
   ['another host cannot be reached', unreachable('b: no route', { place: { host: 'b' } }), false],
 ] as const)('every view agrees on what is unreachable: %s', (_, error, isLost) => {
   const event = { type: 'host-failed', host: 'a', play: 'p', error, at: 0 } as const;
-  const counts = tally();
+  const counts = createRecapCounter();
   const shown = board();
-  const document = junitDocument();
+  const document = createJunitDocument();
   for (const each of [counts, shown, document]) each.show(event);
   expect(counts.recap(['a'], new Map())).toMatchObject([{ unreachable: isLost, failed: isLost ? 0 : 1 }]);
   expect(shown.rows.get('a')?.state).toBe(isLost ? 'unreachable' : 'failed');

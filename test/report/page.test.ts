@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { htmlView } from '../../lib/report/files.ts';
+import { createHtmlView } from '../../lib/report/files.ts';
 import { type OpenBrowser, openBrowser, prepareChromium } from './browser/chromium.ts';
 import { failures, richHosts, richRun } from './rich-sample.ts';
 
@@ -38,7 +38,7 @@ afterAll(async () => {
 
 async function written(name: string, events: readonly RunEvent[]): Promise<string> {
   const file = join(folder, `${name}.html`);
-  const view = htmlView(file);
+  const view = createHtmlView(file);
   for (const event of events) view.show(event);
   await view.close();
   return pathToFileURL(file).href;

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../lib/errors.ts';
-import { diffsOf } from '../../lib/report/diffs.ts';
+import { formatResourceDiffs } from '../../lib/report/diffs.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { tee, viewFor } from '../../lib/report/index.ts';
-import { confChange, recapOf, resource, sampleRun } from './sample.ts';
-import { fake } from './streams.ts';
+import { combineViews, createView } from '../../lib/report/index.ts';
+import { confChange, hostRecap, resourceEvent, sampleRun } from './sample.ts';
+import { fakeStream } from './streams.ts';
 
 const flags = { json: false, plain: true, verbose: false, diff: false, check: false, env: {} };
 
 async function shown(events: readonly RunEvent[], over: Partial<typeof flags & { profile: boolean }> = {}) {
-  const stdout = fake({ isTTY: false });
-  const view = viewFor({ ...flags, ...over, stdout });
+  const stdout = fakeStream({ isTTY: false });
+  const view = createView({ ...flags, ...over, stdout });
   for (const event of events) view.show(event);
   await view.close();
   return stdout.text();
@@ -59,7 +59,7 @@ test('what went wrong on many hosts in the same way is told once at the end, wit
       error: commandFailed('apt-get failed', { place, said, fix: 'see apt' }),
     };
   });
-  const recap = hosts.map((host) => ({ ...recapOf(host), failed: 1 }));
+  const recap = hosts.map((host) => ({ ...hostRecap(host), failed: 1 }));
   const text = await shown([...failed, { type: 'run-end', at: 6, exitCode: 2, ms: 6, recap }]);
   expect(text.slice(text.lastIndexOf('\ntotal'))).toMatch(
     /^\ntotal[^\n]*\n\n✖ wn01–wn29 · chrony · package chrony: apt-get failed\n/,
@@ -152,14 +152,14 @@ const role = (host: string, type: 'role-start' | 'role-end', name = 'chrony'): R
     : { type, host, play: 'p', role: name, ms: 1, trips: 1, at: 1 };
 
 const changed = (host: string, count = 3): RunEvent =>
-  resource(host, {
+  resourceEvent(host, {
     status: 'changed',
     changes: [{ ...confChange, text: { before: '', after: 'x\n'.repeat(count) } }],
   });
 
 test('equal diffs of several hosts are shown once, as soon as every host is past the role', async () => {
-  const stdout = fake();
-  const view = viewFor({ ...flags, diff: true, stdout });
+  const stdout = fakeStream();
+  const view = createView({ ...flags, diff: true, stdout });
   const say = (...events: readonly RunEvent[]): number => {
     const before = stdout.text().length;
     for (const event of events) view.show(event);
@@ -184,19 +184,19 @@ test('a new file, one that goes, one part of a file, a change without text', () 
     id: '/etc/hosts: konverge',
     changes: [{ path: 'block', ...over }],
   });
-  expect(diffsOf(change({ to: 'as wished', text: { before: '', after: 'x\n' } }))[0]).toMatch(
+  expect(formatResourceDiffs(change({ to: 'as wished', text: { before: '', after: 'x\n' } }))[0]).toMatch(
     /^--- before\n\+\+\+ after: \/etc\/hosts\n/,
   );
-  expect(diffsOf(change({ from: 'x', text: { before: 'x\n', after: '' } }))[0]).toMatch(
+  expect(formatResourceDiffs(change({ from: 'x', text: { before: 'x\n', after: '' } }))[0]).toMatch(
     /^--- before: \/etc\/hosts\n\+\+\+ after\n/,
   );
-  expect(diffsOf(change({ from: 'x', to: 'y' }))).toEqual([]);
-  expect(diffsOf(change({ from: 'x', to: 'y', text: { before: 'x', after: 'x' } }))).toEqual([]);
+  expect(formatResourceDiffs(change({ from: 'x', to: 'y' }))).toEqual([]);
+  expect(formatResourceDiffs(change({ from: 'x', to: 'y', text: { before: 'x', after: 'x' } }))).toEqual([]);
 });
 
 const ended = (over: Partial<Extract<RunEvent, { type: 'run-end' }>>): RunEvent => ({
   type: 'run-end',
-  recap: [recapOf('mn10'), recapOf('mn9')],
+  recap: [hostRecap('mn10'), hostRecap('mn9')],
   exitCode: 0,
   ms: 8000,
   at: 8000,
@@ -205,13 +205,13 @@ const ended = (over: Partial<Extract<RunEvent, { type: 'run-end' }>>): RunEvent 
 
 test.each([
   [ended({}), 'Nothing to do: all 2 hosts as wished, in 8.0 s.'],
-  [ended({ recap: [recapOf('a')] }), 'Nothing to do: 1 host as wished, in 8.0 s.'],
-  [ended({ recap: [recapOf('a', { changed: 3 }), recapOf('b')] }), '3 changes on 1 of 2 hosts, in 8.0 s.'],
+  [ended({ recap: [hostRecap('a')] }), 'Nothing to do: 1 host as wished, in 8.0 s.'],
+  [ended({ recap: [hostRecap('a', { changed: 3 }), hostRecap('b')] }), '3 changes on 1 of 2 hosts, in 8.0 s.'],
   [ended({ exitCode: 130 }), 'Interrupted after 8.0 s: 0 changes on 0 of 2 hosts.'],
   [ended({ exitCode: 1 }), 'The run failed (exit code 1), 0 changes on 0 of 2 hosts, in 8.0 s.'],
-  [ended({ exitCode: 5, recap: [recapOf('a', { changed: 1 })] }), '1 change on 1 of 1 host, in 8.0 s.'],
+  [ended({ exitCode: 5, recap: [hostRecap('a', { changed: 1 })] }), '1 change on 1 of 1 host, in 8.0 s.'],
   [
-    ended({ exitCode: 2, recap: [recapOf('b', { failed: 1 }), recapOf('a', { unreachable: true })] }),
+    ended({ exitCode: 2, recap: [hostRecap('b', { failed: 1 }), hostRecap('a', { unreachable: true })] }),
     "2 of 2 hosts failed, 0 changes on 0 of 2 hosts, in 8.0 s; again on these alone: --limit 'a,b'",
   ],
 ])('the last sentence %#', async (event, sentence) => {
@@ -223,13 +223,13 @@ test('hosts are sorted as a person counts', async () => {
 });
 
 test('a role that reaches another host says so', async () => {
-  const event = resource('mn02', { on: 'mn01', status: 'changed', changes: [{ path: 'token' }] });
+  const event = resourceEvent('mn02', { on: 'mn01', status: 'changed', changes: [{ path: 'token' }] });
   expect(await shown([event])).toBe('± mn02 · chrony · on mn01 · file /etc/chrony.conf: token (12 ms)\n');
 });
 
 test('a reader that has gone does not end the run', async () => {
-  const stdout = fake();
-  const view = viewFor({ ...flags, stdout });
+  const stdout = fakeStream();
+  const view = createView({ ...flags, stdout });
   view.show(ended({}));
   const before = stdout.text().length;
   expect(before).toBeGreaterThan(0);
@@ -241,8 +241,8 @@ test('a reader that has gone does not end the run', async () => {
 });
 
 test('tee shows everything to everyone', async () => {
-  const outs = [fake(), fake()];
-  const view = tee(outs.map((stdout) => viewFor({ ...flags, json: true, stdout })));
+  const outs = [fakeStream(), fakeStream()];
+  const view = combineViews(outs.map((stdout) => createView({ ...flags, json: true, stdout })));
   view.show(ended({}));
   await view.close();
   expect(outs[0]?.text()).toBe(outs[1]?.text());

@@ -1,6 +1,6 @@
 import { commandFailed, refused, unreachable } from '../../lib/errors.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
-import { recapOf, resource } from './sample.ts';
+import { hostRecap, resourceEvent } from './sample.ts';
 
 /** A run with everything that makes a page hard to draw: many hosts, long names, words, lines and diffs, and failures. */
 export const richHosts: readonly string[] = [
@@ -68,7 +68,7 @@ export function richRun({ interrupted = false } = {}): readonly RunEvent[] {
     if (!isLast) events.push({ type: 'play-end', play, ms: 1, at: from });
   }
   const lost = new Set(failures.map(({ host }) => host));
-  const recap = richHosts.map((host) => recapOf(host, { changed: 3, failed: lost.has(host) ? 1 : 0, skipped: 1 }));
+  const recap = richHosts.map((host) => hostRecap(host, { changed: 3, failed: lost.has(host) ? 1 : 0, skipped: 1 }));
   return [...events, { type: 'run-end', recap, exitCode: interrupted ? 130 : 4, ms: from, at: from }];
 }
 
@@ -82,9 +82,9 @@ function hostEvents(events: RunEvent[], host: string, play: string, from: number
     const ms = 300 + ((host.length * 7 + r * 5) % 6) * 900 + (role === 'containerd' ? 12_000 : 0);
     events.push({ type: 'role-start', host, play, role, at });
     const about = { role, at: at + ms / 2, ms: ms / 3 };
-    events.push(resource(host, { ...about, kind: 'package', id: role }));
+    events.push(resourceEvent(host, { ...about, kind: 'package', id: role }));
     if (role === 'chrony')
-      events.push(resource(host, { ...about, id: longWord, status: 'changed', changes: [change] }));
+      events.push(resourceEvent(host, { ...about, id: longWord, status: 'changed', changes: [change] }));
     if (role === 'sysctl') events.push(...sysctls(host, about));
     if (role === 'chrony' && host === first) events.push({ type: 'note', host, role, text: `see ${longWord}`, at });
     at += ms;
@@ -100,5 +100,5 @@ function hostEvents(events: RunEvent[], host: string, play: string, from: number
 function sysctls(host: string, about: { role: string; at: number; ms: number }): readonly RunEvent[] {
   // Different on every host, so that many changes stand below each other.
   const changes = [{ path: `net.${host}`, from: '0', to: longWord }];
-  return [resource(host, { ...about, kind: 'sysctls', id: '90-kubernetes.conf', status: 'changed', changes })];
+  return [resourceEvent(host, { ...about, kind: 'sysctls', id: '90-kubernetes.conf', status: 'changed', changes })];
 }

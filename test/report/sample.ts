@@ -14,7 +14,7 @@ export const confChange: Change = {
 
 type Resource = Extract<RunEvent, { type: 'resource' }>;
 
-export const resource = (host: string, over: Partial<Resource> = {}): Resource => ({
+export const resourceEvent = (host: string, over: Partial<Resource> = {}): Resource => ({
   type: 'resource',
   host,
   role: 'chrony',
@@ -27,7 +27,7 @@ export const resource = (host: string, over: Partial<Resource> = {}): Resource =
   ...over,
 });
 
-export const recapOf = (host: string, over: Partial<Recap> = {}): Recap => ({
+export const hostRecap = (host: string, over: Partial<Recap> = {}): Recap => ({
   host,
   ok: 4,
   changed: 0,
@@ -39,7 +39,7 @@ export const recapOf = (host: string, over: Partial<Recap> = {}): Recap => ({
   ...over,
 });
 
-export const invalid = commandFailed('validation failed', {
+export const validationError = commandFailed('validation failed', {
   place: { host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf', at: 'roles/chrony/index.ts:22' },
   ran: 'chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)',
   said: 'Could not parse directive `servr` at line 3\n',
@@ -60,21 +60,21 @@ export function sampleRun(check = false): readonly RunEvent[] {
     { type: 'host-failed', host: 'wn02', play, error: unreachable('no route to host', { fix: 'is it up?' }), at: 99 },
     { type: 'role-start', host: 'mn01', play, role: 'chrony', at: 100 },
     { type: 'role-start', host: 'wn01', play, role: 'chrony', at: 101 },
-    resource('mn01', { kind: 'package', id: 'chrony', at: 300 }),
-    resource('wn01', changed),
+    resourceEvent('mn01', { kind: 'package', id: 'chrony', at: 300 }),
+    resourceEvent('wn01', changed),
     { type: 'note', host: 'wn01', role: 'chrony', text: 'the clock was 3 s behind', at: 420 },
     { type: 'output', host: 'mn01', role: 'chrony', what: 'chronyc waitsync', line: 'try: 1, refid: 0', at: 430 },
-    resource('mn01', { status: 'failed', at: 500 }),
-    { type: 'host-failed', host: 'mn01', play, error: invalid, at: 501 },
-    resource('wn01', { kind: 'service', id: 'chronyd', at: 600 }),
+    resourceEvent('mn01', { status: 'failed', at: 500 }),
+    { type: 'host-failed', host: 'mn01', play, error: validationError, at: 501 },
+    resourceEvent('wn01', { kind: 'service', id: 'chronyd', at: 600 }),
     { type: 'role-end', host: 'wn01', play, role: 'chrony', ms: 560, trips: 4, at: 661 },
     { type: 'play-end', play, ms: 660, at: 662 },
     {
       type: 'run-end',
       recap: [
-        recapOf('wn02', { ok: 0, unreachable: true, skipped: 1, ms: 0, trips: 0 }),
-        recapOf('mn01', { ok: 1, failed: 1, ms: 401, trips: 3 }),
-        recapOf('wn01', { ok: 1, changed: 1, ms: 560, trips: 4 }),
+        hostRecap('wn02', { ok: 0, unreachable: true, skipped: 1, ms: 0, trips: 0 }),
+        hostRecap('mn01', { ok: 1, failed: 1, ms: 401, trips: 3 }),
+        hostRecap('wn01', { ok: 1, changed: 1, ms: 560, trips: 4 }),
       ],
       exitCode: 4,
       ms: 662,
@@ -83,6 +83,6 @@ export function sampleRun(check = false): readonly RunEvent[] {
   ];
 }
 
-export const bug = new KonvergeError('Unexpected', 'x is not a function', {
+export const unexpectedError = new KonvergeError('Unexpected', 'x is not a function', {
   cause: new TypeError('x is not a function'),
 });

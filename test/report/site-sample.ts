@@ -1,6 +1,6 @@
 import { timedOut } from '../../lib/errors.ts';
 import type { Recap, RunEvent } from '../../lib/report/events.ts';
-import { confChange, recapOf, resource, servers } from './sample.ts';
+import { confChange, hostRecap, resourceEvent, servers } from './sample.ts';
 
 const hosts = ['k8s-mn01', 'k8s-mn02', 'k8s-mn03', 'k8s-wn01', 'k8s-wn02'];
 const everywhere = ['preflight', 'hostname', 'package-repos', 'swap', 'sysctl', 'chrony', 'runc', 'containerd'];
@@ -33,7 +33,7 @@ export function siteRun({ check = false } = {}): readonly RunEvent[] {
     const own = events.filter((event) => event.type === 'resource' && event.host === host);
     const changed = own.filter((event) => event.type === 'resource' && event.changes.length > 0).length;
     const failed = !check && host === 'k8s-wn02' ? 1 : 0;
-    return recapOf(host, { ok: own.length - changed - failed, changed, failed, ms: over, trips: 31 });
+    return hostRecap(host, { ok: own.length - changed - failed, changed, failed, ms: over, trips: 31 });
   });
   return [...events, { type: 'run-end', recap, exitCode: check ? 0 : 2, ms: over, at: over }];
 }
@@ -65,18 +65,18 @@ function resources(host: string, role: string, at: number, ms: number, check: bo
   const status = check ? 'would-change' : 'changed';
   const about = { role, at: at + ms / 2, ms: ms / 3 };
   const changes = { ...about, status } as const;
-  const ok = resource(host, { ...about, kind: 'package', id: role });
+  const ok = resourceEvent(host, { ...about, kind: 'package', id: role });
   if (role === 'chrony') {
     const own = host === 'k8s-mn03' ? { ...confChange, text: { before: '', after: servers(3) } } : confChange;
     const note: RunEvent = { type: 'note', host, role, text: 'the clock was 3 s behind', at };
-    return [ok, resource(host, { ...changes, changes: [own] }), ...(host === 'k8s-wn01' ? [note] : [])];
+    return [ok, resourceEvent(host, { ...changes, changes: [own] }), ...(host === 'k8s-wn01' ? [note] : [])];
   }
   if (role === 'sysctl') {
     const set = [{ path: 'net.ipv4.ip_forward', from: '0', to: '1' }];
-    return [resource(host, { ...changes, kind: 'sysctls', id: '90-kubernetes.conf', changes: set })];
+    return [resourceEvent(host, { ...changes, kind: 'sysctls', id: '90-kubernetes.conf', changes: set })];
   }
   if (role === 'kubeadm-join' && host === 'k8s-wn02' && !check) {
-    return [ok, resource(host, { ...about, kind: 'command', id: 'kubeadm join', status: 'failed', at: at + ms })];
+    return [ok, resourceEvent(host, { ...about, kind: 'command', id: 'kubeadm join', status: 'failed', at: at + ms })];
   }
-  return [ok, resource(host, { ...about, kind: 'service', id: role })];
+  return [ok, resourceEvent(host, { ...about, kind: 'service', id: role })];
 }

@@ -1,15 +1,15 @@
 import { Writable } from 'node:stream';
-import type { Out } from '../../lib/report/outlet.ts';
+import type { OutputStream } from '../../lib/report/outlet.ts';
 
 /** A terminal or pipe that remembers what was written. */
-export interface Fake extends Out {
+export interface FakeStream extends OutputStream {
   emit(event: 'error', error: Error): boolean;
   readonly text: () => string;
   columns: number;
   rows: number;
 }
 
-export function fake(settings: { isTTY?: boolean; columns?: number; rows?: number } = {}): Fake {
+export function fakeStream(settings: { isTTY?: boolean; columns?: number; rows?: number } = {}): FakeStream {
   const chunks: string[] = [];
   const stream = new Writable({
     write(chunk: Buffer, _encoding, done) {
@@ -25,7 +25,7 @@ export function fake(settings: { isTTY?: boolean; columns?: number; rows?: numbe
  * What a terminal shows after `text`, as far as the live view needs it: cursor up, erase line, erase below, carriage
  * return, newline. Fails on any other control sequence but colours, cursor and wrap modes.
  */
-export function screenAfter(text: string): readonly string[] {
+export function renderTerminal(text: string): readonly string[] {
   const lines: string[] = [''];
   let row = 0;
   // Escape as the sign that stands for it.

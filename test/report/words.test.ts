@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { changeWords } from '../../lib/report/change-words.ts';
-import { clock, count, duration } from '../../lib/report/duration.ts';
-import { noPaint, painter } from '../../lib/report/paint.ts';
+import { formatChanges } from '../../lib/report/change-words.ts';
+import { formatCount, formatDuration, formatElapsed } from '../../lib/report/duration.ts';
+import { createPainter, noPaint } from '../../lib/report/paint.ts';
 import { oneLine, printable } from '../../lib/report/printable.ts';
-import { cells, cut, fit, padEnd, padStart } from '../../lib/report/width.ts';
+import { displayWidth, fitSegments, padEnd, padStart, truncateToWidth } from '../../lib/report/width.ts';
 import { secret } from '../../lib/secret.ts';
 
 test.each([
@@ -16,12 +16,16 @@ test.each([
   [187_000, '3 m 07 s'],
   [3_720_000, '1 h 02 m'],
 ])('%d ms is %s', (ms, text) => {
-  expect(duration(ms)).toBe(text);
+  expect(formatDuration(ms)).toBe(text);
 });
 
 test('a running clock shows whole seconds', () => {
-  expect([-5, 999, 59_999, 60_000].map((ms) => clock(ms))).toEqual(['0 s', '0 s', '59 s', '1 m 00 s']);
-  expect([count(1, 'host'), count(0, 'host'), count(2, 'host')]).toEqual(['1 host', '0 hosts', '2 hosts']);
+  expect([-5, 999, 59_999, 60_000].map((ms) => formatElapsed(ms))).toEqual(['0 s', '0 s', '59 s', '1 m 00 s']);
+  expect([formatCount(1, 'host'), formatCount(0, 'host'), formatCount(2, 'host')]).toEqual([
+    '1 host',
+    '0 hosts',
+    '2 hosts',
+  ]);
 });
 
 test.each([
@@ -32,11 +36,11 @@ test.each([
   [{ path: 'content', from: 'sha256 ab', to: 'sha256 cd' }, 'content'],
   [{ path: 'motd', to: `two\nlines ${'x'.repeat(99)}` }, `motd absent → two lines ${'x'.repeat(49)}…`],
 ])('%j: %s', (change, words) => {
-  expect(changeWords([change])).toBe(words);
+  expect(formatChanges([change])).toBe(words);
 });
 
 test('several changes', () => {
-  expect(changeWords([{ path: 'content' }, { path: 'mode', from: '0600', to: '0644' }])).toBe(
+  expect(formatChanges([{ path: 'content' }, { path: 'mode', from: '0600', to: '0644' }])).toBe(
     'content, mode 0600 → 0644',
   );
 });
@@ -49,22 +53,26 @@ test.each([
   ['🚀', 2],
   ['', 0],
 ])('%s takes %d columns', (text, columns) => {
-  expect(cells(text)).toBe(columns);
+  expect(displayWidth(text)).toBe(columns);
 });
 
 test('cutting, filling, fitting', () => {
-  expect(cut('abcdef', 6)).toBe('abcdef');
-  expect(cut('abcdefg', 6)).toBe('abcde…');
-  expect(cut('日本語', 4)).toBe('日…');
-  expect(cut('abc', 1)).toBe('…');
-  expect(cut('abc', 0)).toBe('');
+  expect(truncateToWidth('abcdef', 6)).toBe('abcdef');
+  expect(truncateToWidth('abcdefg', 6)).toBe('abcde…');
+  expect(truncateToWidth('日本語', 4)).toBe('日…');
+  expect(truncateToWidth('abc', 1)).toBe('…');
+  expect(truncateToWidth('abc', 0)).toBe('');
   expect(padEnd('日', 4) + padStart('ab', 3) + padEnd('long', 2)).toBe('日   ablong');
-  const marked = fit([{ text: 'abc', style: 'red' }, { text: 'defg' }, { text: 'h' }], 6, (_s, text) => `<${text}>`);
+  const marked = fitSegments(
+    [{ text: 'abc', style: 'red' }, { text: 'defg' }, { text: 'h' }],
+    6,
+    (_s, text) => `<${text}>`,
+  );
   expect(marked).toBe('<abc>de…');
 });
 
 test('colours only where someone sees them and has not refused', () => {
-  const red = (isTTY: boolean, env: NodeJS.ProcessEnv): boolean => painter({ isTTY }, env)('red', 'x') !== 'x';
+  const red = (isTTY: boolean, env: NodeJS.ProcessEnv): boolean => createPainter({ isTTY }, env)('red', 'x') !== 'x';
   expect(red(true, {})).toBe(true);
   expect(red(true, { NO_COLOR: '' })).toBe(true);
   expect(red(true, { NO_COLOR: '1', FORCE_COLOR: '1' })).toBe(false);
@@ -72,8 +80,8 @@ test('colours only where someone sees them and has not refused', () => {
   expect(red(true, { FORCE_COLOR: '0' })).toBe(false);
   expect(red(false, {})).toBe(false);
   expect(red(false, { FORCE_COLOR: '1' })).toBe(true);
-  expect(painter({ isTTY: true }, {})('red', 'x')).toBe('\u001b[31mx\u001b[39m');
-  expect(painter({ isTTY: true }, {})('red', '')).toBe('');
+  expect(createPainter({ isTTY: true }, {})('red', 'x')).toBe('\u001b[31mx\u001b[39m');
+  expect(createPainter({ isTTY: true }, {})('red', '')).toBe('');
   expect(noPaint('red', 'x')).toBe('x');
 });
 

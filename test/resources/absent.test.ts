@@ -2,11 +2,11 @@ import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { absent } from '../../lib/resources/files/absent.ts';
-import { converge, shells, tempFolder } from './harness.ts';
+import { converge, shells, tempDir } from './harness.ts';
 
 describe.each(shells)('absent, under %s', (shell) => {
   it.each(['file', 'symlink', 'directory'] as const)('removes a %s', async (type) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const path = join(folder, 'x y');
     mkdirSync(join(folder, 'kept'));
     if (type === 'file') writeFileSync(path, '');
@@ -19,7 +19,7 @@ describe.each(shells)('absent, under %s', (shell) => {
   });
 
   it('removes a full directory only when told to', async () => {
-    const path = join(await tempFolder(), 'x');
+    const path = join(await tempDir(), 'x');
     mkdirSync(join(path, 'y'), { recursive: true });
     await expect(converge(shell, absent(path))).rejects.toMatchObject({
       details: { fix: 'recursive: true removes its contents', touched: false },
@@ -29,7 +29,7 @@ describe.each(shells)('absent, under %s', (shell) => {
   });
 
   it('removes nothing when something is mounted below', async () => {
-    const path = join(await tempFolder(), 'x');
+    const path = join(await tempDir(), 'x');
     mkdirSync(join(path, 'mnt'), { recursive: true });
     writeFileSync(join(path, 'data'), '');
     const wrap = ['unshare', '-m', 'sh', '-c', 'mount --bind "$0" "$0" && exec "$@"', join(path, 'mnt')];

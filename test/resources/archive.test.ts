@@ -14,19 +14,19 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { archive, archiveIn, type Places } from '../../lib/resources/files/archive.ts';
-import { converge, probeOn, shells, tempFolder } from './harness.ts';
+import { type ArchiveDirs, archive, archiveIn } from '../../lib/resources/files/archive.ts';
+import { converge, probeOn, shells, tempDir } from './harness.ts';
 import { type FileServer, serve } from './server.ts';
 
 interface Bench extends FileServer {
-  readonly places: Places;
+  readonly places: ArchiveDirs;
   readonly dir: string;
   readonly sha256: string;
 }
 
 /** A tarball with `bin/tool`, `bin/other`, `lib/link` and `./plain`, served as /a.tar.gz. */
 async function bench(says = 'one'): Promise<Bench> {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   mkdirSync(join(folder, 'src/bin'), { recursive: true });
   for (const name of ['bin/tool', 'bin/other', 'plain']) writeFileSync(join(folder, 'src', name), `${says} ${name}\n`);
   symlinkSync('tool', join(folder, 'src/bin/link'));
@@ -59,7 +59,7 @@ describe.each(shells)('archive, under %s', (shell) => {
     expect([mode & 0o7777, uid, gid]).toEqual([0o755, 0, 0]);
     expect(readFileSync(join(dir, 'tool'), 'utf8')).toBe('one bin/tool\n');
     expect([readdirSync(places.cache), readdirSync(places.receipts)]).toEqual([[], ['kit']]);
-    expect(made.asked).toHaveLength(1);
+    expect(made.requests).toHaveLength(1);
   });
 
   it('mends what drifted', async () => {
@@ -107,7 +107,7 @@ describe.each(shells)('archive, under %s', (shell) => {
       });
     }
     expect(readdirSync(made.dir)).toEqual([]);
-    expect(made.asked).toHaveLength(1);
+    expect(made.requests).toHaveLength(1);
   });
 
   it('refuses what is no archive', async () => {

@@ -2,7 +2,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { block, blockAbsent, withBlock, withoutBlock } from '../../lib/resources/files/block.ts';
-import { converge, shells, tempFolder } from './harness.ts';
+import { converge, shells, tempDir } from './harness.ts';
 
 const b = '# BEGIN n (konverge)';
 const e = '# END n (konverge)';
@@ -51,7 +51,7 @@ describe('withBlock', () => {
     ['begin twice', `${b}\n${b}\n${e}\n`, 'line 1'],
     ['end twice', `${b}\n${e}\n${e}\n`, 'line 3'],
   ])('refuses markers that do not pair up: %s', async (_, before, message) => {
-    const path = join(await tempFolder(), 'hosts');
+    const path = join(await tempDir(), 'hosts');
     writeFileSync(path, before);
     await expect(converge('dash', block(path, { name: 'n', content: 'x' }))).rejects.toMatchObject({
       code: 'Refused',
@@ -73,7 +73,7 @@ describe('withoutBlock', () => {
   });
 
   it('a private file stays private, and loses the block alone', async () => {
-    const path = join(await tempFolder(), 'curlrc');
+    const path = join(await tempDir(), 'curlrc');
     writeFileSync(path, 'user = "a:b"\n', { mode: 0o600 });
     await converge('dash', block(path, { name: 'n', content: 'x' }));
     expect(await converge('dash', blockAbsent(path, 'n'))).toHaveLength(1);
@@ -83,7 +83,7 @@ describe('withoutBlock', () => {
 
 describe.each(shells)('block, under %s', (shell) => {
   it('keeps one block in a file', async () => {
-    const path = join(await tempFolder(), 'hosts');
+    const path = join(await tempDir(), 'hosts');
     writeFileSync(path, '127.0.0.1 localhost\n');
     const wish = block(path, { name: 'n', content: '10.0.0.1 a\n' });
     expect(await converge(shell, wish)).toHaveLength(1);
@@ -92,7 +92,7 @@ describe.each(shells)('block, under %s', (shell) => {
   });
 
   it('makes the file only when told to', async () => {
-    const path = join(await tempFolder(), 'new');
+    const path = join(await tempDir(), 'new');
     const wish = { name: 'n', content: 'x' };
     await expect(converge(shell, block(path, wish))).rejects.toThrow('does not exist');
     await converge(shell, block(path, { ...wish, create: true }));
@@ -100,7 +100,7 @@ describe.each(shells)('block, under %s', (shell) => {
   });
 
   it('sets the mode when it is wished for', async () => {
-    const path = join(await tempFolder(), 'new');
+    const path = join(await tempDir(), 'new');
     const wish = { name: 'n', content: 'x', create: true };
     await converge(shell, block(path, { ...wish, mode: 0o640 }));
     expect(await converge(shell, block(path, { ...wish, mode: 0o600 }))).toEqual([

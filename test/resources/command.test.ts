@@ -7,11 +7,11 @@ import type { WriteOptions, Writer } from '../../lib/resources/contract.ts';
 import { output } from '../../lib/resources/output.ts';
 import { isSecret, redact, secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
-import { changedOnly, converge, localWriter, nothingChanged, probeOn, shells, tempFolder } from './harness.ts';
+import { changedOnly, converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from './harness.ts';
 
 describe.each(shells)('command, under %s', (shell) => {
   it('runs what is needed to make `unless` true', async () => {
-    const path = join(await tempFolder(), "it's");
+    const path = join(await tempDir(), "it's");
     const wish = command('make it', { run: sh`echo x >>${path}`, unless: sh`test -e ${path} # is there?` });
     expect(await converge(shell, wish)).toEqual([{ path: 'command', to: 'make it' }]);
     expect(await converge(shell, wish)).toEqual([]);
@@ -43,8 +43,8 @@ describe('command', () => {
     const changes = [{ path: 'token', to: 'new' }];
     const { host, given } = recorder('');
     const wish = command('x', { run: sh`:`, unless: sh`false`, changes, timeout: 7, what: 'w' });
-    expect(wish.diff({ yes: false }, nothingChanged)).toEqual(changes);
-    await wish.apply(host, { yes: false }, nothingChanged);
+    expect(wish.diff({ yes: false }, noPriorChanges)).toEqual(changes);
+    await wish.apply(host, { yes: false }, noPriorChanges);
     expect(given).toEqual([{ what: 'w', timeout: 7 }]);
   });
 });
@@ -66,15 +66,15 @@ describe('output', () => {
 
   it.each(shells)('gives what was printed, under %s', async (shell) => {
     const state = await probeOn(shell, token);
-    const changes = token.diff(state, nothingChanged);
+    const changes = token.diff(state, noPriorChanges);
     expect(changes).toEqual([{ path: 'output', to: 'token' }]);
-    expect(await token.apply(localWriter(shell), state, nothingChanged)).toBe(42);
+    expect(await token.apply(localWriter(shell), state, noPriorChanges)).toBe(42);
     // The engine says `changed` of what it has just applied.
     expect(token.diff(await probeOn(shell, token), changedOnly(token))).toEqual([]);
   });
 
   it('is not run when `unless` says so', async () => {
-    const path = join(await tempFolder(), 'x');
+    const path = join(await tempDir(), 'x');
     const wish = output('x', { run: sh`touch ${path}`, unless: sh`true`, parse: String });
     expect(await converge('dash', wish)).toEqual([]);
     expect(existsSync(path)).toBe(false);
@@ -88,7 +88,7 @@ describe('output', () => {
         parse: (text) => JSON.parse(text),
         secret: hidden,
       });
-      const failure = await wish.apply(localWriter(), { yes: false }, nothingChanged).catch(asKonvergeError);
+      const failure = await wish.apply(localWriter(), { yes: false }, noPriorChanges).catch(asKonvergeError);
       expect(failure).toMatchObject({
         code: 'CommandFailed',
         message: 't: it was run, but nobody here understands what it printed',
@@ -102,14 +102,14 @@ describe('output', () => {
     const parse = (): never => {
       throw refused('too old');
     };
-    const applied = output('t', { run: sh`:`, parse }).apply(localWriter(), { yes: false }, nothingChanged);
+    const applied = output('t', { run: sh`:`, parse }).apply(localWriter(), { yes: false }, noPriorChanges);
     await expect(applied).rejects.toMatchObject({ code: 'Refused', message: 'too old' });
   });
 
   it('masks a secret from the moment it exists', async () => {
     const { host, given } = recorder('abcdef.0123456789\nsecond-line\n');
     const wish = output('t', { run: sh`:`, parse: (text) => secret(text), secret: true, timeout: 9 });
-    const out = await wish.apply(host, { yes: false }, nothingChanged);
+    const out = await wish.apply(host, { yes: false }, noPriorChanges);
     expect(isSecret(out)).toBe(true);
     expect(given).toEqual([{ what: 't', timeout: 9, secret: true }]);
     expect(redact('got abcdef.0123456789 and second-line')).toBe('got ••••• and •••••');

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { download } from '../../lib/resources/files/download.ts';
-import { converge, probeOn, type Shell, type Surroundings, tempFolder } from './harness.ts';
+import { converge, probeOn, type RunEnvironment, type Shell, tempDir } from './harness.ts';
 import { serve } from './server.ts';
 
 const body = Buffer.alloc(200_000, 'konverge ');
@@ -25,7 +25,7 @@ const bins: string[] = [];
 afterAll(() => Promise.all(bins.map((bin) => rm(bin, { recursive: true }))));
 
 /** A PATH where `curl` and `wget` are only what is named. */
-function onlyTools(...tools: readonly string[]): Surroundings {
+function onlyTools(...tools: readonly string[]): RunEnvironment {
   const bin = mkdtempSync(join(tmpdir(), 'konverge-bin-'));
   bins.push(bin);
   for (const name of 'bash busybox cat chmod chown cut dash date df find head mkdir mount mv rm sh sha256sum stat sync tail touch unshare wc'.split(
@@ -49,8 +49,8 @@ const ways: readonly (readonly [string, Shell, readonly string[]])[] = [
 
 describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
   it('fetches, sets the mode, then finds nothing to do', async () => {
-    const path = join(await tempFolder(), 'bin/tool');
-    const { url, asked } = await serve({ '/tool': { body } });
+    const path = join(await tempDir(), 'bin/tool');
+    const { url, requests: asked } = await serve({ '/tool': { body } });
     const surroundings = onlyTools(...tools);
     const wish = download(path, { urls: [`${url}/tool`], sha256, mode: 0o755 });
     expect(await converge(shell, wish, surroundings)).toEqual([
@@ -62,8 +62,8 @@ describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
   });
 
   it('goes on where an earlier run was cut', async () => {
-    const folder = await tempFolder();
-    const { url, asked } = await serve({ '/tool': { body } });
+    const folder = await tempDir();
+    const { url, requests: asked } = await serve({ '/tool': { body } });
     writeFileSync(join(folder, part), body.subarray(0, 150_000));
     writeFileSync(join(folder, '.tool.konverge.old.part'), 'of another version');
     await converge(shell, download(join(folder, 'tool'), { urls: [`${url}/tool`], sha256 }), onlyTools(...tools));
@@ -75,7 +75,7 @@ describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
     ['as long as the file', Buffer.alloc(body.length, 'x'), true],
     ['that the server does not heed', body.subarray(0, 1000), false],
   ])('begins anew with a part %s', async (_, old, ranges) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const { url } = await serve({ '/tool': { body, ranges } });
     writeFileSync(join(folder, part), old);
     const surroundings = onlyTools(...tools);
@@ -84,7 +84,7 @@ describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
   });
 
   it('takes the next source, and says of each what was wrong with it', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const { url } = await serve({
       '/liar': { body: Buffer.from('lies') },
       '/broken': { status: 500 },
@@ -110,7 +110,7 @@ describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
   });
 
   it('says that the disk is full, and frees what it took', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const { url } = await serve({ '/tool': { body } });
     const wrap = [
       '/usr/bin/unshare',
@@ -129,26 +129,26 @@ describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
 
 describe('download', () => {
   it('goes on at once after a cut, by curl', async () => {
-    const folder = await tempFolder();
-    const { url, asked } = await serve({ '/tool': { body, cutAt: 120_000 } });
+    const folder = await tempDir();
+    const { url, requests: asked } = await serve({ '/tool': { body, cutAt: 120_000 } });
     await converge('dash', download(join(folder, 'tool'), { urls: [`${url}/tool`], sha256 }));
     expect(asked).toEqual(['GET /tool', 'GET /tool bytes=120000-']);
   });
 
   it('says that there is no tool', async () => {
-    const wish = download(join(await tempFolder(), 'tool'), { urls: ['http://127.0.0.1:1/'], sha256 });
+    const wish = download(join(await tempDir(), 'tool'), { urls: ['http://127.0.0.1:1/'], sha256 });
     await expect(converge('dash', wish, onlyTools())).rejects.toThrow('neither curl nor wget');
   });
 
   it('sets the mode alone, without a download', async () => {
-    const path = join(await tempFolder(), 'tool');
+    const path = join(await tempDir(), 'tool');
     writeFileSync(path, body, { mode: 0o600 });
     const wish = download(path, { urls: ['http://127.0.0.1:1/'], sha256 });
     expect(await converge('dash', wish)).toEqual([{ path: 'mode', from: '0600', to: '0644' }]);
   });
 
   it('replaces other content and symlinks, refuses a directory', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const path = join(folder, 'tool');
     const { url } = await serve({ '/tool': { body } });
     const wish = download(path, { urls: [`${url}/tool`], sha256 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { explain } from '../../lib/resources/explain.ts';
-import { runStaged } from '../../lib/resources/staged-run.ts';
+import { suggestFix } from '../../lib/resources/explain.ts';
+import { runWithExitCodes } from '../../lib/resources/staged-run.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
 import { localWriter } from './harness.ts';
@@ -22,37 +22,37 @@ describe('explain', () => {
     ['tar (child): xz: Cannot exec: No such file or directory', 'install that program'],
     ['sh: 3: tar: not found', 'install that program'],
   ])('%s', (said, fix) => {
-    expect(explain(said)).toContain(fix);
+    expect(suggestFix(said)).toContain(fix);
   });
 
   it('leaves alone what it does not know', () => {
-    expect(explain('it broke')).toBeUndefined();
+    expect(suggestFix('it broke')).toBeUndefined();
   });
 });
 
 describe('runStaged', () => {
   it('gives the result when no stage failed', async () => {
-    const { stdout } = await runStaged(localWriter(), sh`echo out`, { 64: { message: 'x' } }, {});
+    const { stdout } = await runWithExitCodes(localWriter(), sh`echo out`, { 64: { message: 'x' } }, {});
     expect(stdout.toString()).toBe('out\n');
   });
 
   it('says what a stage says, and masks secrets in what was said', async () => {
     secret('hunter22');
     const stages = { 64: { message: 'half way', ran: 'x -y', touched: true } };
-    await expect(runStaged(localWriter(), sh`echo hunter22 >&2; exit 64`, stages, {})).rejects.toMatchObject({
+    await expect(runWithExitCodes(localWriter(), sh`echo hunter22 >&2; exit 64`, stages, {})).rejects.toMatchObject({
       message: 'half way',
       details: { said: '•••••', ran: 'x -y', touched: true },
     });
   });
 
   it('says nothing of what it does not know', async () => {
-    const error: unknown = await runStaged(localWriter(), sh`exit 64`, { 64: { message: 'm' } }, {}).catch(
+    const error: unknown = await runWithExitCodes(localWriter(), sh`exit 64`, { 64: { message: 'm' } }, {}).catch(
       (thrown: unknown) => thrown,
     );
     expect(error).toHaveProperty('details', {});
   });
 
   it('leaves other codes to the writer', async () => {
-    await expect(runStaged(localWriter(), sh`exit 3`, {}, { what: 'w' })).rejects.toThrow('w failed (exit 3)');
+    await expect(runWithExitCodes(localWriter(), sh`exit 3`, {}, { what: 'w' })).rejects.toThrow('w failed (exit 3)');
   });
 });

@@ -2,10 +2,10 @@ import { mkdir, symlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { oldestRelease, osOf, parseOsRelease } from '../../lib/resources/facts/os.ts';
+import { detectOs, oldestSupportedRelease, parseOsRelease } from '../../lib/resources/facts/os.ts';
 import { factsProbe, parseFacts } from '../../lib/resources/facts/probe.ts';
 import { lines, sh } from '../../lib/sh.ts';
-import { runOn, shells, tempFolder } from './harness.ts';
+import { runOn, shells, tempDir } from './harness.ts';
 import { sandbox } from './sandbox.ts';
 
 const rocky = `#os
@@ -120,8 +120,8 @@ describe('what differs from host to host', () => {
 
   test('refuses what nothing here is made for', () => {
     expect(() => facts(rocky.replace('x86_64\n', 'riscv64\n'))).toThrow("this host's processor is riscv64");
-    expect(() => osOf('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"')).toThrow('this host runs Alpine Linux v3.20');
-    expect(() => osOf('')).toThrow('this host runs linux');
+    expect(() => detectOs('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"')).toThrow('this host runs Alpine Linux v3.20');
+    expect(() => detectOs('')).toThrow('this host runs linux');
     expect(() => facts('')).toThrow('this host runs linux');
   });
 });
@@ -140,7 +140,7 @@ test.each([
   ['ID=alpine\nVERSION_ID=3.20.1', 'neither of the RHEL nor of the Debian family'],
   ['', 'runs linux, which is neither'],
 ])('%j is refused, with a list of what is supported', (text, why) => {
-  expect(() => osOf(text)).toThrow(
+  expect(() => detectOs(text)).toThrow(
     expect.objectContaining({
       message: expect.stringContaining(why),
       details: expect.objectContaining({ fix: debianLike }),
@@ -168,9 +168,9 @@ test('os-release: quotes, escapes, comments', () => {
     EMPTY: '',
   });
   expect(
-    osOf('VERSION_ID="13"\nVERSION="13 (trixie)"\nVERSION_CODENAME=trixie\nDEBIAN_VERSION_FULL=13.8\nID=debian'),
+    detectOs('VERSION_ID="13"\nVERSION="13 (trixie)"\nVERSION_CODENAME=trixie\nDEBIAN_VERSION_FULL=13.8\nID=debian'),
   ).toEqual({ family: 'debian', id: 'debian', version: '13', major: 13, codename: 'trixie' });
-  expect(osOf('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="22.04"\nVERSION_CODENAME=jammy')).toEqual({
+  expect(detectOs('ID=ubuntu\nID_LIKE=debian\nVERSION_ID="22.04"\nVERSION_CODENAME=jammy')).toEqual({
     family: 'debian',
     id: 'ubuntu',
     version: '22.04',
@@ -188,7 +188,7 @@ test.each([
 ])('a comment in os-release hides nothing of what follows: %j', async (text) => {
   const it = await sandbox();
   await it.put('/etc/os-release', text);
-  const found = factsProbe.parse((await runOn('dash', factsProbe.script, it.surroundings)).stdout);
+  const found = factsProbe.parse((await runOn('dash', factsProbe.script, it.environment)).stdout);
   expect(found).toMatchObject({ os: { id: 'rocky', version: '9.3' }, hostname: hostname() });
 });
 
@@ -252,7 +252,7 @@ describe.each(shells)('really asked, %s', (shell) => {
     const it = await sandbox();
     await it.put('/etc/machine-id', 'f'.repeat(32));
     await it.put('/etc/os-release', '#custom\nID=rocky\n  #uname\nVERSION_ID=9.3');
-    const { stdout } = await runOn(shell, factsProbe.script, it.surroundings);
+    const { stdout } = await runOn(shell, factsProbe.script, it.environment);
     const { machineId, os } = factsProbe.parse(stdout);
     expect([machineId, os.id, os.version]).toEqual(['f'.repeat(32), 'rocky', '9.3']);
   });
@@ -260,7 +260,7 @@ describe.each(shells)('really asked, %s', (shell) => {
   test('finds the same IPv4 network when there is no ip(8)', async () => {
     // busybox has an `ip` of its own, which no PATH hides.
     if (shell === 'busybox sh') return;
-    const tools = join(await tempFolder(), 'bin');
+    const tools = join(await tempDir(), 'bin');
     await mkdir(tools);
     for (const tool of ['cat', 'grep', 'uname', 'date', 'nproc', 'tr', 'sed'])
       await symlink(`/usr/bin/${tool}`, join(tools, tool));
@@ -285,5 +285,5 @@ test.each([
   ['ubuntu', 'debian', 22],
   ['rocky', 'rhel', 9],
 ] as const)('the oldest release of %s that will do', (id, family, release) => {
-  expect(oldestRelease({ id, family })).toBe(release);
+  expect(oldestSupportedRelease({ id, family })).toBe(release);
 });

@@ -7,9 +7,9 @@ import type { Sandbox } from './sandbox.ts';
  * by the real one, which needs no running systemd for that. A file `$MEMORY/fail-VERB` makes that verb fail; `$MEMORY/dies` makes the unit fail right after its start.
  */
 export async function fakeSystemd(host: Sandbox): Promise<void> {
-  await host.standIn('systemctl', systemctl);
-  await host.standIn('journalctl', 'echo "journal: $*"');
-  await host.standIn('sleep', ':');
+  await host.stub('systemctl', systemctl);
+  await host.stub('journalctl', 'echo "journal: $*"');
+  await host.stub('sleep', ':');
 }
 
 const systemctl = `

@@ -17,14 +17,14 @@ import { atomicWrite } from '../../lib/resources/files/atomic-write.ts';
 import { file } from '../../lib/resources/files/file.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, localWriter, nothingChanged, probeOn, shells, tempFolder } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from './harness.ts';
 
 const modeOf = (path: string): number => statSync(path).mode & 0o7777;
 const digestOf = { hello: '5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03' };
 
 describe.each(shells)('file, under %s', (shell) => {
   it('makes a new file and its folder, then finds nothing to do', async () => {
-    const path = join(await tempFolder(), 'a folder/$new "it\'s".conf');
+    const path = join(await tempDir(), 'a folder/$new "it\'s".conf');
     const wish = file(path, { content: 'hello\n' });
     expect(await converge(shell, wish)).toEqual([
       { path: 'file', to: '0644 root:root', text: { before: '', after: 'hello\n' } },
@@ -37,7 +37,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('replaces content and shows both texts', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'old\ncontent\nold\n');
     expect(await converge(shell, file(path, { content: 'hello\n' }))).toEqual([
       {
@@ -56,21 +56,21 @@ describe.each(shells)('file, under %s', (shell) => {
     ['larger than is shown', Buffer.alloc(128 * 1024 + 1, 'x'), undefined],
     ['as large as is shown', Buffer.alloc(128 * 1024, 'x'), 'x'.repeat(128 * 1024)],
   ])('old content that is %s', async (_, before, shown) => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     writeFileSync(path, before);
     const [change] = await converge(shell, file(path, { content: 'hello\n' }));
     expect(change?.text?.before).toBe(shown);
   });
 
   it('writes any bytes, and shows none of them', async () => {
-    const path = join(await tempFolder(), 'binary');
+    const path = join(await tempDir(), 'binary');
     const content = Buffer.from(Array.from({ length: 300_000 }, (_, i) => i % 256));
     expect(await converge(shell, file(path, { content }))).toEqual([{ path: 'file', to: '0644 root:root' }]);
     expect(readFileSync(path).equals(content)).toBe(true);
   });
 
   it('sets mode and owner without touching the content', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'hello\n', { mode: 0o600 });
     const before = statSync(path);
     const wish = file(path, { content: 'hello\n', mode: 0o640, owner: 'daemon', group: '2' });
@@ -84,7 +84,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('never reads a secret back, never shows it, never puts its digest into the probe', async () => {
-    const path = join(await tempFolder(), 'auth');
+    const path = join(await tempDir(), 'auth');
     const wish = file(path, { content: secret('auth_pass hello\n'), mode: 0o600 });
     expect(await converge(shell, wish)).toEqual([{ path: 'file (secret)', to: '0600 root:root' }]);
     expect(readFileSync(path, 'utf8')).toBe('auth_pass hello\n');
@@ -96,7 +96,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('replaces a symlink, whatever it leads to, and leaves that alone', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     writeFileSync(join(folder, 'real'), 'theirs\n');
     symlinkSync('real', join(folder, 'conf'));
     symlinkSync('nowhere', join(folder, 'dangling'));
@@ -113,9 +113,9 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('refuses a directory', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const wish = file(folder, { content: 'x' });
-    expect(wish.diff(await probeOn(shell, wish), nothingChanged)).toEqual([
+    expect(wish.diff(await probeOn(shell, wish), noPriorChanges)).toEqual([
       { path: 'type', from: 'directory', to: 'file' },
     ]);
     await expect(converge(shell, wish)).rejects.toMatchObject({
@@ -126,7 +126,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('leaves the file alone when the validation fails, and says what it said', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'good\n', { mode: 0o600 });
     const validate = (candidate: string) => sh`grep -q good ${candidate} || { echo "bad line 1"; exit 3; }`;
     await expect(converge(shell, file(path, { content: 'bad\n', validate }))).rejects.toMatchObject({
@@ -139,7 +139,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('keeps the old content beside the new one when asked', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     const wish = file(path, { content: 'new\n', backup: true });
     await converge(shell, wish);
     expect(readdirSync(join(path, '..'))).toEqual(['conf']);
@@ -151,7 +151,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it.each([200, 216, 231, 233, 237, 238, 255])('a name of %d bytes, and the old content beside it', async (length) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const path = join(folder, `é${'n'.repeat(length - 2)}`);
     writeFileSync(path, 'old\n');
     const wish = file(path, { content: 'new\n', backup: true });
@@ -162,7 +162,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('writes a bind-mounted file in place', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const path = join(folder, 'hosts');
     writeFileSync(path, 'old\n');
     const inode = statSync(path).ino;
@@ -181,7 +181,7 @@ describe.each(shells)('file, under %s', (shell) => {
       /read-only/,
     ],
   ])('says what to do about %s', async (_, mount, message, fix) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const wrap = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, folder];
     const wish = file(join(folder, 'conf'), { content: 'x'.repeat(60_000) });
     await expect(converge(shell, wish, { wrap })).rejects.toMatchObject({
@@ -191,7 +191,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('names a user that does not exist', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     await expect(converge(shell, file(path, { content: 'x', owner: 'nobody-here' }))).rejects.toMatchObject({
       message: `owner or mode of ${path} cannot be set`,
       details: { fix: 'make that user first, or name one that exists' },
@@ -200,7 +200,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('refuses content that did not arrive whole', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'old\n');
     const host = localWriter(shell);
     const cut: Writer = { ...host, run: (script, options) => host.run(script, { ...options, stdin: 'hel' }) };
@@ -210,7 +210,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('clears away what a killed run left', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     writeFileSync(join(folder, '.conf.konverge.0123'), 'half');
     writeFileSync(join(folder, '.conf.other'), 'theirs');
     await converge(shell, file(join(folder, 'conf'), { content: 'x' }));
@@ -218,7 +218,7 @@ describe.each(shells)('file, under %s', (shell) => {
   });
 
   it('keeps the SELinux label of an old file, gives a new one its own', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const log = join(folder, 'log');
     const bin = join(folder, 'bin');
     mkdirSync(bin);
@@ -247,7 +247,7 @@ describe('file', () => {
   });
 
   it('shows the old or the new content, never a part, however it is killed', async () => {
-    const path = join(await tempFolder(), 'conf');
+    const path = join(await tempDir(), 'conf');
     const old = Buffer.alloc(400_000, 'old\n');
     const fresh = Buffer.alloc(500_000, 'fresh\n');
     let killed = 0;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withoutSwap } from '../../lib/resources/system/fstab.ts';
+import { commentOutSwap } from '../../lib/resources/system/fstab.ts';
 
 test.each([
   ['/dev/sda2\tnone swap sw 0 0', true],
@@ -16,6 +16,6 @@ test.each([
   ['', false],
 ])('%j', (line, isSwap) => {
   const after = isSwap ? `#${line}` : line;
-  expect(withoutSwap(line)).toBe(after);
-  expect(withoutSwap(after)).toBe(after);
+  expect(commentOutSwap(line)).toBe(after);
+  expect(commentOutSwap(after)).toBe(after);
 });

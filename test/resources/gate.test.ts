@@ -1,15 +1,15 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { patienceVariable } from '../../lib/patience.ts';
-import { gate } from '../../lib/resources/gate.ts';
+import { timeoutMultiplierVariable } from '../../lib/patience.ts';
+import { waitFor } from '../../lib/resources/gate.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, nothingChanged, shells, tempFolder } from './harness.ts';
+import { converge, noPriorChanges, shells, tempDir } from './harness.ts';
 
 describe.each(shells)('gate, under %s', (shell) => {
   it('waits until it is so', async () => {
-    const path = join(await tempFolder(), 'ready');
-    const wish = gate('it is ready', { until: sh`test -e ${path}`, seconds: 10, every: 0.05, fix: 'wait' });
+    const path = join(await tempDir(), 'ready');
+    const wish = waitFor('it is ready', { until: sh`test -e ${path}`, seconds: 10, every: 0.05, fix: 'wait' });
     setTimeout(() => writeFileSync(path, ''), 200);
     expect(await converge(shell, wish)).toEqual([{ path: 'wait', to: 'it is ready' }]);
     expect(existsSync(path)).toBe(true);
@@ -17,9 +17,9 @@ describe.each(shells)('gate, under %s', (shell) => {
   });
 
   it('times out, with the last output', async () => {
-    const attempts = join(await tempFolder(), 'attempts');
+    const attempts = join(await tempDir(), 'attempts');
     const until = sh`printf x >>${attempts}; echo "still at $((1 + 1))"; echo why >&2; exit 5 # no`;
-    const wish = gate('never', { until, seconds: 1, every: 0.2, fix: 'look at the log' });
+    const wish = waitFor('never', { until, seconds: 1, every: 0.2, fix: 'look at the log' });
     await expect(converge(shell, wish)).rejects.toMatchObject({
       code: 'TimedOut',
       message: 'waited 1 s in vain for: never',
@@ -30,19 +30,19 @@ describe.each(shells)('gate, under %s', (shell) => {
   });
 
   it('has more patience with a slow host', async () => {
-    const wish = gate('never', { until: sh`false`, seconds: 1, every: 0.2, fix: 'x' });
-    const slow = converge(shell, wish, { env: { [patienceVariable]: '2' } });
+    const wish = waitFor('never', { until: sh`false`, seconds: 1, every: 0.2, fix: 'x' });
+    const slow = converge(shell, wish, { env: { [timeoutMultiplierVariable]: '2' } });
     await expect(slow).rejects.toThrow('waited 2 s in vain');
   });
 
   it('gives up on what says nothing', async () => {
-    const wish = gate('never', { until: sh`false`, seconds: 0, fix: 'x' });
+    const wish = waitFor('never', { until: sh`false`, seconds: 0, fix: 'x' });
     const error: unknown = await converge(shell, wish).catch((thrown: unknown) => thrown);
     expect(error).not.toHaveProperty('details.said');
   });
 });
 
 it('is a gate', () => {
-  const wish = gate('x', { until: sh`true`, seconds: 1, fix: 'x' });
-  expect([wish.gate, wish.diff({ yes: true }, nothingChanged)]).toEqual([true, []]);
+  const wish = waitFor('x', { until: sh`true`, seconds: 1, fix: 'x' });
+  expect([wish.gate, wish.diff({ yes: true }, noPriorChanges)]).toEqual([true, []]);
 });

@@ -2,13 +2,20 @@ import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { startLocally } from '../../lib/connection/local-link.ts';
+import { spawnLocalCommand } from '../../lib/connection/local-link.ts';
 import type { Session } from '../../lib/connection/session.ts';
-import { type Shell as Starter, shellOn } from '../../lib/connection/shell/shell.ts';
-import type { Bench } from '../../lib/engine/bench.ts';
+import { createShell, type Shell as Starter } from '../../lib/connection/shell/shell.ts';
+import type { EnsureContext } from '../../lib/engine/bench.ts';
 import { ensureAll } from '../../lib/engine/ensure.ts';
 import { commandFailed, probeFailed } from '../../lib/errors.ts';
-import type { AnyResource, Change, CommandResult, Resource, Seen, Writer } from '../../lib/resources/contract.ts';
+import type {
+  AnyResource,
+  Change,
+  CommandResult,
+  PriorChanges,
+  Resource,
+  Writer,
+} from '../../lib/resources/contract.ts';
 import { isSecret, reveal } from '../../lib/secret.ts';
 import { lines, type Script, sh } from '../../lib/sh.ts';
 
@@ -16,7 +23,7 @@ import { lines, type Script, sh } from '../../lib/sh.ts';
 export const shells = ['dash', 'bash --posix', 'busybox sh'] as const;
 export type Shell = (typeof shells)[number];
 
-export interface Surroundings {
+export interface RunEnvironment {
   /** folders searched before the system's, for stand-ins of `systemctl`, `apt-get` … */
   readonly path?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
@@ -30,7 +37,7 @@ const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export async function runOn(
   shell: Shell,
   script: Script,
-  { path = [], env = {}, wrap = [] }: Surroundings = {},
+  { path = [], env = {}, wrap = [] }: RunEnvironment = {},
   stdin: Buffer | string = '',
 ): Promise<CommandResult> {
   const words = [...wrap, ...shell.split(' ')];
@@ -62,16 +69,16 @@ async function started(script: Script, stdin: Buffer | string): Promise<CommandR
 }
 
 async function newStarter(): Promise<Starter> {
-  const pipe = await startLocally('cd / && exec env -i sh');
-  pipe.awaited(false);
-  return shellOn(pipe, { id: 'starter', uid: 0, maxOutput: 16 * 1024 * 1024 });
+  const pipe = await spawnLocalCommand('cd / && exec env -i sh');
+  pipe.setRef(false);
+  return createShell(pipe, { id: 'starter', uid: 0, maxOutput: 16 * 1024 * 1024 });
 }
 
 /** What the resource's own probe says, really run. @throws ProbeFailed as the engine would */
 export async function probeOn<State>(
   shell: Shell,
   resource: Resource<State, unknown>,
-  surroundings?: Surroundings,
+  surroundings?: RunEnvironment,
 ): Promise<State> {
   const result = await runOn(shell, resource.probe.script, surroundings);
   if (result.code !== 0) {
@@ -82,14 +89,14 @@ export async function probeOn<State>(
 
 /** A Writer whose host is this machine: scripts really run. `ran` holds them all, in order. */
 export interface LocalWriter extends Writer {
-  readonly ran: readonly Script[];
+  readonly scripts: readonly Script[];
 }
 
-export function localWriter(shell: Shell = 'dash', surroundings?: Surroundings): LocalWriter {
+export function localWriter(shell: Shell = 'dash', surroundings?: RunEnvironment): LocalWriter {
   const ran: Script[] = [];
   return {
     host: 'local',
-    ran,
+    scripts: ran,
     async run(script, { stdin = '', okCodes = [0], what = 'the script' } = {}) {
       ran.push(script);
       const result = await runOn(shell, script, surroundings, isSecret<string>(stdin) ? reveal(stdin) : stdin);
@@ -103,13 +110,13 @@ export function localWriter(shell: Shell = 'dash', surroundings?: Surroundings):
   };
 }
 
-export const nothingChanged: Seen = { changed: () => false };
-export const changedOnly = (...changed: readonly AnyResource[]): Seen => ({
+export const noPriorChanges: PriorChanges = { changed: () => false };
+export const changedOnly = (...changed: readonly AnyResource[]): PriorChanges => ({
   changed: (each) => changed.includes(each),
 });
 
 /** A Session whose host is this machine: scripts really run. */
-export function sessionOn(shell: Shell, surroundings?: Surroundings, host = 'local'): Session {
+export function sessionOn(shell: Shell, surroundings?: RunEnvironment, host = 'local'): Session {
   let trips = 0;
   return {
     host,
@@ -138,20 +145,20 @@ export function sessionOn(shell: Shell, surroundings?: Surroundings, host = 'loc
 export async function converge(
   shell: Shell,
   resource: AnyResource,
-  { changed = [], ...surroundings }: Surroundings & { readonly changed?: readonly AnyResource[] } = {},
+  { changed = [], ...surroundings }: RunEnvironment & { readonly changed?: readonly AnyResource[] } = {},
 ): Promise<readonly Change[]> {
   let changes: readonly Change[] = [];
   const session = sessionOn(shell, surroundings);
-  const bench: Bench = {
+  const bench: EnsureContext = {
     session,
-    ask: (scripts) => session.run(scripts, { repeatable: true }),
+    probe: (scripts) => session.run(scripts, { repeatable: true }),
     beforeApply: () => Promise.resolve(),
     afterApply: () => {},
     check: false,
     changed: new Set(changed),
-    pause: () => {},
-    allow: () => {},
-    live: () => {},
+    throwIfInterrupted: () => {},
+    assertPlanned: () => {},
+    reportOutput: () => {},
     report: (_resource, _status, found) => {
       changes = found;
     },
@@ -161,7 +168,7 @@ export async function converge(
 }
 
 /** A folder of this test's own, gone afterwards. */
-export async function tempFolder(): Promise<string> {
+export async function tempDir(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'konverge-test-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   return folder;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hostname } from '../../lib/resources/system/hostname.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, localWriter, nothingChanged, probeOn, runOn, shells } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, runOn, shells } from './harness.ts';
 import { sandbox } from './sandbox.ts';
 
 describe.each(shells)('in %s', (shell) => {
@@ -9,29 +9,29 @@ describe.each(shells)('in %s', (shell) => {
     const it = await sandbox({ uts: true });
     await it.put('/etc/hostname', '# by the installer\n\nold\n');
     const wish = hostname('k8s-mn01');
-    const state = await probeOn(shell, wish, it.surroundings);
+    const state = await probeOn(shell, wish, it.environment);
     expect(state.saved).toBe('old');
-    const writer = localWriter(shell, it.surroundings);
-    await wish.apply(writer, { ...state, live: 'k8s-mn01' }, nothingChanged);
+    const writer = localWriter(shell, it.environment);
+    await wish.apply(writer, { ...state, live: 'k8s-mn01' }, noPriorChanges);
     expect(await it.get('/etc/hostname')).toBe('k8s-mn01\n');
-    expect(writer.ran).toHaveLength(1);
-    expect(await converge(shell, wish, it.surroundings)).toEqual([{ path: 'live', from: state.live, to: 'k8s-mn01' }]);
-    const { stdout } = await runOn(shell, sh`uname -n`, it.surroundings);
+    expect(writer.scripts).toHaveLength(1);
+    expect(await converge(shell, wish, it.environment)).toEqual([{ path: 'live', from: state.live, to: 'k8s-mn01' }]);
+    const { stdout } = await runOn(shell, sh`uname -n`, it.environment);
     expect(stdout.toString()).toBe('k8s-mn01\n');
   });
 
   test('a bind-mounted /etc/hostname is written in place', async () => {
     const it = await sandbox({ mounted: { '/etc/hostname': 'old\n' } });
-    const wish = hostname((await probeOn(shell, hostname('x'), it.surroundings)).live);
-    expect(await converge(shell, wish, it.surroundings)).toMatchObject([{ path: '/etc/hostname', from: 'old' }]);
+    const wish = hostname((await probeOn(shell, hostname('x'), it.environment)).live);
+    expect(await converge(shell, wish, it.environment)).toMatchObject([{ path: '/etc/hostname', from: 'old' }]);
     expect(await it.get('/etc/hostname')).toBe(`${wish.id}\n`);
   });
 });
 
 test('what differs', () => {
   const wish = hostname('a');
-  expect(wish.diff({ live: 'a', saved: 'a' }, nothingChanged)).toEqual([]);
-  expect(wish.diff({ live: 'b', saved: '' }, nothingChanged)).toEqual([
+  expect(wish.diff({ live: 'a', saved: 'a' }, noPriorChanges)).toEqual([]);
+  expect(wish.diff({ live: 'b', saved: '' }, noPriorChanges)).toEqual([
     { path: '/etc/hostname', from: undefined, to: 'a' },
     { path: 'live', from: 'b', to: 'a' },
   ]);

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { image, imageName, pullImages } from '../../lib/resources/image.ts';
-import { converge, localWriter, type Surroundings, shells, tempFolder } from './harness.ts';
+import { converge, localWriter, type RunEnvironment, shells, tempDir } from './harness.ts';
 import { settles } from './settles.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
@@ -28,8 +28,8 @@ async function host(
   tools: readonly string[],
   running: boolean,
   images = '',
-): Promise<Surroundings & { log(): Promise<string> }> {
-  const folder = await tempFolder();
+): Promise<RunEnvironment & { log(): Promise<string> }> {
+  const folder = await tempDir();
   await writeFile(join(folder, 'images'), images);
   const bin = join(folder, 'bin');
   await mkdir(bin);

@@ -1,7 +1,7 @@
 import { release } from 'node:os';
 import { describe, expect, test } from 'vitest';
 import { kernelModule } from '../../lib/resources/system/kernel-module.ts';
-import { converge, nothingChanged, probeOn, shells } from './harness.ts';
+import { converge, noPriorChanges, probeOn, shells } from './harness.ts';
 import { sandbox } from './sandbox.ts';
 
 const modules = ['overlay', 'br-netfilter', 'sctp_diag'];
@@ -12,31 +12,31 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('in %s', (shell) =
     const it = await sandbox({ folders: ['/sys/module', '/proc/sys'] });
     await it.put('/sys/module/overlay/refcnt', '0');
     await it.put('/proc/sys/net/bridge/bridge-nf-call-iptables', '1');
-    await it.standIn('modprobe', 'mkdir -p /sys/module/"$2"');
+    await it.stub('modprobe', 'mkdir -p /sys/module/"$2"');
     const wish = kernelModule(modules, { persist: 'k8s' });
-    expect(await converge(shell, wish, it.surroundings)).toMatchObject([
+    expect(await converge(shell, wish, it.environment)).toMatchObject([
       { path: 'sctp_diag', from: 'not loaded', to: 'loaded' },
       { path: 'file' },
     ]);
     expect(await it.get('/etc/modules-load.d/k8s.conf')).toBe('overlay\nbr-netfilter\nsctp_diag\n');
-    expect(await converge(shell, wish, it.surroundings)).toEqual([]);
-    expect(await converge(shell, kernelModule('sctp_diag'), it.surroundings)).toEqual([]);
-    expect(await converge(shell, kernelModule('other'), it.surroundings)).toHaveLength(1);
+    expect(await converge(shell, wish, it.environment)).toEqual([]);
+    expect(await converge(shell, kernelModule('sctp_diag'), it.environment)).toEqual([]);
+    expect(await converge(shell, kernelModule('other'), it.environment)).toHaveLength(1);
   });
 
   test('only its file is missing: nothing is loaded', async () => {
     const it = await sandbox({ folders: ['/sys/module'] });
     await it.put('/sys/module/sctp/refcnt', '0');
-    await it.standIn('modprobe', 'exit 9');
-    expect(await converge(shell, kernelModule('sctp', { persist: 'sctp' }), it.surroundings)).toMatchObject([
+    await it.stub('modprobe', 'exit 9');
+    expect(await converge(shell, kernelModule('sctp', { persist: 'sctp' }), it.environment)).toMatchObject([
       { path: 'file' },
     ]);
   });
 
   test('what cannot be loaded is an error that says where to look', async () => {
     const it = await sandbox({ folders: ['/sys/module'] });
-    await it.standIn('modprobe', 'echo "FATAL: Module $2 not found" >&2; exit 1');
-    await expect(converge(shell, kernelModule(['sctp']), it.surroundings)).rejects.toMatchObject({
+    await it.stub('modprobe', 'echo "FATAL: Module $2 not found" >&2; exit 1');
+    await expect(converge(shell, kernelModule(['sctp']), it.environment)).rejects.toMatchObject({
       message: 'the kernel modules sctp cannot all be loaded',
       details: { said: 'FATAL: Module sctp not found', fix: expect.stringContaining('in a container') },
     });
@@ -51,7 +51,7 @@ describe.each(shells)('in %s', (shell) => {
       'kernel/net/bridge/br_netfilter.ko\nkernel/fs/overlayfs/overlay-x.ko\n',
     );
     const missing = async (name: string): Promise<readonly string[]> =>
-      (await probeOn(shell, kernelModule(name), it.surroundings)).missing;
+      (await probeOn(shell, kernelModule(name), it.environment)).missing;
     expect(await missing('br-netfilter')).toEqual([]);
     expect(await missing('overlay_x')).toEqual([]);
     expect(await missing('netfilter')).toEqual(['netfilter']);
@@ -76,7 +76,7 @@ test('what others say in modprobe.d(5) against it is refused by name, in the wor
     ['/etc/modprobe.d/a.conf.old', 'install overlay /bin/false', false, false],
   ];
   const bars = async (options: { persist?: string }): Promise<readonly string[]> =>
-    (await probeOn('dash', kernelModule(['overlay', 'br_netfilter'], options), it.surroundings)).barred;
+    (await probeOn('dash', kernelModule(['overlay', 'br_netfilter'], options), it.environment)).barred;
   for (const [file, line, lasting, now] of cases) {
     await it.put(file, `${line}\n`);
     expect(await bars({ persist: 'k8s' })).toEqual(lasting ? [`${file}:${line}`] : []);
@@ -97,7 +97,7 @@ test('the list is evidence; without a list there is none', () => {
   expect(kernelModule(modules, { persist: 'k8s' }).evidence?.paths).toEqual(['/etc/modules-load.d/k8s.conf']);
   expect(kernelModule('overlay').evidence).toBeUndefined();
   expect(kernelModule(modules).id).toBe('overlay br-netfilter sctp_diag');
-  expect(kernelModule('overlay').diff({ file: { type: 'absent' }, missing: [], barred: [] }, nothingChanged)).toEqual(
+  expect(kernelModule('overlay').diff({ file: { type: 'absent' }, missing: [], barred: [] }, noPriorChanges)).toEqual(
     [],
   );
 });

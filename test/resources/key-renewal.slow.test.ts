@@ -6,13 +6,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
 import { sh } from '../../lib/sh.ts';
-import { factsOf, host, worldOf } from '../../lib/testing/index.ts';
+import { fakeFacts, host, realHosts } from '../../lib/testing/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
 import { dateIn, expiringKey } from './expiring-key.ts';
-import { converge, nothingChanged, probeOn, sessionOn } from './harness.ts';
+import { converge, noPriorChanges, probeOn, sessionOn } from './harness.ts';
 import { debRepository, rpmRepository } from './package-fixtures.ts';
-import { type Sandbox, sandbox } from './package-sandbox.ts';
-import { endSigning } from './signing.ts';
+import { type PackageSandbox, packageSandbox } from './package-sandbox.ts';
+import { stopGpgAgent } from './signing.ts';
 
 // Real gpg, apt, dnf and rpm. One key in three versions, and a key with another fingerprint.
 let folder: string;
@@ -36,7 +36,7 @@ beforeAll(async () => {
   const rpm = await rpmRepository(folder, packages.slice(0, 2), ours);
   ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
   await debRepository(join(folder, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);
-  await endSigning(home);
+  await stopGpgAgent(home);
 }, 120_000);
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -50,8 +50,8 @@ const repo = () => packageRepo('kubernetes', { ...options(), rpm: { ...options()
 const keyPaths = { apt: '/etc/apt/keyrings/kubernetes.asc', dnf: '/etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes' };
 
 /** A host that was configured earlier and holds this key. It has no gpg-agent, which dnf would start and leave running. */
-async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<Sandbox> {
-  const box = await sandbox();
+async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<PackageSandbox> {
+  const box = await packageSandbox();
   await box.inside(
     manager === 'apt'
       ? sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /usr/bin/gpg`
@@ -64,15 +64,15 @@ async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<Sandbox> {
 }
 
 /** What `--check` reports. */
-async function check(box: Sandbox, resource = repo()) {
+async function check(box: PackageSandbox, resource = repo()) {
   const state = await probeOn('dash', resource, box);
-  return resource.refuse?.(state) ?? resource.diff(state, nothingChanged);
+  return resource.refuse?.(state) ?? resource.diff(state, noPriorChanges);
 }
 
 const renewed = { path: 'key', from: `expired on ${dateIn(-2)}`, to: `expires on ${dateIn(700)}` };
 
 describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => {
-  const installed = (box: Sandbox) => box.inside(sh`cat ${keyPaths[manager]}`);
+  const installed = (box: PackageSandbox) => box.inside(sh`cat ${keyPaths[manager]}`);
 
   test('an expired key is refused with the cause until it is extended, and is then renewed once', async () => {
     const box = await hostWith(manager, keys.expired);
@@ -162,7 +162,11 @@ cat >/usr/bin/systemctl <<'END'
 printf 'Id=kubelet.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n'
 END`);
     const node = { ...host('node', '127.0.0.1'), ssh: {}, become: { method: 'none' as const }, local: true };
-    const world = worldOf([node], async () => ({ host: node, facts: factsOf(node), session: sessionOn('dash', box) }));
+    const world = realHosts([node], async () => ({
+      host: node,
+      facts: fakeFacts(node),
+      session: sessionOn('dash', box),
+    }));
     const newer = { url: `file://${folder}/newer.key` };
     const run = (dry = false) =>
       world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
@@ -179,7 +183,7 @@ END`);
 });
 
 describe('rpm', { timeout: 120_000 }, () => {
-  const importedExpiry = async (box: Sandbox) => {
+  const importedExpiry = async (box: PackageSandbox) => {
     const listing = await box.inside(sh`rpm -q gpg-pubkey --qf '%{DESCRIPTION}\n' | gpg --show-keys`);
     return [...listing.matchAll(/expire[sd]: ([\d-]+)/g)].map(([, date]) => date);
   };

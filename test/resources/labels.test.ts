@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { directory } from '../../lib/resources/files/directory.ts';
 import { file } from '../../lib/resources/files/file.ts';
 import { symlink } from '../../lib/resources/files/symlink.ts';
-import { converge, shells, tempFolder } from './harness.ts';
+import { converge, shells, tempDir } from './harness.ts';
 
 /** SELinux itself is seen in the virtual machine of the lab; here a stand-in says that it is on. */
 
@@ -15,7 +15,7 @@ it.each(
     { shell, kind: 'symlink', make: (path: string) => symlink(path, '/nowhere') },
   ]),
 )('missing folders above a $kind get labels of their own, under $shell', async ({ shell, make }) => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   const [bin, log, path] = [join(folder, 'bin'), join(folder, 'log'), join(folder, 'a/b/c')];
   mkdirSync(bin);
   const programs = { selinuxenabled: '', restorecon: '', mkdir: `echo "$@" >>${log}; PATH=/usr/bin:/bin mkdir "$@"` };

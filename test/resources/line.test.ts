@@ -2,7 +2,7 @@ import { chownSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { line, withLine } from '../../lib/resources/files/line.ts';
-import { converge, localWriter, nothingChanged, probeOn, shells, tempFolder } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from './harness.ts';
 
 describe('withLine', () => {
   it.each([
@@ -51,7 +51,7 @@ describe('withLine', () => {
 
 describe.each(shells)('line, under %s', (shell) => {
   it('edits the file, its owner and mode stay', async () => {
-    const path = join(await tempFolder(), 'config');
+    const path = join(await tempDir(), 'config');
     writeFileSync(path, 'SELINUX=enforcing\n', { mode: 0o600 });
     chownSync(path, 1, 2);
     const wish = line(path, { line: 'SELINUX=permissive', match: /^SELINUX=/ });
@@ -70,7 +70,7 @@ describe.each(shells)('line, under %s', (shell) => {
   });
 
   it('shows of a private file only the lines that change', async () => {
-    const path = join(await tempFolder(), 'private');
+    const path = join(await tempDir(), 'private');
     writeFileSync(path, 'password=y\nx=0\nz\n', { mode: 0o600 });
     const [change] = await converge(shell, line(path, { line: 'x=1', match: /^x=/ }));
     expect(change?.text).toEqual({ before: 'x=0\n', after: 'x=1\n' });
@@ -78,25 +78,25 @@ describe.each(shells)('line, under %s', (shell) => {
   });
 
   it('leaves a file alone that was altered since it was read', async () => {
-    const path = join(await tempFolder(), 'busy');
+    const path = join(await tempDir(), 'busy');
     writeFileSync(path, 'a\n');
     const wish = line(path, { line: 'x' });
     const state = await probeOn(shell, wish);
     writeFileSync(path, 'b\n');
-    const applied = wish.apply(localWriter(shell), state, nothingChanged);
+    const applied = wish.apply(localWriter(shell), state, noPriorChanges);
     await expect(applied).rejects.toMatchObject({ details: { fix: 'run again', touched: false } });
     expect(readFileSync(path, 'utf8')).toBe('b\n');
   });
 
   it('keeps the bytes of a file that is not UTF-8', async () => {
-    const path = join(await tempFolder(), 'latin');
+    const path = join(await tempDir(), 'latin');
     writeFileSync(path, Buffer.from([0xe9, 0x0a, 0xff, 0x0a]));
     await converge(shell, line(path, { line: 'é' }));
     expect([...readFileSync(path)]).toEqual([0xe9, 0x0a, 0xff, 0x0a, 0xc3, 0xa9, 0x0a]);
   });
 
   it('refuses a missing file, a symlink and a directory', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     writeFileSync(join(folder, 'real'), 'a\n');
     symlinkSync('real', join(folder, 'link'));
     for (const [path, message] of [
@@ -112,7 +112,7 @@ describe.each(shells)('line, under %s', (shell) => {
 
 describe('line', () => {
   it('says under --check what a missing file would get', () => {
-    expect(line('/x', { line: 'a' }).diff({ type: 'absent' }, nothingChanged)).toEqual([
+    expect(line('/x', { line: 'a' }).diff({ type: 'absent' }, noPriorChanges)).toEqual([
       { path: 'line', to: 'as wished', text: { before: '', after: 'a\n' } },
     ]);
   });

@@ -2,10 +2,10 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { compareObjects } from '../../lib/resources/manifests/kube-compare.ts';
-import { isRecord, type KubeObject, kubeObjects } from '../../lib/resources/manifests/kube-object.ts';
-import { toApply } from '../../lib/resources/manifests/kube-wish.ts';
+import { isRecord, type KubeObject, parseKubeObjects } from '../../lib/resources/manifests/kube-object.ts';
+import { prepareForApply } from '../../lib/resources/manifests/kube-wish.ts';
 import { manifest } from '../../lib/resources/manifests/manifest.ts';
-import { converge, localWriter, nothingChanged, probeOn, type Surroundings, shells, tempFolder } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, type RunEnvironment, shells, tempDir } from './harness.ts';
 
 const fixtures = join(import.meta.dirname, '../fixtures/kube');
 const wishes = await readFile(join(fixtures, 'wishes.yaml'), 'utf8');
@@ -15,11 +15,11 @@ const kubeconfig = join(fixtures, 'wishes.yaml');
 const edge = (documents: string | readonly unknown[] = wishes, owned = true) =>
   manifest('edge', { kubeconfig, documents, owned });
 const answered = (objects: readonly KubeObject[]) => ({ problem: undefined, objects });
-const liveObjects = kubeObjects([JSON.parse(live)]);
+const liveObjects = parseKubeObjects([JSON.parse(live)]);
 
 /** The live object `kind` with `path` (dots, numbers for list places) set to a value, or removed. */
 function withField(kind: string, path: string, value: unknown): readonly KubeObject[] {
-  const copies = kubeObjects(structuredClone(liveObjects));
+  const copies = parseKubeObjects(structuredClone(liveObjects));
   const object = copies.find((each) => each.kind === kind);
   const steps = path.split('/');
   let at: unknown = object;
@@ -33,7 +33,7 @@ function withField(kind: string, path: string, value: unknown): readonly KubeObj
 
 describe('compared with what the API server made of it', () => {
   test('nothing differs, whatever the server added, dropped or wrote in its own way', () => {
-    expect(edge().diff(answered(liveObjects), nothingChanged)).toEqual([]);
+    expect(edge().diff(answered(liveObjects), noPriorChanges)).toEqual([]);
   });
 
   const container = 'spec/template/spec/containers/0';
@@ -73,7 +73,7 @@ describe('compared with what the API server made of it', () => {
     ['Foo', 'spec/n', undefined, 'spec.n'],
     ['CustomResourceDefinition', 'spec/versions/0/served', false, 'spec.versions[0].served'],
   ])('%s %s = %j is found', (kind, path, value, found) => {
-    const changes = edge().diff(answered(withField(kind, path, value)), nothingChanged);
+    const changes = edge().diff(answered(withField(kind, path, value)), noPriorChanges);
     expect(changes[0]?.path).toMatch(new RegExp(`^${kind} \\S+`));
     expect(changes[0]?.path.split(' ').slice(2).join(' ')).toBe(found);
   });
@@ -88,40 +88,40 @@ describe('compared with what the API server made of it', () => {
     ['ConfigMap', 'data/more', 'by someone'],
     ['Service', 'spec/ipFamilies', ['IPv4']],
   ])('%s %s = %j is not ours to change', (kind, path, value) => {
-    expect(edge().diff(answered(withField(kind, path, value)), nothingChanged)).toEqual([]);
+    expect(edge().diff(answered(withField(kind, path, value)), noPriorChanges)).toEqual([]);
   });
 
   test('the words: texts as a diff, secrets never, long values cut, many differences counted', () => {
-    expect(edge().diff(answered(withField('ConfigMap', 'data/a', 'x\nz\n')), nothingChanged)).toEqual([
+    expect(edge().diff(answered(withField('ConfigMap', 'data/a', 'x\nz\n')), noPriorChanges)).toEqual([
       { path: 'ConfigMap noname data.a', from: 'x\nz\n', to: 'x\ny\n', text: { before: 'x\nz\n', after: 'x\ny\n' } },
     ]);
-    const secrets = edge().diff(answered(withField('Secret', 'data/a', 'b3RoZXI=')), nothingChanged);
+    const secrets = edge().diff(answered(withField('Secret', 'data/a', 'b3RoZXI=')), noPriorChanges);
     expect(secrets).toEqual([{ path: 'Secret edge/s data.a', from: 'another one', to: 'as wished' }]);
     const many = Object.fromEntries(Array.from({ length: 8 }, (_, i) => [`k${i}`, 'v'.repeat(100)]));
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm' }, data: many };
-    const bare = kubeObjects([{ ...map, data: {} }]);
-    const changes = edge([map]).diff(answered(bare), nothingChanged);
+    const bare = parseKubeObjects([{ ...map, data: {} }]);
+    const changes = edge([map]).diff(answered(bare), noPriorChanges);
     expect(changes).toHaveLength(6);
     expect(changes[0]).toEqual({ path: 'ConfigMap m data.k0', to: `${'v'.repeat(80)}…` });
     expect(changes[5]).toEqual({ path: 'ConfigMap m', from: '3 more fields', to: 'as wished' });
   });
 
   test('what is no longer wished shows by the digest', () => {
-    const [changed] = edge(wishes.replace(', {name: B, value: "1"}', '')).diff(answered(liveObjects), nothingChanged);
+    const [changed] = edge(wishes.replace(', {name: B, value: "1"}', '')).diff(answered(liveObjects), noPriorChanges);
     expect(changed).toEqual({ path: 'Deployment edge/d', from: 'an earlier wish', to: 'this one' });
   });
 
   test('objects that are not owned are only created', () => {
     const state = answered(withField('Deployment', 'spec/replicas', 5).filter(({ kind }) => kind !== 'Foo'));
-    expect(edge(wishes, false).diff(state, nothingChanged)).toEqual([{ path: 'Foo f', to: 'created' }]);
+    expect(edge(wishes, false).diff(state, noPriorChanges)).toEqual([{ path: 'Foo f', to: 'created' }]);
   });
 
   test('names of the same kind in other namespaces and groups are others', () => {
     const one = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'm', namespace: 'a' } };
     const other = { ...one, metadata: { name: 'm', namespace: 'b' } };
-    expect(edge([one]).diff(answered(kubeObjects([other])), nothingChanged)).toHaveLength(1);
+    expect(edge([one]).diff(answered(parseKubeObjects([other])), noPriorChanges)).toHaveLength(1);
     const foreign = { ...one, apiVersion: 'x.example.org/v1' };
-    expect(edge([one, foreign]).diff(answered(kubeObjects([one])), nothingChanged)).toHaveLength(2);
+    expect(edge([one, foreign]).diff(answered(parseKubeObjects([one])), noPriorChanges)).toHaveLength(2);
   });
 });
 
@@ -135,13 +135,13 @@ test('order and server-written fields mean nothing to the digest', () => {
     status: {},
   };
   const same = { kind: 'X', a: { c: 2, d: 1 }, b: 1, apiVersion: 'v1', metadata: { name: 'x' } };
-  const [first, second] = kubeObjects([one, same]).map(toApply);
+  const [first, second] = parseKubeObjects([one, same]).map(prepareForApply);
   expect(first?.metadata.annotations).toEqual(second?.metadata.annotations);
   expect(first).not.toHaveProperty('status');
 });
 
 test('a list wished where something else is', () => {
-  const [wished, found] = kubeObjects([
+  const [wished, found] = parseKubeObjects([
     { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, env: [1], ports: [{ name: 'only' }] },
     { apiVersion: 'v1', kind: 'X', metadata: { name: 'x' }, env: ['1'], ports: 'none' },
   ]);
@@ -159,8 +159,8 @@ test.each([
 });
 
 /** A `kubectl` that keeps what was applied in a folder, and knows a kind only after its definition. */
-async function cluster(): Promise<Surroundings & { log(): Promise<string>; folder: string }> {
-  const folder = await tempFolder();
+async function cluster(): Promise<RunEnvironment & { log(): Promise<string>; folder: string }> {
+  const folder = await tempDir();
   await mkdir(join(folder, 'bin'));
   const state = join(folder, 'state');
   await writeFile(
@@ -198,7 +198,7 @@ describe('on a host', () => {
   test('only what differs is applied', async () => {
     const here = await cluster();
     const state = answered(withField('Deployment', 'spec/replicas', 5));
-    await edge().apply(localWriter('dash', here), state, nothingChanged);
+    await edge().apply(localWriter('dash', here), state, noPriorChanges);
     const sent: unknown = JSON.parse(await readFile(join(here.folder, 'in'), 'utf8'));
     expect(sent).toMatchObject({ kind: 'List', items: [{ kind: 'Deployment', spec: { replicas: 0 } }] });
   });
@@ -206,7 +206,7 @@ describe('on a host', () => {
   test('a cluster that does not answer is a change, not a failure', async () => {
     const here = await cluster();
     await writeFile(join(here.folder, 'broken'), '');
-    const said = edge().diff(await probeOn('dash', edge(), here), nothingChanged);
+    const said = edge().diff(await probeOn('dash', edge(), here), noPriorChanges);
     expect(said).toEqual([
       {
         path: 'objects',
@@ -215,7 +215,7 @@ describe('on a host', () => {
         dependsOn: 'what the cluster has',
       },
     ]);
-    await edge().apply(localWriter('dash', here), { problem: 'x', objects: [] }, nothingChanged);
+    await edge().apply(localWriter('dash', here), { problem: 'x', objects: [] }, noPriorChanges);
     expect(await here.log()).toContain('wait');
 
     const nowhere = manifest('edge', { kubeconfig: '/nonexistent', documents: wishes });
@@ -234,10 +234,10 @@ describe('on a host', () => {
 
 test('a text means what it means to kubectl', () => {
   const text = 'apiVersion: v1\nkind: Pod\nmetadata: { name: a }\nspec: { hostPID: yes, defaultMode: 0644 }\n';
-  expect(kubeObjects(text)[0]?.['spec']).toEqual({ hostPID: true, defaultMode: 0o644 });
+  expect(parseKubeObjects(text)[0]?.['spec']).toEqual({ hostPID: true, defaultMode: 0o644 });
 });
 
 test('empty values among the documents are left out, as empty documents of a text are', () => {
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
-  expect(kubeObjects([null, map, undefined])).toEqual([map]);
+  expect(parseKubeObjects([null, map, undefined])).toEqual([map]);
 });

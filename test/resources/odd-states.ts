@@ -1,5 +1,5 @@
 import { type Script, sh } from '../../lib/sh.ts';
-import { runOn, type Surroundings } from './harness.ts';
+import { type RunEnvironment, runOn } from './harness.ts';
 
 /** What may be at a path: made in a folder `$d` of its own, in which the path is `$p` and holds `$text` where it is a file. */
 export interface OddState {
@@ -89,7 +89,7 @@ print(json.dumps(found))
 export type Traces = Readonly<Record<string, Trace | undefined>>;
 
 /** Of these paths and of all below them. */
-export async function tracesOf(paths: readonly string[], surroundings: Surroundings): Promise<Traces> {
+export async function tracesOf(paths: readonly string[], surroundings: RunEnvironment): Promise<Traces> {
   const { code, stdout, stderr } = await runOn('dash', sh`python3 -c ${tracer} ${paths}`, surroundings);
   if (code !== 0) throw new Error(stderr.toString());
   const traces: Traces = JSON.parse(stdout.toString());

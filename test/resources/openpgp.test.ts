@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
-import { describeExpiry, isDue, isExtension } from '../../lib/resources/packages/key-expiry.ts';
+import { describeExpiry, isExtension, isRenewalDue } from '../../lib/resources/packages/key-expiry.ts';
 import { expiryMark, expiryScript, parseExpiry } from '../../lib/resources/packages/key-renewal.ts';
-import { armored, readKeys } from '../../lib/resources/packages/openpgp.ts';
-import { layoutOf } from '../../lib/resources/packages/repo-definition.ts';
+import { readKeys, toArmored } from '../../lib/resources/packages/openpgp.ts';
+import { repoLayout } from '../../lib/resources/packages/repo-definition.ts';
 import { dateIn, expiringKey } from './expiring-key.ts';
 import { runOn, shells } from './harness.ts';
-import { endSigning } from './signing.ts';
+import { stopGpgAgent } from './signing.ts';
 
 const now = Date.now() / 1000;
 let home: string;
@@ -32,8 +32,8 @@ beforeAll(async () => {
   };
   const crlf = made.in29Days.replace('\n', '\nVersion: GnuPG v1.4.5 (GNU/Linux)\n').replaceAll('\n', '\r\n');
   binary = ed.binary();
-  files = { ...made, twoKeys: made.valid + made.expired, crlf, armoredHere: armored(binary) };
-  await endSigning(home);
+  files = { ...made, twoKeys: made.valid + made.expired, crlf, armoredHere: toArmored(binary) };
+  await stopGpgAgent(home);
 }, 60_000);
 afterAll(() => rm(home, { recursive: true }));
 
@@ -53,9 +53,9 @@ test('fingerprints and expiry dates are those that gpg lists', () => {
 }, 60_000);
 
 test.each(shells)('a host downloads exactly the keys that are due, %s', { timeout: 60_000 }, async (shell) => {
-  expect(Object.keys(files).filter((name) => isDue(read(name), now))).toEqual(due);
+  expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
   const keyPath = join(home, 'installed.asc');
-  const layout = layoutOf('a', 'apt', { deb: { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } } });
+  const layout = repoLayout('a', 'apt', { deb: { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } } });
   assert(layout);
   for (const [name, text] of Object.entries(files)) {
     await writeFile(keyPath, text);
@@ -94,5 +94,5 @@ test('a damaged file never throws, and a truncated one never yields another fing
     expect(readKeys(binary.subarray(0, at)).filter((key) => key.fingerprint !== fingerprint)).toEqual([]);
   });
   fc.assert(property, { seed: 1, numRuns: 1000 });
-  for (const text of ['', '<html>', armored(binary).slice(0, -40)]) expect(readKeys(Buffer.from(text))).toEqual([]);
+  for (const text of ['', '<html>', toArmored(binary).slice(0, -40)]) expect(readKeys(Buffer.from(text))).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { pkg, pkgAbsent } from '../../lib/resources/packages/package.ts';
 import { sh } from '../../lib/sh.ts';
 import { converge, probeOn, shells } from './harness.ts';
 import { debRepository } from './package-fixtures.ts';
-import { type Sandbox, sandbox } from './package-sandbox.ts';
+import { type PackageSandbox, packageSandbox } from './package-sandbox.ts';
 
 // Real apt and dpkg, in a layer over this machine, with a repository of packages made here.
 let folder: string;
@@ -25,15 +25,15 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 /** A Debian host that knows our repository alone, and whose lists were never fetched. */
-async function host(): Promise<Sandbox> {
-  const box = await sandbox();
+async function host(): Promise<PackageSandbox> {
+  const box = await packageSandbox();
   await box.inside(sh`
 rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
 echo ${`deb [trusted=yes] file:${repo} ./`} >/etc/apt/sources.list`);
   return box;
 }
 
-const told = (box: Sandbox): Promise<string> => box.inside(sh`cat /var/systemctl.log; : >/var/systemctl.log`);
+const told = (box: PackageSandbox): Promise<string> => box.inside(sh`cat /var/systemctl.log; : >/var/systemctl.log`);
 const pair = ['kubeadm', 'kubelet'];
 
 describe('pkg on a host with apt', { timeout: 60_000 }, () => {

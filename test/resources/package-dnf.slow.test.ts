@@ -6,7 +6,7 @@ import { pkg, pkgAbsent } from '../../lib/resources/packages/package.ts';
 import { sh } from '../../lib/sh.ts';
 import { converge, probeOn, shells } from './harness.ts';
 import { rpmRepository } from './package-fixtures.ts';
-import { type Sandbox, sandbox } from './package-sandbox.ts';
+import { type PackageSandbox, packageSandbox } from './package-sandbox.ts';
 
 // Real dnf and rpm, in a layer over this machine, with a repository of packages made here.
 let folder: string;
@@ -25,8 +25,8 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 /** A host whose dpkg is empty, as on RHEL with EPEL's dpkg, and that knows our repository alone. */
-async function host(configuration = '[main]\ngpgcheck=1\n'): Promise<Sandbox> {
-  const box = await sandbox();
+async function host(configuration = '[main]\ngpgcheck=1\n'): Promise<PackageSandbox> {
+  const box = await packageSandbox();
   await box.inside(sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf

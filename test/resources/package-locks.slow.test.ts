@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { runTools } from '../../lib/resources/packages/package-tools.ts';
 import { type Script, sh } from '../../lib/sh.ts';
-import { converge, localWriter, type Surroundings } from './harness.ts';
-import { sandbox } from './package-sandbox.ts';
+import { converge, localWriter, type RunEnvironment } from './harness.ts';
+import { packageSandbox } from './package-sandbox.ts';
 
 /** Created in the sandbox just before the lock is released. */
 const released = '/var/lib/lock-released';
@@ -23,7 +23,7 @@ open('${released}', 'w').close()
 if name.endswith('.pid'): os.remove(name)`;
 
 /** Whatever is run there begins while `file` is locked, for so many seconds more. */
-const lockedFor = (seconds: number, file: string, { wrap = [] }: Surroundings): Surroundings => {
+const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment): RunEnvironment => {
   const script = '(python3 -c "$1" "$2" "$3" &) | { read -r pid; shift 3; "$@"; code=$?; kill "$pid"; exit $code; }';
   return { wrap: [...wrap, 'sh', '-c', script, 'sh', holder, file, String(seconds)] };
 };
@@ -32,7 +32,7 @@ const frontend = '/var/lib/dpkg/lock-frontend';
 
 describe('the locks of others', { timeout: 120_000 }, () => {
   test('are waited for, by every program', async () => {
-    const box = await sandbox();
+    const box = await packageSandbox();
     await box.inside(
       sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /etc/yum.repos.d; printf '[main]\n' >/etc/dnf/dnf.conf`,
     );
@@ -54,13 +54,13 @@ describe('the locks of others', { timeout: 120_000 }, () => {
   });
 
   test('and a resource comes to its end for all that', async () => {
-    const box = await sandbox();
+    const box = await packageSandbox();
     const wish = pkg('bash', { hold: true });
     expect(await converge('dash', wish, lockedFor(5, frontend, box))).toHaveLength(1);
   });
 
   test('but not for ever: who holds it is named', async () => {
-    const box = await sandbox();
+    const box = await packageSandbox();
     // Ten minutes that pass at once.
     await box.inside(sh`printf '#!/bin/sh\n' >/usr/bin/sleep`);
     const held = converge('dash', pkg('bash', { hold: true }), lockedFor(60, frontend, box));

@@ -7,10 +7,10 @@ import { pkg } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
 import { listPrefix } from '../../lib/resources/packages/repo-definition.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, nothingChanged, probeOn } from './harness.ts';
+import { converge, noPriorChanges, probeOn } from './harness.ts';
 import { debRepository, rpmRepository } from './package-fixtures.ts';
-import { type Sandbox, sandbox } from './package-sandbox.ts';
-import { endSigning, type Signer, signer } from './signing.ts';
+import { type PackageSandbox, packageSandbox } from './package-sandbox.ts';
+import { createSigner, type Signer, stopGpgAgent } from './signing.ts';
 
 // Real apt, dnf and gpg: signed repositories made here, read by a layer over this machine.
 let folder: string;
@@ -22,8 +22,8 @@ let strangers: Signer;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'kr-'));
   const home = await mkdtemp(join(folder, 'g'));
-  ours = await signer(home, 'ours');
-  strangers = await signer(home, 'strangers');
+  ours = await createSigner(home, 'ours');
+  strangers = await createSigner(home, 'strangers');
   await writeFile(join(folder, 'key.gpg'), ours.binary);
   await writeFile(join(folder, 'key.asc'), ours.armored);
   await writeFile(join(folder, 'page'), '<!DOCTYPE html><html>not found</html>');
@@ -31,20 +31,20 @@ beforeAll(async () => {
   await ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   rpm = await rpmRepository(folder, [{ name: 'kubelet', version: '1.29.6-150500.1.1' }]);
   await ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
-  await endSigning(home);
+  await stopGpgAgent(home);
 }, 60_000);
 afterAll(() => rm(folder, { recursive: true }));
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
-async function debianHost(): Promise<Sandbox> {
-  const box = await sandbox();
+async function debianHost(): Promise<PackageSandbox> {
+  const box = await packageSandbox();
   await box.inside(sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /etc/apt/keyrings /var/lib/apt/lists/*`);
   return box;
 }
 
-async function rockyHost(): Promise<Sandbox> {
-  const box = await sandbox();
+async function rockyHost(): Promise<PackageSandbox> {
+  const box = await packageSandbox();
   await box.inside(sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf
@@ -88,7 +88,7 @@ Signed-By: /etc/apt/keyrings/kubernetes.asc
     await converge('dash', flat({ text: ours.armored }), box);
     const before = await box.inside(sh`cat /etc/apt/keyrings/* /etc/apt/sources.list.d/*`);
     const wrong = flat({ text: strangers.armored });
-    expect(wrong.diff(await probeOn('dash', wrong, box), nothingChanged)).toEqual([
+    expect(wrong.diff(await probeOn('dash', wrong, box), noPriorChanges)).toEqual([
       { path: 'key', from: 'another one', to: 'the given key' },
     ]);
     await expect(converge('dash', wrong, box)).rejects.toMatchObject({
@@ -192,7 +192,7 @@ test('dnf, no more said than needed', () => {
   const wish = packageRepo('x', {
     rpm: { baseurl: 'http://x', key: { text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' } },
   });
-  const [definition] = wish.diff(state, nothingChanged);
+  const [definition] = wish.diff(state, noPriorChanges);
   expect(definition?.text?.after).toMatch(/^# Written[^#]*repo_gpgcheck=0\ngpgkey=file:[^\n]*\n$/);
 });
 
@@ -205,13 +205,13 @@ test('a repository with components; a host nothing is said for', () => {
     key: Buffer.alloc(0),
     rivals: '',
   } as const;
-  const [definition, found] = packageRepo('x', options).diff(state, nothingChanged);
+  const [definition, found] = packageRepo('x', options).diff(state, noPriorChanges);
   expect(definition?.text?.after).toContain('Suites: bookworm\nComponents: main contrib\nSigned-By');
   expect(definition?.from).toBe('another one');
   expect(found).toEqual({ path: 'key', to: 'https://example.org/key' });
-  expect(() => packageRepo('x', options).diff({ ...state, manager: 'dnf' }, nothingChanged)).toThrow(
+  expect(() => packageRepo('x', options).diff({ ...state, manager: 'dnf' }, noPriorChanges)).toThrow(
     'package repository x: this host has dnf, and nothing is said for it',
   );
   const rpmOnly = packageRepo('x', { rpm: { baseurl: 'http://x', key } });
-  expect(() => rpmOnly.diff(state, nothingChanged)).toThrow('nothing is said for it');
+  expect(() => rpmOnly.diff(state, noPriorChanges)).toThrow('nothing is said for it');
 });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { KonvergeError } from '../../lib/errors.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
-import { aptRivals } from '../../lib/resources/packages/repo-rivals.ts';
+import { aptConflictsScript } from '../../lib/resources/packages/repo-rivals.ts';
 import { type Script, sh } from '../../lib/sh.ts';
 import { probeOn } from './harness.ts';
-import { type Sandbox, sandbox } from './package-sandbox.ts';
+import { type PackageSandbox, packageSandbox } from './package-sandbox.ts';
 
 // Real apt reads its lists; nothing is fetched.
 const uri = 'https://pkgs.example.org/core:/stable:/v1.29/deb/';
@@ -15,7 +15,12 @@ const wish = packageRepo('kubernetes', {
 });
 
 /** What the resource says against a host that has this text there; undefined = nothing. */
-async function refusal(box: Sandbox, path: string, text: string, bare: Script): Promise<KonvergeError | undefined> {
+async function refusal(
+  box: PackageSandbox,
+  path: string,
+  text: string,
+  bare: Script,
+): Promise<KonvergeError | undefined> {
   await box.inside(sh`${bare}
 printf '%s\n' ${text} >${path}`);
   return wish.refuse?.(await probeOn('dash', wish, box));
@@ -41,7 +46,7 @@ const aptCases: readonly Case[] = [
 ];
 
 test('apt: what would keep it from reading its lists is refused by name', { timeout: 120_000 }, async () => {
-  const box = await sandbox();
+  const box = await packageSandbox();
   const bare = sh`rm -rf /etc/apt/sources.list ${folder}; mkdir ${folder}`;
   for (const [path, text, verdict] of aptCases) {
     const error = await refusal(box, path, text, bare);
@@ -53,12 +58,12 @@ test('apt: what would keep it from reading its lists is refused by name', { time
 });
 
 test('apt: who writes /etc/apt/sources.list anew does not mind what it says now', async () => {
-  const box = await sandbox();
+  const box = await packageSandbox();
   await box.inside(sh`printf '%s\n' ${`deb [signed-by=/k.gpg] ${uri} /`} >/etc/apt/sources.list`);
   const path = `${folder}/ours.list`;
   const asked = { path, text: `deb [signed-by=/other.gpg] ${uri} /\n`, uris: [uri] };
-  expect(await box.inside(aptRivals(asked))).toContain('/etc/apt/sources.list');
-  expect(await box.inside(aptRivals({ ...asked, besideMain: false }))).toBe('');
+  expect(await box.inside(aptConflictsScript(asked))).toContain('/etc/apt/sources.list');
+  expect(await box.inside(aptConflictsScript({ ...asked, besideMain: false }))).toBe('');
 });
 
 const other = '/etc/yum.repos.d/a.repo';
@@ -74,7 +79,7 @@ const dnfCases: readonly Case[] = [
 ];
 
 test('dnf: a second section of the same name', { timeout: 120_000 }, async () => {
-  const box = await sandbox();
+  const box = await packageSandbox();
   const bare = sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d /etc/distro.repos.d /etc/dnf; mkdir /etc/yum.repos.d /etc/distro.repos.d /etc/dnf`;

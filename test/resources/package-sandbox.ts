@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { sh } from '../../lib/sh.ts';
-import { runOn, type Surroundings } from './harness.ts';
+import { type RunEnvironment, runOn } from './harness.ts';
 
 /** What a package manager writes to. */
 const layered = ['etc', 'var', 'usr', 'opt', 'root'];
 
-export interface Sandbox extends Surroundings {
+export interface PackageSandbox extends RunEnvironment {
   /** Runs a script inside. @throws on a failure */
   inside(script: ReturnType<typeof sh>): Promise<string>;
 }
@@ -19,7 +19,7 @@ export interface Sandbox extends Surroundings {
  * folder of the test (overlayfs in a mount namespace; needs root or user namespaces). /run/systemd/system exists inside,
  * and `systemctl` is a stand-in that writes its words to /var/systemctl.log and finds every unit enabled.
  */
-export async function sandbox(): Promise<Sandbox> {
+export async function packageSandbox(): Promise<PackageSandbox> {
   // In memory where that is possible: package databases are synced to disk again and again.
   const folder = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-sandbox-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
@@ -32,7 +32,7 @@ export async function sandbox(): Promise<Sandbox> {
   await writeFile(enter, script(folder), { mode: 0o755 });
   const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-rm'];
   const surroundings = { wrap: [...namespace, enter] };
-  const inside: Sandbox['inside'] = async (command) => {
+  const inside: PackageSandbox['inside'] = async (command) => {
     const result = await runOn('dash', command, surroundings);
     if (result.code !== 0) throw new Error(`${command.text}: exit ${result.code}: ${result.stderr.toString()}`);
     return result.stdout.toString();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { globMatcher } from '../../lib/glob.ts';
-import { excludesOf, withExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
+import { parseDnfExcludes, withExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
 import { pkg, pkgAbsent } from '../../lib/resources/packages/package.ts';
 import { defineNewestFirst, meetsPin, newerThan } from '../../lib/resources/packages/package-version.ts';
 import { lines, sh } from '../../lib/sh.ts';
@@ -100,7 +100,7 @@ describe('dnf.conf', () => {
     ['[other]\nexcludepkgs=kubelet\n[main]\n', 'kubelet', false],
     ['[main]\nexcludepkgs=[!k]*\n', 'kubelet', false],
     ['[main]\nexcludepkgs=foo[ kubelet\n', 'kubelet', true],
-  ])('%j excludes %s: %s', (text, name, held) => expect(excludesOf(text)(name)).toBe(held));
+  ])('%j excludes %s: %s', (text, name, held) => expect(parseDnfExcludes(text)(name)).toBe(held));
 
   test.each([
     ['[main]\na=1\n', true, '[main]\nexcludepkgs=k\na=1\n'],

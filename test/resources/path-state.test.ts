@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { absolutePath, folderOf, nameOf } from '../../lib/resources/files/absolute-path.ts';
-import { look, parseLook } from '../../lib/resources/files/path-state.ts';
+import { absolutePath, baseName, parentDir } from '../../lib/resources/files/absolute-path.ts';
+import { inspectPath, parsePathState } from '../../lib/resources/files/path-state.ts';
 import { runOn, shells } from './harness.ts';
 
 const of = { uid: '0', gid: '0', owner: 'root', group: 'root' };
@@ -17,21 +17,21 @@ describe('parseLook', () => {
     ['43ff 0 0 root:root\n', { type: 'directory', mode: 0o1777, ...of }],
     ['21b6 0 0 root:root\n', { type: 'device, socket or pipe', mode: 0o666, ...of }],
   ])('reads %j', (out, state) => {
-    expect(parseLook(Buffer.from(out)).state).toEqual(state);
+    expect(parsePathState(Buffer.from(out)).state).toEqual(state);
   });
 
   it('gives what follows', () => {
-    expect(parseLook(Buffer.from('81a4 0 0 root:root\nmore\n')).rest.toString()).toBe('more\n');
+    expect(parsePathState(Buffer.from('81a4 0 0 root:root\nmore\n')).rest.toString()).toBe('more\n');
   });
 
   it('does not take noise for a file', () => {
-    expect(() => parseLook(Buffer.from('stat: what?\n'))).toThrow('stat said: stat: what?');
-    expect(() => parseLook(Buffer.from('\n'))).toThrow('stat said: ');
+    expect(() => parsePathState(Buffer.from('stat: what?\n'))).toThrow('stat said: stat: what?');
+    expect(() => parsePathState(Buffer.from('\n'))).toThrow('stat said: ');
   });
 
   it.each(shells)('reads what %s prints of a device', async (shell) => {
-    const { stdout } = await runOn(shell, look('/dev/null'));
-    expect(parseLook(stdout).state).toMatchObject({ type: 'device, socket or pipe', owner: 'root' });
+    const { stdout } = await runOn(shell, inspectPath('/dev/null'));
+    expect(parsePathState(stdout).state).toMatchObject({ type: 'device, socket or pipe', owner: 'root' });
   });
 });
 
@@ -41,7 +41,7 @@ describe('paths', () => {
     ['/etc', '/', 'etc'],
     ['/', '/', ''],
   ])('%s', (path, folder, name) => {
-    expect([absolutePath('file', path), folderOf(path), nameOf(path)]).toEqual([path, folder, name]);
+    expect([absolutePath('file', path), parentDir(path), baseName(path)]).toEqual([path, folder, name]);
   });
 
   it('lose a slash at the end', () => {

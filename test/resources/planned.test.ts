@@ -3,15 +3,15 @@ import { refused } from '../../lib/errors.ts';
 import { planned } from '../../lib/resources/planned.ts';
 import { precondition } from '../../lib/resources/precondition.ts';
 import { sh } from '../../lib/sh.ts';
-import { localWriter, nothingChanged } from './harness.ts';
+import { localWriter, noPriorChanges } from './harness.ts';
 
 const host = localWriter('dash');
 
 test('what is only planned is listed, and never applied', async () => {
   const token = planned('output', 'token', [{ path: 'token', to: 'made' }]);
   expect(token.probe.parse(Buffer.from('whatever'))).toBeUndefined();
-  expect(token.diff(undefined, nothingChanged)).toEqual([{ path: 'token', to: 'made' }]);
-  await expect(token.apply(host, undefined, nothingChanged)).rejects.toThrow('output token is only known when');
+  expect(token.diff(undefined, noPriorChanges)).toEqual([{ path: 'token', to: 'made' }]);
+  await expect(token.apply(host, undefined, noPriorChanges)).rejects.toThrow('output token is only known when');
 });
 
 test('a precondition refuses, and changes nothing', async () => {
@@ -20,7 +20,7 @@ test('a precondition refuses, and changes nothing', async () => {
     probe,
     refuse: (said) => (said === '' ? undefined : refused(`it says ${said}`)),
   });
-  expect(quiet.diff('x', nothingChanged)).toEqual([]);
-  await expect(quiet.apply(host, 'x', nothingChanged)).resolves.toBeUndefined();
+  expect(quiet.diff('x', noPriorChanges)).toEqual([]);
+  await expect(quiet.apply(host, 'x', noPriorChanges)).resolves.toBeUndefined();
   expect([quiet.refuse?.(''), quiet.refuse?.('x')?.message]).toEqual([undefined, 'it says x']);
 });

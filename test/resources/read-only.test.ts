@@ -11,11 +11,11 @@ import { download } from '../../lib/resources/files/download.ts';
 import { file } from '../../lib/resources/files/file.ts';
 import { line } from '../../lib/resources/files/line.ts';
 import { symlink } from '../../lib/resources/files/symlink.ts';
-import { gate } from '../../lib/resources/gate.ts';
+import { waitFor } from '../../lib/resources/gate.ts';
 import { output } from '../../lib/resources/output.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
-import { nothingChanged, probeOn, runOn, shells, tempFolder } from './harness.ts';
+import { noPriorChanges, probeOn, runOn, shells, tempDir } from './harness.ts';
 
 const source = { urls: ['https://x/y'], sha256: 'a'.repeat(64) };
 
@@ -32,7 +32,7 @@ const kinds: readonly (readonly [string, (path: string) => AnyResource])[] = [
   ['archive', (path) => archive(path, { ...source, name: 'kit', members: { a: 'a', b: 'b' } })],
   ['command', (path) => command('c', { run: sh`touch ${path}`, unless: sh`test -s ${path}` })],
   ['output', (path) => output('o', { run: sh`touch ${path}`, unless: sh`test -s ${path}`, parse: String })],
-  ['gate', (path) => gate('g', { until: sh`test -s ${path}`, seconds: 1, fix: 'm' })],
+  ['gate', (path) => waitFor('g', { until: sh`test -s ${path}`, seconds: 1, fix: 'm' })],
 ];
 
 const places = ['none', 'no/folder', 'empty', 'text', 'text/below', "it's a $dir", 'dir', 'link', 'dangling', 'pipe'];
@@ -49,12 +49,12 @@ const readOnly = [
 
 describe.each(shells)('on a read-only machine, under %s', (shell) => {
   it('nothing can be written', async () => {
-    const path = join(await tempFolder(), 'x');
+    const path = join(await tempDir(), 'x');
     expect((await runOn(shell, sh`echo x >${path}`, { wrap: readOnly })).code).not.toBe(0);
   });
 
   it.each(kinds)('the probe of %s answers for whatever is at the path', async (_, make) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     writeFileSync(join(folder, 'empty'), '');
     writeFileSync(join(folder, 'text'), 'one\ntwo');
     mkdirSync(join(folder, 'dir'));
@@ -66,6 +66,6 @@ describe.each(shells)('on a read-only machine, under %s', (shell) => {
     const read = await Promise.all(wishes.map((wish) => probeOn(shell, wish, { wrap: readOnly })));
     const written = await Promise.all(wishes.map((wish) => probeOn(shell, wish)));
     expect(read).toEqual(written);
-    for (const [i, wish] of wishes.entries()) expect(Array.isArray(wish.diff(read[i], nothingChanged))).toBe(true);
+    for (const [i, wish] of wishes.entries()) expect(Array.isArray(wish.diff(read[i], noPriorChanges))).toBe(true);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { absent } from '../../lib/resources/files/absent.ts';
 import { removal } from '../../lib/resources/files/removal.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, runOn, type Surroundings, shells } from './harness.ts';
+import { converge, type RunEnvironment, runOn, shells } from './harness.ts';
 import { sandbox } from './sandbox.ts';
 
 /** What is mounted where, and how the path that is to go is called. */
@@ -16,8 +16,8 @@ const cases: readonly (readonly [string, string, string])[] = [
 ];
 
 /** A tmpfs with `/mnt/link -> real`, and one with a file in it at `target`. */
-async function mounted(target: string, how: string): Promise<Surroundings> {
-  const { surroundings } = await sandbox({ layers: ['/opt'] });
+async function mounted(target: string, how: string): Promise<RunEnvironment> {
+  const { environment: surroundings } = await sandbox({ layers: ['/opt'] });
   const script = sh`
 mount -t tmpfs tmpfs /mnt && mkdir -p /mnt/real /mnt/data ${target} && ln -s real /mnt/link && : >/mnt/data/kept || exit
 case ${how} in bind) mount --bind /mnt/data ${target} ;; *) mount -t tmpfs tmpfs ${target} && : >${target}/kept ;; esac`;

@@ -5,20 +5,20 @@ import { chmod, lstat, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import type { Surroundings } from './harness.ts';
+import type { RunEnvironment } from './harness.ts';
 
 /**
  * A machine of this test's own as far as /etc and /var/lib go: all its scripts and daemons run in one mount namespace where
  * these are writable layers over the real ones, gone after the test.
  */
 export interface Sandbox {
-  readonly surroundings: Surroundings;
+  readonly environment: RunEnvironment;
   /** Writes a file of the layer (`/etc/fstab`), in the place of a link too. */
   put(path: string, content: string, mode?: number): Promise<void>;
   /** What the sandbox has at the path; undefined = not written in it. */
   get(path: string): Promise<string | undefined>;
   /** Puts a program before the system's: a stand-in of `systemctl`, `swapoff` … */
-  standIn(name: string, script: string): Promise<void>;
+  stub(name: string, script: string): Promise<void>;
   /** Folder for what stand-ins remember; `$MEMORY` in them. */
   readonly memory: string;
   /** Before the end of the test: no script can be run in it any more. */
@@ -75,7 +75,7 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
     folders.some((each) => path.startsWith(`${each}/`)) ? inside(path) : `/proc/${pid}/root${path}`;
   return {
     memory,
-    surroundings: { path: [bin], env: { MEMORY: memory }, wrap: ['nsenter', ...entrances(pid, uts)] },
+    environment: { path: [bin], env: { MEMORY: memory }, wrap: ['nsenter', ...entrances(pid, uts)] },
     end,
     async put(path, content, mode = 0o644) {
       await mkdir(dirname(seen(path)), { recursive: true });
@@ -89,7 +89,7 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
       const at = path in mounted ? join(memory, path.replaceAll('/', '_')) : inside(path);
       return readFile(at, 'utf8').catch(() => undefined);
     },
-    async standIn(name, script) {
+    async stub(name, script) {
       await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     },
   };

@@ -5,10 +5,10 @@ import { onTestFinished } from 'vitest';
 export interface FileServer {
   readonly url: string;
   /** `GET /x bytes=3-`, in order */
-  readonly asked: string[];
+  readonly requests: string[];
 }
 
-export interface Served {
+export interface ServedFile {
   readonly body?: Buffer;
   readonly status?: number;
   /** the connection is cut after so many bytes, the first time only */
@@ -22,7 +22,7 @@ export interface Served {
 }
 
 /** An HTTP server of this test's own, closed afterwards. */
-export async function serve(files: Readonly<Record<string, Served>>): Promise<FileServer> {
+export async function serve(files: Readonly<Record<string, ServedFile>>): Promise<FileServer> {
   const asked: string[] = [];
   const cut = new Set<string>();
   const server = createServer((request, response) => {
@@ -38,10 +38,15 @@ export async function serve(files: Readonly<Record<string, Served>>): Promise<Fi
     server.closeAllConnections();
     server.close();
   });
-  return { url: `http://127.0.0.1:${portOf(server)}`, asked };
+  return { url: `http://127.0.0.1:${portOf(server)}`, requests: asked };
 }
 
-function answer(request: IncomingMessage, response: ServerResponse, served: Served, cutAt: number | undefined): void {
+function answer(
+  request: IncomingMessage,
+  response: ServerResponse,
+  served: ServedFile,
+  cutAt: number | undefined,
+): void {
   const { body = Buffer.from('error'), status = 200, ranges = true, stallAt } = served;
   const from = Number(/^bytes=(\d+)-/.exec(request.headers.range ?? '')?.[1] ?? 0);
   const partial = ranges && from > 0;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AnyResource } from '../../lib/resources/contract.ts';
 import { file } from '../../lib/resources/files/file.ts';
-import { type ServiceWish, service } from '../../lib/resources/services/service.ts';
+import { type ServiceOptions, service } from '../../lib/resources/services/service.ts';
 import { unit } from '../../lib/resources/services/unit.ts';
 import { sh } from '../../lib/sh.ts';
 import { converge, runOn, shells } from './harness.ts';
@@ -27,12 +27,12 @@ const script = `#!/bin/sh
 if [ "$1" = start ]; then sleep 1000 & fi
 `;
 
-const up: ServiceWish = { enabled: true, running: true };
-const off: ServiceWish = { enabled: false, running: false };
-const masked: ServiceWish = { masked: true, running: false };
+const up: ServiceOptions = { enabled: true, running: true };
+const off: ServiceOptions = { enabled: false, running: false };
+const masked: ServiceOptions = { masked: true, running: false };
 const starts = 'running: inactive -> active';
 
-type State = readonly [name: string, text: string, verbs: string, wish: ServiceWish, changes: string, then: string];
+type State = readonly [name: string, text: string, verbs: string, wish: ServiceOptions, changes: string, then: string];
 const states: readonly State[] = [
   ['disabled', daemon + install, '', up, `enabled: disabled -> enabled, ${starts}`, 'enabled active'],
   [
@@ -98,9 +98,9 @@ const states: readonly State[] = [
 ];
 
 const changesOf = async (wish: AnyResource, it: Sandbox, shell: (typeof shells)[number]): Promise<string> =>
-  (await converge(shell, wish, it.surroundings)).map(({ path, from, to }) => `${path}: ${from} -> ${to}`).join(', ');
+  (await converge(shell, wish, it.environment)).map(({ path, from, to }) => `${path}: ${from} -> ${to}`).join(', ');
 const said = async (it: Sandbox, asked: ReturnType<typeof sh>): Promise<string> =>
-  (await runOn('dash', asked, it.surroundings)).stdout.toString().trim().replaceAll('\n', ' ');
+  (await runOn('dash', asked, it.environment)).stdout.toString().trim().replaceAll('\n', ' ');
 
 test('whatever state a unit is in, it becomes as wished, and the second run finds nothing to do', async () => {
   const units = states.map(
@@ -123,7 +123,7 @@ test('what it was started with is known, also to a run that knows nothing of the
   const conf = (content: string): AnyResource => file('/etc/x.conf', { content });
   const reloads = `ExecReload=/bin/sh -c 'echo reloaded >>/run/%n'\n`;
   const text = (more: string): AnyResource => unit('x.service', { content: daemon + reloads + more + install });
-  const steps: readonly (readonly [first: AnyResource, wish: ServiceWish, changes: string])[] = [
+  const steps: readonly (readonly [first: AnyResource, wish: ServiceOptions, changes: string])[] = [
     [text(''), { ...up, restartOn: [text(''), conf('1')] }, `enabled: disabled -> enabled, ${starts}`],
     [conf('2'), { ...up, restartOn: [text(''), conf('2')] }, 'restart: runs with older /etc/x.conf -> restarted'],
     [text('\n'), { ...up, restartOn: [text('\n'), conf('2')] }, 'restart: runs with older x.service -> restarted'],
@@ -162,7 +162,7 @@ test('a unit that does not stay up is a failure that says why', async () => {
   const it = await withSystemd(Object.fromEntries(units.map(([text], i) => [`${brought}/u${i}.service`, text])));
   const failures = units.map(async ([, message], i) => {
     const wish = service(`u${i}`, { running: true });
-    await expect(converge(shells[i % shells.length] ?? 'dash', wish, it.surroundings)).rejects.toMatchObject({
+    await expect(converge(shells[i % shells.length] ?? 'dash', wish, it.environment)).rejects.toMatchObject({
       code: 'CommandFailed',
       message: `u${i} ${message}`,
       details: {

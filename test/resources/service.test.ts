@@ -1,13 +1,13 @@
 import { readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { AnyResource, Change, Seen } from '../../lib/resources/contract.ts';
+import type { AnyResource, Change, PriorChanges } from '../../lib/resources/contract.ts';
 import { file } from '../../lib/resources/files/file.ts';
-import { type ServiceWish, service } from '../../lib/resources/services/service.ts';
+import { type ServiceOptions, service } from '../../lib/resources/services/service.ts';
 import { parseServiceState, type ServiceState } from '../../lib/resources/services/service-state.ts';
 import { unit as unitFile } from '../../lib/resources/services/unit.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
-import { changedOnly, converge, localWriter, nothingChanged, probeOn, shells, tempFolder } from './harness.ts';
+import { changedOnly, converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from './harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 
 const state = (is: Partial<ServiceState>): ServiceState => ({
@@ -25,8 +25,11 @@ const state = (is: Partial<ServiceState>): ServiceState => ({
 });
 const words = (changes: readonly Change[]): readonly string[] =>
   changes.map(({ path, from, to }) => `${path}: ${from} -> ${to}`);
-const diff = (wish: ServiceWish, is: Partial<ServiceState>, seen: Seen = nothingChanged): readonly string[] =>
-  words(service('chrony.service', wish).diff(state(is), seen));
+const diff = (
+  wish: ServiceOptions,
+  is: Partial<ServiceState>,
+  seen: PriorChanges = noPriorChanges,
+): readonly string[] => words(service('chrony.service', wish).diff(state(is), seen));
 
 describe('what systemd says', () => {
   const asked = { note: '/note', paths: [] };
@@ -85,11 +88,11 @@ at /c d=2026-11-22 14:11:06
 });
 
 describe('enabled, running, masked', () => {
-  test.each<[string, ServiceWish, Partial<ServiceState>, readonly string[]]>([
+  test.each<[string, ServiceOptions, Partial<ServiceState>, readonly string[]]>([
     ['all as wished', { enabled: true, running: true }, {}, []],
     ['nothing wished', {}, { active: 'failed', file: 'disabled' }, []],
     ...(['static', 'indirect', 'alias', 'generated', 'transient'] as const).map(
-      (each): [string, ServiceWish, Partial<ServiceState>, readonly string[]] => [
+      (each): [string, ServiceOptions, Partial<ServiceState>, readonly string[]] => [
         `${each} cannot be enabled further`,
         { enabled: true },
         { file: each },
@@ -136,11 +139,11 @@ describe('enabled, running, masked', () => {
 
   // --check sees a unit that is masked or gone; the run sees it after what comes before has brought it back.
   const daemon = unitFile('chrony.service', { content: '' });
-  const ours: ServiceWish = { enabled: true, running: true, restartOn: [daemon] };
-  const brought: ServiceWish = { enabled: true, running: true };
+  const ours: ServiceOptions = { enabled: true, running: true, restartOn: [daemon] };
+  const brought: ServiceOptions = { enabled: true, running: true };
   const gone: Partial<ServiceState> = { load: 'not-found', file: '' };
   const masked: Partial<ServiceState> = { load: 'masked', file: 'masked' };
-  test.each<[string, ServiceWish, Partial<ServiceState>, readonly AnyResource[], readonly (string | undefined)[]]>([
+  test.each<[string, ServiceOptions, Partial<ServiceState>, readonly AnyResource[], readonly (string | undefined)[]]>([
     ['its file was deleted', ours, gone, [daemon], ['unit chrony.service']],
     ['deleted, and systemd has not noticed', ours, { file: 'bad' }, [daemon], ['unit chrony.service']],
     [
@@ -168,7 +171,7 @@ describe('enabled, running, masked', () => {
     expect(asked.map(({ dependsOn }) => dependsOn)).toEqual(expected);
   });
 
-  test.each<[string, ServiceWish]>([
+  test.each<[string, ServiceOptions]>([
     ['--now', {}],
     ['a b', {}],
     ['chrony', { masked: true, running: true }],
@@ -181,15 +184,15 @@ describe('enabled, running, masked', () => {
 describe('a restart is owed', () => {
   const conf = file('/etc/chrony.conf', { content: 'new' });
   const keys = file('/etc/chrony.keys', { content: 'keys' });
-  const wish: ServiceWish = { running: true, restartOn: [conf], reloadOn: [keys] };
-  const reloadOnly: ServiceWish = { running: 'any', reloadOn: [keys] };
-  const digests = (of: ServiceWish): { restartDigest: string; reloadDigest: string } => {
+  const wish: ServiceOptions = { running: true, restartOn: [conf], reloadOn: [keys] };
+  const reloadOnly: ServiceOptions = { running: 'any', reloadOn: [keys] };
+  const digests = (of: ServiceOptions): { restartDigest: string; reloadDigest: string } => {
     // The only way to know them without repeating the algorithm: from the script that writes the note.
     const ran: string[] = [];
     void service('x', of).apply(
       { host: 'h', run: (script) => (ran.push(script.text), new Promise(() => {})), upload: async () => {} },
       state({}),
-      nothingChanged,
+      noPriorChanges,
     );
     const [, restartDigest = '', reloadDigest = ''] = /([0-9a-f]{64}) ([0-9a-f]{64})/.exec(ran.join()) ?? [];
     return { restartDigest, reloadDigest };
@@ -289,43 +292,43 @@ describe.each(shells)('with a stand-in for systemd, in %s', (shell) => {
 
   test('started, noted, restarted once after a change, quiet afterwards', async () => {
     const { it, log } = await host();
-    const path = join(await tempFolder(), 'x.conf');
+    const path = join(await tempDir(), 'x.conf');
     const with1 = file(path, { content: '1' });
-    const wish = (conf: AnyResource): ServiceWish => ({ enabled: true, running: true, restartOn: [conf] });
-    await converge(shell, with1, it.surroundings);
-    await converge(shell, service('x', wish(with1)), it.surroundings);
+    const wish = (conf: AnyResource): ServiceOptions => ({ enabled: true, running: true, restartOn: [conf] });
+    await converge(shell, with1, it.environment);
+    await converge(shell, service('x', wish(with1)), it.environment);
     expect(await log()).toBe('enable -- x.service\nreset-failed -- x\nstart -- x\n');
     expect(await it.get('/var/lib/konverge/units/x')).toMatch(/^run\d+ [0-9a-f]{64} [0-9a-f]{64}\n$/);
 
     const with2 = file(path, { content: '2' });
-    await converge(shell, with2, it.surroundings);
+    await converge(shell, with2, it.environment);
     // A new run that knows nothing of the change: the one that made it was interrupted.
-    const after = await converge(shell, service('x', wish(with2)), it.surroundings);
+    const after = await converge(shell, service('x', wish(with2)), it.environment);
     expect(words(after)).toEqual([`restart: runs with older ${path} -> restarted`]);
-    expect(await converge(shell, service('x', wish(with2)), it.surroundings)).toEqual([]);
+    expect(await converge(shell, service('x', wish(with2)), it.environment)).toEqual([]);
 
     await utimes(path, Date.now() / 1000 + 60, Date.now() / 1000 + 60);
-    expect(await converge(shell, service('x', wish(with2)), it.surroundings)).toEqual([]);
+    expect(await converge(shell, service('x', wish(with2)), it.environment)).toEqual([]);
     await rm(join(it.memory, 'log'));
-    await converge(shell, service('x', { enabled: false, running: false, masked: true }), it.surroundings);
+    await converge(shell, service('x', { enabled: false, running: false, masked: true }), it.environment);
     expect(await log()).toBe(
       'stop -- x\ndisable --runtime --no-reload -- x.service\ndisable -- x.service\nmask -- x.service\n',
     );
     await rm(join(it.memory, 'log'));
-    await converge(shell, service('x', { running: true, masked: false }), it.surroundings);
+    await converge(shell, service('x', { running: true, masked: false }), it.environment);
     expect(await log()).toBe('unmask --runtime -- x.service\nunmask -- x.service\nreset-failed -- x\nstart -- x\n');
   });
 
   test('a reload that is owed; an outdated unit is loaded anew first', async () => {
     const { it, log } = await host();
-    const path = join(await tempFolder(), 'x.conf');
+    const path = join(await tempDir(), 'x.conf');
     const conf = file(path, { content: '1' });
     await writeFile(
       join(it.memory, 'unit'),
       'ActiveState=active\nInvocationID=a\nNeedDaemonReload=yes\nLoadState=loaded\n',
     );
     await converge(shell, service('x', { running: 'any', reloadOn: [conf] }), {
-      ...it.surroundings,
+      ...it.environment,
       changed: [conf],
     });
     expect(await log()).toBe('daemon-reload \nreload-or-restart -- x\n');
@@ -340,9 +343,9 @@ describe.each(shells)('with a stand-in for systemd, in %s', (shell) => {
     const { it } = await host();
     await writeFile(join(it.memory, flag), '');
     const wish = service('x', { running: true });
-    const now = await probeOn(shell, wish, it.surroundings);
-    const writer = localWriter(shell, it.surroundings);
-    await expect(wish.apply(writer, now, nothingChanged)).rejects.toMatchObject({
+    const now = await probeOn(shell, wish, it.environment);
+    const writer = localWriter(shell, it.environment);
+    await expect(wish.apply(writer, now, noPriorChanges)).rejects.toMatchObject({
       code: 'CommandFailed',
       message,
       details: {
@@ -359,8 +362,8 @@ test('a unit that does not exist: the mend says so', async () => {
   await writeFile(join(it.memory, 'fail-enable'), '');
   const wish = service('x', { enabled: true });
   const now = state({ load: 'not-found', id: '', file: '' });
-  const writer = localWriter('dash', it.surroundings);
-  await expect(wish.apply(writer, now, nothingChanged)).rejects.toMatchObject({
+  const writer = localWriter('dash', it.environment);
+  await expect(wish.apply(writer, now, noPriorChanges)).rejects.toMatchObject({
     message: 'x could not be enabled',
     details: { fix: 'install what brings x, or correct its name', touched: true },
   });
@@ -380,7 +383,7 @@ test('a service that says when it is ready is watched briefly after a start, and
         },
       },
       state(is),
-      nothingChanged,
+      noPriorChanges,
     );
     return ran.join();
   };

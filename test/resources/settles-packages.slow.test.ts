@@ -6,9 +6,9 @@ import { pkg, pkgAbsent } from '../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../lib/resources/packages/package-repo.ts';
 import { type Script, sh } from '../../lib/sh.ts';
 import { debRepository } from './package-fixtures.ts';
-import { sandbox } from './package-sandbox.ts';
+import { packageSandbox } from './package-sandbox.ts';
 import { settles } from './settles.ts';
-import { endSigning, signer } from './signing.ts';
+import { createSigner, stopGpgAgent } from './signing.ts';
 
 // Real apt and dpkg on hosts in odd states.
 let folder: string;
@@ -17,14 +17,14 @@ let repo: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'kt-'));
   const home = await mkdtemp(join(folder, 'g'));
-  const ours = await signer(home, 'ours');
+  const ours = await createSigner(home, 'ours');
   await writeFile(join(folder, 'key.asc'), ours.armored);
   repo = await debRepository(
     folder,
     ['1.29.5-1.1', '1.29.6-1.1'].map((version) => ({ name: 'kubelet', version })),
   );
   await ours.clearSign(join(repo, 'Release'), join(repo, 'InRelease'));
-  await endSigning(home);
+  await stopGpgAgent(home);
 }, 120_000);
 afterAll(() => rm(folder, { recursive: true }));
 
@@ -53,7 +53,7 @@ test('packageRepo, two times', { timeout: 900_000 }, async () => {
       `package repository kubernetes is described in ${lists}/k8s.list too, otherwise than here: apt can then read no list at all`,
     ],
   ];
-  const box = await sandbox();
+  const box = await packageSandbox();
   const said = await settles(cases, async ([, first]) => {
     await box.inside(sh`
 rm -rf /etc/apt/sources.list ${lists} ${key}; mkdir -p ${lists} /etc/apt/keyrings
@@ -83,7 +83,7 @@ test('pkg, two times', { timeout: 900_000 }, async () => {
       'no package repository of this host has kubelet 1.29.6: none of them knows the name',
     ],
   ];
-  const box = await sandbox();
+  const box = await packageSandbox();
   const said = await settles(cases, async ([, first]) => {
     await box.inside(sh`
 { rm -rf ${lists}; mkdir ${lists}; echo ${`deb [trusted=yes] file:${repo} /`} >/etc/apt/sources.list
@@ -119,7 +119,7 @@ test('pkgAbsent, two times', { timeout: 900_000 }, async () => {
     // Last: dpkg takes what the link leads to for the configuration, also later.
     ['its configuration is a link', sh`dpkg -i ${older}; ln -sf /etc/hosts /etc/kubelet.conf`, 'settled'],
   ];
-  const box = await sandbox();
+  const box = await packageSandbox();
   const said = await settles(cases, async ([, first]) => {
     await box.inside(sh`
 { rm -rf ${lists}; mkdir ${lists}; dpkg --force-all --purge kubelet

@@ -39,8 +39,8 @@ test('sysctls, two times', async () => {
   ];
   const said = await settles(states, async ([, first, values]) => {
     const it = await sandbox({ folders: ['/proc/sys'] });
-    await runOn('dash', sh`mkdir -p /etc/sysctl.d /proc/sys/net/a; key=/proc/sys/net/a/b; ${first}`, it.surroundings);
-    return [sysctls('99-x.conf', values), it.surroundings];
+    await runOn('dash', sh`mkdir -p /etc/sysctl.d /proc/sys/net/a; key=/proc/sys/net/a/b; ${first}`, it.environment);
+    return [sysctls('99-x.conf', values), it.environment];
   });
   expect(said).toEqual(states.map(([name, , , verdict]) => [name, verdict]));
 });
@@ -70,9 +70,9 @@ test('kernelModule, two times', async () => {
   const said = await settles(cases, async ([, first, modprobe]) => {
     const it = await sandbox({ folders: ['/sys/module'], layers: ['/usr/lib'] });
     await it.put(`/usr/lib/modules/${release()}/modules.dep`, '');
-    await it.standIn('modprobe', modprobe);
-    await runOn('dash', sh`mkdir -p /etc/modprobe.d /etc/modules-load.d; ${first}`, it.surroundings);
-    return [kernelModule('sctp', { persist: 'k8s' }), it.surroundings];
+    await it.stub('modprobe', modprobe);
+    await runOn('dash', sh`mkdir -p /etc/modprobe.d /etc/modules-load.d; ${first}`, it.environment);
+    return [kernelModule('sctp', { persist: 'k8s' }), it.environment];
   });
   expect(said).toEqual(cases.map(([name, , , verdict]) => [name, verdict]));
 });

@@ -1,9 +1,9 @@
 import { KonvergeError } from '../../lib/errors.ts';
 import type { AnyResource } from '../../lib/resources/contract.ts';
-import { converge, type Surroundings } from './harness.ts';
+import { converge, type RunEnvironment } from './harness.ts';
 
 /** What a host is made into, and what is wished for there. */
-type Made = readonly [wish: AnyResource, surroundings: Surroundings];
+type Made = readonly [wish: AnyResource, surroundings: RunEnvironment];
 
 /**
  * Runs a resource two times on each of these states of a host, ten at least. The second run must find nothing to do, or refuse with
@@ -25,7 +25,7 @@ export function tenAtLeast<T>(states: readonly T[]): readonly T[] {
   return states;
 }
 
-async function twice(wish: AnyResource, surroundings: Surroundings): Promise<string> {
+async function twice(wish: AnyResource, surroundings: RunEnvironment): Promise<string> {
   const first = await once(wish, surroundings);
   const second = await once(wish, surroundings);
   if (second === 'nothing') return 'settled';
@@ -33,7 +33,7 @@ async function twice(wish: AnyResource, surroundings: Surroundings): Promise<str
   throw new Error(`${wish.kind} ${wish.id}: first run: ${first}; second run: ${second}`);
 }
 
-async function once(wish: AnyResource, surroundings: Surroundings): Promise<string> {
+async function once(wish: AnyResource, surroundings: RunEnvironment): Promise<string> {
   try {
     return (await converge('dash', wish, surroundings)).length === 0 ? 'nothing' : 'changed';
   } catch (error) {

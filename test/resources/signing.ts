@@ -15,7 +15,7 @@ export interface Signer {
 }
 
 /** A key of its own in `home`, which must have a short path: gpg-agent's socket lies there. */
-export async function signer(home: string, name: string): Promise<Signer> {
+export async function createSigner(home: string, name: string): Promise<Signer> {
   const gpg = (...args: readonly string[]) =>
     run('gpg', [
       '--homedir',
@@ -48,4 +48,4 @@ export async function signer(home: string, name: string): Promise<Signer> {
 }
 
 /** gpg-agent outlives gpg by itself. */
-export const endSigning = (home: string) => run('gpgconf', ['--homedir', home, '--kill', 'gpg-agent']);
+export const stopGpgAgent = (home: string) => run('gpgconf', ['--homedir', home, '--kill', 'gpg-agent']);

@@ -5,7 +5,7 @@ import { editFile } from '../../lib/resources/files/text-edit.ts';
 import { swapOff } from '../../lib/resources/system/swap-off.ts';
 import { sh } from '../../lib/sh.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
-import { converge, localWriter, nothingChanged, probeOn, runOn, shells } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, runOn, shells } from './harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 import { withSystemd } from './systemd.ts';
 
@@ -37,14 +37,14 @@ test('a file that an apply reads anew, of a host that answers something else', a
 test.each(shells)('what is on, in %s', async (shell) => {
   const it = await host(swaps);
   await it.put('/usr/lib/systemd/system-generators/zram-generator', '');
-  const state = await probeOn(shell, swapOff(), it.surroundings);
+  const state = await probeOn(shell, swapOff(), it.environment);
   expect(state).toMatchObject({
     active: ['/dev/sda2', '/swap 1'],
     units: ['dev-sda2.swap'],
     zram: true,
     fstab: { type: 'file', content: Buffer.from('UUID=1 / ext4 defaults 0 1\n/dev/sda2 none swap sw 0 0\n') },
   });
-  expect(swapOff().diff(state, nothingChanged)).toMatchObject([
+  expect(swapOff().diff(state, noPriorChanges)).toMatchObject([
     { path: 'active', from: '/dev/sda2' },
     { path: 'active', from: '/swap 1' },
     { path: '/etc/fstab', text: { after: 'UUID=1 / ext4 defaults 0 1\n#/dev/sda2 none swap sw 0 0\n' } },
@@ -52,9 +52,9 @@ test.each(shells)('what is on, in %s', async (shell) => {
     { path: 'zram-generator' },
   ]);
   await it.put('/etc/systemd/zram-generator.conf', '# [zram0]\n');
-  expect((await probeOn(shell, swapOff(), it.surroundings)).zram).toBe(false);
+  expect((await probeOn(shell, swapOff(), it.environment)).zram).toBe(false);
   await it.put('/etc/systemd/zram-generator.conf', '[zram0]\n');
-  expect((await probeOn(shell, swapOff(), it.surroundings)).zram).toBe(true);
+  expect((await probeOn(shell, swapOff(), it.environment)).zram).toBe(true);
 });
 
 // busybox sh runs its own swapoff, never the stand-in.
@@ -62,15 +62,15 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('with a stand-in f
   test('off, and stays off', async () => {
     const it = await host(swaps);
     await it.put('/usr/lib/systemd/system-generators/zram-generator', '');
-    await it.standIn(
+    await it.stub(
       'swapoff',
       'echo "swapoff $1" >>"$MEMORY/log"; head -n 1 /proc/swaps >"$MEMORY/rest"; cat "$MEMORY/rest" >/proc/swaps',
     );
-    await it.standIn(
+    await it.stub(
       'systemctl',
       (await readFile(join(it.memory, '../bin/systemctl'), 'utf8')).replace('mask)', 'mask) : >"$MEMORY/list";'),
     );
-    await converge(shell, swapOff(), it.surroundings);
+    await converge(shell, swapOff(), it.environment);
     const log = (await readFile(join(it.memory, 'log'), 'utf8')).split('\n').filter((line) => !line.startsWith('list'));
     expect(log).toEqual([
       'swapoff /dev/sda2',
@@ -82,7 +82,7 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('with a stand-in f
     ]);
     expect(await it.get('/etc/systemd/zram-generator.conf')).toMatch(/^# empty on purpose/);
     expect(await it.get('/etc/fstab')).toContain('\n#/dev/sda2 none swap');
-    expect(await converge(shell, swapOff(), it.surroundings)).toEqual([]);
+    expect(await converge(shell, swapOff(), it.environment)).toEqual([]);
   });
 
   test('what an operator has written for zram stays there as a comment', async () => {
@@ -90,7 +90,7 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('with a stand-in f
     await it.put('/usr/lib/systemd/system-generators/zram-generator', '');
     await it.put('/etc/systemd/zram-generator.conf', '# mine\n[zram0]\nzram-size = ram\n');
     await writeFile(join(it.memory, 'list'), '');
-    await converge(shell, swapOff(), it.surroundings);
+    await converge(shell, swapOff(), it.environment);
     expect(await it.get('/etc/systemd/zram-generator.conf')).toBe('# mine\n#[zram0]\n#zram-size = ram\n');
   });
 
@@ -99,14 +99,14 @@ describe.each(shells.filter((each) => each !== 'busybox sh'))('with a stand-in f
     await it.put('/usr/lib/systemd/system-generators/zram-generator', '');
     await it.put('/etc/fstab', '');
     await writeFile(join(it.memory, 'list'), '');
-    expect(await converge(shell, swapOff(), it.surroundings)).toMatchObject([{ path: 'zram-generator' }]);
+    expect(await converge(shell, swapOff(), it.environment)).toMatchObject([{ path: 'zram-generator' }]);
     expect(await readFile(join(it.memory, 'log'), 'utf8')).not.toContain('daemon-reload');
   });
 
   test('swap that cannot be turned off: the boot is right, the error says what to do', async () => {
     const it = await host(swaps);
-    await it.standIn('swapoff', 'echo "swapoff: $1: Operation not permitted" >&2; exit 1');
-    await expect(converge(shell, swapOff(), it.surroundings)).rejects.toMatchObject({
+    await it.stub('swapoff', 'echo "swapoff: $1: Operation not permitted" >&2; exit 1');
+    await expect(converge(shell, swapOff(), it.environment)).rejects.toMatchObject({
       message: 'swap cannot be turned off',
       details: {
         said: 'swapoff: /dev/sda2: Operation not permitted',
@@ -124,13 +124,13 @@ test('services that make swap at boot do so no more: systemd itself', async () =
     '/usr/lib/systemd/system/zramswap.service': service,
     '/usr/lib/systemd/system/zram-config.service': service,
   });
-  const says = async () => (await runOn('dash', sh`systemctl is-enabled zramswap zram-config`, it.surroundings)).stdout;
-  await runOn('dash', sh`systemctl enable zramswap`, it.surroundings);
+  const says = async () => (await runOn('dash', sh`systemctl is-enabled zramswap zram-config`, it.environment)).stdout;
+  await runOn('dash', sh`systemctl enable zramswap`, it.environment);
   expect((await says()).toString()).toBe('enabled\ndisabled\n');
-  const made = await converge('dash', swapOff(), it.surroundings);
+  const made = await converge('dash', swapOff(), it.environment);
   expect(made).toContainEqual({ path: 'service', from: 'zramswap makes swap at boot', to: 'disabled' });
   expect((await says()).toString()).toBe('disabled\ndisabled\n');
-  expect(await converge('dash', swapOff(), it.surroundings)).toEqual([]);
+  expect(await converge('dash', swapOff(), it.environment)).toEqual([]);
 });
 
 test('a blank line among the active ones is none', () => {

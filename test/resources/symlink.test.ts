@@ -2,11 +2,11 @@ import { mkdirSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { symlink } from '../../lib/resources/files/symlink.ts';
-import { converge, shells, tempFolder } from './harness.ts';
+import { converge, shells, tempDir } from './harness.ts';
 
 describe.each(shells)('symlink, under %s', (shell) => {
   it('makes it, changes it, and is content with it', async () => {
-    const path = join(await tempFolder(), 'new folder/link');
+    const path = join(await tempDir(), 'new folder/link');
     expect(await converge(shell, symlink(path, '../a target'))).toEqual([{ path: 'target', to: '../a target' }]);
     expect(await converge(shell, symlink(path, '../a target'))).toEqual([]);
     expect(await converge(shell, symlink(path, '/b'))).toEqual([{ path: 'target', from: '../a target', to: '/b' }]);
@@ -15,7 +15,7 @@ describe.each(shells)('symlink, under %s', (shell) => {
   });
 
   it('replaces a link to a directory, not something in that directory', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     mkdirSync(join(folder, 'old'));
     symlinkSync('old', join(folder, 'link'));
     await converge(shell, symlink(join(folder, 'link'), 'new'));
@@ -23,7 +23,7 @@ describe.each(shells)('symlink, under %s', (shell) => {
   });
 
   it('replaces a file, refuses a directory', async () => {
-    const path = join(await tempFolder(), 'x');
+    const path = join(await tempDir(), 'x');
     writeFileSync(path, '');
     expect(await converge(shell, symlink(path, 'y'))).toEqual([{ path: 'type', from: 'file', to: 'symlink to y' }]);
     await expect(converge(shell, symlink(join(path, '..'), 'y'))).rejects.toThrow('is a directory');

@@ -1,22 +1,28 @@
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../lib/resources/contract.ts';
 import { setSysctls } from '../../lib/resources/system/sysctl-set.ts';
-import { asPrinted, sysctlKey, sysctlText, sysctlWishes, tokens } from '../../lib/resources/system/sysctl-values.ts';
+import {
+  formatSysctls,
+  normalizeSysctl,
+  parseSysctls,
+  sysctlKey,
+  tokens,
+} from '../../lib/resources/system/sysctl-values.ts';
 import { type SysctlState, sysctls } from '../../lib/resources/system/sysctls.ts';
-import { converge, localWriter, nothingChanged, probeOn, shells } from './harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, shells } from './harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 
 describe('keys and values', () => {
   test('what resets others comes first, the rest keeps its order', () => {
-    const wishes = sysctlWishes({ 'net.ipv4.conf.all.rp_filter': 0, 'net.ipv4.ip_forward': 1, 'vm.swappiness': '0' });
-    expect(sysctlText(wishes)).toBe('net.ipv4.ip_forward = 1\nnet.ipv4.conf.all.rp_filter = 0\nvm.swappiness = 0\n');
+    const wishes = parseSysctls({ 'net.ipv4.conf.all.rp_filter': 0, 'net.ipv4.ip_forward': 1, 'vm.swappiness': '0' });
+    expect(formatSysctls(wishes)).toBe('net.ipv4.ip_forward = 1\nnet.ipv4.conf.all.rp_filter = 0\nvm.swappiness = 0\n');
   });
   test.each([
     ['net.ipv4.ip_forward', 'net/ipv4/ip_forward'],
     ['net/ipv4/conf/eth0.1/rp_filter', 'net/ipv4/conf/eth0.1/rp_filter'],
     ['net.ipv4.conf.eth0/1.rp_filter', 'net/ipv4/conf/eth0.1/rp_filter'],
   ])('%s is %s', (key, path) => {
-    expect(sysctlWishes({ [key]: 1 })[0]?.path).toBe(path);
+    expect(parseSysctls({ [key]: 1 })[0]?.path).toBe(path);
   });
   test('blanks and tabs are one', () => {
     expect(tokens(' 4096\t 87380   16777216\n')).toBe('4096 87380 16777216');
@@ -36,7 +42,7 @@ describe('keys and values', () => {
     ['net.nf_conntrack_max', 'net.netfilter.nf_conntrack_max', 'are one parameter'],
     ['vm.dirty_ratio', 'vm/dirty_bytes', 'each sets the other one to 0'],
   ])('%s beside %s is refused', (one, other, why) => {
-    expect(() => sysctlWishes({ [one]: 1, [other]: 1 })).toThrow(why);
+    expect(() => parseSysctls({ [one]: 1, [other]: 1 })).toThrow(why);
   });
 
   test.each([
@@ -51,12 +57,12 @@ describe('keys and values', () => {
     ['kernel.core_pattern', '|/bin/core  %p', '|/bin/core %p'],
     ['net.ipv4.tcp_congestion_control', 'bbr', 'bbr'],
   ])('%s = %s is to the kernel %s', (key, value, printed) => {
-    expect(sysctlWishes({ [key]: value })).toHaveLength(1);
-    expect(asPrinted(key, value)).toBe(printed);
+    expect(parseSysctls({ [key]: value })).toHaveLength(1);
+    expect(normalizeSysctl(key, value)).toBe(printed);
   });
 
   test.each(['30000-32767,40000', 'bbr', '-1', '|/bin/core %p', '32768 60999', '0'])('accepted: %s', (value) => {
-    expect(sysctlWishes({ 'a.b': value })[0]?.value).toBe(value);
+    expect(parseSysctls({ 'a.b': value })[0]?.value).toBe(value);
   });
   test.each([
     ['a.b', '524288   。', 'not only ASCII'],
@@ -96,13 +102,13 @@ const keysOf = async (
   wish: Resource<SysctlState, unknown>,
   it: Sandbox,
 ): Promise<readonly string[]> =>
-  wish.diff(await probeOn(shell, wish, it.surroundings), nothingChanged).map(({ path }) => path);
+  wish.diff(await probeOn(shell, wish, it.environment), noPriorChanges).map(({ path }) => path);
 
 describe.each(shells)('in %s', (shell) => {
   test('written, set, quiet afterwards; drift is put right without touching the file', async () => {
     const it = await host();
     const wish = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999', 'vm.swappiness': 0 });
-    expect(await converge(shell, wish, it.surroundings)).toMatchObject([
+    expect(await converge(shell, wish, it.environment)).toMatchObject([
       { path: 'file' },
       { path: 'vm.swappiness', from: '60', to: '0' },
     ]);
@@ -111,19 +117,19 @@ describe.each(shells)('in %s', (shell) => {
     );
     expect(await it.get('/proc/sys/vm/swappiness')).toBe('0\n');
     await it.put('/proc/sys/vm/swappiness', '10\n');
-    expect(await converge(shell, wish, it.surroundings)).toEqual([{ path: 'vm.swappiness', from: '10', to: '0' }]);
-    expect(await converge(shell, wish, it.surroundings)).toEqual([]);
+    expect(await converge(shell, wish, it.environment)).toEqual([{ path: 'vm.swappiness', from: '10', to: '0' }]);
+    expect(await converge(shell, wish, it.environment)).toEqual([]);
     const wider = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999' });
-    expect(await converge(shell, wider, it.surroundings)).toMatchObject([{ path: 'content' }]);
+    expect(await converge(shell, wider, it.environment)).toMatchObject([{ path: 'content' }]);
   });
 
   test('a key that resets others: all are set', async () => {
     const it = await host();
     const wish = sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.ipv4.ip_forward': 1, 'net.ipv4.absent': 1 });
-    const now = await probeOn(shell, wish, it.surroundings);
-    const writer = localWriter(shell, it.surroundings);
-    const { notSettable } = await wish.apply(writer, now, nothingChanged);
-    expect(writer.ran.some(({ text }) => text.includes('/proc/sys/vm/swappiness 60'))).toBe(true);
+    const now = await probeOn(shell, wish, it.environment);
+    const writer = localWriter(shell, it.environment);
+    const { notSettable } = await wish.apply(writer, now, noPriorChanges);
+    expect(writer.scripts.some(({ text }) => text.includes('/proc/sys/vm/swappiness 60'))).toBe(true);
     expect(notSettable).toEqual(['net.ipv4.absent = 1: the kernel has no such key']);
   });
 
@@ -131,10 +137,10 @@ describe.each(shells)('in %s', (shell) => {
     const it = await host();
     await it.put('/proc/sys/net/core/rmem_max', '212992\n', 0o444);
     const wish = sysctls('99-x.conf', { 'net.core.rmem_max': 16777216 });
-    const now = await probeOn(shell, wish, it.surroundings);
-    const changes = wish.diff(now, nothingChanged);
+    const now = await probeOn(shell, wish, it.environment);
+    const changes = wish.diff(now, noPriorChanges);
     expect(changes.map(({ path }) => path)).toEqual(['file']);
-    expect(await wish.apply(localWriter(shell, it.surroundings), now, nothingChanged)).toEqual({
+    expect(await wish.apply(localWriter(shell, it.environment), now, noPriorChanges)).toEqual({
       notSettable: ['net.core.rmem_max: read-only here'],
     });
     expect(await keysOf(shell, wish, it)).toEqual([]);
@@ -154,11 +160,11 @@ describe.each(shells)('in %s', (shell) => {
       'mount --bind /proc/sys/vm/swappiness /proc/sys/vm/swappiness && mount -o remount,bind,ro /proc/sys/vm/swappiness',
     );
     const wish = sysctls('99-x.conf', { 'vm.swappiness': 100, 'net.nosuch.key': 1, 'vm.other.key': 2 });
-    await converge(shell, sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.nosuch.key': 1 }), it.surroundings);
-    const now = await probeOn(shell, wish, it.surroundings);
-    const changes = wish.diff(now, nothingChanged);
+    await converge(shell, sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.nosuch.key': 1 }), it.environment);
+    const now = await probeOn(shell, wish, it.environment);
+    const changes = wish.diff(now, noPriorChanges);
     expect(changes.map(({ path }) => path)).toEqual(['content', 'vm.swappiness', 'vm.other.key']);
-    expect(await wish.apply(localWriter(shell, denying), now, nothingChanged)).toEqual({
+    expect(await wish.apply(localWriter(shell, denying), now, noPriorChanges)).toEqual({
       notSettable: [
         'vm.swappiness = 100: the kernel lets nobody set it from here',
         'vm.other.key = 2: the kernel has no such key',
@@ -177,8 +183,8 @@ describe.each(shells)('in %s', (shell) => {
 
 /** Something more is done in the sandbox before each script. */
 const over = (it: Sandbox, first: string) => ({
-  ...it.surroundings,
-  wrap: [...(it.surroundings.wrap ?? []), 'unshare', '--mount', 'sh', '-c', `${first} && exec "$@"`, 'sh'],
+  ...it.environment,
+  wrap: [...(it.environment.wrap ?? []), 'unshare', '--mount', 'sh', '-c', `${first} && exec "$@"`, 'sh'],
 });
 
 // The kernel of this machine itself, in a network of the test's own.
@@ -195,7 +201,7 @@ describe('the real kernel', () => {
     ],
   };
   const applied = async (key: string, value: string) => {
-    const [wish] = sysctlWishes({ [key]: value });
+    const [wish] = parseSysctls({ [key]: value });
     if (wish === undefined) throw new Error('no wish');
     return setSysctls(localWriter('dash', network), [wish]);
   };
@@ -233,8 +239,8 @@ describe('the real kernel', () => {
 test('a value that the kernel makes another one of', async () => {
   const it = await host();
   const rounding = over(it, 'mount --bind /dev/zero /proc/sys/vm/swappiness');
-  const wishes = sysctlWishes({ 'vm.swappiness': 5 });
-  await it.standIn('tr', 'echo 8');
+  const wishes = parseSysctls({ 'vm.swappiness': 5 });
+  await it.stub('tr', 'echo 8');
   await expect(setSysctls(localWriter('dash', rounding), wishes)).rejects.toThrow(
     'vm.swappiness = 5: the kernel makes 8 of it',
   );
@@ -242,13 +248,13 @@ test('a value that the kernel makes another one of', async () => {
 
 test('state of a key that was not asked is no change', () => {
   const wish = sysctls('99-x.conf', { 'vm.swappiness': 0 });
-  const [first] = wish.diff({ file: { type: 'absent' }, live: new Map() }, nothingChanged);
+  const [first] = wish.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges);
   expect(first?.path).toBe('file');
-  expect(wish.diff({ file: { type: 'absent' }, live: new Map() }, nothingChanged)).toHaveLength(1);
+  expect(wish.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges)).toHaveLength(1);
   expect(wish.evidence?.paths).toEqual(['/etc/sysctl.d/99-x.conf']);
 });
 
 test('no keys at all are a state too', async () => {
   const none = sysctls('99-none.conf', {});
-  expect(none.diff(await probeOn('dash', none), nothingChanged).map(({ path }) => path)).toEqual(['file']);
+  expect(none.diff(await probeOn('dash', none), noPriorChanges).map(({ path }) => path)).toEqual(['file']);
 });

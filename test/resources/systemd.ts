@@ -20,10 +20,10 @@ export async function withSystemd(files: Readonly<Record<string, string>> = {}):
   const it = await sandbox({ folders: ['/run', units, '/etc/systemd/system', '/etc/init.d'] });
   for (const name of targets) await it.put(`${units}/${name}.target`, '[Unit]\nDefaultDependencies=no\n');
   for (const [path, text] of Object.entries(files)) await it.put(path, text, 0o755);
-  await runOn('dash', fewGenerators, it.surroundings);
+  await runOn('dash', fewGenerators, it.environment);
   const cgroup = await newCgroup(basename(join(it.memory, '..')));
   const words = ['--mount-proc', '--pid', '--fork', '--net', '--uts', '--ipc', '--cgroup', 'sh', '-c', boot];
-  const enter = it.surroundings.wrap ?? [];
+  const enter = it.environment.wrap ?? [];
   const script = `echo $$ >${cgroup}/cgroup.procs; exec "$@"`;
   const holder = spawn('sh', ['-c', script, 'sh', ...enter, 'unshare', ...words], {
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -40,11 +40,11 @@ export async function withSystemd(files: Readonly<Record<string, string>> = {}):
     await runOn('dash', sh`find ${cgroup} -depth -type d -exec rmdir {} +`);
   });
   const wrap = ['nsenter', `--mount=/proc/${pid}/ns/mnt`, `--pid=/proc/${pid}/ns/pid_for_children`];
-  const surroundings = { ...it.surroundings, wrap };
+  const surroundings = { ...it.environment, wrap };
   // `--wait` misses an end that comes while it begins to listen.
   const up = sh`until systemctl is-system-running | grep -qE 'running|degraded'; do sleep 0.05; done 2>/dev/null`;
   await runOn('dash', up, surroundings);
-  return { ...it, surroundings };
+  return { ...it, environment: surroundings };
 }
 
 /** Each `enable` and `mask` runs them all: those that have a test stay. systemd.generator(7) */

@@ -12,11 +12,11 @@ import { service } from '../../lib/resources/services/service.ts';
 import { sysctls } from '../../lib/resources/system/sysctls.ts';
 import { secret } from '../../lib/secret.ts';
 import { sh } from '../../lib/sh.ts';
-import { probeOn, runOn, type Shell, type Surroundings, shells, tempFolder } from './harness.ts';
+import { probeOn, type RunEnvironment, runOn, type Shell, shells, tempDir } from './harness.ts';
 import { withSystemd } from './systemd.ts';
 
 /** The states of resources whose questions are asked as one. */
-async function statesTogether(shell: Shell, resources: readonly AnyResource[], surroundings?: Surroundings) {
+async function statesTogether(shell: Shell, resources: readonly AnyResource[], surroundings?: RunEnvironment) {
   const scripts = resources.map(({ probe }) => probe.script);
   const kinds = new Set(scripts.map(({ kind }) => kind));
   const [kind] = kinds;
@@ -27,7 +27,7 @@ async function statesTogether(shell: Shell, resources: readonly AnyResource[], s
   return resources.map(({ probe }, i) => probe.parse(answers(stdout)?.[i] ?? Buffer.from('no answer')));
 }
 
-async function expectAsAlone(shell: Shell, resources: readonly AnyResource[], surroundings?: Surroundings) {
+async function expectAsAlone(shell: Shell, resources: readonly AnyResource[], surroundings?: RunEnvironment) {
   const alone = await Promise.all(resources.map((each) => probeOn(shell, each, surroundings)));
   expect(await statesTogether(shell, resources, surroundings)).toEqual(alone);
 }
@@ -37,7 +37,7 @@ test('services, by systemd itself', async () => {
     '/etc/systemd/system/first.service': '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nAlias=other.service\n',
     '/var/lib/konverge/units/first.service': 'one two three\n',
   });
-  await runOn('dash', sh`systemctl enable --now first.service; systemctl mask second.service`, it.surroundings);
+  await runOn('dash', sh`systemctl enable --now first.service; systemctl mask second.service`, it.environment);
   const restartOn = [file('/etc/passwd', { content: '' }), file('/etc/nowhere', { content: '' })];
   const services = [
     service('missing.service', {}),
@@ -45,15 +45,15 @@ test('services, by systemd itself', async () => {
     service('other', {}),
     service('second.service', { reloadOn: restartOn }),
   ];
-  for (const shell of shells) await expectAsAlone(shell, services, it.surroundings);
-  expect(await probeOn('dash', services[1] ?? service('x', {}), it.surroundings)).toMatchObject({
+  for (const shell of shells) await expectAsAlone(shell, services, it.environment);
+  expect(await probeOn('dash', services[1] ?? service('x', {}), it.environment)).toMatchObject({
     active: 'active',
     note: { invocation: 'one' },
   });
 });
 
 test.each(shells)('what is at paths, by %s', async (shell) => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   const at = (name: string): string => join(folder, name);
   await runOn(
     'dash',
@@ -75,7 +75,7 @@ test('what is at paths, where nobody asks for a sum', () =>
   expectAsAlone('dash', [absent('/etc/passwd'), absent('/nowhere')]));
 
 test.each(shells)('objects of a cluster, by %s', async (shell) => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   // It has all that it is asked for, but knows no Odd.
   const kubectl = `#!/bin/sh
 asked=$(cat)

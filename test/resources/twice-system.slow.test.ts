@@ -2,12 +2,12 @@ import { dirname } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { AnyResource } from '../../lib/resources/contract.ts';
 import { dnfHold } from '../../lib/resources/packages/dnf.ts';
-import { excludesOf } from '../../lib/resources/packages/dnf-excludes.ts';
+import { parseDnfExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
 import { hostname } from '../../lib/resources/system/hostname.ts';
 import { swapOff } from '../../lib/resources/system/swap-off.ts';
 import { timezone } from '../../lib/resources/system/timezone.ts';
 import { sh } from '../../lib/sh.ts';
-import { planOf } from '../../lib/testing/index.ts';
+import { planRole } from '../../lib/testing/index.ts';
 import { hostname as hostnameRole } from '../../roles/hostname/index.ts';
 import { inventory } from '../roles/host/two-hosts.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
@@ -46,7 +46,7 @@ const dnfHeld: AnyResource = {
   id: 'k',
   probe: {
     script: sh`if [ -f /etc/dnf/dnf.conf ]; then cat /etc/dnf/dnf.conf; fi`,
-    parse: (out) => excludesOf(String(out))('k'),
+    parse: (out) => parseDnfExcludes(String(out))('k'),
   },
   diff: (isHeld) => (isHeld === true ? [] : [{ path: 'held', to: 'yes' }]),
   apply: (host) => dnfHold(host, ['k'], true),
@@ -70,7 +70,7 @@ test.each(kinds)('%s, whatever %s is', async (_, path, text, kind) => {
 });
 
 test('the role hostname, whatever /etc/hosts is', async () => {
-  const { resources: wishes } = await planOf(hostnameRole({}), { hosts: inventory });
+  const { resources: wishes } = await planRole(hostnameRole({}), { hosts: inventory });
   const text = '127.0.0.1 localhost\n127.0.1.1 MN01\n10.9.9.9 wn01.lan wn01\n10.0.0.11 mn01.lan mn01\n';
   expect(await outcomesOf('/etc/hosts', text, { wish: () => wishes, edited: hostsOf })).toMatchSnapshot();
 });
@@ -85,10 +85,10 @@ async function outcomesOf(path: string, text: string, kind: Kind): Promise<Reado
   for (const [title, state] of states) {
     // Every program that asks what time it is would wait for ever, with or without us.
     if (path === '/etc/localtime' && title === 'a pipe') continue;
-    await runOn('dash', sh`umount -R ${path} ${path}/*; rm -rf ${path} ${beside}`, it.surroundings);
-    outcomes[title] = await outcomeOf(kind, { folder, path, state, traced: [path, ...beside] }, it.surroundings, text);
+    await runOn('dash', sh`umount -R ${path} ${path}/*; rm -rf ${path} ${beside}`, it.environment);
+    outcomes[title] = await outcomeOf(kind, { folder, path, state, traced: [path, ...beside] }, it.environment, text);
   }
-  const { stdout } = await runOn('dash', sh`ls -A ${folder} | grep konverge`, it.surroundings);
+  const { stdout } = await runOn('dash', sh`ls -A ${folder} | grep konverge`, it.environment);
   expect(stdout.toString()).toBe('');
   return outcomes;
 }

@@ -13,7 +13,7 @@ import { file } from '../../lib/resources/files/file.ts';
 import { line } from '../../lib/resources/files/line.ts';
 import { symlink } from '../../lib/resources/files/symlink.ts';
 import { sh } from '../../lib/sh.ts';
-import { runOn, tempFolder } from './harness.ts';
+import { runOn, tempDir } from './harness.ts';
 import { oddStates } from './odd-states.ts';
 import { sandbox } from './sandbox.ts';
 import { serve } from './server.ts';
@@ -26,7 +26,7 @@ const sha256 = createHash('sha256').update(body).digest('hex');
 
 /** A tarball with one member, `tool`. */
 async function tarball(): Promise<Buffer> {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   writeFileSync(join(folder, 'tool'), body);
   execFileSync('tar', ['-czf', join(folder, 'a.tgz'), '-C', folder, 'tool']);
   return readFileSync(join(folder, 'a.tgz'));
@@ -91,7 +91,7 @@ test.each([
 ])('%s: in every state it converges or says what to mend, and what is not its own stays', async (name) => {
   const kind = (await kinds())[name];
   if (kind === undefined) throw new Error(name);
-  const { surroundings } = await sandbox();
+  const { environment: surroundings } = await sandbox();
   const cases = tenAtLeast(Object.entries(oddStates)).map(([title, state], i): readonly [string, Case] => {
     const folder = `/mnt/${i}`;
     return [title, { folder, path: join(folder, state.leaf ?? 'x'), state }];

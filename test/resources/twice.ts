@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { asKonvergeError } from '../../lib/errors.ts';
 import type { AnyResource, Change } from '../../lib/resources/contract.ts';
 import { sh } from '../../lib/sh.ts';
-import { converge, runOn, type Surroundings } from './harness.ts';
+import { converge, type RunEnvironment, runOn } from './harness.ts';
 import { type OddState, type Traces, tracesOf } from './odd-states.ts';
 
 export interface Kind {
@@ -50,7 +50,7 @@ function harm(
 }
 
 /** `as wished`, or why not; the second run must say the same, and change nothing. */
-async function twice(resources: readonly AnyResource[], surroundings: Surroundings): Promise<string> {
+async function twice(resources: readonly AnyResource[], surroundings: RunEnvironment): Promise<string> {
   const said: string[] = [];
   for (const run of ['first', 'second']) {
     try {
@@ -70,7 +70,7 @@ async function twice(resources: readonly AnyResource[], surroundings: Surroundin
  * Makes the state, ensures the wish twice, and returns what came of it: `as wished`, or the refusal. It fails when the second run
  * is not like the first, a refusal says no mend, or anything is altered that is not the resource's own.
  */
-export async function outcomeOf(kind: Kind, each: Case, surroundings: Surroundings, text: string): Promise<string> {
+export async function outcomeOf(kind: Kind, each: Case, surroundings: RunEnvironment, text: string): Promise<string> {
   const { folder, path, state } = each;
   const made = await runOn('dash', sh`d=${folder} p=${path} text=${text}; ${state.make}`, surroundings);
   expect([path, made.code, made.stderr.toString()]).toEqual([path, 0, '']);

@@ -38,11 +38,11 @@ async function outcomesOf(states: readonly State[], options: UnitOptions): Promi
   const outcomes = states.map(async ([name, first], i) => {
     const u = `u${i}.service`;
     const shell = shells[i % shells.length] ?? 'dash';
-    await runOn('dash', sh`u=${u}; ${first}`, it.surroundings);
-    await converge(shell, unit(u, options), it.surroundings);
-    const again = await converge(shell, unit(u, options), it.surroundings);
+    await runOn('dash', sh`u=${u}; ${first}`, it.environment);
+    await converge(shell, unit(u, options), it.environment);
+    const again = await converge(shell, unit(u, options), it.environment);
     const asked = sh`for each in LoadState NeedDaemonReload LimitNOFILE; do systemctl show --value -p "$each" ${u}; done`;
-    const said = (await runOn('dash', asked, it.surroundings)).stdout.toString().trim().split('\n');
+    const said = (await runOn('dash', asked, it.environment)).stdout.toString().trim().split('\n');
     return [name, ...said, again];
   });
   return Promise.all(outcomes);
@@ -56,9 +56,9 @@ test('a unit is loaded, whatever was there, and the second run finds nothing to 
 
 test('a new unit is loaded, and no other with it', async () => {
   const it = await withSystemd({ [`${brought}/other.service`]: content });
-  const said = async (script: Script) => (await runOn('dash', script, it.surroundings)).stdout.toString().trim();
+  const said = async (script: Script) => (await runOn('dash', script, it.environment)).stdout.toString().trim();
   await said(sh`systemctl start other; echo '# edited' >>${brought}/other.service`);
-  await converge('dash', unit('new.service', { content }), it.surroundings);
+  await converge('dash', unit('new.service', { content }), it.environment);
   expect(await said(sh`systemctl start new && systemctl is-active new`)).toBe('active');
   expect(await said(sh`systemctl show --value -p NeedDaemonReload other`)).toBe('yes');
 });
@@ -69,9 +69,9 @@ test('a drop-in is loaded, whoever has masked the unit', async () => {
 
 test('what its own package has masked is refused, each time', async () => {
   const it = await withSystemd();
-  await runOn('dash', sh`ln -s /dev/null ${brought}/x.service`, it.surroundings);
+  await runOn('dash', sh`ln -s /dev/null ${brought}/x.service`, it.environment);
   const refusal = { code: 'Refused', message: 'x.service is masked by the package that brings it' };
-  await expect(converge('dash', unit('x.service', limits), it.surroundings)).rejects.toMatchObject(refusal);
+  await expect(converge('dash', unit('x.service', limits), it.environment)).rejects.toMatchObject(refusal);
   // By now its drop-in is there, and the unit is as masked as before.
-  await expect(converge('dash', unit('x.service', limits), it.surroundings)).rejects.toMatchObject(refusal);
+  await expect(converge('dash', unit('x.service', limits), it.environment)).rejects.toMatchObject(refusal);
 });

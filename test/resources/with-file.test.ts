@@ -4,10 +4,10 @@ import { evidenceOf, probeWithFile } from '../../lib/resources/files/with-file.t
 import { unit } from '../../lib/resources/services/unit.ts';
 import { sysctls } from '../../lib/resources/system/sysctls.ts';
 import { sh } from '../../lib/sh.ts';
-import { runOn, shells, tempFolder } from './harness.ts';
+import { runOn, shells, tempDir } from './harness.ts';
 
 test.each(shells)('in %s: lines first, then the file, byte for byte', async (shell) => {
-  const path = `${await tempFolder()}/x`;
+  const path = `${await tempDir()}/x`;
   const itself = file(path, { content: '--- file\nabsent\n' });
   const probe = probeWithFile(itself, sh`echo one; exit 0`);
   expect(probe.parse((await runOn(shell, probe.script)).stdout)).toEqual({ file: { type: 'absent' }, more: ['one'] });

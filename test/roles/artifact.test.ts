@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { artifact, sourceFor } from '../../lib/index.ts';
-import { factsOf, host } from '../../lib/testing/index.ts';
+import { fakeFacts, host } from '../../lib/testing/index.ts';
 
 const source = { urls: ['https://a.example/x', 'http://b.example/x'], sha256: 'a'.repeat(64) };
-const facts = factsOf(host('a', '10.0.0.1'));
+const facts = fakeFacts(host('a', '10.0.0.1'));
 
 it('the file of the architecture of the host', () => {
   const both = { amd64: source, arm64: { ...source, sha256: 'b'.repeat(64) } };

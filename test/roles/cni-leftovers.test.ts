@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { leftoverNotes, leftovers } from '../../roles/cni-plugins/leftovers.ts';
+import { leftoverConfigsProbe, leftoverNotes } from '../../roles/cni-plugins/leftovers.ts';
 import { runOn } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 
@@ -13,15 +13,15 @@ test.each<[string, string, readonly string[], readonly string[]]>([
   ['of a bridge', 'joined', ['10-bridge.conf', '10-calico.conflist'], ['10-bridge.conf']],
   ['two of them', 'new', ['00-a.json', '05-b.conf'], ['00-a.json', '05-b.conf']],
 ])('%s', (_name, state, names, found) => {
-  expect(leftovers.parse(Buffer.from(`${[state, ...names].join('\n')}\n`))).toEqual(found);
+  expect(leftoverConfigsProbe.parse(Buffer.from(`${[state, ...names].join('\n')}\n`))).toEqual(found);
 });
 
 test('really asked', async () => {
   const it = await sandbox();
   await it.put('/etc/cni/net.d/05-cilium.conflist', '{}');
   await it.put('/etc/cni/net.d/06-empty.conflist', '');
-  const { stdout } = await runOn('dash', leftovers.script, it.surroundings);
-  expect(leftoverNotes(leftovers.parse(stdout))).toEqual([
+  const { stdout } = await runOn('dash', leftoverConfigsProbe.script, it.environment);
+  expect(leftoverNotes(leftoverConfigsProbe.parse(stdout))).toEqual([
     expect.stringMatching(/^\/etc\/cni\/net\.d\/05-cilium\.conflist wins over .* remove it/),
   ]);
 });

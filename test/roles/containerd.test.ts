@@ -3,12 +3,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { file } from '../../lib/resources/files/file.ts';
-import { contentOf, planOf, titles } from '../../lib/testing/index.ts';
-import { configVersion, essentials, ownTables, parseDump } from '../../roles/containerd/config.ts';
+import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
+import { configVersion, managedTableHeaders, parseDump, requiredSettings } from '../../roles/containerd/config.ts';
 import { effectiveConfig } from '../../roles/containerd/effective-config.ts';
-import { problemsOfExtra } from '../../roles/containerd/extra.ts';
+import { validateExtraToml } from '../../roles/containerd/extra.ts';
 import { containerd } from '../../roles/containerd/index.ts';
-import { converge, probeOn, shells, tempFolder } from '../resources/harness.ts';
+import { converge, probeOn, shells, tempDir } from '../resources/harness.ts';
 import { sources } from './release.ts';
 
 const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.k8s.io/pause:3.9' };
@@ -21,7 +21,7 @@ const dump = parseDump(readFileSync(new URL('../fixtures/containerd/dump-1.6.20.
 
 describe('containerd', () => {
   it.each(['rhel', 'debian'] as const)('wishes for the same on %s', async (family) => {
-    expect(titles(await planOf(containerd({ ...vars, registries }), { family }))).toEqual([
+    expect(resourceTitles(await planRole(containerd({ ...vars, registries }), { family }))).toEqual([
       'conflicts containerd containerd.io docker.io docker-ce',
       'archive containerd',
       'file /etc/containerd/certs.d/docker.io/hosts.toml',
@@ -40,37 +40,37 @@ describe('containerd', () => {
     ['1.7.20', 2],
     ['2.0.1', 3],
   ] as const)('renders a config for %s with all that Kubernetes needs', async (version, layout) => {
-    const text = contentOf(await planOf(containerd({ ...vars, version })), '/etc/containerd/config.toml');
+    const text = plannedContent(await planRole(containerd({ ...vars, version })), '/etc/containerd/config.toml');
     expect(text).toMatchSnapshot(version);
     const settings = parseDump(text);
-    for (const { table, key, value } of essentials(layout, vars.sandboxImage)) {
+    for (const { table, key, value } of requiredSettings(layout, vars.sandboxImage)) {
       expect(settings.get(`${table}|${key}`)).toBe(value);
     }
   });
 
   it('puts the extra TOML last', async () => {
-    const plan = await planOf(
+    const plan = await planRole(
       containerd({ ...vars, extra: '[debug]\n  level = "debug"\n', restrictOomScoreAdj: true }),
     );
-    const text = contentOf(plan, '/etc/containerd/config.toml');
+    const text = plannedContent(plan, '/etc/containerd/config.toml');
     expect(text).toMatch(/config_path = ".*"\n\n\[debug\]\n {2}level = "debug"\n$/);
     expect(text).toContain('restrict_oom_score_adj = true');
   });
 
   it('writes the mirrors in order, and the true server of docker.io', async () => {
-    const plan = await planOf(containerd({ ...vars, registries }));
+    const plan = await planRole(containerd({ ...vars, registries }));
     for (const name of Object.keys(registries)) {
-      expect(contentOf(plan, `/etc/containerd/certs.d/${name}/hosts.toml`)).toMatchSnapshot(name);
+      expect(plannedContent(plan, `/etc/containerd/certs.d/${name}/hosts.toml`)).toMatchSnapshot(name);
     }
   });
 
   it('takes the archive of the host’s architecture', async () => {
     const {
       resources: [, programs],
-    } = await planOf(containerd(vars), { facts: { arch: 'arm64' } });
+    } = await planRole(containerd(vars), { facts: { arch: 'arm64' } });
     expect(programs?.evidence?.digest).toBe(sources.arm64.sha256);
     const only = containerd({ ...vars, source: { amd64: sources.amd64 } });
-    await expect(planOf(only, { facts: { arch: 'arm64' } })).rejects.toThrow('arm64');
+    await expect(planRole(only, { facts: { arch: 'arm64' } })).rejects.toThrow('arm64');
   });
 
   it.each([
@@ -82,19 +82,19 @@ describe('containerd', () => {
     [{ registries: { 'https://docker.io': { mirrors: ['https://x'] } } }, 'is not the name of a registry'],
     [{ registries: { 'quay.io': { mirrors: ['https://x"y'] } } }, 'is no http(s) URL'],
   ])('refuses %j before anything is contacted', async (wrong, message) => {
-    await expect(planOf(containerd({ ...vars, ...wrong }))).rejects.toThrow(message);
+    await expect(planRole(containerd({ ...vars, ...wrong }))).rejects.toThrow(message);
   });
 
   it('has a unit that lets containers outlive a restart', async () => {
-    const unit = contentOf(await planOf(containerd(vars)), 'containerd.service');
+    const unit = plannedContent(await planRole(containerd(vars)), 'containerd.service');
     expect(unit).toMatch(/^Delegate=yes$/m);
     expect(unit).toMatch(/^KillMode=process$/m);
     expect(unit).toMatch(/^LimitNOFILE=1048576$/m);
   });
 
   it.runIf(existsSync('/usr/bin/systemd-analyze'))('has a unit that systemd has nothing to say about', async () => {
-    const path = join(await tempFolder(), 'containerd.service');
-    const unit = contentOf(await planOf(containerd(vars)), 'containerd.service');
+    const path = join(await tempDir(), 'containerd.service');
+    const unit = plannedContent(await planRole(containerd(vars)), 'containerd.service');
     writeFileSync(path, unit.replace('/usr/local/bin/containerd', '/bin/true'));
     const script = 'systemd-analyze verify "$1" 2>&1 | grep containerd.service || :';
     expect(execFileSync('sh', ['-c', script, 'sh', path], { encoding: 'utf8' })).toBe('');
@@ -121,7 +121,7 @@ describe('TOML of the operator', () => {
     ['a key without a table', 'oom_score = 1', "extra: 'oom_score = 1' would belong to the table before it"],
     ['no CRI', 'disabled_plugins = ["cri"]', 'extra turns plugins off'],
   ])('is refused: %s', (_, extra, said) => {
-    const [problem, ...more] = problemsOfExtra(extra, 2);
+    const [problem, ...more] = validateExtraToml(extra, 2);
     expect(problem?.message).toContain(said);
     expect(more).toEqual([]);
   });
@@ -134,23 +134,26 @@ describe('TOML of the operator', () => {
     [3, `[${cri}]\ndisable_tcp_service = true`],
     [3, '[debug]\nnote = """\n[plugins]\n"""'],
   ] as const)('is taken, layout %i: %s', (version, extra) => {
-    expect(problemsOfExtra(extra, version)).toEqual([]);
+    expect(validateExtraToml(extra, version)).toEqual([]);
   });
 
   it.each([['1.7.0', 2] as const, ['2.0.0', 3] as const])(
     'is held against the tables that %s gets',
     async (release, layout) => {
-      const text = contentOf(await planOf(containerd({ ...vars, version: release })), '/etc/containerd/config.toml');
+      const text = plannedContent(
+        await planRole(containerd({ ...vars, version: release })),
+        '/etc/containerd/config.toml',
+      );
       const headers = text.split('\n').filter((row) => row.startsWith('['));
       expect(headers.map((row) => row.replaceAll("'", '"')).toSorted()).toEqual(
-        ownTables(layout).split('\n').toSorted(),
+        managedTableHeaders(layout).split('\n').toSorted(),
       );
     },
   );
 });
 
 describe('the effective configuration', () => {
-  const wished = essentials(2, 'registry.k8s.io/pause:3.9');
+  const wished = requiredSettings(2, 'registry.k8s.io/pause:3.9');
   const check = effectiveConfig(
     '/usr/local/bin/containerd',
     file('/etc/containerd/config.toml', { content: '' }),
@@ -172,7 +175,7 @@ describe('the effective configuration', () => {
   });
 
   it.each(shells)('asks for it once our own file is there, under %s', async (shell) => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const program = join(folder, 'containerd');
     writeFileSync(program, '#!/bin/sh\necho "SystemdCgroup = false"\n', { mode: 0o755 });
     const config = file(join(folder, 'config.toml'), { content: 'ours' });

@@ -8,11 +8,11 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { sh } from '../../lib/sh.ts';
-import { contentOf, find, planOf, titles } from '../../lib/testing/index.ts';
+import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
-import { controls, givenBack, takenOut } from '../../roles/haproxy/out-of-service.ts';
+import { adminPaths, backendDrained, backendRestored } from '../../roles/haproxy/out-of-service.ts';
 import { inventory } from '../kubernetes/hosts.ts';
-import { converge, runOn, tempFolder } from '../resources/harness.ts';
+import { converge, runOn, tempDir } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 import { writeFiles } from './applied.ts';
 
@@ -21,7 +21,7 @@ const backends = inventory.slice(0, 3).map(({ name, address }) => ({ name, addre
 
 describe('the plan', () => {
   test('packages, settings, service', async () => {
-    expect(titles(await planOf(haproxy({ backends }), { hosts: inventory }))).toEqual([
+    expect(resourceTitles(await planRole(haproxy({ backends }), { hosts: inventory }))).toEqual([
       'pkg haproxy',
       `file ${path}`,
       'service haproxy.service',
@@ -30,18 +30,18 @@ describe('the plan', () => {
   });
 
   test('SELinux that enforces lets haproxy reach 6443', async () => {
-    const plan = await planOf(haproxy({ backends }), {
+    const plan = await planRole(haproxy({ backends }), {
       hosts: inventory,
       family: 'rhel',
       facts: { selinux: 'enforcing' },
     });
-    expect(titles(plan)[1]).toBe('command SELinux boolean haproxy_connect_any');
+    expect(resourceTitles(plan)[1]).toBe('command SELinux boolean haproxy_connect_any');
   });
 
   // This machine has none either.
   test('a policy that does not know haproxy has nothing to allow', async () => {
-    const plan = await planOf(haproxy({ backends }), { hosts: inventory, facts: { selinux: 'enforcing' } });
-    expect(await converge('dash', find(plan, 'command SELinux boolean haproxy_connect_any'))).toEqual([]);
+    const plan = await planRole(haproxy({ backends }), { hosts: inventory, facts: { selinux: 'enforcing' } });
+    expect(await converge('dash', findResource(plan, 'command SELinux boolean haproxy_connect_any'))).toEqual([]);
   });
 
   test.each([
@@ -49,7 +49,7 @@ describe('the plan', () => {
     [{ livenessPort: 6443 }, 'haproxy cannot listen on 6443 beside the API server'],
     [{ port: 8404 }, 'port and livenessPort are both 8404'],
   ])('%j is refused', async (vars, message) => {
-    await expect(planOf(haproxy({ backends, ...vars }), { hosts: inventory })).rejects.toThrow(message);
+    await expect(planRole(haproxy({ backends, ...vars }), { hosts: inventory })).rejects.toThrow(message);
   });
 });
 
@@ -57,23 +57,23 @@ describe('the real haproxy', () => {
   test.each(['debian', 'rhel'] as const)('takes the settings without a warning, %s', async (family) => {
     const host = await sandbox();
     await host.put(path, '# of the operator\n');
-    await writeFiles(await planOf(haproxy({ backends }), { hosts: inventory, family }), host);
+    await writeFiles(await planRole(haproxy({ backends }), { hosts: inventory, family }), host);
     expect(await host.get(path)).toContain('server mn03 10.0.0.33:6443');
-    const kept = await runOn('dash', sh`cat /etc/haproxy/haproxy.cfg.*~`, host.surroundings);
+    const kept = await runOn('dash', sh`cat /etc/haproxy/haproxy.cfg.*~`, host.environment);
     expect(kept.stdout.toString()).toBe('# of the operator\n');
   });
 
   test('a warning counts as a mistake', async () => {
     const host = await sandbox();
-    await host.standIn('haproxy', "echo '[WARNING] (1) : config : odd' >&2");
-    await expect(writeFiles(await planOf(haproxy({ backends }), { hosts: inventory }), host)).rejects.toThrow(
+    await host.stub('haproxy', "echo '[WARNING] (1) : config : odd' >&2");
+    await expect(writeFiles(await planRole(haproxy({ backends }), { hosts: inventory }), host)).rejects.toThrow(
       'validation failed',
     );
     expect(await host.get(path)).toBeUndefined();
   });
 
   test('sends clients to API servers that are ready, and only to these', { timeout: 30_000 }, async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
     two.ready = false;
@@ -97,7 +97,7 @@ describe('the real haproxy', () => {
   });
 
   test('an API server is taken out before it restarts, and given back', { timeout: 30_000 }, async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
     const [port, livenessPort] = [await freePort(), await freePort()];
@@ -105,33 +105,33 @@ describe('the real haproxy', () => {
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
     const watching = await dial(port);
 
-    expect(await converge('dash', takenOut('one', where))).toHaveLength(1);
-    expect(await converge('dash', takenOut('one', where))).toEqual([]);
+    expect(await converge('dash', backendDrained('one', where))).toHaveLength(1);
+    expect(await converge('dash', backendDrained('one', where))).toEqual([]);
     expect(new Set(await servedBy(port, 12))).toEqual(new Set(['two']));
     // What stands is left alone.
     expect(watching.closed).toBe(false);
-    expect(await converge('dash', givenBack('one', where))).toHaveLength(1);
-    expect(await converge('dash', givenBack('one', where))).toEqual([]);
+    expect(await converge('dash', backendRestored('one', where))).toHaveLength(1);
+    expect(await converge('dash', backendRestored('one', where))).toEqual([]);
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
 
     // What an operator took out is his, and where no haproxy runs there is nothing to take anything out of.
     await runOn('dash', sh`echo 'set server apiservers/two state maint' | socat - ${`UNIX-CONNECT:${where.socket}`}`);
-    expect(await converge('dash', takenOut('two', where))).toEqual([]);
-    expect(await converge('dash', givenBack('two', where))).toEqual([]);
+    expect(await converge('dash', backendDrained('two', where))).toEqual([]);
+    expect(await converge('dash', backendRestored('two', where))).toEqual([]);
     expect(new Set(await servedBy(port, 6))).toEqual(new Set(['one']));
     // Nor is the last one that is left: an upgrade of a lone control plane asks its API by way of haproxy.
-    expect(await converge('dash', takenOut('one', where))).toEqual([]);
+    expect(await converge('dash', backendDrained('one', where))).toEqual([]);
     expect(new Set(await servedBy(port, 6))).toEqual(new Set(['one']));
-    expect(await converge('dash', takenOut('one', { ...where, socket: join(folder, 'nobody') }))).toEqual([]);
+    expect(await converge('dash', backendDrained('one', { ...where, socket: join(folder, 'nobody') }))).toEqual([]);
   });
 });
 
 /** The real haproxy with these settings, as an ordinary program. */
-async function started(folder: string, vars: Parameters<typeof haproxy>[0]): Promise<typeof controls> {
+async function started(folder: string, vars: Parameters<typeof haproxy>[0]): Promise<typeof adminPaths> {
   const where = { socket: join(folder, 'orders'), leases: join(folder, 'leases') };
-  const text = contentOf(await planOf(haproxy({ maxConnections: 500, ...vars }), { hosts: inventory }), path)
+  const text = plannedContent(await planRole(haproxy({ maxConnections: 500, ...vars }), { hosts: inventory }), path)
     .replaceAll(/^ +(?:chroot|user|group) .*\n/gm, '')
-    .replace(controls.socket, where.socket);
+    .replace(adminPaths.socket, where.socket);
   await writeFile(join(folder, 'haproxy.cfg'), text);
   const running = spawn('haproxy', ['-db', '-f', join(folder, 'haproxy.cfg')], { stdio: 'ignore' });
   onTestFinished(() => void running.kill());

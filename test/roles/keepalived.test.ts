@@ -1,9 +1,9 @@
 import { createServer } from 'node:http';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { redact, secret, sh } from '../../lib/index.ts';
-import { contentOf, find, planOf, titles } from '../../lib/testing/index.ts';
+import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
-import { keepalived, placeOf } from '../../roles/keepalived/index.ts';
+import { findVipInterface, keepalived } from '../../roles/keepalived/index.ts';
 import { inventory } from '../kubernetes/hosts.ts';
 import { runOn, shells } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
@@ -23,7 +23,7 @@ describe('the plan', () => {
     ['debian', '/etc/keepalived/check-haproxy.sh'],
     ['rhel', '/usr/libexec/keepalived/check-haproxy.sh'],
   ] as const)('%s keeps the check in %s', async (family, script) => {
-    expect(titles(await planOf(keepalived(vars), { hosts: inventory, family }))).toEqual([
+    expect(resourceTitles(await planRole(keepalived(vars), { hosts: inventory, family }))).toEqual([
       'pkg keepalived curl',
       `file ${script}`,
       `file ${path}`,
@@ -32,7 +32,7 @@ describe('the plan', () => {
   });
 
   test('the password shows nowhere, addresses stay readable', async () => {
-    const [change] = find(await planOf(keepalived(vars), { hosts: inventory }), `file ${path}`).diff(
+    const [change] = findResource(await planRole(keepalived(vars), { hosts: inventory }), `file ${path}`).diff(
       { type: 'absent' },
       { changed: () => false },
     );
@@ -55,12 +55,12 @@ describe('the plan', () => {
     [{ authPass: 'a#b' }, 'authPass holds a sign that keepalived cuts it at'],
     [{ authPass: 'a b' }, 'authPass holds a sign that keepalived cuts it at'],
   ])('%j is refused', async (odd, message) => {
-    await expect(planOf(keepalived({ ...vars, ...odd }), { hosts: inventory })).rejects.toThrow(message);
+    await expect(planRole(keepalived({ ...vars, ...odd }), { hosts: inventory })).rejects.toThrow(message);
   });
 
   test('one member alone needs no weight', async () => {
     const alone = { ...vars, members: members.slice(0, 1), weight: -1 };
-    expect((await planOf(keepalived(alone), { hosts: inventory })).resources).not.toEqual([]);
+    expect((await planRole(keepalived(alone), { hosts: inventory })).resources).not.toEqual([]);
   });
 
   test.each([
@@ -69,7 +69,7 @@ describe('the plan', () => {
   ])('an interface that is not there is refused, %j', async (more, message) => {
     const facts =
       'interface' in more ? {} : { interfaces: [{ name: 'eth1', mac: undefined, addresses: ['172.16.0.1/12'] }] };
-    await expect(planOf(keepalived({ ...vars, ...more }), { hosts: inventory, facts })).rejects.toThrow(message);
+    await expect(planRole(keepalived({ ...vars, ...more }), { hosts: inventory, facts })).rejects.toThrow(message);
   });
 
   const card = (name: string, ...addresses: string[]) => ({ name, mac: undefined, addresses });
@@ -95,7 +95,7 @@ describe('the plan', () => {
     ['two addresses on one card', [card('eth0', 'fe80::1/64', '10.9.0.1/24', '10.1.0.11/16')], 'eth0', 'eth0'],
     ['a route for each host', [card('eth0', '10.1.0.11/32')], undefined, 'eth0'],
   ])('where the virtual address goes: %s', (_, interfaces, wished, said) => {
-    const place = placeOf({ interfaces }, { address, vip, interface: wished });
+    const place = findVipInterface({ interfaces }, { address, vip, interface: wished });
     expect('wrong' in place ? place.wrong : place.device).toContain(said);
   });
 });
@@ -110,7 +110,7 @@ describe('the real keepalived', () => {
       { name: 'eth0', mac: undefined, addresses: ['172.16.0.5/16', '10.0.0.22/24'] },
     ];
     await writeFiles(
-      await planOf(keepalived(vars), { hosts: inventory, family, on: 'mn02', facts: { interfaces } }),
+      await planRole(keepalived(vars), { hosts: inventory, family, on: 'mn02', facts: { interfaces } }),
       host,
     );
     const text = (await host.get(path)) ?? '';
@@ -118,7 +118,7 @@ describe('the real keepalived', () => {
     expect(text).toMatch(/state BACKUP\s+interface eth0\s+virtual_router_id 51\s+priority 99/);
     expect(text).toMatch(/unicast_src_ip 10.0.0.22\s+unicast_peer \{\s+10.0.0.11\s+10.0.0.33\s+\}/);
     expect(text).toContain('auth_pass s3cret.1');
-    const mode = await runOn('dash', sh`stat -c %a ${path}`, host.surroundings);
+    const mode = await runOn('dash', sh`stat -c %a ${path}`, host.environment);
     expect(mode.stdout.toString()).toBe('600\n');
   });
 
@@ -126,7 +126,7 @@ describe('the real keepalived', () => {
     const host = await sandbox({ layers });
     const bare = { vip: vars.vip, livenessUrl: vars.livenessUrl, members, unicast: false, interface: 'eth0' };
     const interfaces = [{ name: 'eth0', mac: undefined, addresses: ['fe80::1/64', '10.0.0.11/16'] }];
-    await writeFiles(await planOf(keepalived(bare), { hosts: inventory, facts: { interfaces } }), host);
+    await writeFiles(await planRole(keepalived(bare), { hosts: inventory, facts: { interfaces } }), host);
     expect(await host.get(path)).not.toMatch(/unicast|auth/);
     // Of the address family of the VIP, whichever comes first.
     expect(await host.get(path)).toContain('10.0.0.240/16 dev eth0');
@@ -135,15 +135,15 @@ describe('the real keepalived', () => {
   test('a control plane that is alone has nobody to tell', async () => {
     const host = await sandbox({ layers });
     const alone = { ...vars, members: members.slice(0, 1), interface: 'eth0' };
-    await writeFiles(await planOf(keepalived(alone), { hosts: inventory }), host);
+    await writeFiles(await planRole(keepalived(alone), { hosts: inventory }), host);
     expect(await host.get(path)).not.toContain('unicast');
   });
 
   test('refuses settings that it would take and then not do, such as a check that others may write to', async () => {
     const host = await sandbox({ layers });
-    const plan = await planOf(keepalived(vars), { hosts: inventory });
+    const plan = await planRole(keepalived(vars), { hosts: inventory });
     await host.put('/etc/keepalived/check-haproxy.sh', '#!/bin/sh\n', 0o777);
-    const files = { ...plan, resources: [find(plan, `file ${path}`)] };
+    const files = { ...plan, resources: [findResource(plan, `file ${path}`)] };
     await expect(writeFiles(files, host)).rejects.toThrow('validation failed');
     expect(await host.get(path)).toBeUndefined();
   });
@@ -162,10 +162,10 @@ describe('the check', () => {
     if (address === null || typeof address === 'string') throw new Error('no port');
     const livenessUrl = `http://127.0.0.1:${address.port}/alive`;
     const host = await sandbox();
-    const plan = await planOf(keepalived({ ...vars, livenessUrl }), { hosts: inventory });
-    await host.put('/check.sh', contentOf(plan, '/etc/keepalived/check-haproxy.sh'));
-    const run = async () => (await runOn(shell, sh`. ${'/etc/check.sh'}`, host.surroundings)).code;
-    await host.put('/etc/check.sh', contentOf(plan, '/etc/keepalived/check-haproxy.sh'));
+    const plan = await planRole(keepalived({ ...vars, livenessUrl }), { hosts: inventory });
+    await host.put('/check.sh', plannedContent(plan, '/etc/keepalived/check-haproxy.sh'));
+    const run = async () => (await runOn(shell, sh`. ${'/etc/check.sh'}`, host.environment)).code;
+    await host.put('/etc/check.sh', plannedContent(plan, '/etc/keepalived/check-haproxy.sh'));
     expect(await run()).toBe(0);
     status = 503;
     expect(await run()).not.toBe(0);
@@ -175,9 +175,12 @@ describe('the check', () => {
   });
 
   test('asks what haproxy answers', async () => {
-    const plan = await planOf(haproxy({ backends: [{ name: 'a', address: '172.16.0.1' }] }), { hosts: inventory });
-    const settings = contentOf(plan, '/etc/haproxy/haproxy.cfg');
-    const check = contentOf(await planOf(keepalived(vars), { hosts: inventory }), '/etc/keepalived/check-haproxy.sh');
+    const plan = await planRole(haproxy({ backends: [{ name: 'a', address: '172.16.0.1' }] }), { hosts: inventory });
+    const settings = plannedContent(plan, '/etc/haproxy/haproxy.cfg');
+    const check = plannedContent(
+      await planRole(keepalived(vars), { hosts: inventory }),
+      '/etc/keepalived/check-haproxy.sh',
+    );
     const port = /bind (127\.0\.0\.1:\d+)\n +monitor-uri (\S+)/.exec(settings);
     expect(check).toContain(`'http://${port?.[1]}${port?.[2]}'`);
   });

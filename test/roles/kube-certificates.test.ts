@@ -3,14 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { world } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../lib/testing/index.ts';
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
-import { due, shelf } from '../../roles/kube-certificates/renewed.ts';
-import { certificatesOf, consumersOf } from '../../roles/kube-certificates/table.ts';
-import { annotation, reasonToRestart, withNote } from '../../roles/kube-certificates/taken-up.ts';
+import { certificatesProbe, findDueCertificates } from '../../roles/kube-certificates/renewed.ts';
+import { listCertificates, listConsumers } from '../../roles/kube-certificates/table.ts';
+import { annotation, reasonToRestart, withAnnotation } from '../../roles/kube-certificates/taken-up.ts';
 import { inventory } from '../kubernetes/hosts.ts';
-import { given, settings } from '../kubernetes/settings.ts';
-import { runOn, shells, tempFolder } from '../resources/harness.ts';
+import { clusterInput, clusterSettings } from '../kubernetes/settings.ts';
+import { runOn, shells, tempDir } from '../resources/harness.ts';
 
 const openssl = (...words: readonly string[]): string =>
   execFileSync('openssl', words, { stdio: ['ignore', 'pipe', 'ignore'] }).toString();
@@ -25,7 +25,7 @@ function made(folder: string, name: string, days: number): { readonly path: stri
 
 describe.each(shells)('%s', (shell) => {
   test('which certificates are due, with their keys left where they are', async () => {
-    const folder = await tempFolder();
+    const folder = await tempDir();
     const [fresh, late, torn] = [made(folder, 'fresh', 365), made(folder, 'late', 20), made(folder, 'torn', 365)];
     openssl('ecparam', '-name', 'prime256v1', '-genkey', '-noout', '-out', torn.key);
     const conf = join(folder, 'admin.conf');
@@ -36,11 +36,11 @@ describe.each(shells)('%s', (shell) => {
       name: path,
       path,
     }));
-    const { code, stdout } = await runOn(shell, shelf(all).script);
+    const { code, stdout } = await runOn(shell, certificatesProbe(all).script);
     expect(code).toBe(0);
     expect(stdout.toString()).not.toMatch(/PRIVATE/);
-    const seen = shelf(all).parse(stdout);
-    const names = (days: number) => due(seen, seen.now, days).map(({ path }) => path);
+    const seen = certificatesProbe(all).parse(stdout);
+    const names = (days: number) => findDueCertificates(seen, seen.now, days).map(({ path }) => path);
     expect(names(90)).toEqual([late.path, torn.path, conf]);
     expect(names(364)).toEqual([late.path, torn.path, conf]);
     expect(names(10)).toEqual([torn.path]);
@@ -55,12 +55,12 @@ test('an external etcd has no certificates of kubeadm’s', () => {
     keyFile: '/etc/x/client.key',
   };
   const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name);
-  const outside = settings({ etcd: { external } });
-  expect(names(certificatesOf(outside)).filter((name) => name.includes('etcd'))).toEqual([]);
-  expect(names(consumersOf(outside))).toEqual(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
-  expect(consumersOf(outside)[0]?.paths).toContain('/etc/x/client.crt');
-  expect(names(consumersOf(settings()))[0]).toBe('etcd');
-  expect(names(certificatesOf(settings()))).toHaveLength(11);
+  const outside = clusterSettings({ etcd: { external } });
+  expect(names(listCertificates(outside)).filter((name) => name.includes('etcd'))).toEqual([]);
+  expect(names(listConsumers(outside))).toEqual(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
+  expect(listConsumers(outside)[0]?.paths).toContain('/etc/x/client.crt');
+  expect(names(listConsumers(clusterSettings()))[0]).toBe('etcd');
+  expect(names(listCertificates(clusterSettings()))).toHaveLength(11);
 });
 
 test.each([
@@ -78,7 +78,7 @@ test.each([
 
 /** Control planes whose certificates are new, and whose components have run since before. */
 const killedBefore = (hasQuorum: boolean) =>
-  world({
+  fakeHosts({
     hosts: inventory,
     answer(_, script) {
       // Nobody answers for etcd either.
@@ -92,7 +92,7 @@ const killedBefore = (hasQuorum: boolean) =>
   });
 const manifest = 'kind: Pod\nmetadata: {}\n';
 const said = async (step: 'renew' | 'take-up', hasQuorum = true): Promise<readonly string[]> => {
-  const done = await killedBefore(hasQuorum).run(kubeCertificates({ ...given(), step }), 'mn02');
+  const done = await killedBefore(hasQuorum).run(kubeCertificates({ ...clusterInput(), step }), 'mn02');
   return done.said().filter((each) => !/haproxy/.test(each));
 };
 
@@ -126,9 +126,11 @@ spec:
   - command: [kube-scheduler, --port=0]
     livenessProbe: {httpGet: {port: 10259, scheme: HTTPS}}
 `;
-  const changed = parse(withNote(text, 'one'));
+  const changed = parse(withAnnotation(text, 'one'));
   const before = parse(text);
   expect(changed).toEqual({ ...before, metadata: { ...before.metadata, annotations: { [annotation]: 'one' } } });
-  expect(parse(withNote(withNote(text, 'one'), 'two')).metadata.annotations).toEqual({ [annotation]: 'two' });
-  expect(() => withNote('', 'one')).toThrow('holds no pod');
+  expect(parse(withAnnotation(withAnnotation(text, 'one'), 'two')).metadata.annotations).toEqual({
+    [annotation]: 'two',
+  });
+  expect(() => withAnnotation('', 'one')).toThrow('holds no pod');
 });

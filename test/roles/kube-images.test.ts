@@ -2,10 +2,10 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { find, planOf } from '../../lib/testing/index.ts';
+import { findResource, planRole } from '../../lib/testing/index.ts';
 import { kubeImages } from '../../roles/kube-images/index.ts';
 import { inventory } from '../kubernetes/hosts.ts';
-import { converge, localWriter, nothingChanged, probeOn, shells } from '../resources/harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn, shells } from '../resources/harness.ts';
 import { type Sandbox, sandbox } from '../resources/sandbox.ts';
 
 const vars = {
@@ -17,7 +17,7 @@ const vars = {
 };
 const title = 'images Kubernetes v1.29.6';
 const images = async (on = 'mn01', more: { extra?: string[] } = {}) =>
-  find(await planOf(kubeImages({ ...vars, ...more }), { hosts: inventory, on }), title);
+  findResource(await planRole(kubeImages({ ...vars, ...more }), { hosts: inventory, on }), title);
 
 /** A kubeadm that answers from its configuration, and a containerd that remembers what was pulled. */
 async function host({ kubeadm = true } = {}): Promise<Sandbox> {
@@ -28,7 +28,7 @@ async function host({ kubeadm = true } = {}): Promise<Sandbox> {
   await new Promise<void>((resolve) => server.listen(join(run, 'containerd.sock'), resolve));
   onTestFinished(() => void server.close());
   if (kubeadm) {
-    await made.standIn(
+    await made.stub(
       'kubeadm',
       `[ "$*" = 'config images list --config /dev/stdin' ] || exit 9
 config=$(cat); echo "$config" >$MEMORY/config
@@ -40,8 +40,8 @@ echo 'a word of warning' >&2
 for each in coredns:v1.11.1 pause:3.9 etcd:3.5.12-0; do echo "$repository/$each"; done`,
     );
   }
-  await made.standIn('ctr', 'case "$*" in *" ls -q") cat $MEMORY/held 2>/dev/null;; esac');
-  await made.standIn('crictl', 'for last; do :; done; echo "$last" >>$MEMORY/held');
+  await made.stub('ctr', 'case "$*" in *" ls -q") cat $MEMORY/held 2>/dev/null;; esac');
+  await made.stub('crictl', 'for last; do :; done; echo "$last" >>$MEMORY/held');
   return made;
 }
 
@@ -52,7 +52,7 @@ describe('kube-images', () => {
   test.each(shells)('a control plane holds all that kubeadm lists for its configuration, %s', async (shell) => {
     const box = await host();
     const wish = await images();
-    expect(await converge(shell, wish, box.surroundings)).toHaveLength(7);
+    expect(await converge(shell, wish, box.environment)).toHaveLength(7);
     expect((await held(box))[0]).toContain('kube-apiserver');
     expect((await held(box)).toSorted()).toEqual(
       [
@@ -67,13 +67,13 @@ describe('kube-images', () => {
         .map((name) => `registry.example.internal/k8s/${name}`)
         .toSorted(),
     );
-    expect(await converge(shell, wish, box.surroundings)).toEqual([]);
+    expect(await converge(shell, wish, box.environment)).toEqual([]);
     expect(await readFile(join(box.memory, 'config'), 'utf8')).toContain('kubeadm.k8s.io/v1beta3');
   });
 
   test('a worker holds what runs on every node, and what else is asked for', async () => {
     const box = await host();
-    const changes = await converge('dash', await images('wn01', { extra: ['calico/node:v3.28.0'] }), box.surroundings);
+    const changes = await converge('dash', await images('wn01', { extra: ['calico/node:v3.28.0'] }), box.environment);
     expect(changes.map(({ path }) => path)).toEqual([
       'registry.example.internal/k8s/kube-proxy:v1.29.6',
       'registry.example.internal/k8s/coredns:v1.11.1',
@@ -84,16 +84,16 @@ describe('kube-images', () => {
 
   test('only what is missing is pulled', async () => {
     const box = await host();
-    await converge('dash', await images('wn01'), box.surroundings);
-    expect(await converge('dash', await images(), box.surroundings)).toHaveLength(4);
+    await converge('dash', await images('wn01'), box.environment);
+    expect(await converge('dash', await images(), box.environment)).toHaveLength(4);
   });
 
   test('before there is a kubeadm it would change something, and cannot', async () => {
     const box = await host({ kubeadm: false });
     const wish = await images();
-    const bare = await probeOn('dash', wish, box.surroundings);
-    expect(wish.diff(bare, nothingChanged)).toEqual([{ path: 'images', to: 'all of v1.29.6' }]);
-    await expect(wish.apply(localWriter('dash', box.surroundings), bare, nothingChanged)).rejects.toMatchObject({
+    const bare = await probeOn('dash', wish, box.environment);
+    expect(wish.diff(bare, noPriorChanges)).toEqual([{ path: 'images', to: 'all of v1.29.6' }]);
+    await expect(wish.apply(localWriter('dash', box.environment), bare, noPriorChanges)).rejects.toMatchObject({
       message: 'kubeadm does not say which images it wants',
       details: { said: 'there is no kubeadm on this host', touched: false },
     });
@@ -105,20 +105,20 @@ describe('kube-images', () => {
     ['kubeadm does not say what it wants', 'kubeadm', [{ ...all, dependsOn: 'which of them kubeadm wants' }]],
   ])('where images are already, and %s, what is missing depends on that', async (_name, broken, expected) => {
     const box = await host();
-    await converge('dash', await images(), box.surroundings);
+    await converge('dash', await images(), box.environment);
     await box.put('/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db', '');
     const wish = await images();
-    expect(wish.diff(await probeOn('dash', wish, box.surroundings), nothingChanged)).toEqual([]);
-    await box.standIn(broken, 'exit 1');
-    expect(wish.diff(await probeOn('dash', wish, box.surroundings), nothingChanged)).toEqual(expected);
+    expect(wish.diff(await probeOn('dash', wish, box.environment), noPriorChanges)).toEqual([]);
+    await box.stub(broken, 'exit 1');
+    expect(wish.diff(await probeOn('dash', wish, box.environment), noPriorChanges)).toEqual(expected);
   });
 
   test('what kubeadm refuses is said', async () => {
     const box = await host();
-    await box.standIn('kubeadm', 'echo "unknown field x" >&2; exit 3');
+    await box.stub('kubeadm', 'echo "unknown field x" >&2; exit 3');
     const wish = await images();
-    const state = await probeOn('dash', wish, box.surroundings);
-    await expect(wish.apply(localWriter('dash', box.surroundings), state, nothingChanged)).rejects.toMatchObject({
+    const state = await probeOn('dash', wish, box.environment);
+    await expect(wish.apply(localWriter('dash', box.environment), state, noPriorChanges)).rejects.toMatchObject({
       details: { said: 'unknown field x' },
     });
   });
@@ -140,14 +140,14 @@ describe('kube-images', () => {
     ],
   ])('a field of %s that kubeadm does not know is refused', async (kind, said, named) => {
     const box = await host();
-    await box.standIn('kubeadm', `echo registry/pause:3.9; echo '${warning(kind, said)}' >&2`);
+    await box.stub('kubeadm', `echo registry/pause:3.9; echo '${warning(kind, said)}' >&2`);
     const wish = await images();
-    const state = await probeOn('dash', wish, box.surroundings);
+    const state = await probeOn('dash', wish, box.environment);
     expect(wish.refuse?.(state)?.message).toBe(`kubeadm knows no ${named}`);
   });
 
   test('another warning is none of it', async () => {
     const wish = await images();
-    expect(wish.refuse?.(await probeOn('dash', wish, (await host()).surroundings))).toBeUndefined();
+    expect(wish.refuse?.(await probeOn('dash', wish, (await host()).environment))).toBeUndefined();
   });
 });

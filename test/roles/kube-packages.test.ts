@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { find, planOf, titles } from '../../lib/testing/index.ts';
+import { findResource, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
-import { nothingChanged, runOn, shells } from '../resources/harness.ts';
+import { noPriorChanges, runOn, shells } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 
 const key = { url: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/Release.key' };
@@ -13,7 +13,7 @@ const vars = {
 const title = 'pkg kubeadm kubelet kubectl';
 
 test('the plan: repository, packages, a kubelet that starts at boot', async () => {
-  expect(titles(await planOf(kubePackages(vars)))).toEqual([
+  expect(resourceTitles(await planRole(kubePackages(vars)))).toEqual([
     'packageRepo kubernetes',
     title,
     'service kubelet.service',
@@ -48,13 +48,13 @@ describe('the version', () => {
     ['a node is finished when an installation was cut', host('1.29.6-1.1', true, 'half-configured'), {}, 1],
     ['a node is upgraded when that is said', host('1.29.5-1.1', true), { upgrade: true }, 3],
   ])('%s', async (_, answer, more, count) => {
-    const packages = find(await planOf(kubePackages({ ...vars, ...more })), title);
+    const packages = findResource(await planRole(kubePackages({ ...vars, ...more })), title);
     expect(packages.refuse?.(packages.probe.parse(answer))).toBeUndefined();
-    expect(packages.diff(packages.probe.parse(answer), nothingChanged)).toHaveLength(count);
+    expect(packages.diff(packages.probe.parse(answer), noPriorChanges)).toHaveLength(count);
   });
 
   test('a node of a cluster is never upgraded behind its back', async () => {
-    const packages = find(await planOf(kubePackages(vars)), title);
+    const packages = findResource(await planRole(kubePackages(vars)), title);
     const state = packages.probe.parse(host('1.28.9-1.1', true));
     expect(packages.refuse?.(state)).toMatchObject({
       code: 'Refused',
@@ -64,8 +64,8 @@ describe('the version', () => {
 
   test.each(shells)('whether it is in a cluster is asked in the same trip, %s', async (shell) => {
     const box = await sandbox();
-    const packages = find(await planOf(kubePackages(vars)), title);
-    const ask = async () => packages.probe.parse((await runOn(shell, packages.probe.script, box.surroundings)).stdout);
+    const packages = findResource(await planRole(kubePackages(vars)), title);
+    const ask = async () => packages.probe.parse((await runOn(shell, packages.probe.script, box.environment)).stdout);
     expect(await ask()).toMatchObject({ joined: false });
     await box.put('/etc/kubernetes/kubelet.conf', '');
     expect(await ask()).toMatchObject({ joined: true, packages: { manager: 'apt' } });

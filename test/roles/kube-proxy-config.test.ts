@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { kubeProxyAsWished, lookAtKubeProxy } from '../../roles/kube-proxy-config/kube-proxy.ts';
+import { kubeProxyConfigured, kubeProxyProbe } from '../../roles/kube-proxy-config/kube-proxy.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
 const config = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nmode: ""\nconntrack:\n  maxPerCore: null\n';
@@ -16,9 +16,9 @@ describe.each<[string, string, Readonly<Record<string, unknown>>, readonly strin
   ['no kube-proxy', '', { mode: 'ipvs' }, []],
 ])('%s', (_, out, fields, paths) => {
   test('is told', () => {
-    const state = lookAtKubeProxy(api).parse(Buffer.from(out));
+    const state = kubeProxyProbe(api).parse(Buffer.from(out));
     expect(
-      kubeProxyAsWished(fields, api)
+      kubeProxyConfigured(fields, api)
         .diff(state, nothing)
         .map(({ path }) => path),
     ).toEqual(paths);

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { world } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../lib/testing/index.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
-import { hostSays, inventory } from '../kubernetes/hosts.ts';
-import { nothingThere } from '../kubernetes/nothing-there.ts';
+import { inventory, kubeadmStateOutput } from '../kubernetes/hosts.ts';
+import { emptyManifestOutput } from '../kubernetes/nothing-there.ts';
 
 const text = `apiVersion: v1
 kind: Namespace
@@ -15,11 +15,11 @@ metadata: { name: cilium, namespace: cilium }
 `;
 
 async function run(on: string, vars: Parameters<typeof networkManifest>[0], found = text) {
-  const made = world({
+  const made = fakeHosts({
     hosts: inventory,
     answer(_, script) {
-      if (script.includes('unfinished init')) return hostSays.controlPlane;
-      if (script.includes('get --ignore-not-found -o json')) return nothingThere(script);
+      if (script.includes('unfinished init')) return kubeadmStateOutput.controlPlane;
+      if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
       if (script.includes('sha256sum <')) return 'absent\n';
       return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? found : 'no';
     },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { world } from '../../lib/testing/index.ts';
+import { fakeHosts } from '../../lib/testing/index.ts';
 import { networkReady } from '../../roles/network-ready/index.ts';
-import { hostSays, inventory } from '../kubernetes/hosts.ts';
+import { inventory, kubeadmStateOutput } from '../kubernetes/hosts.ts';
 
 interface Scene {
   readonly check?: boolean;
@@ -12,9 +12,9 @@ interface Scene {
 async function run(
   on: string,
   workloads: string[],
-  { check = false, host = hostSays.controlPlane, dns = 'no' }: Scene = {},
+  { check = false, host = kubeadmStateOutput.controlPlane, dns = 'no' }: Scene = {},
 ) {
-  const made = world({
+  const made = fakeHosts({
     hosts: inventory,
     answer: (_, script) => (script.includes('unfinished init') ? host : script.includes('labels.k8s-app') ? dns : 'no'),
   });

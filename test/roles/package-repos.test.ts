@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { sh } from '../../lib/sh.ts';
-import { contentOf, find, type Plan, planOf, titles } from '../../lib/testing/index.ts';
+import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
-import { nothingChanged, runOn } from '../resources/harness.ts';
+import { noPriorChanges, runOn } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 import { writeFiles } from './applied.ts';
 
@@ -14,7 +14,7 @@ const alma = { os: { family: 'rhel', id: 'almalinux', version: '9.3', major: 9, 
 /** What a file that takes over becomes where there was this text. */
 function textAfter(plan: Plan, path: string, before = ''): string {
   const state = { before, rivals: '', file: { type: 'absent' } };
-  return find(plan, `file ${path}`).diff(state, nothingChanged)[0]?.text?.after ?? '';
+  return findResource(plan, `file ${path}`).diff(state, noPriorChanges)[0]?.text?.after ?? '';
 }
 
 describe('the tools of a node', () => {
@@ -22,21 +22,22 @@ describe('the tools of a node', () => {
     ['debian', 'conntrack'],
     ['rhel', 'conntrack-tools'],
   ] as const)('on %s, without touching where packages come from', async (family, name) => {
-    const plan = await planOf(packageRepos({ extra: ['jq'] }), { family });
-    expect(titles(plan)).toHaveLength(1);
-    expect(titles(plan)[0]).toMatch(new RegExp(`^pkg .*\\b${name}\\b.*\\bjq$`));
-    expect(titles(plan)[0]).not.toContain('ipvsadm');
+    const plan = await planRole(packageRepos({ extra: ['jq'] }), { family });
+    expect(resourceTitles(plan)).toHaveLength(1);
+    expect(resourceTitles(plan)[0]).toMatch(new RegExp(`^pkg .*\\b${name}\\b.*\\bjq$`));
+    expect(resourceTitles(plan)[0]).not.toContain('ipvsadm');
   });
 });
 
 describe('a mirror', () => {
   test('Rocky: the two files of its own repositories, no mirror list left in them', async () => {
-    const plan = await planOf(packageRepos({ rocky, debian }), { family: 'rhel' });
-    expect(titles(plan).slice(0, 2)).toEqual([
+    const plan = await planRole(packageRepos({ rocky, debian }), { family: 'rhel' });
+    expect(resourceTitles(plan).slice(0, 2)).toEqual([
       'file /etc/yum.repos.d/rocky.repo',
       'file /etc/yum.repos.d/rocky-extras.repo',
     ]);
-    const text = textAfter(plan, '/etc/yum.repos.d/rocky.repo') + contentOf(plan, '/etc/yum.repos.d/rocky-extras.repo');
+    const text =
+      textAfter(plan, '/etc/yum.repos.d/rocky.repo') + plannedContent(plan, '/etc/yum.repos.d/rocky-extras.repo');
     expect(text.match(/^\[.*\]$/gm)).toEqual(['[baseos]', '[appstream]', '[crb]', '[extras]']);
     expect(text.match(/^enabled=.$/gm)).toEqual(['enabled=1', 'enabled=1', 'enabled=0', 'enabled=1']);
     expect(text.match(/^gpgcheck=1$/gm)).toHaveLength(4);
@@ -46,7 +47,7 @@ describe('a mirror', () => {
   });
 
   test('Debian: one file of sources, and the old list is kept aside', async () => {
-    const plan = await planOf(packageRepos({ rocky, debian }));
+    const plan = await planRole(packageRepos({ rocky, debian }));
     const text = textAfter(plan, '/etc/apt/sources.list.d/debian.sources');
     expect(text.match(/^Components: .*$/gm)).toEqual(['Components: main', 'Components: main']);
     expect(text).toContain(`URIs: ${debian}\nSuites: bookworm bookworm-updates\n`);
@@ -54,7 +55,7 @@ describe('a mirror', () => {
     const box = await sandbox();
     await box.put('/etc/apt/sources.list', 'deb http://old.example.org/debian bookworm main\n');
     await writeFiles(plan, box);
-    const said = await runOn('dash', sh`cat /etc/apt/sources.list.*~; apt-get --print-uris update`, box.surroundings);
+    const said = await runOn('dash', sh`cat /etc/apt/sources.list.*~; apt-get --print-uris update`, box.environment);
     const read = said.stdout.toString();
     expect(read).toMatch(/^deb http:\/\/old.example.org\/debian bookworm main\n/);
     expect(read).toContain(`'${debian}/dists/bookworm-updates/InRelease'`);
@@ -64,14 +65,14 @@ describe('a mirror', () => {
 
   test('Rocky: who has CRB keeps it', async () => {
     const path = '/etc/yum.repos.d/rocky.repo';
-    const plan = await planOf(packageRepos({ rocky }), { family: 'rhel' });
+    const plan = await planRole(packageRepos({ rocky }), { family: 'rhel' });
     const before = (crb: string) => `[baseos]\nenabled=1\n\n[crb]\nname=CRB\n${crb}\n[crb-debug]\nenabled=0\n`;
     expect(textAfter(plan, path, before('enabled=1'))).not.toContain('enabled=0');
     expect(textAfter(plan, path, before('enabled = 0'))).toContain('enabled=0');
   });
 
   test('Debian: who has firmware keeps it; a second run finds nothing to do', async () => {
-    const plan = await planOf(packageRepos({ debian }));
+    const plan = await planRole(packageRepos({ debian }));
     const box = await sandbox();
     await box.put(
       '/etc/apt/sources.list',
@@ -90,8 +91,8 @@ describe('a mirror', () => {
     ['debian', ubuntu, 'the package mirror is for Debian; the repositories of this ubuntu are left as they are'],
     ['rhel', alma, 'the package mirror is for Rocky Linux; the repositories of this almalinux are left as they are'],
   ] as const)('of another distribution is not for a %s-like one', async (family, facts, note) => {
-    const plan = await planOf(packageRepos({ rocky, debian }), { family, facts });
-    expect(titles(plan)).toHaveLength(1);
+    const plan = await planRole(packageRepos({ rocky, debian }), { family, facts });
+    expect(resourceTitles(plan)).toHaveLength(1);
     expect(plan.notes).toEqual([note]);
   });
 });

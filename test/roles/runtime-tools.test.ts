@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { noConflictingPackages } from '../../lib/index.ts';
-import { contentOf, planOf, titles } from '../../lib/testing/index.ts';
+import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { buildkit } from '../../roles/buildkit/index.ts';
 import { cniPlugins } from '../../roles/cni-plugins/index.ts';
 import { crictl } from '../../roles/crictl/index.ts';
@@ -31,16 +31,18 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
       ],
     ],
   ])('%s', async (_, step, names) => {
-    expect(titles(await planOf(step, { family }))).toEqual(names);
+    expect(resourceTitles(await planRole(step, { family }))).toEqual(names);
   });
 });
 
 it('renders these files', async () => {
-  expect(contentOf(await planOf(crictl({ source })), '/etc/crictl.yaml')).toMatchSnapshot('crictl.yaml');
-  expect(contentOf(await planOf(nerdctl({ source })), '/etc/nerdctl/nerdctl.toml')).toMatchSnapshot('nerdctl.toml');
-  const plan = await planOf(buildkit(buildkitOn));
-  expect(contentOf(plan, '/etc/buildkit/buildkitd.toml')).toMatchSnapshot('buildkitd.toml');
-  expect(contentOf(plan, 'buildkit.service')).toMatchSnapshot('buildkit.service');
+  expect(plannedContent(await planRole(crictl({ source })), '/etc/crictl.yaml')).toMatchSnapshot('crictl.yaml');
+  expect(plannedContent(await planRole(nerdctl({ source })), '/etc/nerdctl/nerdctl.toml')).toMatchSnapshot(
+    'nerdctl.toml',
+  );
+  const plan = await planRole(buildkit(buildkitOn));
+  expect(plannedContent(plan, '/etc/buildkit/buildkitd.toml')).toMatchSnapshot('buildkitd.toml');
+  expect(plannedContent(plan, 'buildkit.service')).toMatchSnapshot('buildkit.service');
 });
 
 describe('cni-plugins', () => {
@@ -51,7 +53,7 @@ describe('cni-plugins', () => {
   ])('of %s are %i', async (version, count) => {
     const {
       resources: [plugins],
-    } = await planOf(cniPlugins({ version, source }));
+    } = await planRole(cniPlugins({ version, source }));
     expect(plugins?.evidence?.paths).toHaveLength(count);
     expect(plugins?.evidence?.paths[0]).toBe('/opt/cni/bin/bandwidth');
   });
@@ -59,7 +61,7 @@ describe('cni-plugins', () => {
   it('are those that are named', async () => {
     const {
       resources: [plugins],
-    } = await planOf(cniPlugins({ version: '1.4.0', source, plugins: ['loopback'] }));
+    } = await planRole(cniPlugins({ version: '1.4.0', source, plugins: ['loopback'] }));
     expect(plugins?.evidence?.paths).toEqual(['/opt/cni/bin/loopback']);
   });
 });
@@ -74,7 +76,7 @@ it.each([
   ['buildkit without source', buildkit({ enabled: true, version: '0.12.5' }), 'has no source'],
   ['nerdctl without source', nerdctl({}), 'has no source'],
 ])('refuses %s', async (_, step, message) => {
-  await expect(planOf(step)).rejects.toThrow(message);
+  await expect(planRole(step)).rejects.toThrow(message);
 });
 
 describe('conflicting packages', () => {

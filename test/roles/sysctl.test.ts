@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { contradictions } from '../../roles/sysctl/contradictions.ts';
+import { findConflictingSysctls } from '../../roles/sysctl/contradictions.ts';
 import { modulesToLoad } from '../../roles/sysctl/modules.ts';
-import { overriding, surroundings } from '../../roles/sysctl/surroundings.ts';
+import { describeOverrides, sysctlEnvironmentProbe } from '../../roles/sysctl/surroundings.ts';
 import { runOn } from '../resources/harness.ts';
 import { sandbox } from '../resources/sandbox.ts';
 
@@ -23,7 +23,9 @@ test.each<[string, Record<string, number>, number]>([
   ['IPv6 off', noIpv6, 0],
   ['IPv6 on', { 'net.ipv6.conf.all.disable_ipv6': 0, 'net.bridge.bridge-nf-call-ip6tables': 1 }, 0],
 ])('%s', (_name, settings, count) => {
-  expect(contradictions({ settings }).filter(({ message }) => message.includes('contradicts'))).toHaveLength(count);
+  expect(findConflictingSysctls({ settings }).filter(({ message }) => message.includes('contradicts'))).toHaveLength(
+    count,
+  );
 });
 
 test('a file of others that wins at boot is named, one that does not is not', async () => {
@@ -38,9 +40,9 @@ test('a file of others that wins at boot is named, one that does not is not', as
     ['/etc/sysctl.d/zz-other.conf', 'net.core.other = 3\nnet.ipv4.conf.*.x = 3\n..= 1\nodd'],
   ];
   for (const [path, text] of files) await it.put(path, `${text}\n`);
-  const probe = surroundings(name);
+  const probe = sysctlEnvironmentProbe(name);
   const notes = async () =>
-    overriding(settings, probe.parse((await runOn('dash', probe.script, it.surroundings)).stdout));
+    describeOverrides(settings, probe.parse((await runOn('dash', probe.script, it.environment)).stdout));
   expect(await notes()).toEqual([]);
   await it.put('/usr/lib/sysctl.d/zz-wins.conf', '-net/core/somaxconn = 128\n');
   await it.put('/etc/sysctl.d/zy-loses.conf', 'net.core.somaxconn = 64\n');

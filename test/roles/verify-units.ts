@@ -1,17 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { tempFolder } from '../resources/harness.ts';
-import { shellProgram } from './release.ts';
+import { tempDir } from '../resources/harness.ts';
+import { shellStub } from './release.ts';
 
 const targets = '/lib/systemd/system';
 
 /** What systemd-analyze(1) says of these units on a root where their programs exist; '' = nothing to complain about. */
-export async function complaintsAbout(
+export async function verifyUnits(
   units: Readonly<Record<string, string>>,
   programs: readonly string[],
 ): Promise<string> {
-  const root = await tempFolder();
+  const root = await tempDir();
   for (const folder of ['etc/systemd/system', 'usr/lib/systemd/system', ...programs.map(dirname)]) {
     mkdirSync(join(root, folder), { recursive: true });
   }
@@ -19,7 +19,7 @@ export async function complaintsAbout(
     cpSync(join(targets, name), join(root, 'usr/lib/systemd/system', name), { verbatimSymlinks: true });
   }
   for (const program of programs) {
-    writeFileSync(join(root, program), shellProgram(':'));
+    writeFileSync(join(root, program), shellStub(':'));
     chmodSync(join(root, program), 0o755);
   }
   for (const [name, content] of Object.entries(units)) writeFileSync(join(root, 'etc/systemd/system', name), content);

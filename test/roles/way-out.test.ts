@@ -5,17 +5,17 @@ import { createServer as createTlsServer } from 'node:https';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { sh } from '../../lib/sh.ts';
-import { wayOut } from '../../roles/way-out/index.ts';
-import { runOn, tempFolder } from '../resources/harness.ts';
+import { proxyAndCa } from '../../roles/way-out/index.ts';
+import { runOn, tempDir } from '../resources/harness.ts';
 import { type Sandbox, sandbox } from '../resources/sandbox.ts';
-import { applied } from './applied.ts';
+import { applyRole } from './applied.ts';
 
-type Vars = Parameters<typeof wayOut>[0];
+type Vars = Parameters<typeof proxyAndCa>[0];
 
 /** Applies the role to the machine, and again: the second time nothing may change. */
 async function reached(box: Sandbox, vars: Vars): Promise<readonly string[]> {
-  const changed = await applied(box, wayOut(vars));
-  expect(await applied(box, wayOut(vars))).toEqual([]);
+  const changed = await applyRole(box, proxyAndCa(vars));
+  expect(await applyRole(box, proxyAndCa(vars))).toEqual([]);
   return changed;
 }
 
@@ -37,10 +37,10 @@ it('apt and downloads ask the proxy, but for whom they are to ask directly; with
   const box = await sandbox({ layers: ['/root', '/usr/local'] });
   const fetch = async (url: string) => {
     asked.length = 0;
-    await runOn('dash', sh`curl -s -m 5 ${url}/file`, box.surroundings);
+    await runOn('dash', sh`curl -s -m 5 ${url}/file`, box.environment);
     await box.put('/etc/apt/one.list', `deb [trusted=yes] ${url}/debian bookworm main\n`);
     const own = ['-o', 'Dir::Etc::sourcelist=/etc/apt/one.list', '-o', 'Dir::Etc::sourceparts=/dev/null'];
-    await runOn('dash', sh`apt-get ${own} -o APT::Sandbox::User=root update`, box.surroundings);
+    await runOn('dash', sh`apt-get ${own} -o APT::Sandbox::User=root update`, box.environment);
     return asked.filter((each) => /file|InRelease/.test(each));
   };
   const outside = 'http://packages.invalid';
@@ -56,7 +56,7 @@ it('apt and downloads ask the proxy, but for whom they are to ask directly; with
 });
 
 it('the host trusts an authority of the operator’s as long as the vars name it', async () => {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: folder, stdio: 'pipe' });
   const ec = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'];
   openssl('req', '-x509', ...ec, '-subj', '/CN=authority of a test', '-keyout', 'ca.key', '-out', 'ca.crt');
@@ -82,7 +82,7 @@ it('the host trusts an authority of the operator’s as long as the vars name it
   const url = `https://127.0.0.1:${await listening(mirror)}/`;
   // Hooks of the test's own machine, such as Java's, are slow and prove nothing.
   const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
-  const said = async () => (await runOn('dash', sh`curl -s -m 5 ${url}`, box.surroundings)).stdout.toString();
+  const said = async () => (await runOn('dash', sh`curl -s -m 5 ${url}`, box.environment)).stdout.toString();
   expect(await said()).toBe('');
   await reached(box, { authorities: read('ca.crt') });
   expect(await said()).toBe('here');
@@ -93,8 +93,8 @@ it('the host trusts an authority of the operator’s as long as the vars name it
 it('the list of authorities of an image whose files all have one time is left alone, until their folder changes', async () => {
   const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
   const folder = '/usr/local/share/ca-certificates';
-  await runOn('dash', sh`touch -d @1700000000 ${folder} /etc/ssl/certs/ca-certificates.crt`, box.surroundings);
+  await runOn('dash', sh`touch -d @1700000000 ${folder} /etc/ssl/certs/ca-certificates.crt`, box.environment);
   expect(await reached(box, {})).toEqual([]);
-  await runOn('dash', sh`touch ${folder}`, box.surroundings);
+  await runOn('dash', sh`touch ${folder}`, box.environment);
   expect(await reached(box, {})).toEqual([expect.stringContaining('list of trusted authorities')]);
 });

@@ -2,12 +2,12 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Asker, askForAccess } from '../../lib/command/access.ts';
+import { collectCredentials, type Prompter } from '../../lib/command/access.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { reveal, type Secret, secret } from '../../lib/secret.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../connection/sshd.ts';
-import { type Project, project } from '../secrets/project.ts';
-import { onTerminal } from '../secrets/terminal.ts';
+import { createVaultProject, type VaultProject } from '../secrets/project.ts';
+import { spawnInTerminal } from '../secrets/terminal.ts';
 
 const host = (name: string, more: Partial<Pick<Host, 'ssh' | 'become'>> = {}): Host => ({
   name,
@@ -23,11 +23,11 @@ const shown = (value: Secret<string> | undefined) => (value === undefined ? unde
 const nobody = new Set<string>();
 
 /** Somebody who gives these answers, and what was asked. */
-function answering(...answers: readonly string[]): Asker & { readonly questions: string[] } {
+function answering(...answers: readonly string[]): Prompter & { readonly questions: string[] } {
   const questions: string[] = [];
   return {
     questions,
-    isThere: () => true,
+    isInteractive: () => true,
     ask(question) {
       questions.push(question);
       return Promise.resolve(secret(answers[questions.length - 1] ?? ''));
@@ -43,7 +43,12 @@ describe('passwords that are asked for', () => {
 
   it('go to the hosts that have none, each asked once', async () => {
     const asker = answering('asked-ssh', 'asked-sudo');
-    const { hosts } = await askForAccess([host('a'), own, host('b')], nobody, { pass: true, becomePass: true }, asker);
+    const { hosts } = await collectCredentials(
+      [host('a'), own, host('b')],
+      nobody,
+      { askPass: true, askBecomePass: true },
+      asker,
+    );
     expect(hosts.map(({ ssh, become }) => [shown(ssh.password), shown(become.password)])).toEqual([
       ['asked-ssh', 'asked-sudo'],
       ['own-ssh', 'own-sudo'],
@@ -53,28 +58,33 @@ describe('passwords that are asked for', () => {
   });
 
   it('are the same when the second is left empty', async () => {
-    const { hosts } = await askForAccess([host('a')], nobody, { pass: true, becomePass: true }, answering('one', ''));
+    const { hosts } = await collectCredentials(
+      [host('a')],
+      nobody,
+      { askPass: true, askBecomePass: true },
+      answering('one', ''),
+    );
     expect(shown(hosts[0]?.become.password)).toBe('one');
   });
 
   it('one alone: the other stays unknown', async () => {
-    const { hosts } = await askForAccess(
+    const { hosts } = await collectCredentials(
       [host('a')],
       nobody,
-      { pass: false, becomePass: true },
+      { askPass: false, askBecomePass: true },
       answering('sudo-only'),
     );
     expect([shown(hosts[0]?.ssh.password), shown(hosts[0]?.become.password)]).toEqual([undefined, 'sudo-only']);
-    const none = askForAccess([host('a')], nobody, { pass: false, becomePass: true }, answering(''));
+    const none = collectCredentials([host('a')], nobody, { askPass: false, askBecomePass: true }, answering(''));
     await expect(none).rejects.toMatchObject({ code: 'BadInput', message: 'no password was typed' });
   });
 
   it.each([
-    [{ pass: true, becomePass: false }, /^--ask-pass asks on a terminal/, /ssh\.password/],
-    [{ pass: false, becomePass: true }, /^--ask-become-pass asks on a terminal/, /become\.password/],
+    [{ askPass: true, askBecomePass: false }, /^--ask-pass asks on a terminal/, /ssh\.password/],
+    [{ askPass: false, askBecomePass: true }, /^--ask-become-pass asks on a terminal/, /become\.password/],
   ])('need a terminal: %j', async (asked, message, fix) => {
-    const asker = { ...answering(), isThere: () => false };
-    await expect(askForAccess([host('a')], nobody, asked, asker)).rejects.toMatchObject({
+    const asker = { ...answering(), isInteractive: () => false };
+    await expect(collectCredentials([host('a')], nobody, asked, asker)).rejects.toMatchObject({
       code: 'BadInput',
       message: expect.stringMatching(message),
       details: { fix: expect.stringMatching(fix) },
@@ -84,12 +94,12 @@ describe('passwords that are asked for', () => {
 
 describe('with a real sshd', () => {
   let sshd: Sshd;
-  let made: Project[] = [];
+  let made: VaultProject[] = [];
   const vars = (folder: string): string =>
     `vault: { folder: ${folder}, plain: pppppppp, value: vvvvvvvvv, inFile: ffffffff, extra: eeeeeeee, typed: tttttttt }\n`;
-  const projectFor = (user: string, identity: object = {}): Project => {
+  const projectFor = (user: string, identity: object = {}): VaultProject => {
     const { port, knownHosts } = sshd;
-    const one = project({ ssh: { port, knownHosts, user, ...identity } });
+    const one = createVaultProject({ ssh: { port, knownHosts, user, ...identity } });
     one.write('group_vars/all.yaml', vars(one.host));
     made = [...made, one];
     return one;
@@ -109,10 +119,10 @@ describe('with a real sshd', () => {
 
   it('-k and -K: asked once, unseen, Enter takes the same for sudo', async () => {
     const { folder, host: place, command } = projectFor(users.asking);
-    const terminal = onTerminal([...command, '-k', '-K', '--plain'], { cwd: folder, env: env() });
-    await terminal.shows('SSH password: ');
+    const terminal = spawnInTerminal([...command, '-k', '-K', '--plain'], { cwd: folder, env: env() });
+    await terminal.waitFor('SSH password: ');
     terminal.type(`${password}\r`);
-    await terminal.shows('the same as the SSH password): ');
+    await terminal.waitFor('the same as the SSH password): ');
     terminal.type('\r');
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('Horse');
@@ -121,10 +131,10 @@ describe('with a real sshd', () => {
 
   it('the passphrase of an encrypted key: asked again when it is wrong, once for a key', async () => {
     const { folder, host: place, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
-    const terminal = onTerminal([...command, '--plain'], { cwd: folder, env: env() });
-    await terminal.shows(`Passphrase of the key ${join(sshd.folder, 'locked')}`);
+    const terminal = spawnInTerminal([...command, '--plain'], { cwd: folder, env: env() });
+    await terminal.waitFor(`Passphrase of the key ${join(sshd.folder, 'locked')}`);
     terminal.type('open-sesam\r');
-    await terminal.shows('That does not open it.');
+    await terminal.waitFor('That does not open it.');
     terminal.type('open-sesame\r');
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('sesam');
@@ -152,8 +162,8 @@ describe('with a real sshd', () => {
 
   it('Ctrl-C at the question ends the run before anything is contacted', async () => {
     const { folder, command, host: place } = projectFor(users.asking);
-    const terminal = onTerminal([...command, '-k'], { cwd: folder, env: env() });
-    await terminal.shows('SSH password: ');
+    const terminal = spawnInTerminal([...command, '-k'], { cwd: folder, env: env() });
+    await terminal.waitFor('SSH password: ');
     terminal.type('half\x03');
     expect(await terminal.ended).toBe(130);
     expect(existsSync(join(place, 'plain'))).toBe(false);

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { codeOf } from '../../lib/record/code-of.ts';
+import { fingerprintCode } from '../../lib/record/code-of.ts';
 
 let folder: string;
 const at = (path: string): string => join(folder, path);
@@ -10,7 +10,7 @@ const write = (path: string, text: string): void => {
   mkdirSync(dirname(at(path)), { recursive: true });
   writeFileSync(at(path), text);
 };
-const code = () => codeOf(at('playbooks/own.ts'), [at('roles/a')]);
+const code = () => fingerprintCode(at('playbooks/own.ts'), [at('roles/a')]);
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'konverge-code-'));
@@ -60,7 +60,7 @@ it('an edit in a clone of konverge is, also in a role that is imported by its na
   write('own/roles/a/index.ts', '');
   write('own/lib/record/code-of.ts', readFileSync('lib/record/code-of.ts', 'utf8'));
   write('own/lib/content-of.ts', readFileSync('lib/content-of.ts', 'utf8'));
-  const clone: { codeOf: typeof codeOf } = await import(at('own/lib/record/code-of.ts'));
+  const clone: { codeOf: typeof fingerprintCode } = await import(at('own/lib/record/code-of.ts'));
   const ownCode = (): string => clone.codeOf(at('own/playbooks/site.ts'), []);
   for (const path of ['own/lib/a.ts', 'own/roles/a/index.ts']) {
     const before = ownCode();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { defineRole, type Resource, sh } from '../../lib/index.ts';
-import { host, world } from '../../lib/testing/index.ts';
+import { fakeHosts, host } from '../../lib/testing/index.ts';
 
 const unit: Resource<string> = {
   kind: 'thing',
@@ -16,7 +16,7 @@ it.each([
   { check: true, dependsOn: 'unit x' },
   { check: false, dependsOn: undefined },
 ])('what a change depends on is told before it is made, and not afterwards: %o', async ({ check, dependsOn }) => {
-  const made = world({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
-  const { deeds } = await made.run(role({}), 'a', { check });
+  const made = fakeHosts({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
+  const { appliedChanges: deeds } = await made.run(role({}), 'a', { check });
   expect(deeds.map(({ changes }) => changes[0]?.dependsOn)).toEqual([dependsOn]);
 });

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Bench } from '../../lib/engine/bench.ts';
+import type { EnsureContext } from '../../lib/engine/bench.ts';
 import { ensureAll } from '../../lib/engine/ensure.ts';
 import { interrupted, KonvergeError, refused } from '../../lib/errors.ts';
 import { command } from '../../lib/resources/command.ts';
@@ -22,17 +22,17 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const bench = (over: Partial<Bench> = {}): Bench => ({
+const bench = (over: Partial<EnsureContext> = {}): EnsureContext => ({
   session,
   check: false,
-  ask: (scripts) => session.run(scripts, { repeatable: true }),
+  probe: (scripts) => session.run(scripts, { repeatable: true }),
   beforeApply: () => Promise.resolve(),
   afterApply: () => undefined,
   changed: new Set(),
-  pause: () => undefined,
-  allow: () => undefined,
+  throwIfInterrupted: () => undefined,
+  assertPlanned: () => undefined,
   report: (resource, status) => said.push(`${resource.id} ${status}`),
-  live: () => undefined,
+  reportOutput: () => undefined,
   ...over,
 });
 
@@ -214,7 +214,9 @@ describe('ensure', () => {
     const pause = (): void => {
       if (existsSync(join(dir, 'a'))) throw interrupted('stop');
     };
-    await expect(ensureAll(bench({ pause }), [text('a', '1'), text('b', '2')])).rejects.toMatchObject({
+    await expect(
+      ensureAll(bench({ throwIfInterrupted: pause }), [text('a', '1'), text('b', '2')]),
+    ).rejects.toMatchObject({
       code: 'Interrupted',
     });
     expect(existsSync(join(dir, 'b'))).toBe(false);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { parseFlags, siteFlags } from '../../lib/command/flags.ts';
-import { helpText } from '../../lib/command/help.ts';
+import { parseFlags, playbookFlags } from '../../lib/command/flags.ts';
+import { formatPlaybookHelp } from '../../lib/command/help.ts';
 import { asKonvergeError, type KonvergeError } from '../../lib/errors.ts';
 
 function thrownBy(action: () => unknown): KonvergeError | undefined {
@@ -55,10 +55,10 @@ describe('flags', () => {
   });
 
   it('are all in the help, which fits one screen', () => {
-    const help = helpText('site');
+    const help = formatPlaybookHelp('site');
     expect(help.split('\n').length).toBeLessThanOrEqual(50);
     expect(Math.max(...help.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
-    for (const flag of Object.keys(siteFlags)) {
+    for (const flag of Object.keys(playbookFlags)) {
       expect(help).toMatch(new RegExp(`--${flag}\\b`));
     }
   });

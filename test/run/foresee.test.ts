@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { localSession } from '../../lib/connection/index.ts';
+import { connectLocal } from '../../lib/connection/index.ts';
 import type { Session } from '../../lib/connection/session.ts';
-import { type Memory, memoryOf } from '../../lib/engine/memory.ts';
+import { createProbeCache, type ProbeCache } from '../../lib/engine/memory.ts';
 import { preparePlays } from '../../lib/engine/prepare.ts';
 import { assumedFacts } from '../../lib/engine/rehearse.ts';
-import { sayTo } from '../../lib/engine/say.ts';
+import { createEmitter } from '../../lib/engine/say.ts';
 import { runPlays } from '../../lib/engine/schedule.ts';
 import { refused } from '../../lib/errors.ts';
 import type { Host, HostSet, HostView } from '../../lib/inventory/types.ts';
@@ -24,7 +24,7 @@ const sessions = new Map<string, Session>();
 let dir: string;
 
 beforeAll(async () => {
-  for (const name of names) sessions.set(name, await localSession({ name, become: { method: 'none' } }));
+  for (const name of names) sessions.set(name, await connectLocal({ name, become: { method: 'none' } }));
 });
 afterAll(() => Promise.all([...sessions.values()].map((session) => session.close())));
 beforeEach(() => {
@@ -83,34 +83,37 @@ const roles = [
 ];
 
 /** What was said, without times. */
-async function run(plays: readonly Play[], { check = false, memory = memoryOf() } = {}): Promise<readonly unknown[]> {
+async function run(
+  plays: readonly Play[],
+  { check = false, memory = createProbeCache() } = {},
+): Promise<readonly unknown[]> {
   const prepared = await preparePlays(plays, hosts);
   const events: RunEvent[] = [];
   const lost = new Set<string>();
-  const say = sayTo((event) => events.push(event));
+  const say = createEmitter((event) => events.push(event));
   await runPlays(
     {
       check,
       forks: 1,
-      memory,
+      probeCache: memory,
       inventory: hosts,
-      lost,
-      say,
+      failedHosts: lost,
+      emit: say,
       changed: new Set(),
       abandoned: new AbortController().signal,
-      pause: () => undefined,
+      throwIfInterrupted: () => undefined,
       skip: () => undefined,
       fail: (host, _, error) => {
         lost.add(host);
         say({ type: 'host-failed', host, error });
       },
-      fleet: {
+      pool: {
         open(name) {
           const [host, session] = [hosts.find((each) => each.name === name), sessions.get(name)];
           if (host === undefined || session === undefined) throw new Error(`no host ${name}`);
           return Promise.resolve({ host, session, facts: assumedFacts('debian', host) });
         },
-        opened: () => [],
+        sessions: () => [],
         close: () => Promise.resolve(),
       },
     },
@@ -147,7 +150,7 @@ const all = setOf(hosts);
 const plays = (): readonly Play[] => [play('one', all, roles), play('two', all, roles, { serial: 1 })];
 
 /** The run as it is when nothing is ever remembered. */
-const forgetful = (): Memory => ({ ...memoryOf(), isWritten: () => true });
+const forgetful = (): ProbeCache => ({ ...createProbeCache(), isWritten: () => true });
 
 const states: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'bare hosts': {},

@@ -1,7 +1,7 @@
 import { vi } from 'vitest';
-import { type Command, exitCodeOf } from '../../lib/command/program.ts';
+import { type Command, runForExitCode } from '../../lib/command/program.ts';
 
-export interface Ended {
+export interface CommandOutput {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -11,10 +11,10 @@ export interface Ended {
  * The command as its program would run it in `folder`, but in this process: no second is spent on starting it. One at a
  * time, as a process has one working folder and one output.
  */
-export async function inProcess(
+export async function runInProcess(
   command: Command,
   { folder, file, args }: { readonly folder: string; readonly file: string; readonly args: readonly string[] },
-): Promise<Ended> {
+): Promise<CommandOutput> {
   const said = { stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((stream) =>
     vi.spyOn(process[stream], 'write').mockImplementation((chunk, ...more) => {
@@ -28,7 +28,7 @@ export async function inProcess(
   const before = process.cwd();
   process.chdir(folder);
   try {
-    return { code: await exitCodeOf(command, args, file), ...said };
+    return { code: await runForExitCode(command, args, file), ...said };
   } finally {
     process.chdir(before);
     for (const spy of spies) spy.mockRestore();

@@ -2,9 +2,9 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type Done, type JournalHeader, lastRun, newJournal } from '../../lib/record/journal.ts';
-import { unfinished } from '../../lib/record/resume.ts';
-import { standingText } from '../../lib/record/standing.ts';
+import { type CompletedRole, createJournal, type JournalHeader, readLastRun } from '../../lib/record/journal.ts';
+import { requireResumableRun } from '../../lib/record/resume.ts';
+import { formatHostProgress } from '../../lib/record/standing.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -24,11 +24,11 @@ const header = (second: number, more: Partial<JournalHeader> = {}): JournalHeade
   salt: 's',
   ...more,
 });
-const done = (role: string): Done => ({ host: 'a', play: 'p', role, nth: 0, inputs: 'x' });
-const last = () => lastRun(folder, 'site', '/i/hosts.ts');
+const done = (role: string): CompletedRole => ({ host: 'a', play: 'p', role, nth: 0, inputs: 'x' });
+const last = () => readLastRun(folder, 'site', '/i/hosts.ts');
 
 it('each role stands in it as soon as it is done', () => {
-  const journal = newJournal(folder, header(1), [done('first')]);
+  const journal = createJournal(folder, header(1), [done('first')]);
   journal.add(done('second'));
   expect(last()?.done.map(({ role }) => role)).toEqual(['first', 'second']);
   expect(last()?.completed).toBeUndefined();
@@ -37,7 +37,7 @@ it('each role stands in it as soon as it is done', () => {
 });
 
 it('a torn last line, a line of another kind and a torn file count for nothing', () => {
-  newJournal(folder, header(1), [done('first')]);
+  createJournal(folder, header(1), [done('first')]);
   const [name = ''] = readdirSync(folder);
   appendFileSync(join(folder, name), '{"type":"later"}\n{"type":"role","host":"a","pl');
   writeFileSync(join(folder, '3000.jsonl'), '{"v":1,"type":"ru');
@@ -45,14 +45,14 @@ it('a torn last line, a line of another kind and a torn file count for nothing',
 });
 
 it('the last run is that of this playbook on this inventory', () => {
-  newJournal(folder, header(1), [done('mine')]);
-  newJournal(folder, header(2, { playbook: 'verify' }), []);
-  newJournal(folder, header(3, { inventory: '/other/hosts.ts' }), []);
+  createJournal(folder, header(1), [done('mine')]);
+  createJournal(folder, header(2, { playbook: 'verify' }), []);
+  createJournal(folder, header(3, { inventory: '/other/hosts.ts' }), []);
   expect(last()?.done.map(({ role }) => role)).toEqual(['mine']);
 });
 
 it('the last 20 are kept', () => {
-  for (let second = 1; second <= 25; second++) newJournal(folder, header(second), []);
+  for (let second = 1; second <= 25; second++) createJournal(folder, header(second), []);
   const kept = readdirSync(folder).toSorted();
   expect(kept).toHaveLength(20);
   expect(readFileSync(join(folder, kept[0] ?? ''), 'utf8')).toContain(new Date(6000).toISOString());
@@ -62,13 +62,13 @@ it('where hosts stand alike they share a line', () => {
   const left = ['runc', 'verify'];
   const leftOut: readonly string[] = [];
   expect(
-    standingText([
-      { host: 'a', underWay: 'runc', left, leftOut },
-      { host: 'b', underWay: undefined, left, leftOut },
-      { host: 'c', underWay: 'runc', left, leftOut },
-      { host: 'd', underWay: undefined, left: [], leftOut },
-      { host: 'e', underWay: undefined, left: ['verify'], leftOut: ['runc'] },
-      { host: 'f', underWay: undefined, left: [], leftOut: ['runc'] },
+    formatHostProgress([
+      { host: 'a', currentRole: 'runc', remaining: left, skipped: leftOut },
+      { host: 'b', currentRole: undefined, remaining: left, skipped: leftOut },
+      { host: 'c', currentRole: 'runc', remaining: left, skipped: leftOut },
+      { host: 'd', currentRole: undefined, remaining: [], skipped: leftOut },
+      { host: 'e', currentRole: undefined, remaining: ['verify'], skipped: ['runc'] },
+      { host: 'f', currentRole: undefined, remaining: [], skipped: ['runc'] },
     ]),
   ).toBe(
     'a, c: in runc; left: runc, verify\nb: before runc; left: runc, verify\nd: done\ne: before verify; left: verify; left out: runc\nf: done; left out: runc\n',
@@ -76,8 +76,8 @@ it('where hosts stand alike they share a line', () => {
 });
 
 it('what is over says when', () => {
-  const journal = newJournal(folder, header(1), []);
-  expect(unfinished(last(), 'site').at).toBe(header(1).at);
+  const journal = createJournal(folder, header(1), []);
+  expect(requireResumableRun(last(), 'site').at).toBe(header(1).at);
   journal.end();
-  expect(() => unfinished(last(), 'site')).toThrow(`did all it was to do, at ${last()?.completed}`);
+  expect(() => requireResumableRun(last(), 'site')).toThrow(`did all it was to do, at ${last()?.completed}`);
 });

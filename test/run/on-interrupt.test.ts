@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { onInterrupt } from '../../lib/engine/interrupt.ts';
-import { orAborted } from '../../lib/task.ts';
+import { handleInterrupts } from '../../lib/engine/interrupt.ts';
+import { abortable } from '../../lib/task.ts';
 import { shellSession } from './shell-session.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -12,18 +12,18 @@ it('tells what each Ctrl-C does; after the second nobody waits for a role that w
     throw new Error(`exit ${code}`);
   });
   const told: string[] = [];
-  const stop = onInterrupt({ opened: () => [session] }, (text) => told.push(text));
+  const stop = handleInterrupts({ sessions: () => [session] }, (text) => told.push(text));
   process.emit('SIGHUP');
   process.emit('SIGHUP');
-  expect(stop.requested()).toBe(true);
+  expect(stop.isRequested()).toBe(true);
   expect(told).toEqual(['stopping: every host finishes what it is at; Ctrl-C again stops it there']);
   expect(interrupt).not.toHaveBeenCalled();
   process.emit('SIGINT');
   expect(told[1]).toBe('stopping what runs on the hosts; Ctrl-C again leaves it behind');
-  await expect(orAborted(new Promise(() => undefined), stop.abandoned)).rejects.toMatchObject({ code: 'Interrupted' });
+  await expect(abortable(new Promise(() => undefined), stop.abandoned)).rejects.toMatchObject({ code: 'Interrupted' });
   expect(interrupt).toHaveBeenCalledOnce();
   expect(() => process.emit('SIGINT')).toThrow('exit 130');
   expect(exit).toHaveBeenCalledOnce();
-  stop.done();
+  stop.dispose();
   expect(process.listenerCount('SIGHUP')).toBe(0);
 });

@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { sure } from '../../lib/command/consent.ts';
-import { commandOf } from '../../lib/command/main.ts';
+import { requireConfirmation } from '../../lib/command/consent.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
 import { command, defineRole, play, playbook, sh, withFlags } from '../../lib/index.ts';
-import { type Door, openDoor } from '../cli/door.ts';
-import { type Ended, inProcess } from './in-process.ts';
+import { type RejectingServer, startRejectingServer } from '../cli/door.ts';
+import { type CommandOutput, runInProcess } from './in-process.ts';
 
 const emptied = defineRole({
   name: 'emptied',
@@ -27,16 +27,16 @@ const program = withFlags({
   consent: (hosts, { folder }) => ({ name: 'lab', what: `${folder} is deleted on ${hosts.length} hosts` }),
 });
 
-let door: Door;
+let door: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await openDoor();
-  folder = door.folderWith({});
+  door = await startRejectingServer();
+  folder = door.createProject({});
 });
 afterAll(() => door.close());
 
-const run = (...args: readonly string[]): Promise<Ended> =>
-  inProcess(commandOf(program), { folder, file: join(folder, 'empty.ts'), args });
+const run = (...args: readonly string[]): Promise<CommandOutput> =>
+  runInProcess(playbookCommand(program), { folder, file: join(folder, 'empty.ts'), args });
 
 describe('flags of a playbook of its own', () => {
   test('stand in its help', async () => {
@@ -52,11 +52,11 @@ describe('flags of a playbook of its own', () => {
     [['--folder', 'x'], 'x is deleted on 5 hosts: nobody has agreed to that', '--yes lab'],
     [['--folder', 'x', '--yes', 'lap'], "what was typed is not 'lab'", '--yes lab'],
   ])('%j is refused before anything is contacted', async (args, wrong, fix) => {
-    const before = door.visitors();
+    const before = door.connections();
     const { code, stderr } = await run(...args);
     expect(stderr).toContain(wrong);
     expect(stderr).toContain(fix);
-    expect({ code, visitors: door.visitors() - before }).toEqual({ code: 3, visitors: 0 });
+    expect({ code, visitors: door.connections() - before }).toEqual({ code: 3, visitors: 0 });
   });
 
   test('agreed to, or a check: the hosts are contacted', async () => {
@@ -68,7 +68,7 @@ describe('flags of a playbook of its own', () => {
 test('typed on a terminal', async () => {
   const typing = (text: string) => ({ input: new PassThrough().end(text), output: new PassThrough() });
   const wish = { name: 'lab', what: 'all is lost' };
-  await expect(sure(wish, undefined, typing('lab\n'))).resolves.toBeUndefined();
-  await expect(sure(wish, undefined, typing('yes\n'))).rejects.toThrow("what was typed is not 'lab'");
-  await expect(sure(wish, undefined, typing(''))).rejects.toThrow('nobody has agreed');
+  await expect(requireConfirmation(wish, undefined, typing('lab\n'))).resolves.toBeUndefined();
+  await expect(requireConfirmation(wish, undefined, typing('yes\n'))).rejects.toThrow("what was typed is not 'lab'");
+  await expect(requireConfirmation(wish, undefined, typing(''))).rejects.toThrow('nobody has agreed');
 });

@@ -1,13 +1,13 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { filesIn, read, type ThreeHosts, threeHosts } from './three-hosts.ts';
+import { listFiles, read, startThreeHosts, type ThreeHosts } from './three-hosts.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let three: ThreeHosts;
 beforeAll(async () => {
-  three = await threeHosts();
+  three = await startThreeHosts();
 });
 beforeEach(() => three.reset());
 afterAll(() => three.remove());
@@ -19,44 +19,44 @@ describe('--check --out, then --plan', () => {
   it('applies exactly the plan, once; what drifts in between is refused before anything is changed', async () => {
     const plan = join(three.folder, 'plan.json');
     const stderr = `inventory: ${join(three.folder, 'hosts.ts')}\n`;
-    expect(await three.here('--check', '--out', plan, ...tags, '--plain')).toMatchObject({ code: 0, stderr });
-    expect(filesIn(three.made)).toEqual([]);
+    expect(await three.runInProcess('--check', '--out', plan, ...tags, '--plain')).toMatchObject({ code: 0, stderr });
+    expect(listFiles(three.outputDir)).toEqual([]);
     expect(statSync(plan).mode & 0o777).toBe(0o600);
     expect(JSON.parse(read(plan))).toMatchObject({ playbook: 'three', selection: { tags: ['first', 'last'] } });
 
-    const done = await three.here('--plan', plan, '--plain');
+    const done = await three.runInProcess('--plan', plan, '--plain');
     expect(done).toMatchObject({ code: 0, stderr });
-    expect(filesIn(three.made)).toEqual(sixFiles);
+    expect(listFiles(three.outputDir)).toEqual(sixFiles);
 
-    const again = await three.here('--plan', plan, '--plain');
+    const again = await three.runInProcess('--plan', plan, '--plain');
     expect(again.code).toBe(2);
     expect(again.stdout).toContain('it has drifted from the plan');
     expect(again.stdout).toContain('now there is nothing to change');
   });
 
   it('a file changed by hand in between: exit 2, naming host and resource, nothing touched anywhere', async () => {
-    await three.here(...tags, '--plain');
-    rmSync(join(three.made, 'h1/first'));
-    rmSync(join(three.made, 'h3/last'));
+    await three.runInProcess(...tags, '--plain');
+    rmSync(join(three.outputDir, 'h1/first'));
+    rmSync(join(three.outputDir, 'h3/last'));
     const plan = join(three.folder, 'plan.json');
-    await three.here('--check', '--out', plan, ...tags, '--plain');
-    writeFileSync(join(three.made, 'h2/last'), 'by hand');
-    const refused = await three.here('--plan', plan, '--plain');
+    await three.runInProcess('--check', '--out', plan, ...tags, '--plain');
+    writeFileSync(join(three.outputDir, 'h2/last'), 'by hand');
+    const refused = await three.runInProcess('--plan', plan, '--plain');
     expect(refused.code).toBe(2);
     expect(refused.stdout).toMatch(/h2 · last · file .*\/h2\/last: it has drifted from the plan: nothing was planned/);
     expect(refused.stdout).toMatch(/fix: +look at what changed there, then make a new plan/);
-    expect(filesIn(three.made)).toEqual(sixFiles.filter((file) => !['h1/first', 'h3/last'].includes(file)));
-    expect(read(join(three.made, 'h2/last'))).toBe('by hand');
+    expect(listFiles(three.outputDir)).toEqual(sixFiles.filter((file) => !['h1/first', 'h3/last'].includes(file)));
+    expect(read(join(three.outputDir, 'h2/last'))).toBe('by hand');
   });
 
   it('other vars than those of the plan are refused before any connection', async () => {
     const plan = join(three.folder, 'plan.json');
-    await three.here('--check', '--out', plan, ...tags, '-e', 'text=canary-value', '--plain');
-    const refused = await three.here('--plan', plan);
+    await three.runInProcess('--check', '--out', plan, ...tags, '-e', 'text=canary-value', '--plain');
+    const refused = await three.runInProcess('--plan', plan);
     expect(refused).toMatchObject({ code: 3, stdout: '' });
     expect(refused.stderr).toContain('the vars of h1, h2, h3 are not those that the plan was made with');
-    expect(await three.here('--plan', plan, '-e', 'text=canary-value', '--plain')).toMatchObject({ code: 0 });
-    expect(read(join(three.made, 'h1/last'))).toBe('canary-value');
+    expect(await three.runInProcess('--plan', plan, '-e', 'text=canary-value', '--plain')).toMatchObject({ code: 0 });
+    expect(read(join(three.outputDir, 'h1/last'))).toBe('canary-value');
   });
 
   it.each([
@@ -68,7 +68,7 @@ describe('--check --out, then --plan', () => {
     [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], 'type --plan without --limit and --start-at'],
     [['--plan', 'x', '--check'], 'type --plan x alone'],
   ])('%j is misuse', async (args, fix) => {
-    const { code, stdout, stderr } = await three.here(...args);
+    const { code, stdout, stderr } = await three.runInProcess(...args);
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
     expect(stderr).toContain(fix);
   });

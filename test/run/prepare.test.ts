@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { listing } from '../../lib/command/listing.ts';
+import { formatListing } from '../../lib/command/listing.ts';
 import { preparePlays } from '../../lib/engine/prepare.ts';
 import { selectPlays } from '../../lib/engine/select-plays.ts';
 import { asKonvergeError, refused } from '../../lib/errors.ts';
@@ -216,22 +216,24 @@ describe('preparing plays', () => {
 describe('listings', () => {
   const plays = [play('First', all, [greet({ to: 'x' })], { tags: ['base'], serial: [1, '50%'] })];
   it('show plays, roles and tags as they would run', () => {
-    expect(listing('tasks', 'site', plays)).toBe(
+    expect(formatListing('tasks', 'site', plays)).toBe(
       'playbook site\n\n  1. First, serial 1, 50%\n     a bb ccc\n    greet  [base, greet]',
     );
     expect(
-      listing('tasks', 'site', [play('Turns', all, [greet({ to: 'x' })], { oneByOne: { hosts: hosts.slice(1) } })]),
+      formatListing('tasks', 'site', [
+        play('Turns', all, [greet({ to: 'x' })], { oneByOne: { hosts: hosts.slice(1) } }),
+      ]),
     ).toContain('\n     a bb ccc; one by one: bb ccc\n');
     const many = Array.from({ length: 12 }, (_, i) => host(`w${String(i + 1).padStart(3, '0')}`));
     const fleet = { ...all, hosts: [host('mn1'), host('mn2'), ...many, host('x')] };
-    expect(listing('tasks', 'site', [play('Many', fleet, [greet({ to: 'x' })])])).toContain(
+    expect(formatListing('tasks', 'site', [play('Many', fleet, [greet({ to: 'x' })])])).toContain(
       '\n     mn1 mn2 w001–w012 x  (15 hosts)\n',
     );
     const some = greet({ to: 'x' }).when(({ name }) => name !== 'a');
-    expect(listing('tasks', 'site', [play('Some', all, [greet({ to: 'x' }), some])])).toMatch(
+    expect(formatListing('tasks', 'site', [play('Some', all, [greet({ to: 'x' }), some])])).toMatch(
       /\n    greet  \[greet\]\n    greet  \[greet\]  only bb ccc$/,
     );
-    expect(listing('hosts', 'site', plays)).toBe('a\nbb\nccc');
-    expect(listing('tags', 'site', plays)).toBe('base\ngreet');
+    expect(formatListing('hosts', 'site', plays)).toBe('a\nbb\nccc');
+    expect(formatListing('tags', 'site', plays)).toBe('base\ngreet');
   });
 });

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { memoryOf } from '../../lib/engine/memory.ts';
+import { createProbeCache } from '../../lib/engine/memory.ts';
 import { preparePlays } from '../../lib/engine/prepare.ts';
 import { runPlays } from '../../lib/engine/schedule.ts';
 import { refused } from '../../lib/errors.ts';
 import { hostSet } from '../../lib/inventory/cluster.ts';
 import { defineRole } from '../../lib/play/define-role.ts';
 import { type PlayOptions, play } from '../../lib/play/play.ts';
-import { hostNamed } from '../../lib/testing/hosts.ts';
-import { openTold } from '../../lib/testing/told-hosts.ts';
+import { requireHost } from '../../lib/testing/hosts.ts';
+import { openFakeHost } from '../../lib/testing/told-hosts.ts';
 
 const hosts = ['m1', 'm2', 'm3', 'w1', 'w2'].map((name, i) => ({
   name,
@@ -51,21 +51,21 @@ function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void
       check: false,
       forks: 5,
       inventory: hosts,
-      lost,
+      failedHosts: lost,
       // Each role runs once.
-      memory: { ...memoryOf(), isWritten: () => true },
+      probeCache: { ...createProbeCache(), isWritten: () => true },
       changed: new Set(),
       abandoned: new AbortController().signal,
-      pause: () => undefined,
+      throwIfInterrupted: () => undefined,
       skip: () => undefined,
-      say: (event) => event.type === 'play-start' && log.push(event.play),
+      emit: (event) => event.type === 'play-start' && log.push(event.play),
       fail(host) {
         lost.add(host);
         log.push(`!${host}`);
       },
-      fleet: {
-        open: async (name) => openTold(hostNamed(hosts, name), { answer: () => '' }),
-        opened: () => [],
+      pool: {
+        open: async (name) => openFakeHost(requireHost(hosts, name), { answer: () => '' }),
+        sessions: () => [],
         close: async () => {},
       },
     },

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { hostname } from 'node:os';
 import { expect, it, vi } from 'vitest';
 import type { Session } from '../../lib/connection/session.ts';
-import { takeLock } from '../../lib/engine/take-lock.ts';
+import { waitForHostLock } from '../../lib/engine/take-lock.ts';
 import { refused } from '../../lib/errors.ts';
 
 const dead = spawnSync('true').pid;
@@ -24,7 +24,7 @@ const patience = { waiting: vi.fn<(text: string) => void>(), stopped: () => fals
 it('waits for what a killed run of this machine has left at work, and says so once', async () => {
   const waiting = vi.fn<(text: string) => void>();
   const host = held(`konverge pid ${dead} of root@${hostname()} ${since}`, 2);
-  await takeLock(host, { ...patience, waiting });
+  await waitForHostLock(host, { ...patience, waiting });
   expect(host.asked()).toBe(3);
   expect(waiting.mock.calls).toEqual([[`waits for what a run that was killed (pid ${dead}) has left at work here`]]);
 });
@@ -36,14 +36,16 @@ it.each([
   ['nobody in particular', ''],
 ])('%s is a refusal at once', async (_who, holder) => {
   const host = held(holder, 9);
-  await expect(takeLock(host, patience)).rejects.toMatchObject({ code: 'Refused' });
+  await expect(waitForHostLock(host, patience)).rejects.toMatchObject({ code: 'Refused' });
   expect(host.asked()).toBe(1);
 });
 
 it('does not wait for ever, nor when the operator wants to stop', async () => {
   const holder = `konverge pid ${dead} of root@${hostname()} ${since}`;
-  await expect(takeLock(held(holder, 99), { ...patience, maxMs: 100 })).rejects.toMatchObject({ code: 'Refused' });
+  await expect(waitForHostLock(held(holder, 99), { ...patience, maxMs: 100 })).rejects.toMatchObject({
+    code: 'Refused',
+  });
   const host = held(holder, 99);
-  await expect(takeLock(host, { ...patience, stopped: () => true })).rejects.toMatchObject({ code: 'Refused' });
+  await expect(waitForHostLock(host, { ...patience, stopped: () => true })).rejects.toMatchObject({ code: 'Refused' });
   expect(host.asked()).toBe(1);
 });

@@ -2,41 +2,41 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commandOf } from '../../lib/command/main.ts';
-import { kill, pidsOf, prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
+import { playbookCommand } from '../../lib/command/main.ts';
+import { findPids, kill, prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
 import { root } from '../house/imports.ts';
 import { installIn } from '../installed.ts';
-import { type Ended, inProcess } from './in-process.ts';
+import { type CommandOutput, runInProcess } from './in-process.ts';
 import { threePlaybook } from './three-playbook.ts';
 
 /** Three hosts of this machine (an sshd each, with a lock of its own) and a playbook for them, run as a program. */
 export interface ThreeHosts {
   /** where the hosts keep what the playbook makes: `HOST/FILE` */
-  readonly made: string;
+  readonly outputDir: string;
   /** what the slow role runs on each host while it is slow: no other process of the machine has this command line */
-  readonly slow: string;
+  readonly sleepCommand: string;
   readonly folder: string;
   /** Ends the slow role's sleep, wherever it is asleep now; the role goes on. */
   wake(): void;
   /** the playbook, to its end, in this process: quick, but the inventory is read once and for all */
-  here(...args: readonly string[]): Promise<Ended>;
+  runInProcess(...args: readonly string[]): Promise<CommandOutput>;
   /** the playbook as a program of its own, to its end */
-  run(...args: readonly string[]): Promise<Ended>;
+  run(...args: readonly string[]): Promise<CommandOutput>;
   /** the playbook as a program of its own, under way */
-  start(...args: readonly string[]): Started;
+  start(...args: readonly string[]): RunningPlaybook;
   /** makes all as it was before the first run */
   reset(): void;
   remove(): Promise<void>;
 }
 
-export interface Started {
+export interface RunningPlaybook {
   readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<CommandOutput>;
 }
 
 const names = ['h1', 'h2', 'h3'];
 
-export async function threeHosts(): Promise<ThreeHosts> {
+export async function startThreeHosts(): Promise<ThreeHosts> {
   prepareMachine();
   const folder = mkdtempSync(join(tmpdir(), 'konverge-three-'));
   const made = join(folder, 'made');
@@ -45,22 +45,22 @@ export async function threeHosts(): Promise<ThreeHosts> {
   installIn(folder);
   writeFileSync(join(folder, 'hosts.ts'), hostsFile(sshds));
   writeFileSync(join(folder, 'three.ts'), playbookFile(made, pause));
-  const start = (...args: readonly string[]): Started => startIn(folder, args);
+  const start = (...args: readonly string[]): RunningPlaybook => startIn(folder, args);
   const reset = (): void => {
     for (const each of [made, join(folder, '.konverge')]) rmSync(each, { recursive: true, force: true });
     mkdirSync(made);
   };
   reset();
   return {
-    made,
-    slow: `sleep ${pause}`,
+    outputDir: made,
+    sleepCommand: `sleep ${pause}`,
     // Of this signal alone a shell says nothing: whoever listened may be gone.
-    wake: () => pidsOf(`sleep ${pause}`).forEach((pid) => kill(pid, 'SIGPIPE')),
+    wake: () => findPids(`sleep ${pause}`).forEach((pid) => kill(pid, 'SIGPIPE')),
     folder,
     start,
     run: (...args) => start(...args).ended,
-    here: (...args) =>
-      inProcess(commandOf(threePlaybook(made, pause)), { folder, file: join(folder, 'three.ts'), args }),
+    runInProcess: (...args) =>
+      runInProcess(playbookCommand(threePlaybook(made, pause)), { folder, file: join(folder, 'three.ts'), args }),
     reset,
     async remove() {
       await Promise.all(sshds.map((sshd) => sshd.remove()));
@@ -69,7 +69,7 @@ export async function threeHosts(): Promise<ThreeHosts> {
   };
 }
 
-function startIn(folder: string, args: readonly string[]): Started {
+function startIn(folder: string, args: readonly string[]): RunningPlaybook {
   const env = { ...process.env, NO_COLOR: '1' };
   const child = spawn(process.execPath, ['--import', 'tsx', 'three.ts', ...args], {
     cwd: folder,
@@ -80,12 +80,12 @@ function startIn(folder: string, args: readonly string[]): Started {
   let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-  const ended = new Promise<Ended>((done) => child.on('close', (code) => done({ code, stdout, stderr })));
+  const ended = new Promise<CommandOutput>((done) => child.on('close', (code) => done({ code, stdout, stderr })));
   return { child, ended };
 }
 
 /** `HOST/FILE` of everything the playbook has made, and nothing a write has left unfinished. */
-export const filesIn = (made: string): readonly string[] =>
+export const listFiles = (made: string): readonly string[] =>
   existsSync(made)
     ? readdirSync(made, { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile())

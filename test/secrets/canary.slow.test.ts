@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../connection/sshd.ts';
-import { ageBlock, type Identity, identity } from './identities.ts';
-import { type Project, project } from './project.ts';
-import { onTerminal } from './terminal.ts';
+import { ageBlock, createTestIdentity, type Identity } from './identities.ts';
+import { createVaultProject, type VaultProject } from './project.ts';
+import { spawnInTerminal } from './terminal.ts';
 import { type Canary, canariesIn, filesBelow, isPrivate, openFiles, watch } from './watch.ts';
 
 /** With all that shells, JSON, URLs and HTML spell in their own way. */
@@ -23,13 +23,13 @@ const canaries = {
 const login: Canary = { name: 'login', value: password };
 
 let sshd: Sshd;
-let home: Project;
+let home: VaultProject;
 let mine: Identity;
 let everyone: readonly Canary[];
 
 beforeAll(async () => {
   prepareMachine();
-  [sshd, mine] = [await startSshd({ ownRun: true }), await identity()];
+  [sshd, mine] = [await startSshd({ ownRun: true }), await createTestIdentity()];
   home = projectWith({ password });
   const key = { name: 'identity', value: mine.key };
   everyone = [...Object.values(canaries), login, key];
@@ -37,9 +37,9 @@ beforeAll(async () => {
   const yaml = (text: string): string => JSON.stringify(text);
   home.write(
     'group_vars/all.yaml',
-    `vault:\n  folder: ${home.host}\n  plain: ${yaml(plain.value)}\n  value: ${ageBlock(await mine.seal(value.value), 4)}`,
+    `vault:\n  folder: ${home.host}\n  plain: ${yaml(plain.value)}\n  value: ${ageBlock(await mine.encrypt(value.value), 4)}`,
   );
-  home.write('group_vars/web.yaml.age', await mine.seal(`vault: { inFile: ${yaml(inFile.value)} }\n`));
+  home.write('group_vars/web.yaml.age', await mine.encrypt(`vault: { inFile: ${yaml(inFile.value)} }\n`));
   home.write('extra.yaml', `vault: { extra: ${yaml(extra.value)} }\n`);
   home.write('typed.yaml', `vault: { typed: ${yaml(canaries.typed.value)} }\n`);
   home.write('age.txt', `${mine.key}\n`);
@@ -49,9 +49,9 @@ afterAll(async () => {
   await sshd.remove();
 });
 
-function projectWith(secrets: { readonly password?: string }): Project {
+function projectWith(secrets: { readonly password?: string }): VaultProject {
   const { port, knownHosts } = sshd;
-  const made = project({ ssh: { port, knownHosts, user: users.asking, ...secrets }, become: secrets });
+  const made = createVaultProject({ ssh: { port, knownHosts, user: users.asking, ...secrets }, become: secrets });
   mkdirSync(join(made.folder, 'out'));
   return made;
 }
@@ -129,10 +129,10 @@ describe('no secret leaves its place', () => {
     asked.remove();
     const watching = watch({ canaries: everyone, sshd: sshd.pid, folder: home.host });
     const flags = ['-kK', '--verbose', '--diff', ...failing, ...extra, '-e', '@typed.yaml', ...outputs('live')];
-    const terminal = onTerminal([...home.command, ...flags], { cwd: home.folder, env: env() });
-    await terminal.shows('SSH password: ');
+    const terminal = spawnInTerminal([...home.command, ...flags], { cwd: home.folder, env: env() });
+    await terminal.waitFor('SSH password: ');
     terminal.type(`${password}\r`);
-    await terminal.shows('sudo password');
+    await terminal.waitFor('sudo password');
     terminal.type(`${password}\r`);
     expect(await terminal.ended).toBe(2);
     expect(terminal.screen()).toContain('exit 7');

@@ -17,11 +17,11 @@ import { runSecrets } from '../../lib/command/secrets/run.ts';
 import { asKonvergeError } from '../../lib/errors.ts';
 import { secret } from '../../lib/secret.ts';
 import { decrypt, isAgeFile } from '../../lib/secrets/age.ts';
-import { ageValuesIn } from '../../lib/secrets/vars-text.ts';
-import { ageBlock, identity } from './identities.ts';
+import { findAgeValues } from '../../lib/secrets/vars-text.ts';
+import { ageBlock, createTestIdentity } from './identities.ts';
 
-const mine = await identity();
-const other = await identity();
+const mine = await createTestIdentity();
+const other = await createTestIdentity();
 
 interface Given {
   readonly files?: Readonly<Record<string, string>>;
@@ -82,7 +82,7 @@ describe('keygen', () => {
     const text = read('.config/konverge/age.txt');
     expect(text).toContain(`# public key: ${recipient}`);
     const key = /^AGE-SECRET-KEY-1\w+$/m.exec(text)?.[0] ?? '';
-    const [value] = ageValuesIn(`a: ${await run('encrypt', '-r', recipient.trim())}`, 'f');
+    const [value] = findAgeValues(`a: ${await run('encrypt', '-r', recipient.trim())}`, 'f');
     expect(await opens(value?.armored ?? '', { ...mine, key })).toBe('sesame');
   });
 
@@ -101,7 +101,7 @@ describe('encrypt', () => {
   ])('standard input to a block to paste: %s', async (_, input, value) => {
     const printed = await repository({ input }).run('encrypt');
     expect(printed).toMatch(/^!age \|\n {2}-----BEGIN AGE ENCRYPTED FILE-----\n/);
-    expect(await opens(ageValuesIn(`a: ${printed}`, 'f')[0]?.armored ?? '')).toBe(value);
+    expect(await opens(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '')).toBe(value);
     expect(printed).not.toContain('sesame');
   });
 
@@ -109,7 +109,7 @@ describe('encrypt', () => {
     const { run, said } = repository({ typed: ['open-sesame', 'open-sesame'] });
     const printed = await run('encrypt', '-r', other.recipient);
     expect(said).toEqual(['Value (not shown): ', 'Once more: ']);
-    expect(await opens(ageValuesIn(`a: ${printed}`, 'f')[0]?.armored ?? '', other)).toBe('open-sesame');
+    expect(await opens(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '', other)).toBe('open-sesame');
     const twice = repository({ typed: ['open-sesame', 'open-sesane'] });
     expect(await refusal(twice.run('encrypt'))).toContain('the two are not the same');
   });
@@ -121,7 +121,7 @@ describe('encrypt', () => {
     await run('encrypt', '--in', at('group_vars/all.yaml'), '--key', 'm.pass');
     const after = read('group_vars/all.yaml');
     expect(after).toMatch(/^# top\na: 1 # one\nm:\n {2}pass: !age \| # why\n {4}-----BEGIN/);
-    expect(await opens(ageValuesIn(after, 'f')[0]?.armored ?? '')).toBe('open-sesame');
+    expect(await opens(findAgeValues(after, 'f')[0]?.armored ?? '')).toBe('open-sesame');
     expect(mode(at('group_vars/all.yaml'))).toBe('640');
     expect(readdirSync(at('group_vars'))).toEqual(['all.yaml']);
   });
@@ -163,7 +163,7 @@ describe('encrypt', () => {
 });
 
 describe('edit', () => {
-  const sealed = async (text = 'a: 1\n') => ({ 'group_vars/all.yaml.age': await mine.seal(text) });
+  const sealed = async (text = 'a: 1\n') => ({ 'group_vars/all.yaml.age': await mine.encrypt(text) });
   /** An editor that leaves a note of where the draft is and how it is kept, and then does something. */
   function writeEditor(then: string): string {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-editor-'));
@@ -220,7 +220,7 @@ describe('edit', () => {
   });
 
   test('only what is encrypted as a whole, and for us', async () => {
-    const files = { 'group_vars/all.yaml': 'a: 1\n', 'group_vars/web.yaml.age': await other.seal('a: 1\n') };
+    const files = { 'group_vars/all.yaml': 'a: 1\n', 'group_vars/web.yaml.age': await other.encrypt('a: 1\n') };
     const { at, run } = repository({ files });
     expect(await refusal(run('edit', at('group_vars/all.yaml')))).toContain(
       'is not encrypted as a whole → edit it as it is',
@@ -233,8 +233,8 @@ describe('edit', () => {
 
 describe('rekey', () => {
   const files = async () => ({
-    'group_vars/all.yaml': `# top\nname: x # keep\npass: ${ageBlock(await mine.seal('open-sesame'), 6)}\nlast: 1\n`,
-    'group_vars/web.yaml.age': await mine.seal(`inner: ${ageBlock(await mine.seal('within'))}`),
+    'group_vars/all.yaml': `# top\nname: x # keep\npass: ${ageBlock(await mine.encrypt('open-sesame'), 6)}\nlast: 1\n`,
+    'group_vars/web.yaml.age': await mine.encrypt(`inner: ${ageBlock(await mine.encrypt('within'))}`),
     'group_vars/plain.yaml': 'a: 1\n',
   });
 
@@ -247,17 +247,17 @@ describe('rekey', () => {
     expect(all).toMatch(
       /^# top\nname: x # keep\npass: !age \|\n {6}-----BEGIN[^#]*-----END AGE ENCRYPTED FILE-----\n\nlast: 1\n$/,
     );
-    const [value] = ageValuesIn(all, 'f');
+    const [value] = findAgeValues(all, 'f');
     expect(await opens(value?.armored ?? '', other)).toBe('open-sesame');
     expect(await opens(value?.armored ?? '')).toBe('open-sesame');
-    const [inner] = ageValuesIn(await opens(read('group_vars/web.yaml.age'), other), 'f');
+    const [inner] = findAgeValues(await opens(read('group_vars/web.yaml.age'), other), 'f');
     expect(await opens(inner?.armored ?? '', other)).toBe('within');
     expect(read('group_vars/plain.yaml')).toBe('a: 1\n');
   });
 
   test('is all or nothing', async () => {
     const { run, read } = repository({
-      files: { ...(await files()), 'group_vars/zz.yaml': `a: ${ageBlock(await other.seal('x'))}` },
+      files: { ...(await files()), 'group_vars/zz.yaml': `a: ${ageBlock(await other.encrypt('x'))}` },
     });
     const before = read('group_vars/all.yaml');
     expect(await refusal(run('rekey'))).toMatch(/zz\.yaml:1 {2}is encrypted for others.*; nothing was written/);
@@ -292,7 +292,7 @@ describe('help', () => {
 });
 
 test('a file of age is known by how it begins', async () => {
-  expect(isAgeFile(Buffer.from(await mine.seal('x')))).toBe(true);
+  expect(isAgeFile(Buffer.from(await mine.encrypt('x')))).toBe(true);
   expect(isAgeFile(Buffer.from('age-encryption.org/v1\n-> X25519'))).toBe(true);
   expect(isAgeFile(Buffer.from('a: age-encryption.org/v1\n'))).toBe(false);
 });

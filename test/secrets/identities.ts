@@ -1,5 +1,5 @@
 import { reveal, secret } from '../../lib/secret.ts';
-import { encrypt, newIdentity, recipientOf } from '../../lib/secrets/age.ts';
+import { deriveRecipient, encrypt, generateIdentity } from '../../lib/secrets/age.ts';
 
 export interface Identity {
   /** `AGE-SECRET-KEY-1…` */
@@ -7,13 +7,13 @@ export interface Identity {
   /** `age1…` */
   readonly recipient: string;
   /** `text` for this identity, armored */
-  readonly seal: (text: string) => Promise<string>;
+  readonly encrypt: (text: string) => Promise<string>;
 }
 
-export async function identity(): Promise<Identity> {
-  const made = await newIdentity();
-  const recipient = await recipientOf(made);
-  return { key: reveal(made), recipient, seal: (text) => encrypt(secret(text), [recipient]) };
+export async function createTestIdentity(): Promise<Identity> {
+  const made = await generateIdentity();
+  const recipient = await deriveRecipient(made);
+  return { key: reveal(made), recipient, encrypt: (text) => encrypt(secret(text), [recipient]) };
 }
 
 /** `armored` as the value of a YAML key at this depth. */

@@ -4,7 +4,7 @@ import { repository } from '../docs/pages.ts';
 import { root } from '../house/imports.ts';
 
 /** A repository of an operator's own whose one role, `vault`, does with secrets what roles do with them. */
-export interface Project {
+export interface VaultProject {
   readonly folder: string;
   /** where the role writes, on the host */
   readonly host: string;
@@ -27,7 +27,7 @@ export interface Login {
 }
 
 /** The repository in a folder of its own, with one host. The caller writes its group_vars. */
-export function project({ ssh, become = {} }: Login): Project {
+export function createVaultProject({ ssh, become = {} }: Login): VaultProject {
   const folder = repository(new Map());
   cpSync(join(root, 'test/fixtures/vault'), folder, { recursive: true });
   const write = (name: string, text: string): void => writeFileSync(join(folder, name), text, { mode: 0o600 });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { putAgeValue } from '../../lib/secrets/put-value.ts';
-import { ageValuesIn, parseVarsText, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
+import { findAgeValues, parseVarsText, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { root } from '../house/imports.ts';
 
 const armored = 'BEGIN\nabc\nEND\n';
@@ -68,7 +68,7 @@ describe('a value is put into a text', () => {
 
 test('values are replaced where they stand, in their own way of writing', () => {
   const text = 'a: !age | # why\n    one\n    two\n\nb: !age "three\\n" # c\nd:\n  - !age |\n    four\ne: !env X\n';
-  const values = ageValuesIn(text, 'f.yaml');
+  const values = findAgeValues(text, 'f.yaml');
   expect(values.map((value) => [value.armored, value.line])).toEqual([
     ['one\ntwo\n', 1],
     ['three\n', 5],

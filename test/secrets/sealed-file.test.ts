@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { readSealed, writeSealed } from '../../lib/secrets/index.ts';
-import { tempFolder } from '../resources/harness.ts';
-import { identity } from './identities.ts';
+import { readEncrypted, writeEncrypted } from '../../lib/secrets/index.ts';
+import { tempDir } from '../resources/harness.ts';
+import { createTestIdentity } from './identities.ts';
 
 // Files as large as a backup, which nobody holds in memory as a whole.
 
@@ -17,14 +17,14 @@ async function* pieces(failsAt = Number.POSITIVE_INFINITY): AsyncGenerator<Uint8
 
 async function contentOf(file: string): Promise<string> {
   const read: Uint8Array[] = [];
-  for await (const each of await readSealed(file)) read.push(each);
+  for await (const each of await readEncrypted(file)) read.push(each);
   return Buffer.concat(read).toString();
 }
 
 test('what is sealed is for nobody but its recipients, and every byte of it counts', async () => {
-  const [ours, theirs] = [await identity(), await identity()];
-  const file = join(await tempFolder(), 'backup.tgz.age');
-  await writeSealed(file, pieces(), [ours.recipient]);
+  const [ours, theirs] = [await createTestIdentity(), await createTestIdentity()];
+  const file = join(await tempDir(), 'backup.tgz.age');
+  await writeEncrypted(file, pieces(), [ours.recipient]);
   expect(statSync(file).mode & 0o777).toBe(0o600);
   expect(readFileSync(file, 'latin1')).not.toContain('keys of the cluster');
 
@@ -41,10 +41,10 @@ test('what is sealed is for nobody but its recipients, and every byte of it coun
 });
 
 test('without recipients it is for our user alone; what breaks off leaves no file', async () => {
-  const folder = await tempFolder();
-  await writeSealed(join(folder, 'backup.tgz'), pieces(), []);
+  const folder = await tempDir();
+  await writeEncrypted(join(folder, 'backup.tgz'), pieces(), []);
   expect(await contentOf(join(folder, 'backup.tgz'))).toBe(piece.toString().repeat(5));
-  await expect(writeSealed(join(folder, 'other.tgz'), pieces(3), [])).rejects.toThrow('the connection is lost');
+  await expect(writeEncrypted(join(folder, 'other.tgz'), pieces(3), [])).rejects.toThrow('the connection is lost');
   expect(readdirSync(folder)).toEqual(['backup.tgz']);
   expect(statSync(join(folder, 'backup.tgz')).mode & 0o777).toBe(0o600);
 });

@@ -6,7 +6,7 @@ export interface Terminal {
   /** everything that has stood on the screen */
   readonly screen: () => string;
   /** Resolves once the screen shows it. @throws Error when it does not come */
-  readonly shows: (text: string) => Promise<void>;
+  readonly waitFor: (text: string) => Promise<void>;
   readonly type: (keys: string) => void;
   /** the program's exit code */
   readonly ended: Promise<number | null>;
@@ -20,7 +20,10 @@ export interface TerminalOptions {
 }
 
 /** What is typed is echoed by the terminal unless the program forbids it. */
-export function onTerminal(program: readonly string[], { cwd, env = process.env }: TerminalOptions = {}): Terminal {
+export function spawnInTerminal(
+  program: readonly string[],
+  { cwd, env = process.env }: TerminalOptions = {},
+): Terminal {
   const words = ['-q', '-e', '-f', '--echo', 'always', '-c', 'exec $PROGRAM', '/dev/null'];
   const child = spawn('script', words, {
     env: { ...env, PROGRAM: program.join(' '), TERM: 'xterm', SHELL: '/bin/sh' },
@@ -31,7 +34,7 @@ export function onTerminal(program: readonly string[], { cwd, env = process.env 
   const ended = new Promise<number | null>((resolve) => child.on('close', (code) => resolve(code)));
   return {
     screen: () => screen,
-    async shows(text) {
+    async waitFor(text) {
       for (let tries = 0; tries < 1500 && !screen.includes(text); tries++) await sleep(20);
       if (!screen.includes(text)) throw new Error(`'${text}' did not come; the screen shows:\n${screen}`);
     },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type BatchSize, batches, tooManyFailed } from '../../lib/select/batches.ts';
+import { type BatchSize, exceedsFailureLimit, splitIntoBatches } from '../../lib/select/batches.ts';
 
 const ten = Array.from({ length: 10 }, (_, i) => i);
 
@@ -24,21 +24,21 @@ const table: readonly [serial: BatchSize | readonly BatchSize[] | undefined, siz
 ];
 
 test.each(table)('serial %j of ten hosts: %s', (serial, sizes) => {
-  const made = batches(ten, serial);
+  const made = splitIntoBatches(ten, serial);
   expect(made.map((batch) => batch.length).join(' ')).toBe(sizes);
   expect(made.flat()).toEqual(ten);
 });
 
 test('no hosts, no batches', () => {
-  expect(batches([], 3)).toEqual([]);
+  expect(splitIntoBatches([], 3)).toEqual([]);
 });
 
 test('a share is exact where floating point is not', () => {
-  expect(batches(Array.from({ length: 100 }, String), '29%')[0]).toHaveLength(29);
+  expect(splitIntoBatches(Array.from({ length: 100 }, String), '29%')[0]).toHaveLength(29);
 });
 
 test.each([[1.5], [Number.NaN], [`${Number.NaN}%`]] satisfies [BatchSize][])('serial %s is refused', (serial) => {
-  expect(() => batches(ten, serial)).toThrow(RangeError);
+  expect(() => splitIntoBatches(ten, serial)).toThrow(RangeError);
 });
 
 test.each([
@@ -51,5 +51,5 @@ test.each([
   [3, 3, 100, true],
   [0, 0, 100, false],
 ])('%d of %d failed with %d %% allowed stops: %s', (failed, size, percent, stops) => {
-  expect(tooManyFailed(failed, size, percent)).toBe(stops);
+  expect(exceedsFailureLimit(failed, size, percent)).toBe(stops);
 });

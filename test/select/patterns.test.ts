@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { patternItems } from '../../lib/select/pattern-items.ts';
-import { type PatternWorld, selectHosts } from '../../lib/select/patterns.ts';
+import { parsePattern } from '../../lib/select/pattern-items.ts';
+import { type PatternContext, selectHosts } from '../../lib/select/patterns.ts';
 
 const files: Record<string, string> = {
   'retry.txt': 'b\n# the rest is fine\n\n  c  # slow\n',
@@ -8,7 +8,7 @@ const files: Record<string, string> = {
   'empty.txt': '\n#\n',
 };
 
-const world: PatternWorld = {
+const world: PatternContext = {
   hosts: ['a', 'b', 'c', 'd', 'dead', 'fe80::1', 'web-1.lan', 'web-2.lan'],
   groups: new Map([
     ['g1', ['a', 'b']],
@@ -137,12 +137,12 @@ test('what throws something that is no error is still told', () => {
 });
 
 test('items keep what belongs together', () => {
-  expect(patternItems('a[0:1]:&~(b|c:d){1,2}:!e')).toEqual([
+  expect(parsePattern('a[0:1]:&~(b|c:d){1,2}:!e')).toEqual([
     { op: '+', name: 'a[0:1]' },
     { op: '&', name: '~(b|c:d){1,2}' },
     { op: '!', name: 'e' },
   ]);
-  expect(patternItems('a]:b')).toEqual([
+  expect(parsePattern('a]:b')).toEqual([
     { op: '+', name: 'a]' },
     { op: '+', name: 'b' },
   ]);

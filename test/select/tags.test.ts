@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { selects } from '../../lib/select/tags.ts';
+import { matchesTags } from '../../lib/select/tags.ts';
 
 const steps = {
   plain: [],
@@ -36,6 +36,6 @@ const table: readonly [only: string, skip: string, runs: string][] = [
 const list = (text: string): string[] => text.split(',').filter((tag) => tag !== '');
 
 test.each(table)('--tags "%s" --skip-tags "%s" runs: %s', (only, skip, runs) => {
-  const ran = Object.entries(steps).filter(([, tags]) => selects(tags, list(only), list(skip)));
+  const ran = Object.entries(steps).filter(([, tags]) => matchesTags(tags, list(only), list(skip)));
   expect(ran.map(([name]) => name).join(' ')).toBe(runs);
 });

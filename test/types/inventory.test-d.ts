@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { checkCluster } from '../../cluster/checks/index.ts';
 import { clusterVars } from '../../cluster/schema.ts';
 import type { inventory } from '../../hosts.ts';
-import { clusterOf } from '../../lib/inventory/cluster.ts';
+import { createCluster } from '../../lib/inventory/cluster.ts';
 import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import type { LoadedInventory } from '../../lib/inventory/load.ts';
 import { secretString } from '../../lib/inventory/secret-schema.ts';
@@ -56,11 +56,11 @@ test('a check that wants other vars does not compile', () => {
 
 test('the cluster knows its groups', () => {
   const use = (loaded: LoadedInventory<'one', { level: string }>) => {
-    clusterOf(loaded).group('one').first.hosts[0]?.vars.level.toUpperCase();
+    createCluster(loaded).group('one').first.hosts[0]?.vars.level.toUpperCase();
     // @ts-expect-error no such group
-    clusterOf(loaded).group('onee');
+    createCluster(loaded).group('onee');
     // @ts-expect-error at least one
-    clusterOf(loaded).group();
+    createCluster(loaded).group();
   };
   expectTypeOf(use).toBeFunction();
 });

@@ -31,7 +31,7 @@ function startOf(program: string, playbook: string): readonly string[] {
 }
 
 /** Runs `--check` of the playbook in a child process. */
-export async function driftOf(program: string, playbook: string, args: readonly string[]): Promise<Drift> {
+export async function measureDrift(program: string, playbook: string, args: readonly string[]): Promise<Drift> {
   const words = [...startOf(program, playbook), '--check', '--json', ...args];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
   const ended = new Promise<number | null>((done) => child.on('close', done));

@@ -1,8 +1,8 @@
 import { badInput } from '../../errors.ts';
 import { type Script, sh } from '../../sh.ts';
-import type { Asked } from '../access.ts';
+import type { PasswordFlags } from '../access.ts';
 import { type FlagSpecs, parseArguments } from '../arguments.ts';
-import { hostFlags, parseForks, refuseTypedPassword } from '../host-flags.ts';
+import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
 
 /** What the command line of exec.ts asked for. */
 export interface ExecFlags {
@@ -15,7 +15,7 @@ export interface ExecFlags {
   /** milliseconds; undefined = however long it takes */
   readonly timeoutMs: number | undefined;
   readonly verbose: boolean;
-  readonly asked: Asked;
+  readonly asked: PasswordFlags;
   readonly help: boolean;
   /** what comes after `--` */
   readonly words: readonly string[];
@@ -35,7 +35,7 @@ export function parseExecFlags(args: readonly string[]): ExecFlags {
   const own = end < 0 ? args : args.slice(0, end);
   const words = end < 0 ? [] : args.slice(end + 1);
   const { values, positionals } = parseArguments(own, execFlags);
-  refuseTypedPassword(positionals, values);
+  refusePasswordArgument(positionals, values);
   if (positionals.length > 0) throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix: example });
   const { help = false, json = false, fold = false } = values;
   if (json && fold) throw badInput('--json tells every line, --fold does not', { fix: 'type one of the two' });
@@ -49,14 +49,14 @@ export function parseExecFlags(args: readonly string[]): ExecFlags {
     fold,
     timeoutMs: timeout(values.timeout),
     verbose: values.verbose ?? false,
-    asked: { pass: values['ask-pass'] ?? false, becomePass: values['ask-become-pass'] ?? false },
+    asked: { askPass: values['ask-pass'] ?? false, askBecomePass: values['ask-become-pass'] ?? false },
     help,
     words,
   };
 }
 
 /** Several words are a program and its arguments, quoted; a single one is a line for the shell, as with ssh. */
-export function scriptOf(words: readonly string[]): Script {
+export function buildExecScript(words: readonly string[]): Script {
   const [line = '', ...rest] = words;
   // The blank keeps a line that begins with a dash from being read as an option of eval.
   return rest.length === 0 ? sh`eval ${` ${line}`}` : sh`${words}`;

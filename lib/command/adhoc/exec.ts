@@ -1,17 +1,17 @@
 import pLimit from 'p-limit';
 import type { Session } from '../../connection/index.ts';
-import { connectsAtOnce, sessionWith } from '../../engine/fleet.ts';
-import { onInterrupt, type Stop } from '../../engine/interrupt.ts';
+import { maxConcurrentConnects, openHostSession } from '../../engine/fleet.ts';
+import { handleInterrupts, type InterruptHandler } from '../../engine/interrupt.ts';
 import { asKonvergeError, interrupted, isUnreachable } from '../../errors.ts';
 import type { Host } from '../../inventory/types.ts';
 import type { ExecEvent, ExecView } from '../../report/exec/events.ts';
-import { execView } from '../../report/exec/index.ts';
-import { tell } from '../../report/index.ts';
+import { createExecView } from '../../report/exec/index.ts';
+import { printToStderr } from '../../report/index.ts';
 import type { Script } from '../../sh.ts';
-import { type Access, askForAccess } from '../access.ts';
+import { collectCredentials, type HostCredentials } from '../access.ts';
 import { type Command, print, runAsProgram } from '../program.ts';
-import { inventoryFor } from '../select.ts';
-import { type ExecFlags, parseExecFlags, scriptOf } from './exec-flags.ts';
+import { loadCliInventory } from '../select.ts';
+import { buildExecScript, type ExecFlags, parseExecFlags } from './exec-flags.ts';
 import { execHelp } from './exec-help.ts';
 import { selectedHosts } from './selected-hosts.ts';
 
@@ -30,8 +30,8 @@ export const execCommand =
   async (args, file) => {
     const flags = parseExecFlags(args);
     if (flags.help) return print(execHelp);
-    const hosts = selectedHosts(flags.limit, await inventoryFor(flags, file, optional));
-    return exec(await askForAccess(hosts, new Set(hosts.map(({ name }) => name)), flags.asked), flags);
+    const hosts = selectedHosts(flags.limit, await loadCliInventory(flags, file, optional));
+    return exec(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags.asked), flags);
   };
 
 /** setTimeout's longest: for as long as it takes. */
@@ -44,13 +44,13 @@ interface Work {
   readonly script: Script;
   readonly timeoutMs: number;
   readonly say: Say;
-  readonly stop: Stop;
+  readonly stop: InterruptHandler;
   readonly sessions: Session[];
   readonly connect: (host: Host) => Promise<Session>;
 }
 
-async function exec({ hosts, options }: Access<Host>, flags: ExecFlags): Promise<number> {
-  const view: ExecView = execView({ ...flags, stdout: process.stdout, stderr: process.stderr });
+async function exec({ hosts, options }: HostCredentials<Host>, flags: ExecFlags): Promise<number> {
+  const view: ExecView = createExecView({ ...flags, stdout: process.stdout, stderr: process.stderr });
   const began = performance.now();
   const since = (): number => Math.round(performance.now() - began);
   const sessions: Session[] = [];
@@ -61,15 +61,15 @@ async function exec({ hosts, options }: Access<Host>, flags: ExecFlags): Promise
     view.show({ ...event, at: since() });
   };
   say({ type: 'exec-start', hosts: hosts.map(({ name }) => name) });
-  const stop = onInterrupt({ opened: () => sessions }, (text) => tell(text));
+  const stop = handleInterrupts({ sessions: () => sessions }, (text) => printToStderr(text));
   const { timeoutMs = noTimeoutMs, words, forks } = flags;
-  const connecting = pLimit(connectsAtOnce);
-  const connect = (host: Host): Promise<Session> => connecting(() => sessionWith(host, options));
-  const work: Work = { script: scriptOf(words), timeoutMs, say, stop, sessions, connect };
+  const connecting = pLimit(maxConcurrentConnects);
+  const connect = (host: Host): Promise<Session> => connecting(() => openHostSession(host, options));
+  const work: Work = { script: buildExecScript(words), timeoutMs, say, stop, sessions, connect };
   const atOnce = pLimit(forks);
   await Promise.all(hosts.map((host) => atOnce(() => execOn(host, work))));
-  stop.done();
-  const exitCode = stop.requested() ? 130 : failed.unreachable ? 4 : failed.command ? 2 : 0;
+  stop.dispose();
+  const exitCode = stop.isRequested() ? 130 : failed.unreachable ? 4 : failed.command ? 2 : 0;
   say({ type: 'exec-end', exitCode, ms: since() });
   await view.close();
   return exitCode;
@@ -80,7 +80,7 @@ async function execOn(at: Host, work: Work): Promise<void> {
   const { script, timeoutMs, say, sessions } = work;
   const host = at.name;
   try {
-    if (work.stop.requested()) throw interrupted('not begun', { touched: false });
+    if (work.stop.isRequested()) throw interrupted('not begun', { touched: false });
     const session = await work.connect(at);
     sessions.push(session);
     try {

@@ -1,17 +1,17 @@
 import pLimit from 'p-limit';
 import { printableJson } from '../../control-codes.ts';
-import { fleetOf } from '../../engine/fleet.ts';
+import { createHostPool } from '../../engine/fleet.ts';
 import { asKonvergeError, badInput, isUnreachable, type KonvergeError } from '../../errors.ts';
 import type { Host } from '../../inventory/types.ts';
-import { factsText } from '../../report/facts.ts';
-import { failureText, painter } from '../../report/index.ts';
+import { formatFacts } from '../../report/facts.ts';
+import { createPainter, formatFailure } from '../../report/index.ts';
 import type { Facts } from '../../resources/facts/facts.ts';
 import { redact } from '../../secret.ts';
-import { type Access, askForAccess } from '../access.ts';
+import { collectCredentials, type HostCredentials } from '../access.ts';
 import { parseArguments } from '../arguments.ts';
-import { hostFlags, parseForks, refuseTypedPassword } from '../host-flags.ts';
+import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
 import { type Command, print, runAsProgram } from '../program.ts';
-import { inventoryFor } from '../select.ts';
+import { loadCliInventory } from '../select.ts';
 import { selectedHosts } from './selected-hosts.ts';
 
 /** One screen: what an operator needs to type. */
@@ -41,13 +41,13 @@ Exit codes
 /** @throws BadInput naming what is wrong, with what to type instead */
 export function parseFactsFlags(args: readonly string[]) {
   const { values, positionals } = parseArguments(args, hostFlags);
-  refuseTypedPassword(positionals, values);
+  refusePasswordArgument(positionals, values);
   if (positionals.length > 0) {
     const fix = `type --limit '${positionals.join(',')}' to select hosts`;
     throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix });
   }
   const { limit, inventory, var: vars = [], json = false, verbose = false, help = false } = values;
-  const asked = { pass: values['ask-pass'] ?? false, becomePass: values['ask-become-pass'] ?? false };
+  const asked = { askPass: values['ask-pass'] ?? false, askBecomePass: values['ask-become-pass'] ?? false };
   return { limit, inventory, vars, json, verbose, asked, help, forks: parseForks(values.forks) };
 }
 
@@ -66,15 +66,18 @@ export const factsCommand =
   async (args, file) => {
     const flags = parseFactsFlags(args);
     if (flags.help) return print(factsHelp);
-    const hosts = selectedHosts(flags.limit, await inventoryFor(flags, file, optional));
-    return facts(await askForAccess(hosts, new Set(hosts.map(({ name }) => name)), flags.asked), flags);
+    const hosts = selectedHosts(flags.limit, await loadCliInventory(flags, file, optional));
+    return facts(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags.asked), flags);
   };
 
 type Answer = { readonly facts: Facts } | { readonly error: KonvergeError };
 
-async function facts({ hosts, options }: Access<Host>, flags: ReturnType<typeof parseFactsFlags>): Promise<number> {
+async function facts(
+  { hosts, options }: HostCredentials<Host>,
+  flags: ReturnType<typeof parseFactsFlags>,
+): Promise<number> {
   // As for a check: nothing is written, so nobody need be kept out.
-  const fleet = fleetOf(hosts, { check: true, connection: options, connected: () => undefined });
+  const fleet = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
   const atOnce = pLimit(flags.forks);
   const ask = ({ name }: Host): Promise<Answer> =>
     atOnce(() => fleet.open(name)).catch((thrown: unknown) => ({ error: asKonvergeError(thrown) }));
@@ -86,7 +89,9 @@ async function facts({ hosts, options }: Access<Host>, flags: ReturnType<typeof 
       if ('facts' in known) show(name, known.facts, flags.json, i === 0);
       else {
         const { error } = known;
-        process.stderr.write(`${failureText(error, { verbose: flags.verbose, paint: painter(process.stderr) })}\n`);
+        process.stderr.write(
+          `${formatFailure(error, { verbose: flags.verbose, paint: createPainter(process.stderr) })}\n`,
+        );
         exitCode = Math.max(exitCode, isUnreachable(error, name) ? 4 : 2);
       }
     }
@@ -97,7 +102,7 @@ async function facts({ hosts, options }: Access<Host>, flags: ReturnType<typeof 
 }
 
 function show(host: string, known: Facts, json: boolean, isFirst: boolean): void {
-  const text = factsText(host, known, painter(process.stdout));
+  const text = formatFacts(host, known, createPainter(process.stdout));
   process.stdout.write(
     redact(json ? `${printableJson(JSON.stringify({ [host]: known }))}\n` : `${isFirst ? '' : '\n'}${text}`),
   );

@@ -1,12 +1,12 @@
-import type { bundles as Bundles } from '../bundle.ts';
+import type { runBundleCommand as Bundles } from '../bundle.ts';
 import type { importKubespray as Import } from '../import-kubespray.ts';
 import type { initRepository as Init } from '../init.ts';
 import type { execOnHosts as Exec } from './exec.ts';
 import type { showFacts as Show } from './facts.ts';
-import type { lookAtHosts as LookAt } from './look.ts';
+import type { runReadCommand as LookAt } from './look.ts';
 
 export type { Drift } from './drift.ts';
-export type { Answer, Eyes, Look } from './look.ts';
+export type { ReadCommand, ReadContext, ReadResult } from './look.ts';
 
 // A playbook needs none of them: each is loaded by the program that calls it.
 
@@ -30,10 +30,12 @@ export const importKubespray: typeof Import = async (meta, options) =>
   (await import('../import-kubespray.ts')).importKubespray(meta, options);
 
 /** A program that asks hosts, takes no lock, changes nothing, and prints one answer. Sets the exit code. */
-export const lookAtHosts: typeof LookAt = async (meta, look) => (await import('./look.ts')).lookAtHosts(meta, look);
+export const runReadCommand: typeof LookAt = async (meta, look) =>
+  (await import('./look.ts')).runReadCommand(meta, look);
 
 /** Makes and verifies bundles: docs/bundle.md. Sets the exit code. */
-export const bundles: typeof Bundles = async (meta, options) => (await import('../bundle.ts')).bundles(meta, options);
+export const runBundleCommand: typeof Bundles = async (meta, options) =>
+  (await import('../bundle.ts')).runBundleCommand(meta, options);
 
 /** Begins a repository of the operator's own. Sets the exit code. */
 export const initRepository: typeof Init = async (meta) => (await import('../init.ts')).initRepository(meta);

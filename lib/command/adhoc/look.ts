@@ -1,21 +1,21 @@
 import pLimit from 'p-limit';
 import type { z } from 'zod';
-import { ask } from '../../engine/answers.ts';
-import { fleetOf } from '../../engine/fleet.ts';
+import { runProbe } from '../../engine/answers.ts';
+import { createHostPool } from '../../engine/fleet.ts';
 import type { HostView, Inventory } from '../../inventory/types.ts';
 import type { Probe } from '../../resources/contract.ts';
 import { redact } from '../../secret.ts';
-import { askForAccess } from '../access.ts';
+import { collectCredentials } from '../access.ts';
 import { parseArguments } from '../arguments.ts';
-import { hostFlags, parseForks, refuseTypedPassword } from '../host-flags.ts';
-import { ownLines, parsedFlags, specsOf } from '../own-flags.ts';
-import { type Command, print, runAsProgram, typedAs } from '../program.ts';
-import { inventoryFor } from '../select.ts';
-import { type Drift, driftOf } from './drift.ts';
+import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
+import { ownLines, parseCustomFlags, toFlagSpecs } from '../own-flags.ts';
+import { type Command, formatInvocation, print, runAsProgram } from '../program.ts';
+import { loadCliInventory } from '../select.ts';
+import { type Drift, measureDrift } from './drift.ts';
 import { selectedHosts } from './selected-hosts.ts';
 
 /** What a look at the hosts may use. */
-export interface Eyes<V> {
+export interface ReadContext<V> {
   /** every host of the inventory but those that are leaving */
   readonly inventory: readonly HostView<V>[];
   /** those that were selected */
@@ -31,46 +31,50 @@ export interface Eyes<V> {
   check(playbook: string): Promise<Drift>;
 }
 
-export interface Look<S extends z.ZodObject, V> {
+export interface ReadCommand<S extends z.ZodObject, V> {
   /** what it is for, a line or two */
   readonly about: string;
   readonly flags: S;
   /** groups that an inventory need not have */
   readonly optional?: readonly string[];
   readonly exitCodes: string;
-  readonly look: (eyes: Eyes<V>, given: z.output<S>) => Promise<Answer>;
+  readonly look: (eyes: ReadContext<V>, given: z.output<S>) => Promise<ReadResult>;
 }
 
-export interface Answer {
+export interface ReadResult {
   readonly text: string;
   readonly exitCode: number;
 }
 
 /** A program that asks hosts, takes no lock, changes nothing, and prints one answer. Sets the exit code. */
-export const lookAtHosts = <S extends z.ZodObject, V>(meta: ImportMeta, look: Look<S, V>): Promise<void> =>
-  runAsProgram(meta, lookCommand(look));
+export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, look: ReadCommand<S, V>): Promise<void> =>
+  runAsProgram(meta, createReadCommand(look));
 
 /** What the program does with its arguments. */
-export const lookCommand =
-  <S extends z.ZodObject, V>({ about, flags, optional, exitCodes, look }: Look<S, V>): Command =>
+export const createReadCommand =
+  <S extends z.ZodObject, V>({ about, flags, optional, exitCodes, look }: ReadCommand<S, V>): Command =>
   async (args, program) => {
-    const own = specsOf(flags);
+    const own = toFlagSpecs(flags);
     const { values, positionals } = parseArguments(args, { ...hostFlags, ...own });
-    refuseTypedPassword(positionals, values);
-    const usage = `Usage: ${typedAs(program)} [options]`;
+    refusePasswordArgument(positionals, values);
+    const usage = `Usage: ${formatInvocation(program)} [options]`;
     if (values.help) return print(`${usage}\n\n${about}\n\n${ownLines(own)}${hostLines}\nExit codes\n${exitCodes}\n`);
-    const given = parsedFlags(flags, values);
-    const inventory = await inventoryFor<string, V>(
+    const given = parseCustomFlags(flags, values);
+    const inventory = await loadCliInventory<string, V>(
       { inventory: values.inventory, vars: values.var ?? [] },
       program,
       optional,
     );
     const hosts = selectedHosts(values.limit, inventory);
     const staying = inventory.hosts.filter(({ state }) => state !== 'leaving');
-    const asked = { pass: values['ask-pass'] ?? false, becomePass: values['ask-become-pass'] ?? false };
-    const access = await askForAccess(inventory.hosts, new Set(hosts.map(({ name }) => name)), asked);
+    const asked = { askPass: values['ask-pass'] ?? false, askBecomePass: values['ask-become-pass'] ?? false };
+    const access = await collectCredentials(inventory.hosts, new Set(hosts.map(({ name }) => name)), asked);
     // As for a check: nothing is written, so nobody need be kept out.
-    const fleet = fleetOf(access.hosts, { check: true, connection: access.options, connected: () => undefined });
+    const fleet = createHostPool(access.hosts, {
+      check: true,
+      connection: access.options,
+      onConnected: () => undefined,
+    });
     const atOnce = pLimit(parseForks(values.forks));
     try {
       const { text, exitCode } = await look(
@@ -80,8 +84,8 @@ export const lookCommand =
           groups: inventory.groups,
           folder: inventory.folder,
           json: values.json ?? false,
-          read: (host, probe) => atOnce(async () => ask((await fleet.open(host)).session, probe)),
-          check: (playbook) => driftOf(program, playbook, sameInventory(values)),
+          read: (host, probe) => atOnce(async () => runProbe((await fleet.open(host)).session, probe)),
+          check: (playbook) => measureDrift(program, playbook, sameInventory(values)),
         },
         given,
       );

@@ -1,6 +1,6 @@
 import type { Survey } from '../../inventory/ansible/survey.ts';
 import type { Translated } from '../../inventory/ansible/translate.ts';
-import { type Origin, originText } from '../../inventory/tree.ts';
+import { formatOrigin, type Origin } from '../../inventory/tree.ts';
 import type { HostEntry } from '../../inventory/types.ts';
 import { isSecret } from '../../secret.ts';
 
@@ -36,7 +36,7 @@ ${members.join('\n')}
 }
 
 const line = ({ file, line: number }: Origin): string =>
-  originText(number === undefined ? { file } : { file, line: number });
+  formatOrigin(number === undefined ? { file } : { file, line: number });
 
 function varsOf(settings: readonly Translated[]): Readonly<Record<string, unknown>> {
   const vars: Record<string, unknown> = {};

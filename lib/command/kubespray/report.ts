@@ -1,7 +1,7 @@
 import { leftLine, restOf } from '../../inventory/ansible/ignored.ts';
 import type { Survey } from '../../inventory/ansible/survey.ts';
 import { shortText, type Translation } from '../../inventory/ansible/translate.ts';
-import { originText } from '../../inventory/tree.ts';
+import { formatOrigin } from '../../inventory/tree.ts';
 import { hasPassword } from './hosts-text.ts';
 
 /** What was found, for a person: the settings in our words, what has no counterpart, and the names of all the rest. */
@@ -10,7 +10,7 @@ export function reportText({ file, hosts }: Survey, words: ReadonlyMap<string, T
   const translated = all.flatMap(({ translated: settings }) =>
     settings.map(({ theirs, ours, value, origin }) => [
       `${ours.join('.')}: ${shortText(value)}`,
-      `${theirs}, ${originText(origin)}`,
+      `${theirs}, ${formatOrigin(origin)}`,
     ]),
   );
   const left = new Set(all.flatMap((each) => each.left.map(leftLine)));

@@ -1,8 +1,8 @@
-import { networkOf, parseAddress, parseCidr } from '../../cidr.ts';
+import { formatNetwork, parseAddress, parseCidr } from '../../cidr.ts';
 import { keptVars } from '../../inventory/ansible/ignored.ts';
 import type { Survey } from '../../inventory/ansible/survey.ts';
 import { type Translated, type Translation, translate } from '../../inventory/ansible/translate.ts';
-import { isHidden, type LeafTree, plain } from '../../inventory/tree.ts';
+import { isSensitive, type LeafTree, toPlainValue } from '../../inventory/tree.ts';
 
 /** What Kubespray takes where the inventory says nothing, and konverge has no default or another one. */
 const standards: readonly (readonly [string, unknown])[] = [
@@ -25,9 +25,9 @@ export function translations({ hosts, layers }: Survey, schema: unknown): Readon
     Object.keys(hosts).map((host) => {
       const vars = new Map([...given, ...layers.of(host)]);
       const found = translate(vars, schema);
-      const own = [...keptVars(vars, schema)].filter(([, tree]) => !isHidden(tree));
+      const own = [...keptVars(vars, schema)].filter(([, tree]) => !isSensitive(tree));
       const same = own.map(([theirs, tree]): Translated => {
-        return { theirs, ours: [theirs], value: plain(tree), text: '', origin: tree.origin };
+        return { theirs, ours: [theirs], value: toPlainValue(tree), text: '', origin: tree.origin };
       });
       return [host, { ...found, translated: [...found.translated, ...same] }];
     }),
@@ -64,7 +64,7 @@ function networkAround(addresses: readonly string[]): string | undefined {
     const network = parseCidr(`${addresses[0]}/${prefix}`);
     if (network === undefined || numbers.includes(undefined)) return undefined;
     if (numbers.every((each) => each !== undefined && each >= network.first && each <= network.last))
-      return networkOf(network);
+      return formatNetwork(network);
   }
   return undefined;
 }

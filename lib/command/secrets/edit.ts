@@ -4,8 +4,8 @@ import { basename, join } from 'node:path';
 import { asKonvergeError, badInput, interrupted } from '../../errors.ts';
 import { composedSecret, reveal, type Secret } from '../../secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
-import { openerFor } from '../../secrets/opener.ts';
-import { inPrivateFolder } from '../../secrets/private-folder.ts';
+import { createDecryptor } from '../../secrets/opener.ts';
+import { withPrivateDirectory } from '../../secrets/private-folder.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
@@ -20,7 +20,7 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
   if (file === undefined) throw badInput('which file?', { fix: `type for example ${example}` });
   const recipients = await findRecipients(given, context.root);
   const before = await decrypted(file, context);
-  const after = await inPrivateFolder((folder, stopped) => {
+  const after = await withPrivateDirectory((folder, stopped) => {
     const draft = join(folder, basename(file).replace(/\.age$/, ''));
     writeFileSync(draft, reveal(before), { mode: 0o600, flag: 'wx' });
     return editUntilRight(draft, before, context, stopped);
@@ -37,7 +37,7 @@ async function decrypted(file: string, { env, program }: SecretsContext): Promis
       fix: `edit it as it is; one value of it: ${program} encrypt --in ${file} --key a.b`,
     });
   }
-  const opened = await openerFor(env)(bytes, 'file');
+  const opened = await createDecryptor(env)(bytes, 'file');
   if (opened.text !== undefined) return opened.text;
   throw badInput(`${file} ${opened.problem}`, { fix: opened.fix });
 }

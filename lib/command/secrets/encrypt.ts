@@ -4,7 +4,7 @@ import { composedSecret, reveal, type Secret, secret } from '../../secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
 import { putAgeValue } from '../../secrets/put-value.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
-import { indented, parseVarsText } from '../../secrets/vars-text.ts';
+import { indentLines, parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
 import { type Arguments, parseArguments } from './arguments.ts';
 import type { SecretsContext } from './context.ts';
@@ -19,7 +19,7 @@ export async function encryptCommand(args: readonly string[], context: SecretsCo
   if (file !== undefined) return encryptFile(file, recipients, context);
   if (given.in === undefined || given.key === undefined) {
     const armored = await encrypt(await valueOf(context), recipients);
-    return `!age |\n${indented(armored, 2)}\n`;
+    return `!age |\n${indentLines(armored, 2)}\n`;
   }
   return encryptInto(given.in, given.key, recipients, context);
 }

@@ -18,7 +18,7 @@ KONVERGE_AGE_IDENTITY_FILE, else ~/.config/konverge/age.txt.
 COMMAND --help says more. Exit codes: 0 done, 3 bad input, 130 interrupted.
 `;
 
-export const helpOf: Readonly<Record<string, (program: string) => string>> = {
+export const subcommandHelp: Readonly<Record<string, (program: string) => string>> = {
   keygen: (program) => `Usage: ${program} keygen [FILE]
 
 Makes an identity in FILE (default ~/.config/konverge/age.txt, mode 600), which is never

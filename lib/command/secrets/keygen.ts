@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { badInput } from '../../errors.ts';
 import { reveal } from '../../secret.ts';
-import { newIdentity, recipientOf } from '../../secrets/age.ts';
+import { deriveRecipient, generateIdentity } from '../../secrets/age.ts';
 import { defaultIdentityFile } from '../../secrets/identity.ts';
 import { recipientsFile } from '../../secrets/recipients.ts';
 import { parseArguments } from './arguments.ts';
@@ -16,8 +16,8 @@ export async function keygen(args: readonly string[], context: SecretsContext): 
   const example = `${context.program} keygen`;
   const { files } = parseArguments(args, { flags: [], files: 1, example });
   const file = files[0] ?? defaultIdentityFile(context.env);
-  const identity = await newIdentity();
-  const recipient = await recipientOf(identity);
+  const identity = await generateIdentity();
+  const recipient = await deriveRecipient(identity);
   const text = `# created: ${new Date().toISOString()}\n# public key: ${recipient}\n${reveal(identity)}\n`;
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   try {

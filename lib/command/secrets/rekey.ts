@@ -3,9 +3,9 @@ import { join, relative } from 'node:path';
 import { badInput } from '../../errors.ts';
 import { composedSecret, reveal, type Secret } from '../../secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
-import { type Opener, openerFor } from '../../secrets/opener.ts';
+import { createDecryptor, type Decryptor } from '../../secrets/opener.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
-import { ageValuesIn, replaceAgeValues } from '../../secrets/vars-text.ts';
+import { findAgeValues, replaceAgeValues } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
 import { parseArguments } from './arguments.ts';
 import type { SecretsContext } from './context.ts';
@@ -26,7 +26,7 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   const { files, recipients: given } = parseArguments(args, { flags: ['recipient'], files: 1, example });
   const recipients = await findRecipients(given, context.root);
   const folder = files[0] ?? join(context.root, 'group_vars');
-  const open = openerFor(context.env);
+  const open = createDecryptor(context.env);
   const found: Rewritten[] = [];
   for (const file of varsFilesIn(folder)) {
     const rewritten = await rewrite(file, { recipients, open });
@@ -55,12 +55,12 @@ async function rewrite(file: string, { recipients, open }: Renewing): Promise<Re
 
 interface Renewing {
   readonly recipients: readonly string[];
-  readonly open: Opener;
+  readonly open: Decryptor;
 }
 
 /** The text with every `!age` value in it encrypted anew, and how many there are. */
 async function renewValues(text: string, place: string, { recipients, open }: Renewing) {
-  const values = ageValuesIn(text, place);
+  const values = findAgeValues(text, place);
   const armored: string[] = [];
   for (const value of values) {
     const plain = await opened(Buffer.from(value.armored), `${place}:${value.line}`, 'value', open);
@@ -69,7 +69,7 @@ async function renewValues(text: string, place: string, { recipients, open }: Re
   return { text: replaceAgeValues(text, values, armored), values: values.length };
 }
 
-async function opened(age: Buffer, place: string, kind: 'value' | 'file', open: Opener): Promise<Secret<string>> {
+async function opened(age: Buffer, place: string, kind: 'value' | 'file', open: Decryptor): Promise<Secret<string>> {
   const found = await open(age, kind);
   if (found.text !== undefined) return found.text;
   throw badInput(`${place}  ${found.problem}; nothing was written`, { fix: found.fix });

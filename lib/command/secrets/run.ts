@@ -1,10 +1,10 @@
 import { badInput } from '../../errors.ts';
-import { own } from '../../own.ts';
+import { getOwn } from '../../own.ts';
 import { didYouMean } from '../../suggest.ts';
 import type { SecretsContext } from './context.ts';
 import { edit } from './edit.ts';
 import { encryptCommand } from './encrypt.ts';
-import { helpOf, overview } from './help.ts';
+import { overview, subcommandHelp } from './help.ts';
 import { keygen } from './keygen.ts';
 import { rekey } from './rekey.ts';
 
@@ -18,11 +18,11 @@ export async function runSecrets(args: readonly string[], context: SecretsContex
   const isHelp = (arg: string): boolean => arg === '--help' || arg === '-h';
   if (name === undefined) throw badInput('which command?', { fix: `type ${context.program} --help` });
   if (isHelp(name)) return overview(context.program);
-  const subcommand = own(subcommands, name);
+  const subcommand = getOwn(subcommands, name);
   if (subcommand === undefined) {
     const known = Object.keys(subcommands);
     const fix = didYouMean(name, known) ?? `there are ${known.join(', ')}; see ${context.program} --help`;
     throw badInput(`there is no command '${name}'`, { fix });
   }
-  return rest.some(isHelp) ? (own(helpOf, name) ?? overview)(context.program) : subcommand(rest, context);
+  return rest.some(isHelp) ? (getOwn(subcommandHelp, name) ?? overview)(context.program) : subcommand(rest, context);
 }

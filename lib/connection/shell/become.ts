@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { connectionLost, KonvergeError, unreachable } from '../../errors.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
 import { redact, reveal } from '../../secret.ts';
-import type { Link, Pipe } from '../link.ts';
-import { bootCommand, type Escalation, readyLine, startLine } from './boot.ts';
-import { type Shell, shellOn } from './shell.ts';
+import type { Channel, Transport } from '../link.ts';
+import { buildBootCommand, type Escalation, readyPattern, startLine } from './boot.ts';
+import { createShell, type Shell } from './shell.ts';
 
 export interface BecomeContext {
   readonly host: string;
@@ -18,17 +18,17 @@ export interface BecomeContext {
  * A root shell on the host (the login user's own with method `none`).
  * @throws KonvergeError BecomeFailed with what sudo said; ConnectionLost when the link breaks meanwhile
  */
-export async function openShell(link: Link, context: BecomeContext): Promise<Shell> {
+export async function openShell(link: Transport, context: BecomeContext): Promise<Shell> {
   const marker = randomBytes(16).toString('hex');
   const prompt = `konverge-${randomBytes(8).toString('hex')}:`;
-  const boot = bootCommand(marker, escalationOf(context.become, prompt), context.patience);
+  const boot = buildBootCommand(marker, escalationOf(context.become, prompt), context.patience);
   const pipe = await link.exec(boot).catch((thrown: unknown) => {
     throw channelFailure(thrown, context.host);
   });
   try {
     const { id, uid } = await ready(pipe, marker, prompt, context);
     void pipe.write(Buffer.from(startLine(marker)));
-    return shellOn(pipe, { id, uid, maxOutput: context.maxOutput });
+    return createShell(pipe, { id, uid, maxOutput: context.maxOutput });
   } catch (thrown) {
     pipe.destroy();
     throw thrown;
@@ -42,7 +42,7 @@ function escalationOf(become: BecomeSettings, prompt: string): Escalation {
 
 /** Answers sudo's question once; a second question means that the password is wrong. sudo-rs puts words of its own around the prompt. */
 function ready(
-  pipe: Pipe,
+  pipe: Channel,
   marker: string,
   prompt: string,
   context: BecomeContext,
@@ -60,7 +60,7 @@ function ready(
     const timer = setTimeout(() => fail('slow'), context.timeoutMs);
     const onStdout = (chunk: Buffer): void => {
       out = (out + chunk.toString('latin1')).slice(-4096);
-      const found = readyLine(marker).exec(out)?.groups;
+      const found = readyPattern(marker).exec(out)?.groups;
       if (found === undefined) return;
       clearTimeout(timer);
       resolve({ id: found['id'] ?? '', uid: Number(found['uid']) });

@@ -1,4 +1,4 @@
-import { patienceVariable } from '../../patience.ts';
+import { timeoutMultiplierVariable } from '../../patience.ts';
 import { quote } from '../../sh.ts';
 
 const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -12,12 +12,12 @@ export type Escalation =
  * The command line that turns a login shell, whatever its kind, into our `sh`. It holds neither single quotes inside nor
  * backslashes nor exclamation marks, which csh and fish read differently. Root never needs sudo.
  */
-export function bootCommand(marker: string, escalation: Escalation, patience: number): string {
+export function buildBootCommand(marker: string, escalation: Escalation, patience: number): string {
   return `exec sh -c '${escalate(escalation)}' sh '${settle(marker, patience)}'`;
 }
 
 /** What the shell says when it is up: its identity (proc(5): pid, start time; boot id) and who it is. */
-export const readyLine = (marker: string): RegExp =>
+export const readyPattern = (marker: string): RegExp =>
   new RegExp(`${marker} ready (?<id>\\d+ \\d+ \\S+) (?<uid>\\d+)\\n`);
 
 /** Lets the shell go on: until then it reads lines and drops them, a password that sudo did not want among them. */
@@ -33,7 +33,7 @@ function escalate(escalation: Escalation): string {
 function settle(marker: string, patience: number): string {
   return [
     `LC_ALL=C; PATH=${path}; export LC_ALL PATH; unset ENV BASH_ENV CDPATH LANG LANGUAGE`,
-    `${patienceVariable}=${patience}; export ${patienceVariable}`,
+    `${timeoutMultiplierVariable}=${patience}; export ${timeoutMultiplierVariable}`,
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',
     `echo "${marker} ready $$ $s $b $(id -u)"`,

@@ -2,7 +2,7 @@ import { commandFailed, connectionLost, type KonvergeError } from '../../errors.
 import type { CommandResult } from '../../resources/contract.ts';
 import { redact } from '../../secret.ts';
 import type { StreamName } from '../session.ts';
-import { splitAtMarks, splitLines } from './splitter.ts';
+import { splitAtMarkers, splitLines } from './splitter.ts';
 
 export type OnLine = (line: string, stream: StreamName) => void;
 
@@ -26,7 +26,7 @@ export interface Collector {
 }
 
 /** Puts the two streams of one frame together again: what each script printed, its exit code, its wall time. */
-export function collect(options: CollectorOptions): Collector {
+export function createCollector(options: CollectorOptions): Collector {
   const codes: { code: number; at: number }[] = [];
   const started = performance.now();
   let failed = false;
@@ -90,7 +90,7 @@ function stream(
     get done() {
       return taken.length;
     },
-    feed: splitAtMarks(options.marker, { bytes, mark }),
+    feed: splitAtMarkers(options.marker, { bytes, mark }),
     next() {
       lines?.flush();
       taken.push(Buffer.concat(parts));

@@ -17,7 +17,7 @@ export type FrameInput =
  * (a cut connection) runs nothing of it. Each script has a subshell and an `eval` of its own: a syntax error, `exit`,
  * `cd` or `exec` ends that subshell and nothing else. File descriptor 9 is the host's lock and is closed in all of them.
  */
-export function frameText(marker: string, scripts: readonly string[], input: FrameInput): string {
+export function buildFrame(marker: string, scripts: readonly string[], input: FrameInput): string {
   const parts = scripts.map((text, i) => {
     const command = i === 0 ? withInput(marker, evaluate(text), input) : `${evaluate(text)} </dev/null 9>&-`;
     return `${command}\n${endMark(marker)}`;
@@ -32,13 +32,13 @@ const packet = 32 * 1024;
  * The same frame, but what it prints leaves in full packets, and the rest at its end. Else each `echo` is a packet: hundreds a host, each
  * of which wakes sshd and us. It ends when nothing that it has started has its output open any more.
  */
-export function inPackets(frame: string): string {
+export function bufferFrameOutput(frame: string): string {
   const gather = `dd ibs=${packet} obs=${packet}`;
   return `{ { ${frame.trimEnd()} 2>&1 >&3 3>&- | ${gather} >&2 2>/dev/null; } 3>&1 9>&- | ${gather} 2>/dev/null 9>&-; }\n`;
 }
 
 /** Runs `text` in the shell itself: for what has to outlive the call, as an open file descriptor. */
-export function bareFrameText(marker: string, text: string): string {
+export function buildBareFrame(marker: string, text: string): string {
   return `{\n${text}\n${endMark(marker)}\n}\n`;
 }
 

@@ -85,7 +85,7 @@ exit 1`;
 }
 
 /** Waits for the shell to end by itself; exit 1 when it still runs after `seconds`. */
-export function awaitScript(id: string, seconds: number): Script {
+export function waitScript(id: string, seconds: number): Script {
   return sh`${sameProcess(id)}
 tries=${Math.ceil(seconds * 5)}
 while same; do
@@ -95,7 +95,7 @@ while same; do
 done`;
 }
 
-export function stillAtWork(host: string, orphan: Orphan): KonvergeError {
+export function orphanStillRunningError(host: string, orphan: Orphan): KonvergeError {
   const pid = orphan.id.split(' ')[0] ?? '';
   return connectionLost(`${host}: the command that was cut off is still at work there (process ${pid})`, {
     place: { host },

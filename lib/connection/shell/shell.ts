@@ -1,19 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { commandFailed, connectionLost, type KonvergeError } from '../../errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
-import type { Pipe, PipeEnd } from '../link.ts';
-import { type CollectorOptions, collect, type OnLine } from './collector.ts';
-import { bareFrameText, type FrameInput, frameText, inPackets, streamTrailer } from './frame.ts';
+import type { Channel, ExitStatus } from '../link.ts';
+import { type CollectorOptions, createCollector, type OnLine } from './collector.ts';
+import { bufferFrameOutput, buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
 
 /** Bytes that are fed to a command while it runs. `size` is a promise to the host and must be kept exactly. */
-export interface Source {
+export interface StdinSource {
   readonly size: number;
   readonly chunks: AsyncIterable<Buffer>;
 }
 
 export interface Job {
   readonly scripts: readonly string[];
-  readonly stdin?: Buffer | Source | undefined;
+  readonly stdin?: Buffer | StdinSource | undefined;
   /** true = one script, run in the shell itself */
   readonly bare?: boolean;
   /** true = nobody listens before its end, nor asks how long each script took */
@@ -27,14 +27,14 @@ export interface Shell {
   readonly id: string;
   readonly uid: number;
   readonly alive: boolean;
-  readonly closed: Promise<PipeEnd>;
+  readonly closed: Promise<ExitStatus>;
   /** @throws KonvergeError ConnectionLost when the shell ends before the job; CommandFailed when it prints too much */
   run(job: Job): Promise<readonly CommandResult[]>;
   end(): void;
   destroy(): void;
 }
 
-export interface ShellFacts {
+export interface ShellOptions {
   readonly id: string;
   readonly uid: number;
   readonly maxOutput: number;
@@ -42,7 +42,7 @@ export interface ShellFacts {
 
 const ignore = (): void => undefined;
 
-export function shellOn(pipe: Pipe, facts: ShellFacts): Shell {
+export function createShell(pipe: Channel, facts: ShellOptions): Shell {
   let alive = true;
   let abort: (error: KonvergeError) => void = ignore;
   void pipe.closed.then((end) => {
@@ -75,7 +75,7 @@ export function shellOn(pipe: Pipe, facts: ShellFacts): Shell {
 }
 
 function send(
-  pipe: Pipe,
+  pipe: Channel,
   job: Job,
   options: Pick<CollectorOptions, 'maxOutput' | 'onDone'>,
   onError: (error: unknown) => void,
@@ -85,15 +85,15 @@ function send(
   const onGo = (): void => {
     if (stdin !== undefined && !Buffer.isBuffer(stdin)) void pour(pipe, stdin, marker, onError);
   };
-  const collector = collect({ ...options, marker, count: scripts.length, onLine, onGo, onError });
+  const collector = createCollector({ ...options, marker, count: scripts.length, onLine, onGo, onError });
   pipe.listen(collector.stdout, collector.stderr);
   void pipe.write(Buffer.from(textOf(job, marker)));
 }
 
 function textOf(job: Job, marker: string): string {
-  if (job.bare === true) return bareFrameText(marker, job.scripts.join('\n'));
-  const frame = frameText(marker, job.scripts, inputOf(job.stdin));
-  return job.gathered === true ? inPackets(frame) : frame;
+  if (job.bare === true) return buildBareFrame(marker, job.scripts.join('\n'));
+  const frame = buildFrame(marker, job.scripts, inputOf(job.stdin));
+  return job.gathered === true ? bufferFrameOutput(frame) : frame;
 }
 
 function inputOf(stdin: Job['stdin']): FrameInput {
@@ -102,7 +102,12 @@ function inputOf(stdin: Job['stdin']): FrameInput {
 }
 
 /** Exactly `size` bytes, then the trailer. With fewer the host would wait for ever, so the shell is given up. */
-async function pour(pipe: Pipe, source: Source, marker: string, reject: (error: unknown) => void): Promise<void> {
+async function pour(
+  pipe: Channel,
+  source: StdinSource,
+  marker: string,
+  reject: (error: unknown) => void,
+): Promise<void> {
   let sent = 0;
   try {
     for await (const chunk of source.chunks) {
@@ -126,7 +131,7 @@ function sourceFailed(cause: unknown): KonvergeError {
   });
 }
 
-function shellEnded(end: PipeEnd): KonvergeError {
+function shellEnded(end: ExitStatus): KonvergeError {
   if (end.code === null && end.signal === null) return connectionLost('the connection broke');
   const how = end.code === null ? `by ${end.signal}` : `with exit code ${end.code}`;
   return connectionLost(`the shell on the host ended ${how}`, {

@@ -6,7 +6,7 @@ export interface SplitSink {
   mark(tail: string): void;
 }
 
-export function splitAtMarks(marker: string, sink: SplitSink): (chunk: Buffer) => void {
+export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer) => void {
   const needle = Buffer.from(marker, 'latin1');
   let held: Buffer = Buffer.alloc(0);
   return (chunk) => {

@@ -4,17 +4,17 @@ import { stat } from 'node:fs/promises';
 import { badInput, commandFailed, type KonvergeError } from '../../errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import { type Script, sh } from '../../sh.ts';
-import type { Source } from './shell.ts';
+import type { StdinSource } from './shell.ts';
 
 export interface Upload {
   readonly script: Script;
-  readonly source: Source;
+  readonly source: StdinSource;
   /** @throws KonvergeError CommandFailed unless the host holds the very bytes that were sent */
   check(result: CommandResult | undefined): void;
 }
 
 /** The bytes go through the root shell itself: no SFTP subsystem, no second channel, nothing in a user's folder. */
-export async function uploadOf(host: string, localPath: string, remotePath: string): Promise<Upload> {
+export async function prepareUpload(host: string, localPath: string, remotePath: string): Promise<Upload> {
   const { size } = await stat(localPath).catch((cause: unknown) => {
     throw badInput(`the file to upload cannot be read: ${localPath}`, {
       cause,
@@ -41,7 +41,7 @@ rm -f -- ${remotePath} && cat >${remotePath} && sha256sum <${remotePath}`;
   return { script, source: { size, chunks: chunks() }, check };
 }
 
-export function sourceOf(bytes: Buffer): Source {
+export function bufferToSource(bytes: Buffer): StdinSource {
   const piece = 256 * 1024;
   const chunks = async function* (): AsyncGenerator<Buffer> {
     for (let at = 0; at < bytes.length; at += piece) yield bytes.subarray(at, at + piece);

@@ -5,7 +5,7 @@ import type { SshSettings } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import { type LoginContext, logIn, openTcp, type SshClient } from './client.ts';
 import { parseJump, resolveSshHost, type SshHost } from './host.ts';
-import { isBusy } from './login-failure.ts';
+import { isDroppedBeforeHandshake } from './login-failure.ts';
 
 /** A way to a host's port, and what to give back when it is no longer used. */
 export interface Route {
@@ -32,11 +32,11 @@ export interface RouteContext {
 }
 
 /** Straight, or through the bastions that `host` names, each reached through the one before. */
-export async function routeTo(host: SshHost, context: RouteContext): Promise<Route> {
+export async function openRoute(host: SshHost, context: RouteContext): Promise<Route> {
   if (host.jumps.length === 0) {
     return { openStream: () => openTcp(host, context.timeoutMs), release: () => Promise.resolve() };
   }
-  const through = await acquire(host.jumps, { ...context, settings: settingsBehind(host, context.settings) });
+  const through = await acquire(host.jumps, { ...context, settings: withBastionSettings(host, context.settings) });
   return { openStream: () => forward(through.client, host, context), release: through.release };
 }
 
@@ -81,10 +81,10 @@ function refuseCircle(jumps: readonly string[], { name, behind = [] }: RouteCont
 
 async function openBastion(jumps: readonly string[], context: RouteContext): Promise<SshClient> {
   const jump = jumps.at(-1) ?? '';
-  const host = await bastionOf(jumps, context.settings, context.options);
-  const route = await routeTo(host, { ...context, behind: [...(context.behind ?? []), jump] });
+  const host = await resolveBastion(jumps, context.settings, context.options);
+  const route = await openRoute(host, { ...context, behind: [...(context.behind ?? []), jump] });
   try {
-    const bastion = await logInPatiently({ ...context, name: `bastion ${jump}`, host, openStream: route.openStream });
+    const bastion = await logInWithRetry({ ...context, name: `bastion ${jump}`, host, openStream: route.openStream });
     void bastion.lost.then(() => route.release());
     return bastion;
   } catch (thrown) {
@@ -94,7 +94,7 @@ async function openBastion(jumps: readonly string[], context: RouteContext): Pro
 }
 
 /** The settings for the bastions before this host; a ProxyCommand of ssh_config may have its own. */
-export const settingsBehind = ({ bastion }: SshHost, settings: SshSettings): SshSettings =>
+export const withBastionSettings = ({ bastion }: SshHost, settings: SshSettings): SshSettings =>
   bastion === undefined ? settings : { ...settings, bastion };
 
 /** The host's own key and trust in host keys, where nothing else is said of the bastions. */
@@ -111,7 +111,7 @@ function bastionSettings({ bastion = {}, ...own }: SshSettings): NonNullable<Ssh
 }
 
 /** The last of these bastions, as it is reached. */
-export async function bastionOf(
+export async function resolveBastion(
   jumps: readonly string[],
   own: SshSettings,
   { sshConfig }: ConnectOptions,
@@ -124,13 +124,13 @@ export async function bastionOf(
 }
 
 /** sshd hangs up at random when many log in at once; a moment later it does not. */
-export async function logInPatiently(context: LoginContext): Promise<SshClient> {
+export async function logInWithRetry(context: LoginContext): Promise<SshClient> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await logIn(context);
     } catch (thrown) {
       const cause = thrown instanceof Error ? thrown.cause : undefined;
-      if (attempt === 4 || !isBusy(cause)) throw thrown;
+      if (attempt === 4 || !isDroppedBeforeHandshake(cause)) throw thrown;
       await sleep(attempt * 200 + Math.random() * 300);
     }
   }

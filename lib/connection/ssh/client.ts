@@ -2,13 +2,13 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { NodeSSH } from 'node-ssh';
 import type { AuthHandlerMiddleware, Client } from 'ssh2';
-import { within } from '../../task.ts';
-import { readInTurns } from '../../turns.ts';
+import { resolveWithin } from '../../task.ts';
+import { readCooperatively } from '../../turns.ts';
 import { type ConnectOptions, defaultKeepalive } from '../target.ts';
-import { authentication, credentialsOf } from './credentials.ts';
+import { createAuthHandler, loadCredentials } from './credentials.ts';
 import type { SshHost } from './host.ts';
-import { judge, lookUpHostKeys, preferredAlgorithms, recordHostKey } from './host-keys.ts';
-import { type Attempt, loginFailure } from './login-failure.ts';
+import { lookUpHostKeys, preferredAlgorithms, recordHostKey, verifyHostKey } from './host-keys.ts';
+import { type LoginAttempt, toLoginError } from './login-failure.ts';
 
 /** A logged-in SSH connection. */
 export interface SshClient {
@@ -24,7 +24,7 @@ export interface LoginContext {
   readonly host: SshHost;
   readonly timeoutMs: number;
   readonly options: ConnectOptions;
-  readonly answered?: ConnectOptions['answered'] | undefined;
+  readonly answered?: ConnectOptions['onHostKey'] | undefined;
   /** makes the byte stream that SSH runs over */
   readonly openStream: () => Promise<Duplex>;
 }
@@ -33,27 +33,27 @@ export interface LoginContext {
 export async function logIn(context: LoginContext): Promise<SshClient> {
   const { host, name, timeoutMs, options } = context;
   const [{ usable, leftOut }, known, { NodeSSH: Connection }] = await Promise.all([
-    credentialsOf(host, options),
+    loadCredentials(host, options),
     lookUpHostKeys(host.keyName, host.knownHosts),
     // Loaded while programs are waited for, and by nobody who connects to nothing.
     import('node-ssh'),
   ]);
-  const { tried, next } = authentication(usable);
-  let shown: Attempt['shown'];
+  const { tried, next } = createAuthHandler(usable);
+  let shown: LoginAttempt['shown'];
   const hostVerifier = (key: Buffer): boolean => {
     context.answered?.();
-    const verdict = judge(known, key);
+    const verdict = verifyHostKey(known, key);
     shown = { key, verdict };
     return verdict.kind === 'known' || (verdict.kind === 'new' && host.hostKeys === 'accept-new');
   };
   const authHandler: AuthHandlerMiddleware = (accepted, partial) => next(accepted, partial);
   const { intervalMs, count } = options.keepalive ?? defaultKeepalive;
   const ssh = new Connection();
-  const failure = (thrown: unknown): Error => loginFailure(thrown, { name, host, timeoutMs, tried, leftOut, shown });
+  const failure = (thrown: unknown): Error => toLoginError(thrown, { name, host, timeoutMs, tried, leftOut, shown });
   const sock = await context.openStream().catch((thrown: unknown) => {
     throw failure(thrown);
   });
-  readInTurns(sock);
+  readCooperatively(sock);
   try {
     const algorithms = { serverHostKey: preferredAlgorithms(known) };
     const waits = { keepaliveInterval: intervalMs, keepaliveCountMax: count, readyTimeout: timeoutMs };
@@ -108,7 +108,7 @@ async function record(host: SshHost, key: Buffer): Promise<void> {
 async function hangUp(ssh: NodeSSH, sock: Duplex, lost: Promise<Error>): Promise<void> {
   const sent = new Promise<void>((resolve) => sock.once('finish', resolve));
   ssh.dispose();
-  await within(Promise.race([sent, lost]), 500);
+  await resolveWithin(Promise.race([sent, lost]), 500);
   sock.destroy();
 }
 

@@ -1,11 +1,11 @@
 import { connect } from 'node:net';
 import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod, ParsedKey } from 'ssh2';
-import { contentOf } from '../../content-of.ts';
+import { tryReadFile } from '../../content-of.ts';
 import { unreachable } from '../../errors.ts';
 import { reveal, type Secret } from '../../secret.ts';
 import type { ConnectOptions } from '../target.ts';
 import type { SshHost } from './host.ts';
-import { isEncrypted, openedKey } from './key-file.ts';
+import { isEncrypted, parsePrivateKey } from './key-file.ts';
 
 /** One way to log in, and how it is called in a message. */
 export interface Credential {
@@ -23,11 +23,11 @@ export interface Credentials {
  * What the inventory names comes first, then the agent and ssh_config's keys, as far as they exist.
  * @throws KonvergeError Unreachable when the key named in the inventory cannot be used
  */
-export async function credentialsOf(host: SshHost, options: ConnectOptions): Promise<Credentials> {
+export async function loadCredentials(host: SshHost, options: ConnectOptions): Promise<Credentials> {
   const leftOut: string[] = [];
   const { user: username, password } = host;
   const named = host.identity === undefined ? undefined : await readKey(host.identity, options, host.passphrase);
-  const agent = host.agent === undefined ? undefined : await liveAgent(host.agent);
+  const agent = host.agent === undefined ? undefined : await probeAgent(host.agent);
   if (host.agent !== undefined && agent === undefined) leftOut.push(`the agent at ${host.agent} does not answer`);
   const agentAs: Credential[] =
     agent === undefined ? [] : [{ label: 'agent', method: { type: 'agent', username, agent } }];
@@ -65,14 +65,14 @@ function unusableKey(key: Key & { kind: 'absent' | 'locked' }): Error {
 }
 
 async function readKey(file: string, options: ConnectOptions, known?: Secret<string>): Promise<Key> {
-  const text = contentOf(file);
+  const text = tryReadFile(file);
   if (text === undefined) return { kind: 'absent', file, why: `the key file ${file} cannot be read` };
   const isLocked = isEncrypted(text.toString('latin1'));
   const passphrase = isLocked ? (known ?? (await options.askPassphrase?.(file))) : undefined;
   if (isLocked && passphrase === undefined) {
     return { kind: 'locked', file, why: `the key file ${file} is encrypted and no passphrase was given` };
   }
-  const key = await openedKey({ text, passphrase });
+  const key = await parsePrivateKey({ text, passphrase });
   if (!(key instanceof Error)) return { kind: 'usable', file, key };
   // What is no key that ssh2 knows, it passes over by itself.
   if (!isLocked) return { kind: 'usable', file, key: text };
@@ -80,7 +80,7 @@ async function readKey(file: string, options: ConnectOptions, known?: Secret<str
 }
 
 // ssh2 takes a dead agent for the end of the whole login; so it is asked first.
-export function liveAgent(path: string): Promise<string | undefined> {
+export function probeAgent(path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = connect(path);
     const say = (answer: string | undefined): void => {
@@ -103,7 +103,7 @@ function passwordCredentials(username: string, password: Secret<string>): Creden
 }
 
 /** Hands out one way after the other, those that the server still accepts; `tried` tells afterwards which. */
-export function authentication(usable: readonly Credential[]): {
+export function createAuthHandler(usable: readonly Credential[]): {
   readonly tried: readonly string[];
   readonly next: (accepted: readonly AuthenticationType[] | null, partial: boolean | null) => AnyAuthMethod | false;
 } {

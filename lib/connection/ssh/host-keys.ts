@@ -1,7 +1,7 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { linesAbout } from './known-hosts.ts';
+import { findKnownHostsLines } from './known-hosts.ts';
 
 /** One line of known_hosts that speaks of the host; sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
 export interface KnownKey {
@@ -12,14 +12,16 @@ export interface KnownKey {
   readonly file: string;
 }
 
-export type Verdict =
+export type HostKeyStatus =
   | { readonly kind: 'known' | 'new' | 'revoked' }
   /** `file` holds another key than the one shown */
   | { readonly kind: 'changed'; readonly file: string };
 
 /** What the files know of a host, by hashed names too. A file that is not there knows nothing. */
 export async function lookUpHostKeys(name: string, files: readonly string[]): Promise<readonly KnownKey[]> {
-  const found = await Promise.all(files.map(async (file) => parseKnownKeys(await linesAbout(name, file), file)));
+  const found = await Promise.all(
+    files.map(async (file) => parseKnownKeys(await findKnownHostsLines(name, file), file)),
+  );
   return found.flat();
 }
 
@@ -36,7 +38,7 @@ export function parseKnownKeys(text: string, file: string): readonly KnownKey[] 
 }
 
 /** A host that is known by keys of other kinds only counts as changed: else an attacker had only to show a new kind. */
-export function judge(known: readonly KnownKey[], shown: Buffer): Verdict {
+export function verifyHostKey(known: readonly KnownKey[], shown: Buffer): HostKeyStatus {
   const same = known.filter(({ blob }) => blob.equals(shown));
   if (same.some(({ revoked }) => revoked)) return { kind: 'revoked' };
   if (same.length > 0) return { kind: 'known' };

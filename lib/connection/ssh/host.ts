@@ -2,9 +2,9 @@ import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../../errors.ts';
-import { isForgetful, readProxyCommand } from '../../inventory/ansible/ssh-args.ts';
+import { isNullKnownHosts, parseProxyCommand } from '../../inventory/ansible/ssh-args.ts';
 import type { SshSettings } from '../../inventory/types.ts';
-import { own } from '../../own.ts';
+import { getOwn } from '../../own.ts';
 import type { Secret } from '../../secret.ts';
 import { runProgram } from '../local-program.ts';
 
@@ -51,7 +51,7 @@ export async function resolveSshHost(name: string, settings: SshSettings, sshCon
   // Without our own file the default user cannot be told from a configured one: ssh prints the local user.
   const user = one(answer, 'user') ?? 'root';
   const isDefault = sshConfig !== undefined && settings.user === undefined && user === userInfo().username;
-  return sshHostFrom(answer, settings, isDefault ? 'root' : user);
+  return buildSshHost(answer, settings, isDefault ? 'root' : user);
 }
 
 function queryOf(name: string, settings: SshSettings, sshConfig: string | undefined): readonly string[] {
@@ -95,7 +95,7 @@ export function parseSettings(text: string): ReadonlyMap<string, readonly string
   return settings;
 }
 
-export function sshHostFrom(
+export function buildSshHost(
   answer: ReadonlyMap<string, readonly string[]>,
   settings: SshSettings,
   user: string,
@@ -120,7 +120,7 @@ export function sshHostFrom(
     jumps: jump === undefined || jump === 'none' ? [] : jump.split(',').map(tokens),
     bastion,
     knownHosts:
-      settings.knownHosts === undefined || isForgetful(settings.knownHosts)
+      settings.knownHosts === undefined || isNullKnownHosts(settings.knownHosts)
         ? [...remembering(files('userknownhostsfile')), ...files('globalknownhostsfile')]
         : [expand(settings.knownHosts)],
     keyName: keyNameOf(one(answer, 'hostkeyalias') ?? host, port),
@@ -137,7 +137,7 @@ function wayOf(
 ): Pick<SshSettings, 'jump' | 'bastion'> {
   const command = one(answer, 'proxycommand');
   if (command === undefined) return { jump: one(answer, 'proxyjump') ?? 'none', ...(bastion && { bastion }) };
-  const way = readProxyCommand(command)?.ssh;
+  const way = parseProxyCommand(command)?.ssh;
   if (way !== undefined) return way;
   throw badInput(`${host}: its ProxyCommand is not understood here; only ssh -W %h:%p is`, {
     fix: 'use ProxyJump in ssh_config, or ssh.jump',
@@ -146,7 +146,7 @@ function wayOf(
 
 /** With /dev/null every key would be a new one, and a changed one would pass. */
 function remembering(files: readonly string[]): readonly string[] {
-  const kept = files.filter((file) => !isForgetful(file));
+  const kept = files.filter((file) => !isNullKnownHosts(file));
   return kept.length > 0 ? kept : [join(homedir(), '.ssh/known_hosts')];
 }
 
@@ -172,7 +172,7 @@ function agentOf(setting: string | undefined, expand: (path: string) => string):
   const fromEnvironment = process.env['SSH_AUTH_SOCK'];
   if (setting === undefined || setting === 'SSH_AUTH_SOCK') return fromEnvironment || undefined;
   if (setting === 'none') return undefined;
-  return setting.startsWith('$') ? own(process.env, setting.slice(1).replace(/^\{(.*)\}$/, '$1')) : expand(setting);
+  return setting.startsWith('$') ? getOwn(process.env, setting.slice(1).replace(/^\{(.*)\}$/, '$1')) : expand(setting);
 }
 
 /** The tokens of ssh_config(5) that make sense in a file's name, or in that of a bastion (`%r@gate`). */

@@ -1,7 +1,7 @@
 import { createHmac, createPrivateKey, sign } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ParsedKey } from 'ssh2';
-import { lately } from '../../lately.ts';
+import { memoize } from '../../lately.ts';
 import { reveal, type Secret } from '../../secret.ts';
 
 /** PEM says it in words; the OpenSSH format (PROTOCOL.key) names its cipher after the magic: `none` or another. */
@@ -20,7 +20,7 @@ interface KeyText {
  * The private key, ready to sign with; an Error = it is none, or the passphrase does not open it. Once for all hosts: to open a key is
  * made to take long (bcrypt_pbkdf), and the event loop stands still meanwhile.
  */
-export const openedKey: (key: KeyText) => Promise<ParsedKey | Error> = lately(
+export const parsePrivateKey: (key: KeyText) => Promise<ParsedKey | Error> = memoize(
   async ({ text, passphrase }) => {
     const { default: ssh2 } = await import('ssh2');
     const key = ssh2.utils.parseKey(text, passphrase && reveal(passphrase));
@@ -40,14 +40,14 @@ function readyToSign(key: ParsedKey): ParsedKey {
 }
 
 /** Whether the private key can be read with this passphrase. */
-export const opensWith = async (text: Buffer, passphrase: Secret<string>): Promise<boolean> =>
-  !((await openedKey({ text, passphrase })) instanceof Error);
+export const canDecryptKey = async (text: Buffer, passphrase: Secret<string>): Promise<boolean> =>
+  !((await parsePrivateKey({ text, passphrase })) instanceof Error);
 
 /**
  * The public half of a private key as the agent lists it (base64), without the passphrase: OpenSSH's own format has it in
  * clear, of others there is the file `KEY.pub`.
  */
-export async function publicHalf(file: string, text: string): Promise<string | undefined> {
+export async function readPublicKey(file: string, text: string): Promise<string | undefined> {
   const blob = openSshFields(text)[3];
   if (blob !== undefined) return blob.toString('base64');
   const line = await readFile(`${file}.pub`, 'utf8').catch(() => '');

@@ -1,13 +1,13 @@
 import { statSync } from 'node:fs';
-import { contentOf } from '../../content-of.ts';
-import { lately } from '../../lately.ts';
+import { tryReadFile } from '../../content-of.ts';
+import { memoize } from '../../lately.ts';
 import { runProgram } from '../local-program.ts';
 
 /**
  * The lines of a known_hosts file that speak of this name, as `ssh-keygen -F` finds them; sshd(8), SSH_KNOWN_HOSTS FILE FORMAT.
  * A file that is not there has none.
  */
-export async function linesAbout(name: string, file: string): Promise<string> {
+export async function findKnownHostsLines(name: string, file: string): Promise<string> {
   const { byName } = indexOf(file);
   if (byName !== undefined) return byName.get(name.toLowerCase()) ?? '';
   return (await runProgram(['ssh-keygen', '-F', name, '-f', file])).stdout;
@@ -23,9 +23,9 @@ const plainLine =
   /^(?:@revoked |@cert-authority )?([\w.:,[\]%-]+) (?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(?:256|384|521)) AAAA/;
 
 /** To start ssh-keygen costs as much as the whole login: a file that spells its names out is read once for all hosts. */
-const indexOf = lately((file: string): Index => {
+const indexOf = memoize((file: string): Index => {
   const byName = new Map<string, string>();
-  for (const line of (contentOf(file)?.toString('utf8') ?? '').split('\n')) {
+  for (const line of (tryReadFile(file)?.toString('utf8') ?? '').split('\n')) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const [, names] = plainLine.exec(line) ?? [];
     if (names === undefined) return {};

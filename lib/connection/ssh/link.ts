@@ -1,9 +1,9 @@
 import type { ClientChannel } from 'ssh2';
 import { connectionLost } from '../../errors.ts';
-import type { Dial, Link, Pipe, PipeEnd } from '../link.ts';
-import { writerTo } from '../shell/pipe-writer.ts';
+import type { Channel, Dialer, ExitStatus, Transport } from '../link.ts';
+import { createStreamWriter } from '../shell/pipe-writer.ts';
 import { type ConnectOptions, defaultConnectTimeoutMs, defaultKeepalive, type Target } from '../target.ts';
-import { logInPatiently, routeTo } from './bastion.ts';
+import { logInWithRetry, openRoute } from './bastion.ts';
 import type { SshClient } from './client.ts';
 import { resolveSshHost } from './host.ts';
 
@@ -11,16 +11,16 @@ import { resolveSshHost } from './host.ts';
 const lastWordsMs = 300;
 
 /** A way to `target` by SSH, with OpenSSH's settings for it, over its bastions. */
-export function sshDial(target: Target, { answered, ...usual }: ConnectOptions): Dial {
+export function createSshDialer(target: Target, { onHostKey: answered, ...usual }: ConnectOptions): Dialer {
   const { name, ssh: settings, patience = 1 } = target;
   const timeoutMs = (target.connectTimeoutMs ?? defaultConnectTimeoutMs) * patience;
   const { intervalMs, count } = usual.keepalive ?? defaultKeepalive;
   const options = { ...usual, keepalive: { intervalMs, count: count * patience } };
   return async () => {
     const host = await resolveSshHost(target.address, settings, options.sshConfig);
-    const route = await routeTo(host, { name, timeoutMs, options, settings });
+    const route = await openRoute(host, { name, timeoutMs, options, settings });
     try {
-      const client = await logInPatiently({ name, host, timeoutMs, options, answered, openStream: route.openStream });
+      const client = await logInWithRetry({ name, host, timeoutMs, options, answered, openStream: route.openStream });
       void client.lost.then(() => route.release());
       return linkOver(client);
     } catch (thrown) {
@@ -30,8 +30,8 @@ export function sshDial(target: Target, { answered, ...usual }: ConnectOptions):
   };
 }
 
-function linkOver({ client, lost, close }: SshClient): Link {
-  const exec = (command: string): Promise<Pipe> =>
+function linkOver({ client, lost, close }: SshClient): Transport {
+  const exec = (command: string): Promise<Channel> =>
     new Promise((resolve, reject) => {
       const gone = (cause: unknown): void => reject(connectionLost('the connection broke', { cause }));
       void lost.then(gone);
@@ -50,12 +50,12 @@ interface Listeners {
   readonly stderr: (chunk: Buffer) => void;
 }
 
-function pipeOf(channel: ClientChannel): Pipe {
+function pipeOf(channel: ClientChannel): Channel {
   let heard: Listeners | undefined;
   channel.on('error', () => undefined);
   // ssh2 says `exit` with null for a signal, and does not say it at all when the connection broke.
-  let end: PipeEnd = { code: null, signal: null };
-  const closed = new Promise<PipeEnd>((resolve) => {
+  let end: ExitStatus = { code: null, signal: null };
+  const closed = new Promise<ExitStatus>((resolve) => {
     channel.on('close', () => resolve(end));
     channel.on('exit', (code: number | null, signal?: string) => {
       end = { code, signal: signal ?? null };
@@ -68,7 +68,7 @@ function pipeOf(channel: ClientChannel): Pipe {
   });
   return {
     closed,
-    write: writerTo(channel, closed),
+    write: createStreamWriter(channel, closed),
     end: () => channel.end(),
     destroy: () => channel.destroy(),
     listen(stdout, stderr) {

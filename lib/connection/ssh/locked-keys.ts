@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import type { Secret } from '../../secret.ts';
 import { runProgram } from '../local-program.ts';
 import type { ConnectOptions, Target } from '../target.ts';
-import { bastionOf, settingsBehind } from './bastion.ts';
-import { liveAgent } from './credentials.ts';
+import { resolveBastion, withBastionSettings } from './bastion.ts';
+import { probeAgent } from './credentials.ts';
 import { resolveSshHost, type SshHost } from './host.ts';
-import { isEncrypted, opensWith, publicHalf } from './key-file.ts';
+import { canDecryptKey, isEncrypted, readPublicKey } from './key-file.ts';
 
 /** A private key that a login needs and that nobody has opened yet. */
 export interface LockedKey {
   readonly file: string;
-  readonly opensWith: (passphrase: Secret<string>) => Promise<boolean>;
+  readonly acceptsPassphrase: (passphrase: Secret<string>) => Promise<boolean>;
 }
 
 /**
@@ -20,7 +20,7 @@ export interface LockedKey {
  * ssh's own (`~/.ssh/id_…`) where there is no other way in. Not those that the agent has, or whose passphrase or whose
  * login's password the inventory has. Nothing is contacted but the agent.
  */
-export async function lockedKeys(
+export async function findLockedKeys(
   targets: readonly Target[],
   options: ConnectOptions = {},
 ): Promise<readonly LockedKey[]> {
@@ -38,10 +38,10 @@ export async function lockedKeys(
 async function waysOf({ address, ssh }: Target, options: ConnectOptions): Promise<readonly SshHost[]> {
   const host = await resolveSshHost(address, ssh, options.sshConfig);
   const ways = [host];
-  const behind = settingsBehind(host, ssh);
+  const behind = withBastionSettings(host, ssh);
   // A circle of bastions is told when it is walked; here it only has to end.
   for (let { jumps } = host; jumps.length > 0 && ways.length < 16; jumps = ways.at(-1)?.jumps ?? []) {
-    ways.push(await bastionOf(jumps, behind, options));
+    ways.push(await resolveBastion(jumps, behind, options));
   }
   return ways;
 }
@@ -54,7 +54,7 @@ function keysOf(agent: string, agents: Map<string, Promise<ReadonlySet<string>>>
 }
 
 async function listKeys(agent: string): Promise<ReadonlySet<string>> {
-  if ((await liveAgent(agent)) === undefined) return new Set();
+  if ((await probeAgent(agent)) === undefined) return new Set();
   const { stdout } = await runProgram(['env', `SSH_AUTH_SOCK=${agent}`, 'ssh-add', '-L']);
   return new Set(stdout.split('\n').flatMap((line) => line.split(' ')[1] ?? []));
 }
@@ -67,10 +67,10 @@ async function lockedKeysOf(host: SshHost, held: ReadonlySet<string>): Promise<r
     const key = await readFile(file).catch(() => undefined);
     if (key === undefined) continue;
     const text = key.toString('latin1');
-    const half = isEncrypted(text) ? await publicHalf(file, text) : undefined;
+    const half = isEncrypted(text) ? await readPublicKey(file, text) : undefined;
     const isKnown = file === host.identity && host.passphrase !== undefined;
     if (!isEncrypted(text) || isKnown || (half !== undefined && held.has(half))) isOpen = true;
-    else locked.push({ file, opensWith: (passphrase) => opensWith(key, passphrase) });
+    else locked.push({ file, acceptsPassphrase: (passphrase) => canDecryptKey(key, passphrase) });
   }
   return isOpen ? locked.filter(({ file }) => !isDefault(file)) : locked;
 }

@@ -1,10 +1,10 @@
 import { KonvergeError, unreachable } from '../../errors.ts';
-import { own } from '../../own.ts';
+import { getOwn } from '../../own.ts';
 import type { SshHost } from './host.ts';
-import { fingerprint, keyType, type Verdict } from './host-keys.ts';
+import { fingerprint, type HostKeyStatus, keyType } from './host-keys.ts';
 
 /** What is known of a login when it fails. */
-export interface Attempt {
+export interface LoginAttempt {
   /** the inventory's name, or `bastion …` */
   readonly name: string;
   readonly host: SshHost;
@@ -12,11 +12,11 @@ export interface Attempt {
   readonly tried: readonly string[];
   readonly leftOut: readonly string[];
   /** the host key that was shown and what is thought of it */
-  readonly shown: { readonly key: Buffer; readonly verdict: Verdict } | undefined;
+  readonly shown: { readonly key: Buffer; readonly verdict: HostKeyStatus } | undefined;
 }
 
 /** Any failure on the way in, as an Unreachable that says how to mend it. */
-export function loginFailure(thrown: unknown, attempt: Attempt): KonvergeError {
+export function toLoginError(thrown: unknown, attempt: LoginAttempt): KonvergeError {
   if (thrown instanceof KonvergeError) return thrown;
   const { name, host, shown } = attempt;
   const fail = (message: string, fix: string): KonvergeError =>
@@ -30,14 +30,14 @@ export function loginFailure(thrown: unknown, attempt: Attempt): KonvergeError {
   if (level === 'client-authentication' || /too many authentication/i.test(message)) {
     return fail(...loginRefusal(attempt));
   }
-  if (isBusy(thrown)) return fail(...hungUp(where));
+  if (isDroppedBeforeHandshake(thrown)) return fail(...hungUp(where));
   if (level === 'client-timeout' || code === 'ETIMEDOUT') {
     return fail(
       `${where} gave no answer within ${attempt.timeoutMs / 1000} s`,
       'see that the host is up and that no firewall drops the packets; a slow host: its `patience` in hosts.ts',
     );
   }
-  const known = own(socketFailures, code);
+  const known = getOwn(socketFailures, code);
   if (known !== undefined) return fail(known[0].replace('WHERE', where), known[1]);
   if (level === 'agent') return fail(`the agent did not sign: ${message}`, 'see `ssh-add -l`, or name the key');
   return fail(`${where} does not complete the login: ${message}`, `try by hand: ssh -v -p ${host.port} ${host.host}`);
@@ -47,7 +47,7 @@ export function loginFailure(thrown: unknown, attempt: Attempt): KonvergeError {
  * The server hung up before it said a word, as sshd does when too many log in at once (MaxStartups), and since OpenSSH 9.8 for up to
  * ten minutes to an address from which logins had failed (PerSourcePenalties).
  */
-export function isBusy(thrown: unknown): boolean {
+export function isDroppedBeforeHandshake(thrown: unknown): boolean {
   const { code, message } = partsOf(thrown);
   return /lost before handshake|No response from server/i.test(message) || code === 'ECONNRESET' || code === 'EPIPE';
 }
@@ -67,7 +67,7 @@ function hungUp(where: string): [string, string] {
   ];
 }
 
-function keyRefusal(key: Buffer, verdict: Verdict, host: SshHost): [string, string] | undefined {
+function keyRefusal(key: Buffer, verdict: HostKeyStatus, host: SshHost): [string, string] | undefined {
   const shown = `${keyType(key)} ${fingerprint(key)}`;
   if (verdict.kind === 'revoked') {
     return [`the host shows a revoked key, ${shown}`, 'give the host a new host key; do not log in to it before'];
@@ -87,7 +87,7 @@ function keyRefusal(key: Buffer, verdict: Verdict, host: SshHost): [string, stri
   ];
 }
 
-function loginRefusal({ host, tried, leftOut }: Attempt): [string, string] {
+function loginRefusal({ host, tried, leftOut }: LoginAttempt): [string, string] {
   const ways = tried.length === 0 ? 'there was nothing to log in with' : `tried: ${tried.join(', ')}`;
   const rest = leftOut.length === 0 ? '' : `; left out: ${leftOut.join('; ')}`;
   return [

@@ -3,7 +3,7 @@ import type { ConnectOptions } from '../target.ts';
 import { resolveSshHost } from './host.ts';
 
 /** One thing about how a host is reached. */
-export interface WayPart {
+export interface ConnectionSetting {
   /** as hosts.ts calls it: `ssh.port` */
   readonly path: string;
   /** a password or passphrase is only said to be there */
@@ -17,11 +17,16 @@ const hidden = '•••••';
  * How a host is reached and who one becomes there, as a run would do it: ssh_config and the defaults have their say. Nothing is
  * contacted. @throws BadInput when ssh does not accept the settings
  */
-export async function wayTo(
+export async function listConnectionSettings(
   { address, ssh, become, local }: Pick<Host, 'address' | 'ssh' | 'become' | 'local'>,
   options: Pick<ConnectOptions, 'sshConfig'> = {},
-): Promise<readonly WayPart[]> {
-  const say = (path: string, value: WayPart['value'], said: unknown, otherwise: WayPart['origin']): WayPart => ({
+): Promise<readonly ConnectionSetting[]> {
+  const say = (
+    path: string,
+    value: ConnectionSetting['value'],
+    said: unknown,
+    otherwise: ConnectionSetting['origin'],
+  ): ConnectionSetting => ({
     path,
     value,
     origin: said === undefined ? otherwise : 'inventory',

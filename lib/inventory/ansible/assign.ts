@@ -1,6 +1,6 @@
 import type { Origin } from '../tree.ts';
 import type { Membership } from './membership.ts';
-import { note, type Outline } from './outline.ts';
+import { note, type ParsedInventory } from './outline.ts';
 
 export interface Assigned {
   /** the hosts of the playbook's groups, in the order of these */
@@ -16,7 +16,7 @@ const fitsOurs = /^[A-Za-z][A-Za-z0-9_-]*$/;
  * `all` must not reach a bastion or a file server. With names that were `recognised` Kubespray's habits are known too.
  */
 export function assign(
-  outline: Outline,
+  outline: ParsedInventory,
   membership: Membership,
   names: ReadonlyMap<string, readonly string[]>,
   recognised: boolean,
@@ -41,7 +41,7 @@ export function assign(
 }
 
 /** A control plane may be a `kube_node` as well there. */
-function kubesprayHabits(groups: Record<string, readonly string[]>, outline: Outline): void {
+function kubesprayHabits(groups: Record<string, readonly string[]>, outline: ParsedInventory): void {
   const { controlPlane, workers } = groups;
   if (controlPlane === undefined) return;
   const both = workers?.filter((host) => controlPlane.includes(host)) ?? [];
@@ -52,5 +52,5 @@ function kubesprayHabits(groups: Record<string, readonly string[]>, outline: Out
   }
 }
 
-const originOf = ({ hosts }: Outline, names: readonly string[]): Origin =>
+const originOf = ({ hosts }: ParsedInventory, names: readonly string[]): Origin =>
   hosts.get(names[0] ?? '')?.origin ?? { file: '' };

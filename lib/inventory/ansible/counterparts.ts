@@ -13,14 +13,14 @@ import {
 } from './their-values.ts';
 
 /** A var of Kubespray, or of inventories like its own, and what says the same here. */
-export interface Counterpart {
-  readonly theirs: string;
+export interface VarMapping {
+  readonly from: string;
   /** the path of our var */
-  readonly ours: string;
+  readonly to: string;
   /** their value in our words, undefined = it asks for nothing here; without it the value is the same */
-  readonly as?: (value: unknown, vars: Meanings) => unknown;
+  readonly convert?: (value: unknown, vars: Meanings) => unknown;
   /** what differs, for the operator */
-  readonly word?: string;
+  readonly remark?: string;
 }
 
 const unless = (nothing: unknown) => (value: unknown) => (value === nothing ? undefined : value);
@@ -29,91 +29,91 @@ const mode = (value: unknown): unknown => (value === 'Never' ? undefined : value
 const encapsulation = (name: string) => (value: unknown) => (value === 'Never' ? undefined : name);
 
 /** Later ones win over earlier ones with the same `ours`. */
-export const counterparts: readonly Counterpart[] = [
-  { theirs: 'cluster_name', ours: 'cluster.dnsDomain', word: 'there the name is the DNS domain' },
-  { theirs: 'dns_domain', ours: 'cluster.dnsDomain' },
-  { theirs: 'kube_pods_subnet', ours: 'cluster.podSubnet' },
-  { theirs: 'kube_service_addresses', ours: 'cluster.serviceSubnet' },
-  { theirs: 'kube_vip_address', ours: 'cluster.endpoint.vip', word: 'keepalived holds it' },
-  { theirs: 'loadbalancer_apiserver', ours: 'cluster.endpoint.vip', as: part('address'), word: 'its `address`' },
+export const varMappings: readonly VarMapping[] = [
+  { from: 'cluster_name', to: 'cluster.dnsDomain', remark: 'there the name is the DNS domain' },
+  { from: 'dns_domain', to: 'cluster.dnsDomain' },
+  { from: 'kube_pods_subnet', to: 'cluster.podSubnet' },
+  { from: 'kube_service_addresses', to: 'cluster.serviceSubnet' },
+  { from: 'kube_vip_address', to: 'cluster.endpoint.vip', remark: 'keepalived holds it' },
+  { from: 'loadbalancer_apiserver', to: 'cluster.endpoint.vip', convert: part('address'), remark: 'its `address`' },
   {
-    theirs: 'loadbalancer_apiserver',
-    ours: 'cluster.endpoint.port',
-    as: (value) => unless(6443)(part('port')(value)),
-    word: 'its `port`; not 6443, which the API server itself has',
+    from: 'loadbalancer_apiserver',
+    to: 'cluster.endpoint.port',
+    convert: (value) => unless(6443)(part('port')(value)),
+    remark: 'its `port`; not 6443, which the API server itself has',
   },
-  { theirs: 'kube_apiserver_port', ours: 'cluster.apiPort', as: number },
-  { theirs: 'apiserver_loadbalancer_domain_name', ours: 'cluster.endpoint.name' },
-  { theirs: 'supplementary_addresses_in_ssl_keys', ours: 'cluster.certSANs', as: words },
+  { from: 'kube_apiserver_port', to: 'cluster.apiPort', convert: number },
+  { from: 'apiserver_loadbalancer_domain_name', to: 'cluster.endpoint.name' },
+  { from: 'supplementary_addresses_in_ssl_keys', to: 'cluster.certSANs', convert: words },
   {
-    theirs: 'etcd_deployment_type',
-    ours: 'cluster.etcd',
-    as: (value) => (value === 'kubeadm' ? 'stacked' : 'external'),
-    word: '`kubeadm` is `stacked`, all others are `external`',
+    from: 'etcd_deployment_type',
+    to: 'cluster.etcd',
+    convert: (value) => (value === 'kubeadm' ? 'stacked' : 'external'),
+    remark: '`kubeadm` is `stacked`, all others are `external`',
   },
 
-  { theirs: 'kube_version', ours: 'versions.kubernetes', as: bare },
-  { theirs: 'containerd_version', ours: 'versions.containerd', as: bare },
-  { theirs: 'runc_version', ours: 'versions.runc', as: bare },
-  { theirs: 'cni_version', ours: 'versions.cniPlugins', as: bare },
-  { theirs: 'crictl_version', ours: 'versions.crictl', as: bare },
-  { theirs: 'nerdctl_version', ours: 'versions.nerdctl', as: bare },
-  { theirs: 'calico_version', ours: 'versions.calico', as: bare },
-  { theirs: 'etcd_version', ours: 'versions.etcd', as: bare },
-  { theirs: 'pod_infra_version', ours: 'versions.pause', as: bare },
+  { from: 'kube_version', to: 'versions.kubernetes', convert: bare },
+  { from: 'containerd_version', to: 'versions.containerd', convert: bare },
+  { from: 'runc_version', to: 'versions.runc', convert: bare },
+  { from: 'cni_version', to: 'versions.cniPlugins', convert: bare },
+  { from: 'crictl_version', to: 'versions.crictl', convert: bare },
+  { from: 'nerdctl_version', to: 'versions.nerdctl', convert: bare },
+  { from: 'calico_version', to: 'versions.calico', convert: bare },
+  { from: 'etcd_version', to: 'versions.etcd', convert: bare },
+  { from: 'pod_infra_version', to: 'versions.pause', convert: bare },
 
   {
-    theirs: 'kube_network_plugin',
-    ours: 'network.plugin',
-    as: (value) => (value === 'calico' ? 'calico' : 'none'),
-    word: 'any other than `calico` is `none`: apply its manifest yourself, or name it in `network.manifest`',
+    from: 'kube_network_plugin',
+    to: 'network.plugin',
+    convert: (value) => (value === 'calico' ? 'calico' : 'none'),
+    remark: 'any other than `calico` is `none`: apply its manifest yourself, or name it in `network.manifest`',
   },
-  { theirs: 'calico_ipip_mode', ours: 'calico.encapsulation', as: encapsulation('ipip'), word: 'unless `Never`' },
-  { theirs: 'calico_ipip_mode', ours: 'calico.mode', as: mode, word: 'unless `Never`' },
-  { theirs: 'calico_vxlan_mode', ours: 'calico.encapsulation', as: encapsulation('vxlan'), word: 'unless `Never`' },
-  { theirs: 'calico_vxlan_mode', ours: 'calico.mode', as: mode, word: 'unless `Never`' },
-  { theirs: 'calico_mtu', ours: 'calico.mtu', as: number },
-  { theirs: 'calico_veth_mtu', ours: 'calico.mtu', as: number },
-  { theirs: 'calico_ip_auto_method', ours: 'calico.autodetection' },
+  { from: 'calico_ipip_mode', to: 'calico.encapsulation', convert: encapsulation('ipip'), remark: 'unless `Never`' },
+  { from: 'calico_ipip_mode', to: 'calico.mode', convert: mode, remark: 'unless `Never`' },
+  { from: 'calico_vxlan_mode', to: 'calico.encapsulation', convert: encapsulation('vxlan'), remark: 'unless `Never`' },
+  { from: 'calico_vxlan_mode', to: 'calico.mode', convert: mode, remark: 'unless `Never`' },
+  { from: 'calico_mtu', to: 'calico.mtu', convert: number },
+  { from: 'calico_veth_mtu', to: 'calico.mtu', convert: number },
+  { from: 'calico_ip_auto_method', to: 'calico.autodetection' },
   {
-    theirs: 'typha_enabled',
-    ours: 'calico.variant',
-    as: (value) => (isTrue(value) ? 'typha' : 'plain'),
-    word: 'true is `typha`, false is `plain`',
+    from: 'typha_enabled',
+    to: 'calico.variant',
+    convert: (value) => (isTrue(value) ? 'typha' : 'plain'),
+    remark: 'true is `typha`, false is `plain`',
   },
-  { theirs: 'typha_replicas', ours: 'calico.typhaReplicas', as: number },
+  { from: 'typha_replicas', to: 'calico.typhaReplicas', convert: number },
 
-  { theirs: 'containerd_registries_mirrors', ours: 'containerd.registries', as: registries, word: 'by registry' },
-  { theirs: 'etcd_data_dir', ours: 'etcd.dataDir' },
-  { theirs: 'etcd_heartbeat_interval', ours: 'etcd.heartbeatInterval', as: number },
-  { theirs: 'etcd_election_timeout', ours: 'etcd.electionTimeout', as: number },
-  { theirs: 'etcd_snapshot_count', ours: 'etcd.snapshotCount', as: number },
-  { theirs: 'etcd_quota_backend_bytes', ours: 'etcd.quota', as: mebibytes, word: 'in MiB' },
+  { from: 'containerd_registries_mirrors', to: 'containerd.registries', convert: registries, remark: 'by registry' },
+  { from: 'etcd_data_dir', to: 'etcd.dataDir' },
+  { from: 'etcd_heartbeat_interval', to: 'etcd.heartbeatInterval', convert: number },
+  { from: 'etcd_election_timeout', to: 'etcd.electionTimeout', convert: number },
+  { from: 'etcd_snapshot_count', to: 'etcd.snapshotCount', convert: number },
+  { from: 'etcd_quota_backend_bytes', to: 'etcd.quota', convert: mebibytes, remark: 'in MiB' },
 
-  { theirs: 'kubelet_config_extra_args', ours: 'kubeadm.kubelet' },
-  { theirs: 'kubelet_max_pods', ours: 'kubeadm.kubelet.maxPods', as: number },
-  { theirs: 'kubelet_shutdown_grace_period', ours: 'kubeadm.kubelet.shutdownGracePeriod' },
+  { from: 'kubelet_config_extra_args', to: 'kubeadm.kubelet' },
+  { from: 'kubelet_max_pods', to: 'kubeadm.kubelet.maxPods', convert: number },
+  { from: 'kubelet_shutdown_grace_period', to: 'kubeadm.kubelet.shutdownGracePeriod' },
   {
-    theirs: 'kubelet_shutdown_grace_period_critical_pods',
-    ours: 'kubeadm.kubelet.shutdownGracePeriodCriticalPods',
+    from: 'kubelet_shutdown_grace_period_critical_pods',
+    to: 'kubeadm.kubelet.shutdownGracePeriodCriticalPods',
   },
-  { theirs: 'kubelet_logfiles_max_nr', ours: 'kubeadm.kubelet.containerLogMaxFiles', as: number },
-  { theirs: 'kubelet_logfiles_max_size', ours: 'kubeadm.kubelet.containerLogMaxSize' },
-  { theirs: 'kube_proxy_mode', ours: 'kubeadm.kubeProxy.mode' },
-  { theirs: 'kube_kubeadm_apiserver_extra_args', ours: 'kubeadm.apiServerExtraArgs', as: flagTexts },
-  { theirs: 'kube_kubeadm_controller_extra_args', ours: 'kubeadm.controllerManagerExtraArgs', as: flagTexts },
-  { theirs: 'kube_kubeadm_scheduler_extra_args', ours: 'kubeadm.schedulerExtraArgs', as: flagTexts },
-  { theirs: 'kubeadm_ignore_preflight_errors', ours: 'kubeadm.ignorePreflightErrors', as: words },
+  { from: 'kubelet_logfiles_max_nr', to: 'kubeadm.kubelet.containerLogMaxFiles', convert: number },
+  { from: 'kubelet_logfiles_max_size', to: 'kubeadm.kubelet.containerLogMaxSize' },
+  { from: 'kube_proxy_mode', to: 'kubeadm.kubeProxy.mode' },
+  { from: 'kube_kubeadm_apiserver_extra_args', to: 'kubeadm.apiServerExtraArgs', convert: flagTexts },
+  { from: 'kube_kubeadm_controller_extra_args', to: 'kubeadm.controllerManagerExtraArgs', convert: flagTexts },
+  { from: 'kube_kubeadm_scheduler_extra_args', to: 'kubeadm.schedulerExtraArgs', convert: flagTexts },
+  { from: 'kubeadm_ignore_preflight_errors', to: 'kubeadm.ignorePreflightErrors', convert: words },
 
-  { theirs: 'additional_sysctl', ours: 'sysctl', as: settings, word: 'a map of names and values' },
-  { theirs: 'ntp_servers', ours: 'chrony.servers', as: timeServers(false), word: 'with `ntp_manage_config: true`' },
-  { theirs: 'ntp_servers', ours: 'chrony.pools', as: timeServers(true), word: 'those named pool; likewise' },
-  { theirs: 'ntp_timezone', ours: 'timezone' },
+  { from: 'additional_sysctl', to: 'sysctl', convert: settings, remark: 'a map of names and values' },
+  { from: 'ntp_servers', to: 'chrony.servers', convert: timeServers(false), remark: 'with `ntp_manage_config: true`' },
+  { from: 'ntp_servers', to: 'chrony.pools', convert: timeServers(true), remark: 'those named pool; likewise' },
+  { from: 'ntp_timezone', to: 'timezone' },
   {
-    theirs: 'preinstall_selinux_state',
-    ours: 'selinux',
-    as: unless('disabled'),
-    word: '`disabled` is not: permissive does the same',
+    from: 'preinstall_selinux_state',
+    to: 'selinux',
+    convert: unless('disabled'),
+    remark: '`disabled` is not: permissive does the same',
   },
-  { theirs: 'kube_vip_interface', ours: 'keepalived.interface' },
+  { from: 'kube_vip_interface', to: 'keepalived.interface' },
 ];

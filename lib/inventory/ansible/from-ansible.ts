@@ -23,7 +23,7 @@ export function fromAnsible<V, const Group extends string>(
 }
 
 /** The same with the groups recognised by their names: our own in any spelling, and Kubespray's; `optional` may be missing. */
-export function recogniseAnsible<Group extends string, V>(
+export function detectAnsibleInventory<Group extends string, V>(
   file: string,
   { groups, vars }: Pick<InventoryDefinition<Group, V>, 'groups' | 'vars'>,
   optional: readonly string[] = [],

@@ -1,6 +1,6 @@
 import type { LocatedNote } from '../located-problem.ts';
 import { keysAt } from '../schema-shape.ts';
-import { type Origin, originText, type VarPath } from '../tree.ts';
+import { formatOrigin, type Origin, type VarPath } from '../tree.ts';
 import type { Vars } from './outline.ts';
 import { reachNames } from './reach.ts';
 import { meantBy } from './references.ts';
@@ -48,7 +48,7 @@ export function leftOutNotes({ hosts, varsOf, schema, file, valueAt }: LeftOut):
     const vars = varsOf(host);
     for (const [name, { origin }] of vars) {
       if (!name.startsWith('ansible_') || reachNames.has(name)) continue;
-      steering.set(name, (steering.get(name) ?? new Map<string, Origin>()).set(originText(origin), origin));
+      steering.set(name, (steering.get(name) ?? new Map<string, Origin>()).set(formatOrigin(origin), origin));
     }
     const found = translate(vars, schema);
     for (const each of found.translated) {

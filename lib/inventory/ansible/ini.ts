@@ -4,8 +4,8 @@ import { envValue } from '../env-value.ts';
 import type { LocatedProblem } from '../located-problem.ts';
 import type { Origin, VarTree } from '../tree.ts';
 import { expandHosts } from './host-range.ts';
-import { addHost, groupIn, newOutline, type Outline, type OutlineGroup, tell, type Vars } from './outline.ts';
-import { literal, splitWords } from './words.ts';
+import { addHost, groupIn, newOutline, type OutlineGroup, type ParsedInventory, tell, type Vars } from './outline.ts';
+import { parseIniValue, splitWords } from './words.ts';
 
 interface Section {
   readonly group: OutlineGroup;
@@ -16,12 +16,12 @@ interface Section {
 type Values = (name: string, written: string, origin: Origin) => VarTree;
 
 /** The INI form of Ansible's inventory (its plugin `ini`): groups, `[g:children]`, `[g:vars]`, host ranges, comments. */
-export function readIni(text: string, file: string, env: Environment): Outline {
+export function parseIniInventory(text: string, file: string, env: Environment): ParsedInventory {
   const outline = newOutline();
   const valueOf: Values = (name, written, origin) => {
     const variable = /^!env\s+(\w+)$/.exec(written)?.[1];
     const place = { origin, path: [name], problems: outline.problems };
-    return variable === undefined ? literal(written, origin) : envValue(variable, env, place);
+    return variable === undefined ? parseIniValue(written, origin) : envValue(variable, env, place);
   };
   /** groups that so far are only spoken of: as children, or by their vars */
   const spokenOf = new Map<string, LocatedProblem>();
@@ -44,7 +44,7 @@ export function readIni(text: string, file: string, env: Environment): Outline {
 function header(
   line: string,
   origin: Origin,
-  outline: Outline,
+  outline: ParsedInventory,
   spokenOf: Map<string, LocatedProblem>,
 ): Section | undefined {
   const [, name, kind = 'hosts'] = /^\[([^:\]\s]+)(?::(\w+))?\]/.exec(line) ?? [];
@@ -70,7 +70,7 @@ function childLine(
   line: string,
   parent: OutlineGroup,
   origin: Origin,
-  outline: Outline,
+  outline: ParsedInventory,
   spokenOf: Map<string, LocatedProblem>,
 ): void {
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line)?.[1];
@@ -87,14 +87,14 @@ function childLine(
   parent.children.set(name, origin);
 }
 
-function varLine(line: string, group: OutlineGroup, origin: Origin, outline: Outline, valueOf: Values): void {
+function varLine(line: string, group: OutlineGroup, origin: Origin, outline: ParsedInventory, valueOf: Values): void {
   const at = line.indexOf('=');
   if (at <= 0) return tell(outline.problems, origin, `'${line}' is no var`, 'write name=value');
   const name = line.slice(0, at).trim();
   group.vars.set(name, valueOf(name, line.slice(at + 1).trim(), origin));
 }
 
-function hostLine(line: string, group: OutlineGroup, origin: Origin, outline: Outline, valueOf: Values): void {
+function hostLine(line: string, group: OutlineGroup, origin: Origin, outline: ParsedInventory, valueOf: Values): void {
   // The blank of `name=!env NAME` parts no words.
   const words = splitWords(line.replaceAll(/(=!env) +(?=\w+(?:\s|$))/g, '$1\\ '));
   if (words === undefined)
@@ -128,7 +128,7 @@ interface Named {
 }
 
 /** Adds every host that the pattern stands for. */
-export function addHosts(pattern: string, { group, vars, origin }: Named, outline: Outline): void {
+export function addHosts(pattern: string, { group, vars, origin }: Named, outline: ParsedInventory): void {
   const written = expandHosts(pattern);
   if (written.names === undefined)
     return tell(outline.problems, origin, written.problem, 'write one name, or a range such as node[01:10]');

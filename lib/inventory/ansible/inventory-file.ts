@@ -1,25 +1,25 @@
 import { readFileSync, statSync } from 'node:fs';
 import { extname } from 'node:path';
 import { badInput } from '../../errors.ts';
-import { readIni } from './ini.ts';
-import type { Outline } from './outline.ts';
-import { readYaml } from './yaml.ts';
+import { parseIniInventory } from './ini.ts';
+import type { ParsedInventory } from './outline.ts';
+import { parseYamlInventory } from './yaml.ts';
 
 const asYaml = 'let Ansible write it down: ansible-inventory --inventory IT --list --yaml --output hosts.yaml';
 
 /** What the file says; YAML by its ending, else INI, as Ansible tells them apart. @throws BadInput */
-export function readInventoryFile(path: string, shown: string): Outline {
+export function readInventoryFile(path: string, shown: string): ParsedInventory {
   const text = textOf(path, shown);
   const ending = extname(path);
   if (ending === '.toml') throw badInput(`${shown}: inventories in TOML are not understood here`, { fix: asYaml });
-  if (['.yaml', '.yml', '.json'].includes(ending)) return readYaml(text, shown, process.env);
+  if (['.yaml', '.yml', '.json'].includes(ending)) return parseYamlInventory(text, shown, process.env);
   if (text.startsWith('#!')) throw badInput(`${shown} is a program, which is not run here`, { fix: asYaml });
   if (text.startsWith('$ANSIBLE_VAULT')) {
     throw badInput(`${shown} is encrypted by ansible-vault, which is not understood here`, {
       fix: 'decrypt it first',
     });
   }
-  return readIni(text, shown, process.env);
+  return parseIniInventory(text, shown, process.env);
 }
 
 function textOf(path: string, shown: string): string {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Environment } from '../../secrets/index.ts';
 import type { LocatedNote, LocatedProblem } from '../located-problem.ts';
 import type { Membership } from './membership.ts';
-import type { Outline, Vars } from './outline.ts';
+import type { ParsedInventory, Vars } from './outline.ts';
 import { strayVars } from './stray-vars.ts';
 import { varsFilesIn } from './vars-files.ts';
 
@@ -26,7 +26,11 @@ export interface LayersOptions {
  * Ansible's precedence ("Understanding variable precedence", 4 to 10, what a playbook adds left out): vars of groups in the
  * inventory, group_vars/all, group_vars of groups, vars of the host in the inventory, host_vars. Later ones replace.
  */
-export function layersOf(outline: Outline, membership: Membership, { folder, env, display }: LayersOptions): Layers {
+export function layersOf(
+  outline: ParsedInventory,
+  membership: Membership,
+  { folder, env, display }: LayersOptions,
+): Layers {
   const problems: LocatedProblem[] = [];
   const groupFolder = join(folder, 'group_vars');
   const hostFolder = join(folder, 'host_vars');

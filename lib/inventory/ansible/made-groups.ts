@@ -1,5 +1,5 @@
 import type { Membership } from './membership.ts';
-import { groupIn, type Outline } from './outline.ts';
+import { groupIn, type ParsedInventory } from './outline.ts';
 
 /** Groups that Kubespray makes while it runs (its role dynamic_groups, 2.27 and later), and whose hosts they get. */
 const made: readonly (readonly [string, readonly string[]])[] = [
@@ -10,7 +10,7 @@ const made: readonly (readonly [string, readonly string[]])[] = [
 ];
 
 /** Adds them to an inventory that leaves them out, so that `group_vars/k8s_cluster/` counts; whether there were any. */
-export function addMadeGroups(outline: Outline, membership: Membership): boolean {
+export function addMadeGroups(outline: ParsedInventory, membership: Membership): boolean {
   let isNew = false;
   for (const [name, from] of made) {
     const hosts = from

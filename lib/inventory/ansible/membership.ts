@@ -1,4 +1,4 @@
-import { type Outline, tell } from './outline.ts';
+import { type ParsedInventory, tell } from './outline.ts';
 
 export interface Membership {
   /** the members of a group, those of its children included, in the order in which they are named; unknown = undefined */
@@ -8,7 +8,7 @@ export interface Membership {
 }
 
 /** Who belongs to whom. A group that contains itself is told as a problem. */
-export function membershipIn(outline: Outline): Membership {
+export function resolveMembership(outline: ParsedInventory): Membership {
   const { groups, hosts, problems } = outline;
   const members = new Map<string, ReadonlySet<string>>();
   const told = new Set<string>();
@@ -47,7 +47,7 @@ export function membershipIn(outline: Outline): Membership {
 type Rank = readonly [number, number, string];
 
 // inventory/helpers.py, sort_groups: by depth, then priority, then name
-function rank({ groups }: Outline, depths: ReadonlyMap<string, number>, name: string): Rank {
+function rank({ groups }: ParsedInventory, depths: ReadonlyMap<string, number>, name: string): Rank {
   const priority = groups.get(name)?.vars.get('ansible_group_priority');
   const given = priority?.kind === 'leaf' ? Number(priority.value) : 1;
   return [name === 'all' ? 0 : (depths.get(name) ?? 1), Number.isFinite(given) ? given : 1, name];
@@ -56,7 +56,7 @@ function rank({ groups }: Outline, depths: ReadonlyMap<string, number>, name: st
 const compare = (a: Rank, b: Rank): number => a[0] - b[0] || a[1] - b[1] || (a[2] < b[2] ? -1 : 1);
 
 /** `all` is 0; a group is one deeper than the deepest that contains it. */
-function depthsIn({ groups }: Outline): ReadonlyMap<string, number> {
+function depthsIn({ groups }: ParsedInventory): ReadonlyMap<string, number> {
   const depths = new Map<string, number>([...groups.keys()].map((name) => [name, 1]));
   // At most as many rounds as there are groups: one that contains itself would go down for ever.
   for (let round = 0, changed = true; changed && round < groups.size; round++) {

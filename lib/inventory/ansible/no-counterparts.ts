@@ -1,8 +1,8 @@
 /** A var of Kubespray that changes a cluster and that nothing here stands for. */
-export interface Missing {
-  readonly theirs: string;
+export interface UnsupportedVar {
+  readonly name: string;
   /** what the operator does instead */
-  readonly instead: string;
+  readonly alternative: string;
   /** with these values it asks for nothing that is missed; false, empty and `none` never do */
   readonly harmless?: readonly unknown[];
 }
@@ -12,59 +12,59 @@ const ownMirror = 'mirror: a map of addresses, which says where everything comes
 const flags = 'kubeadm.apiServerExtraArgs';
 
 /** In the order in which they are told: what would surprise most comes first. */
-export const missing: readonly Missing[] = [
+export const unsupportedVars: readonly UnsupportedVar[] = [
   {
-    theirs: 'kube_network_plugin',
-    instead: 'only Calico is installed by itself; yours: network.plugin: manifest',
+    name: 'kube_network_plugin',
+    alternative: 'only Calico is installed by itself; yours: network.plugin: manifest',
     harmless: ['calico'],
   },
   {
-    theirs: 'loadbalancer_apiserver',
-    instead: 'no load balancer of others: keepalived takes its address, which must be free',
+    name: 'loadbalancer_apiserver',
+    alternative: 'no load balancer of others: keepalived takes its address, which must be free',
   },
-  { theirs: 'container_manager', instead: 'containerd is the runtime', harmless: ['containerd'] },
-  { theirs: 'enable_dual_stack_networks', instead: 'clusters have IPv4 alone' },
-  { theirs: 'ipv6_stack', instead: 'clusters have IPv4 alone' },
-  { theirs: 'http_proxy', instead: 'proxy.http' },
-  { theirs: 'https_proxy', instead: 'proxy.https' },
-  { theirs: 'registry_host', instead: ownMirror },
-  { theirs: 'files_repo', instead: ownMirror },
-  { theirs: 'kube_image_repo', instead: ownMirror, harmless: ['registry.k8s.io'] },
-  { theirs: 'containerd_registry_auth', instead: 'containerd.registries.NAME: { user, password }' },
+  { name: 'container_manager', alternative: 'containerd is the runtime', harmless: ['containerd'] },
+  { name: 'enable_dual_stack_networks', alternative: 'clusters have IPv4 alone' },
+  { name: 'ipv6_stack', alternative: 'clusters have IPv4 alone' },
+  { name: 'http_proxy', alternative: 'proxy.http' },
+  { name: 'https_proxy', alternative: 'proxy.https' },
+  { name: 'registry_host', alternative: ownMirror },
+  { name: 'files_repo', alternative: ownMirror },
+  { name: 'kube_image_repo', alternative: ownMirror, harmless: ['registry.k8s.io'] },
+  { name: 'containerd_registry_auth', alternative: 'containerd.registries.NAME: { user, password }' },
   {
-    theirs: 'kube_network_node_prefix',
-    instead: "kubeadm.controllerManagerExtraArgs: { node-cidr-mask-size: '…' }",
+    name: 'kube_network_node_prefix',
+    alternative: "kubeadm.controllerManagerExtraArgs: { node-cidr-mask-size: '…' }",
     harmless: [24, '24'],
   },
-  { theirs: 'kube_encrypt_secret_data', instead: 'Secrets lie in etcd as they are' },
-  { theirs: 'kubernetes_audit', instead: `no audit log is set up; ${flags} reaches the flags, not the policy file` },
-  { theirs: 'kube_oidc_auth', instead: `the flags oidc-…: ${flags}` },
-  { theirs: 'kube_feature_gates', instead: `${flags}: { feature-gates: … }, and so for each component` },
-  { theirs: 'kubeadm_patches', instead: 'kubeadm.*ExtraArgs and kubeadm.kubelet' },
-  { theirs: 'kube_reserved', instead: 'kubeadm.kubelet: { kubeReserved: … }' },
-  { theirs: 'system_reserved', instead: 'kubeadm.kubelet: { systemReserved: … }' },
-  { theirs: 'eviction_hard', instead: 'kubeadm.kubelet: { evictionHard: … }' },
-  { theirs: 'kube_proxy_strict_arp', instead: 'kubeadm.kubeProxy: { ipvs: { strictARP: true } }' },
-  { theirs: 'node_labels', instead: 'kubectl label, once the cluster stands' },
-  { theirs: 'node_taints', instead: 'kubectl taint, once the cluster stands' },
-  { theirs: 'upstream_dns_servers', instead: "the hosts' own resolv.conf counts" },
-  { theirs: 'enable_nodelocaldns', instead: afterwards },
-  { theirs: 'cloud_provider', instead: afterwards },
-  { theirs: 'external_cloud_provider', instead: afterwards },
-  { theirs: 'metallb_enabled', instead: afterwards },
-  { theirs: 'ingress_nginx_enabled', instead: afterwards },
-  { theirs: 'cert_manager_enabled', instead: afterwards },
-  { theirs: 'metrics_server_enabled', instead: afterwards },
-  { theirs: 'local_path_provisioner_enabled', instead: afterwards },
-  { theirs: 'local_volume_provisioner_enabled', instead: afterwards },
-  { theirs: 'registry_enabled', instead: afterwards },
-  { theirs: 'argocd_enabled', instead: afterwards },
-  { theirs: 'helm_enabled', instead: 'helm needs no part of the cluster: install it where you type' },
-  { theirs: 'auto_renew_certificates', instead: 'npx konverge renew renews them, now and then; so does an upgrade' },
+  { name: 'kube_encrypt_secret_data', alternative: 'Secrets lie in etcd as they are' },
+  { name: 'kubernetes_audit', alternative: `no audit log is set up; ${flags} reaches the flags, not the policy file` },
+  { name: 'kube_oidc_auth', alternative: `the flags oidc-…: ${flags}` },
+  { name: 'kube_feature_gates', alternative: `${flags}: { feature-gates: … }, and so for each component` },
+  { name: 'kubeadm_patches', alternative: 'kubeadm.*ExtraArgs and kubeadm.kubelet' },
+  { name: 'kube_reserved', alternative: 'kubeadm.kubelet: { kubeReserved: … }' },
+  { name: 'system_reserved', alternative: 'kubeadm.kubelet: { systemReserved: … }' },
+  { name: 'eviction_hard', alternative: 'kubeadm.kubelet: { evictionHard: … }' },
+  { name: 'kube_proxy_strict_arp', alternative: 'kubeadm.kubeProxy: { ipvs: { strictARP: true } }' },
+  { name: 'node_labels', alternative: 'kubectl label, once the cluster stands' },
+  { name: 'node_taints', alternative: 'kubectl taint, once the cluster stands' },
+  { name: 'upstream_dns_servers', alternative: "the hosts' own resolv.conf counts" },
+  { name: 'enable_nodelocaldns', alternative: afterwards },
+  { name: 'cloud_provider', alternative: afterwards },
+  { name: 'external_cloud_provider', alternative: afterwards },
+  { name: 'metallb_enabled', alternative: afterwards },
+  { name: 'ingress_nginx_enabled', alternative: afterwards },
+  { name: 'cert_manager_enabled', alternative: afterwards },
+  { name: 'metrics_server_enabled', alternative: afterwards },
+  { name: 'local_path_provisioner_enabled', alternative: afterwards },
+  { name: 'local_volume_provisioner_enabled', alternative: afterwards },
+  { name: 'registry_enabled', alternative: afterwards },
+  { name: 'argocd_enabled', alternative: afterwards },
+  { name: 'helm_enabled', alternative: 'helm needs no part of the cluster: install it where you type' },
+  { name: 'auto_renew_certificates', alternative: 'npx konverge renew renews them, now and then; so does an upgrade' },
 ];
 
 /** Whether a value of it asks for something. */
-export function asksFor({ harmless = [] }: Missing, value: unknown): boolean {
+export function asksFor({ harmless = [] }: UnsupportedVar, value: unknown): boolean {
   if (harmless.includes(value) || value === null || value === false || value === 0) return false;
   if (typeof value === 'object') return Object.keys(value).length > 0 && Reflect.get(value, 'enabled') !== false;
   return typeof value !== 'string' || !/^(false|no|off|none|)$/i.test(value.trim());

@@ -13,24 +13,30 @@ export interface OutlineGroup {
 }
 
 /** An Ansible inventory as it is written, before anybody asks what belongs to whom. */
-export interface Outline {
+export interface ParsedInventory {
   readonly groups: Map<string, OutlineGroup>;
   readonly hosts: Map<string, { readonly origin: Origin; readonly vars: Vars }>;
   readonly problems: LocatedProblem[];
   readonly notes: LocatedNote[];
 }
 
-export function newOutline(): Outline {
+export function newOutline(): ParsedInventory {
   return { groups: new Map(), hosts: new Map(), problems: [], notes: [] };
 }
 
-export function groupIn({ groups }: Outline, name: string, origin: Origin): OutlineGroup {
+export function groupIn({ groups }: ParsedInventory, name: string, origin: Origin): OutlineGroup {
   const known = groups.get(name) ?? { origin, hosts: new Set(), children: new Map(), vars: new Map() };
   groups.set(name, known);
   return known;
 }
 
-export function addHost({ hosts }: Outline, group: OutlineGroup, name: string, vars: Vars, origin: Origin): void {
+export function addHost(
+  { hosts }: ParsedInventory,
+  group: OutlineGroup,
+  name: string,
+  vars: Vars,
+  origin: Origin,
+): void {
   const known = hosts.get(name) ?? { origin, vars: new Map() };
   for (const [key, value] of vars) known.vars.set(key, value);
   hosts.set(name, known);

@@ -3,7 +3,7 @@ import type { LocatedNote, LocatedProblem } from '../located-problem.ts';
 import type { Origin, VarTree } from '../tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../types.ts';
 import { note, tell, type Vars } from './outline.ts';
-import { firstWins, readSshArgs } from './ssh-args.ts';
+import { firstWins, parseSshArgs } from './ssh-args.ts';
 import { unreadable } from './unreadable.ts';
 
 /** The vars of Ansible that are understood; the first name of a line counts, the others are older ones of the same. */
@@ -95,7 +95,7 @@ function sshOf(asked: Asked): SshSettings {
 function argsOf(what: keyof typeof names, { said, notes, problems }: Asked): SshSettings {
   const args = said(what);
   if (args === undefined) return {};
-  const { ssh, refused, ignored, lax } = readSshArgs(args.text);
+  const { ssh, refused, ignored, lax } = parseSshArgs(args.text);
   const fix = 'put it into ~/.ssh/config, which is honoured, or use ProxyJump';
   const tellOf = (message: string): void => note(notes, args.origin, message, undefined, [args.name]);
   for (const each of refused) tell(problems, args.origin, `'${each}' is not understood here`, fix, [args.name]);

@@ -13,7 +13,7 @@ export interface SshArgs {
 }
 
 /** What `ansible_ssh_common_args` and its like ask of ssh(1), as far as it is about how to reach a host. */
-export function readSshArgs(text: string): SshArgs {
+export function parseSshArgs(text: string): SshArgs {
   const words = splitWords(text);
   return words === undefined ? { ...nothing, refused: [text] } : join(flagsOf(words).map(readFlag));
 }
@@ -53,11 +53,11 @@ function readOption(text: string, written: string): Partial<SshArgs> {
   const [, key = '', value = ''] = /^\s*(\w+)\s*[=\s]\s*(.*)$/s.exec(text) ?? [];
   const name = key.toLowerCase();
   if (name === 'proxyjump') return { ssh: { jump: value } };
-  if (name === 'proxycommand') return readProxyCommand(value) ?? { refused: [withoutPassword(written)] };
+  if (name === 'proxycommand') return parseProxyCommand(value) ?? { refused: [withoutPassword(written)] };
   if (name === 'user') return { ssh: { user: value } };
   if (name === 'port') return { ssh: { port: Number(value) } };
   if (name === 'identityfile') return { ssh: { identity: value } };
-  if (name === 'userknownhostsfile') return isForgetful(value) ? { lax: [text] } : { ssh: { knownHosts: value } };
+  if (name === 'userknownhostsfile') return isNullKnownHosts(value) ? { lax: [text] } : { ssh: { knownHosts: value } };
   if (name === 'stricthostkeychecking') {
     const isLax = /^(no|off)$/.test(value);
     return { ssh: { hostKeys: isLax || value === 'accept-new' ? 'accept-new' : 'yes' }, lax: isLax ? [text] : [] };
@@ -66,13 +66,13 @@ function readOption(text: string, written: string): Partial<SshArgs> {
 }
 
 /** A known_hosts that forgets takes every key for a new one. */
-export const isForgetful = (file: string): boolean => file === '/dev/null' || file === 'none';
+export const isNullKnownHosts = (file: string): boolean => file === '/dev/null' || file === 'none';
 
 /**
  * The bastions of a ProxyCommand: `ssh -W %h:%p user@bastion` with whatever flags, as was written before there was ProxyJump,
  * and `none`. undefined = it is another program, or does more.
  */
-export function readProxyCommand(command: string): Partial<SshArgs> | undefined {
+export function parseProxyCommand(command: string): Partial<SshArgs> | undefined {
   if (command.trim() === 'none') return { ssh: { jump: 'none' } };
   const [program = '', ...words] = (splitWords(command) ?? []).filter((word, i) => i > 0 || word !== 'exec');
   const flags = flagsOf(words);

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../located-problem.ts';
-import { displayIn } from '../places.ts';
+import { pathFormatter } from '../places.ts';
 import type { Origin } from '../tree.ts';
 import type { HostEntry } from '../types.ts';
 import { assign } from './assign.ts';
@@ -8,8 +8,8 @@ import { type GroupNames, namedGroups, recogniseGroups } from './group-names.ts'
 import { readInventoryFile } from './inventory-file.ts';
 import { type Layers, layersOf } from './layers.ts';
 import { addMadeGroups } from './made-groups.ts';
-import { type Membership, membershipIn } from './membership.ts';
-import type { Outline } from './outline.ts';
+import { type Membership, resolveMembership } from './membership.ts';
+import type { ParsedInventory } from './outline.ts';
 import { reachOf } from './reach.ts';
 import { throughBastion } from './through-bastion.ts';
 
@@ -33,15 +33,15 @@ export interface Survey {
 
 /** @throws BadInput when the file is no inventory, or its groups are not known */
 export function survey(path: string, naming: Naming): Survey {
-  const display = displayIn(process.cwd());
+  const display = pathFormatter(process.cwd());
   const file = display(path);
   const outline = readInventoryFile(path, file);
-  const written = membershipIn(outline);
+  const written = resolveMembership(outline);
   if (outline.problems.length > 0) throw inventoryError(outline.problems, 0);
   const found = ['all', ...[...outline.groups.keys()].filter((name) => name !== 'all')];
   const isRecognised = naming.wanted !== undefined;
   const names = isRecognised ? recogniseGroups(naming, found, file) : namedGroups(naming.given, found, file);
-  const membership = addMadeGroups(outline, written) ? membershipIn(outline) : written;
+  const membership = addMadeGroups(outline, written) ? resolveMembership(outline) : written;
   const { hosts, groups } = assign(outline, membership, names, isRecognised);
   const layers = layersOf(outline, membership, { folder: dirname(path), env: process.env, display });
   return {
@@ -58,7 +58,7 @@ export function survey(path: string, naming: Naming): Survey {
 /** How each host is reached; over the first of the group `bastion` where that is Kubespray's. */
 function reached(
   hosts: readonly string[],
-  { notes, problems }: Outline,
+  { notes, problems }: ParsedInventory,
   layers: Layers,
   kubespray: Membership | undefined,
 ): Readonly<Record<string, HostEntry>> {

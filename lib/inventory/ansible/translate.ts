@@ -1,7 +1,7 @@
 import { keysAt } from '../schema-shape.ts';
-import { isHidden, type Origin, type VarPath } from '../tree.ts';
-import { counterparts } from './counterparts.ts';
-import { asksFor, missing } from './no-counterparts.ts';
+import { isSensitive, type Origin, type VarPath } from '../tree.ts';
+import { varMappings } from './counterparts.ts';
+import { asksFor, unsupportedVars } from './no-counterparts.ts';
 import type { Vars } from './outline.ts';
 import { type Meant, meantBy } from './references.ts';
 
@@ -35,21 +35,23 @@ export function translate(vars: Vars, schema: unknown): Translation {
   const known = keysAt(schema, []) ?? [];
   const translated = new Map<string, Translated>();
   const left = new Map<string, Left>();
-  for (const each of counterparts.filter(({ ours }) => known.includes(ours.split('.')[0] ?? ''))) {
-    const told = toldOf(each.theirs, vars);
+  for (const each of varMappings.filter(({ to: ours }) => known.includes(ours.split('.')[0] ?? ''))) {
+    const told = toldOf(each.from, vars);
     if (told === undefined) continue;
-    if (told.meant === undefined) left.set(each.theirs, { ...told, instead: `say yourself: ${each.ours}` });
+    if (told.meant === undefined) left.set(each.from, { ...told, instead: `say yourself: ${each.to}` });
     else {
-      const value = each.as === undefined ? told.meant.value : each.as(told.meant.value, (name) => valueOf(name, vars));
-      if (value !== undefined) translated.set(each.ours, { ...told, ours: each.ours.split('.'), value });
+      const value =
+        each.convert === undefined ? told.meant.value : each.convert(told.meant.value, (name) => valueOf(name, vars));
+      if (value !== undefined) translated.set(each.to, { ...told, ours: each.to.split('.'), value });
     }
   }
-  for (const each of missing) {
-    const told = toldOf(each.theirs, vars);
-    if (told === undefined || known.includes(each.theirs)) continue;
-    if (told.meant === undefined || asksFor(each, told.meant.value)) left.set(each.theirs, { ...told, ...each });
+  for (const each of unsupportedVars) {
+    const told = toldOf(each.name, vars);
+    if (told === undefined || known.includes(each.name)) continue;
+    if (told.meant === undefined || asksFor(each, told.meant.value))
+      left.set(each.name, { ...told, instead: each.alternative });
   }
-  const named = new Set([...counterparts, ...missing].map(({ theirs }) => theirs));
+  const named = new Set([...varMappings.map(({ from }) => from), ...unsupportedVars.map(({ name }) => name)]);
   const rest = [...vars.keys()].filter((name) => !named.has(name) && !known.includes(name));
   return { translated: [...translated.values()], left: [...left.values()], rest };
 }
@@ -58,8 +60,8 @@ function toldOf(theirs: string, vars: Vars): (Told & { readonly meant: Meant | u
   const tree = vars.get(theirs);
   if (tree === undefined) return undefined;
   // What was kept out of sight is not to be written down somewhere else.
-  const meant = isHidden(tree) ? undefined : meantBy(tree, vars);
-  const text = isHidden(tree) ? '•••••' : meant === undefined ? '{{ … }}' : shortText(meant.value);
+  const meant = isSensitive(tree) ? undefined : meantBy(tree, vars);
+  const text = isSensitive(tree) ? '•••••' : meant === undefined ? '{{ … }}' : shortText(meant.value);
   return { theirs, origin: tree.origin, text, meant };
 }
 

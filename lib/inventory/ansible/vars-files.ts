@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join, relative } from 'node:path';
 import type { Environment } from '../../secrets/index.ts';
 import type { LocatedNote, LocatedProblem } from '../located-problem.ts';
-import { readVars } from '../yaml-tree.ts';
+import { parseVarsYaml } from '../yaml-tree.ts';
 import { note, tell, type Vars } from './outline.ts';
 
 export interface VarsFiles {
@@ -56,7 +56,7 @@ function readFile(path: string, { env, display, problems, notes }: VarsFilesOpti
     tell(problems, { file, line: 1 }, 'is encrypted by ansible-vault, which is not understood here', fix);
     return new Map();
   }
-  const read = readVars(text, file, env, { dialect: 'ansible', notes });
+  const read = parseVarsYaml(text, file, env, { dialect: 'ansible', notes });
   problems.push(...read.problems);
   return new Map(read.tree?.entries);
 }

@@ -1,7 +1,7 @@
 import { type Document, visit } from 'yaml';
-import { yamlDocument, yamlValue } from '../../yaml.ts';
+import { parseYamlDocument, yamlToValue } from '../../yaml.ts';
 import type { LeafTree, Origin, VarTree } from '../tree.ts';
-import { treeOf } from '../tree.ts';
+import { toVarTree } from '../tree.ts';
 
 /**
  * The words of a line as Python's shlex.split(comments=True) takes them apart (POSIX mode): quotes go, a backslash
@@ -29,7 +29,7 @@ export function splitWords(line: string): readonly string[] | undefined {
  * A value of an INI inventory: a literal of Python where it is one (number, quoted text, True, None, list, dict), else the
  * text itself. A comment behind a literal goes, behind plain text it stays, as Ansible has it.
  */
-export function literal(text: string, origin: Origin): VarTree {
+export function parseIniValue(text: string, origin: Origin): VarTree {
   const bare = withoutComment(text);
   return (
     scalar(text, origin) ?? scalar(bare, origin) ?? collection(bare, origin) ?? { kind: 'leaf', origin, value: text }
@@ -68,11 +68,11 @@ function collection(text: string, origin: Origin): VarTree | undefined {
   const yaml = text.replaceAll(/'[^']*'|"[^"]*"|\b(True|False|None)\b/g, (all, name?: string) =>
     name === undefined ? all : String(constants.get(name)),
   );
-  const document = yamlDocument(yaml, { prettyErrors: false });
+  const document = parseYamlDocument(yaml, { prettyErrors: false });
   // Python has no aliases: what holds one is text.
   if (document.errors.length > 0 || hasAlias(document)) return undefined;
-  const value = yamlValue(document);
-  return typeof value === 'object' && value !== null ? treeOf(value, origin) : undefined;
+  const value = yamlToValue(document);
+  return typeof value === 'object' && value !== null ? toVarTree(value, origin) : undefined;
 }
 
 function hasAlias(document: Document): boolean {

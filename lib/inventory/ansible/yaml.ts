@@ -1,13 +1,13 @@
 import type { Environment } from '../../secrets/index.ts';
 import type { MapTree, VarTree } from '../tree.ts';
-import { readVars } from '../yaml-tree.ts';
+import { parseVarsYaml } from '../yaml-tree.ts';
 import { addHosts } from './ini.ts';
-import { groupIn, newOutline, note, type Outline, tell, type Vars } from './outline.ts';
+import { groupIn, newOutline, note, type ParsedInventory, tell, type Vars } from './outline.ts';
 
 /** The YAML form of Ansible's inventory (its plugin `yaml`): groups with `hosts`, `vars` and `children`. */
-export function readYaml(text: string, file: string, env: Environment): Outline {
+export function parseYamlInventory(text: string, file: string, env: Environment): ParsedInventory {
   const outline = newOutline();
-  const { tree, problems } = readVars(text, file, env, { dialect: 'ansible', notes: outline.notes });
+  const { tree, problems } = parseVarsYaml(text, file, env, { dialect: 'ansible', notes: outline.notes });
   outline.problems.push(...problems);
   const plugin = tree?.entries.get('plugin');
   if (plugin?.kind === 'leaf') {
@@ -19,7 +19,7 @@ export function readYaml(text: string, file: string, env: Environment): Outline 
   return outline;
 }
 
-function readGroup(name: string, tree: VarTree, outline: Outline): void {
+function readGroup(name: string, tree: VarTree, outline: ParsedInventory): void {
   const group = groupIn(outline, name, tree.origin);
   for (const [key, part] of entriesOf(tree, `group ${name}`, outline)) {
     if (key === 'hosts') {
@@ -45,7 +45,7 @@ function readGroup(name: string, tree: VarTree, outline: Outline): void {
 }
 
 /** Nothing at all is an empty map; a single name is a map with that key. */
-function entriesOf(tree: VarTree, what: string, outline: Outline): MapTree['entries'] {
+function entriesOf(tree: VarTree, what: string, outline: ParsedInventory): MapTree['entries'] {
   if (tree.kind === 'map') return tree.entries;
   if (tree.kind === 'leaf' && tree.value === null) return new Map();
   if (tree.kind === 'leaf' && typeof tree.value === 'string') {

@@ -37,14 +37,14 @@ export function parseBudget(line: string): Budget {
 }
 
 /** The budgets that hold a pod where it is at this moment. */
-export const holding = (pod: Labelled, budgets: readonly Budget[]): readonly Budget[] =>
+export const findBlockingBudgets = (pod: Labelled, budgets: readonly Budget[]): readonly Budget[] =>
   budgets.filter(
     ({ namespace, allowed, selector: chosen }) =>
-      allowed === 0 && namespace === pod.namespace && chosen !== undefined && selects(chosen, pod.labels),
+      allowed === 0 && namespace === pod.namespace && chosen !== undefined && matchesSelector(chosen, pod.labels),
   );
 
 /** As a label selector of the API (LabelSelector, meta/v1) does: all that it asks must hold. */
-export function selects({ matchLabels, matchExpressions }: Selector, labels: Labelled['labels']): boolean {
+export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: Labelled['labels']): boolean {
   const asked = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
   return [...asked, ...matchExpressions].every(({ key, operator, values }) => {
     const value = labels[key];

@@ -9,9 +9,9 @@ import {
   type Writer,
 } from '../../index.ts';
 import { type ApiServer, defineKubectl } from '../kubectl.ts';
-import { type Budget, budgetsTemplate, holding, parseBudget } from './budgets.ts';
-import { type Cordon, cordonFields, giveBack, parseCordon, takeCordon } from './lease.ts';
-import { isAlone, mustGo, type PodView, parsePod, podsTemplate } from './pods.ts';
+import { type Budget, budgetsTemplate, findBlockingBudgets, parseBudget } from './budgets.ts';
+import { type Cordon, cordonFields, cordonNode, parseCordon, uncordonNode } from './lease.ts';
+import { isUnmanaged, needsEviction, type PodSummary, parsePod, podsTemplate } from './pods.ts';
 
 export interface DrainOptions {
   /** for people, written on the Node: `upgrade to 1.32.13` */
@@ -23,10 +23,10 @@ export interface DrainOptions {
 }
 
 /** What a Node carries; undefined = there is no such Node. */
-export type NodeLoad =
+export type DrainState =
   | (Cordon & {
       /** those that a drained Node is without */
-      readonly pods: readonly PodView[];
+      readonly pods: readonly PodSummary[];
       readonly budgets: readonly Budget[];
     })
   | undefined;
@@ -37,7 +37,7 @@ export type NodeLoad =
  * the lease, and the next one goes on from it.
  * @throws Refused when it does not come to that in time, with the pods and the budgets that held them; the Node then takes pods again
  */
-export function drained(node: string, via: ApiServer, options: DrainOptions): Resource<NodeLoad> {
+export function drainedNode(node: string, via: ApiServer, options: DrainOptions): Resource<DrainState> {
   return {
     kind: 'drain',
     id: node,
@@ -45,20 +45,23 @@ export function drained(node: string, via: ApiServer, options: DrainOptions): Re
     diff: (load) => toDo(load, options.why),
     async apply(host, load) {
       if (load === undefined) return;
-      if (!load.unschedulable) await takeCordon(host, node, options.why, via);
+      if (!load.unschedulable) await cordonNode(host, node, options.why, via);
       const left = await evict(host, node, via, options);
       if (left === undefined) return;
-      if (!load.unschedulable || load.lease !== undefined) await giveBack(host, node, via);
+      if (!load.unschedulable || load.lease !== undefined) await uncordonNode(host, node, via);
       throw left;
     },
   };
 }
 
 /** Asks before anything else is done to a Node whether its pods would come again elsewhere. @throws Refused when not */
-export const drainable = (node: string, via: ApiServer, options: Pick<DrainOptions, 'evenAlone'>): Resource<NodeLoad> =>
-  precondition('drainable', node, lossless(node, via, options));
+export const drainPrecondition = (
+  node: string,
+  via: ApiServer,
+  options: Pick<DrainOptions, 'evenAlone'>,
+): Resource<DrainState> => precondition('drainable', node, lossless(node, via, options));
 
-export interface DrainOutlook {
+export interface DrainPreview {
   /** pods that a drain would end for good: `default/debug` */
   readonly alone: readonly string[];
   /** PodDisruptionBudgets that let none of their pods go at this moment */
@@ -66,19 +69,19 @@ export interface DrainOutlook {
 }
 
 /** What a drain of the Node would meet with. Asked on a control plane. */
-export const drainOutlook = (node: string, via: ApiServer): Probe<DrainOutlook> => ({
+export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPreview> => ({
   script: lookAt(node, via),
   parse(out) {
     const { pods, budgets } = parseLoad(out.toString('utf8')) ?? { pods: [], budgets: [] };
-    const closed = new Set(pods.flatMap((pod) => holding(pod, budgets)).map(nameOf));
-    return { alone: pods.filter(isAlone).map(nameOf), closed: [...closed] };
+    const closed = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(nameOf));
+    return { alone: pods.filter(isUnmanaged).map(nameOf), closed: [...closed] };
   },
 });
 
 const lossless = (node: string, via: ApiServer, { evenAlone }: Pick<DrainOptions, 'evenAlone'>) => ({
   probe: { script: lookAt(node, via), parse: (out: Buffer) => parseLoad(out.toString('utf8')) },
-  refuse(load: NodeLoad) {
-    const alone = evenAlone ? [] : (load?.pods.filter(isAlone) ?? []);
+  refuse(load: DrainState) {
+    const alone = evenAlone ? [] : (load?.pods.filter(isUnmanaged) ?? []);
     return alone.length === 0 ? undefined : wouldBeLost(node, alone);
   },
 });
@@ -92,26 +95,26 @@ budgets=$(k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate}) || 
 printf '%s\n@@\n' "$node" "$pods" "$budgets"`;
 }
 
-function parseLoad(text: string): NodeLoad {
+function parseLoad(text: string): DrainState {
   if (text === '') return undefined;
   const [node = '', pods = '', budgets = ''] = text.split(/\n?@@\n/);
   const linesOf = (part: string): readonly string[] => part.split('\n').filter((line) => line !== '');
   return {
     ...parseCordon(node),
-    pods: linesOf(pods).map(parsePod).filter(mustGo),
+    pods: linesOf(pods).map(parsePod).filter(needsEviction),
     budgets: linesOf(budgets).map(parseBudget),
   };
 }
 
-function toDo(load: NodeLoad, why: string): readonly Change[] {
+function toDo(load: DrainState, why: string): readonly Change[] {
   if (load === undefined) return [];
   const cordon = load.unschedulable ? [] : [{ path: 'cordon', to: why }];
   return [...cordon, ...load.pods.map((pod) => ({ path: 'pod', from: nameOf(pod), to: fateOf(pod, load.budgets) }))];
 }
 
-function fateOf(pod: PodView, budgets: readonly Budget[]): string {
-  if (isAlone(pod)) return 'deleted for good: nothing makes it anew';
-  const held = holding(pod, budgets);
+function fateOf(pod: PodSummary, budgets: readonly Budget[]): string {
+  if (isUnmanaged(pod)) return 'deleted for good: nothing makes it anew';
+  const held = findBlockingBudgets(pod, budgets);
   return held.length === 0 ? 'evicted' : `evicted once ${held.map(nameOf).join(', ')} allows it`;
 }
 
@@ -132,9 +135,9 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${evenAlone ? ['--for
   return load === undefined || load.pods.length === 0 ? undefined : notDrained(node, load, stderr.toString('utf8'));
 }
 
-function notDrained(node: string, { pods, budgets }: NonNullable<NodeLoad>, said: string) {
+function notDrained(node: string, { pods, budgets }: NonNullable<DrainState>, said: string) {
   const left = pods.map((pod) => {
-    const held = holding(pod, budgets).map((budget) => `PodDisruptionBudget ${nameOf(budget)}`);
+    const held = findBlockingBudgets(pod, budgets).map((budget) => `PodDisruptionBudget ${nameOf(budget)}`);
     return held.length === 0 ? nameOf(pod) : `${nameOf(pod)} (held by ${held.join(', ')})`;
   });
   return refused(`${node} could not be drained: ${left.join(', ')} did not go`, {
@@ -144,7 +147,7 @@ function notDrained(node: string, { pods, budgets }: NonNullable<NodeLoad>, said
   });
 }
 
-const wouldBeLost = (node: string, alone: readonly PodView[]) =>
+const wouldBeLost = (node: string, alone: readonly PodSummary[]) =>
   refused(`${node} has pods that nothing would make anew elsewhere: ${alone.map(nameOf).join(', ')}`, {
     fix: 'delete them, or give them a Deployment; or allow the drain to delete such pods',
   });

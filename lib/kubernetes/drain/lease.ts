@@ -24,7 +24,7 @@ export function parseCordon(line: string): Cordon {
  * The Node takes no new pods, and says why. One change sets both, so that no run can die between them. `why` is for people:
  * `upgrade to 1.32.13`.
  */
-export async function takeCordon(host: Writer, node: string, why: string, via: ApiServer): Promise<void> {
+export async function cordonNode(host: Writer, node: string, why: string, via: ApiServer): Promise<void> {
   const lease = `${why}; ${userInfo().username}@${hostname()}, ${new Date().toISOString()}`;
   const patch = { metadata: { annotations: { [cordonAnnotation]: lease } }, spec: { unschedulable: true } };
   await host.run(patchNode(node, patch, via), { what: `cordon ${node}` });
@@ -34,7 +34,7 @@ export async function takeCordon(host: Writer, node: string, why: string, via: A
  * The Node takes new pods again if it was konverge that stopped it, in this run or in one that died. A Node that somebody
  * else has cordoned stays as it is.
  */
-export function cordonReturned(node: string, via: ApiServer): Resource<Cordon> {
+export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {
   return {
     kind: 'cordon',
     id: node,
@@ -44,12 +44,12 @@ k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}`,
       parse: (out) => parseCordon(out.toString('utf8')),
     },
     diff: ({ lease }): readonly Change[] => (lease === undefined ? [] : [{ path: 'cordon', from: lease }]),
-    apply: (host) => giveBack(host, node, via),
+    apply: (host) => uncordonNode(host, node, via),
   };
 }
 
 /** Only for a Node that carries the annotation. */
-export async function giveBack(host: Writer, node: string, via: ApiServer): Promise<void> {
+export async function uncordonNode(host: Writer, node: string, via: ApiServer): Promise<void> {
   // null removes a field: RFC 7386.
   const patch = { metadata: { annotations: { [cordonAnnotation]: null } }, spec: { unschedulable: null } };
   await host.run(patchNode(node, patch, via), { what: `uncordon ${node}` });

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 /** A pod on a Node that is to be drained. */
-export interface PodView {
+export interface PodSummary {
   readonly namespace: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ const fields = [
 /** kubectl's jsonpath for a list of pods: one line each, parted by tabs. */
 export const podsTemplate = `jsonpath={range .items[*]}${fields.join('{"\\t"}')}{"\\n"}{end}`;
 
-export function parsePod(line: string): PodView {
+export function parsePod(line: string): PodSummary {
   const [namespace = '', name = '', phase = '', owners = '', tolerated = '', labelled = ''] = line.split('\t');
   return {
     namespace,
@@ -50,8 +50,8 @@ const isOfCordon = ({ key, effect }: z.output<typeof tolerations>[number]): bool
  * Whether a drained Node must be without it. The pods of a DaemonSet and static ones (their owner is the Node) belong to
  * the Node; one that tolerates the cordon may be back on it at once.
  */
-export const mustGo = ({ owners, finished, toleratesCordon }: PodView): boolean =>
+export const needsEviction = ({ owners, finished, toleratesCordon }: PodSummary): boolean =>
   !finished && !toleratesCordon && !owners.includes('DaemonSet') && !owners.includes('Node');
 
 /** Nothing would make it anew elsewhere. */
-export const isAlone = ({ owners }: PodView): boolean => owners.length === 0;
+export const isUnmanaged = ({ owners }: PodSummary): boolean => owners.length === 0;

@@ -1,7 +1,7 @@
 import type { ExternalEtcd } from '../kubeadm/settings.ts';
 
 /** What etcdctl shows of itself, and to whom: the member of this host, or where etcd is external each in turn. */
-export function etcdAccess(external: ExternalEtcd | undefined): {
+export function etcdClientOptions(external: ExternalEtcd | undefined): {
   readonly endpoints: readonly string[];
   readonly flags: readonly string[];
 } {

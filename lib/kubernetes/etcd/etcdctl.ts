@@ -1,7 +1,7 @@
 import { type Script, sh } from '../../index.ts';
 import type { ExternalEtcd } from '../kubeadm/settings.ts';
 import { type ApiServer, defineKubectl } from '../kubectl.ts';
-import { etcdAccess } from './access.ts';
+import { etcdClientOptions } from './access.ts';
 
 /** Where etcdctl is put on hosts that have no etcd pod. */
 export const etcdctlPath = '/usr/local/bin/etcdctl';
@@ -11,7 +11,7 @@ export const etcdctlPath = '/usr/local/bin/etcdctl';
  * On that host itself it is started as it lies in the pod's files, which takes a tenth of the time; elsewhere, or where it does not
  * start, by kubectl in the pod.
  */
-export function podEtcdctl(via: { readonly name: string } & ApiServer): Script {
+export function defineStackedEtcdctl(via: { readonly name: string } & ApiServer): Script {
   const flags = flagsOf(undefined);
   return sh`${defineKubectl(via)}
 etcd=$(pidof etcd 2>/dev/null) && etcd=/proc/\${etcd%% *} &&
@@ -27,13 +27,13 @@ e() {
 }
 
 /** Defines the shell function `e`: etcdctl of the host itself, given up after `$seconds`, or 30. */
-export function clientEtcdctl(etcd: ExternalEtcd): Script {
+export function defineExternalEtcdctl(etcd: ExternalEtcd): Script {
   return sh`e() {
   timeout "\${seconds:-30}" ${etcdctlPath} ${flagsOf(etcd)} --dial-timeout=5s --command-timeout=10s "$@"
 }`;
 }
 
 function flagsOf(external: ExternalEtcd | undefined): readonly string[] {
-  const { endpoints, flags } = etcdAccess(external);
+  const { endpoints, flags } = etcdClientOptions(external);
   return [`--endpoints=${endpoints.join(',')}`, ...flags];
 }

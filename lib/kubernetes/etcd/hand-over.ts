@@ -1,14 +1,14 @@
 import { type Change, type Resource, type Script, sh } from '../../index.ts';
 import type { EtcdMember } from './members.ts';
-import { type EtcdView, etcdView, leaderOf } from './view.ts';
+import { type EtcdState, etcdStateProbe, findLeader } from './view.ts';
 
 /**
  * Another member leads etcd than this one, which is about to restart. Without that, nobody is answered until the others have
  * missed their leader and chosen a new one, and some who asked meanwhile get an error. Nothing is done where etcd does not answer, or nobody
  * else could lead. `etcdctl` defines the shell function `e`, which asks this member: only a leader can hand over.
  */
-export function ledByAnother(name: string, etcdctl: Script): Resource<EtcdView | undefined> {
-  const view = etcdView(etcdctl);
+export function transferLeadership(name: string, etcdctl: Script): Resource<EtcdState | undefined> {
+  const view = etcdStateProbe(etcdctl);
   return {
     kind: 'etcd',
     id: `led by another member than ${name}`,
@@ -34,7 +34,7 @@ e move-leader ${heir.id}`,
 }
 
 /** Who can lead instead of `name`; undefined = nobody can, or it does not lead. */
-const heirOf = (view: EtcdView, name: string): EtcdMember | undefined =>
-  leaderOf(view) === name
+const heirOf = (view: EtcdState, name: string): EtcdMember | undefined =>
+  findLeader(view) === name
     ? view.members.find((member) => member.name !== name && !member.learner && member.healthy)
     : undefined;

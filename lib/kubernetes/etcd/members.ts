@@ -35,7 +35,7 @@ export function parseMembers(members: string, endpoints: string): readonly EtcdM
       .filter((each) => each.health)
       .map((each) => each.endpoint),
   );
-  return list.parse(parseBigJson(members)).members.map((member) => ({
+  return list.parse(parseEtcdJson(members)).members.map((member) => ({
     id: BigInt(member.ID).toString(16),
     name: member.name,
     peerUrls: member.peerURLs,
@@ -46,14 +46,14 @@ export function parseMembers(members: string, endpoints: string): readonly EtcdM
 }
 
 /** Ids are 64-bit numbers, which JSON.parse would round: they become strings. */
-export function parseBigJson(text: string): unknown {
+export function parseEtcdJson(text: string): unknown {
   return JSON.parse(text.replaceAll(/("(?:[a-z_]*id|leader)"\s*:\s*)(\d+)/gi, '$1"$2"'));
 }
 
 /** How many members must agree, of so many that vote. */
-export const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
+export const quorumSize = (voters: number): number => Math.floor(voters / 2) + 1;
 
-export interface RemovalSum {
+export interface RemovalCheck {
   readonly allowed: boolean;
   /** how many vote afterwards */
   readonly left: number;
@@ -65,19 +65,20 @@ export interface RemovalSum {
  * May `member` go? A quorum must agree on it, for which it has a vote itself while it lives; and the healthy ones among the
  * others must be a quorum afterwards.
  */
-export function removal(members: readonly EtcdMember[], member: EtcdMember): RemovalSum {
+export function checkMemberRemoval(members: readonly EtcdMember[], member: EtcdMember): RemovalCheck {
   const others = members.filter((each) => each.id !== member.id && !each.learner);
   const voters = members.filter((each) => !each.learner).length;
   const healthy = others.filter((each) => each.healthy).length;
-  const before = member.learner ? quorumOf(others.length) : quorumOf(voters);
-  const after = quorumOf(others.length);
+  const before = member.learner ? quorumSize(others.length) : quorumSize(voters);
+  const after = quorumSize(others.length);
   const agreeing = healthy + (member.healthy && !member.learner ? 1 : 0);
   const sum =
-    `${voters} voting ${voters === 1 ? 'member' : 'members'}, ${healthy} healthy without ${nameOf(member)}; ` +
+    `${voters} voting ${voters === 1 ? 'member' : 'members'}, ${healthy} healthy without ${describeMember(member)}; ` +
     `quorum is ${before} now and ${after} of ${others.length} afterwards`;
   return { allowed: others.length > 0 && agreeing >= before && healthy >= after, left: others.length, sum };
 }
 
-export const nameOf = (member: EtcdMember): string => member.name || `the member at ${member.peerUrls.join(', ')}`;
+export const describeMember = (member: EtcdMember): string =>
+  member.name || `the member at ${member.peerUrls.join(', ')}`;
 
-export const peerUrlOf = (address: string): string => `https://${address}:2380`;
+export const etcdPeerUrl = (address: string): string => `https://${address}:2380`;

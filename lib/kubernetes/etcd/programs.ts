@@ -9,12 +9,12 @@ const folder = '/var/lib/konverge/etcd-programs';
  * Afterwards the programs that belong to the etcd of this host are there, and work while no API and no etcd does: those of a
  * stacked one are taken out of its image, which `manifest` names. Defines what `etcdPrograms` does. Writes to the host.
  */
-export const withEtcdPrograms = (external: boolean, manifest: string | Script = etcdManifest): Script => sh`
+export const installEtcdTools = (external: boolean, manifest: string | Script = etcdManifest): Script => sh`
 ${external ? sh`:` : fromImage(manifest)}
-${etcdPrograms(external)}`;
+${defineEtcdTools(external)}`;
 
 /** Defines the shell functions `ctl` (etcdctl) and `utl`, which reads and restores snapshots: etcdutl, or etcdctl before etcd had one. */
-export const etcdPrograms = (external: boolean): Script => sh`programs=${external ? dirname(etcdctlPath) : folder}
+export const defineEtcdTools = (external: boolean): Script => sh`programs=${external ? dirname(etcdctlPath) : folder}
 ctl() { ETCDCTL_API=3 "$programs/etcdctl" "$@"; }
 utl() { if [ -x "$programs/etcdutl" ]; then "$programs/etcdutl" "$@"; else ctl "$@"; fi; }`;
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { parseBigJson } from './members.ts';
+import { parseEtcdJson } from './members.ts';
 
 /** What one member that answered says of itself. */
 export interface MemberStatus {
@@ -33,7 +33,7 @@ const statuses = z.array(
 
 /** The answers in `etcdctl endpoint status --cluster -w json`; '' = nobody answered. */
 export function parseStatuses(text: string): readonly MemberStatus[] {
-  return statuses.parse(parseBigJson(text.trim() || '[]')).map(({ Status: status }) => ({
+  return statuses.parse(parseEtcdJson(text.trim() || '[]')).map(({ Status: status }) => ({
     id: hex(status.header.member_id),
     version: status.version,
     size: status.dbSize,

@@ -1,6 +1,6 @@
 import { criSocket } from '../paths.ts';
 import { certificateNames, type InitInput, type KubeadmDocument, kubeletFlags, type Machine } from './config-input.ts';
-import { type ClusterSettings, type Component, endpointOf } from './settings.ts';
+import { type ClusterSettings, type ComponentSettings, formatEndpoint } from './settings.ts';
 
 /** How a version of the API writes flags: a map in v1beta3, a list of name and value since v1beta4. */
 export type WriteFlags = (flags: Readonly<Record<string, string>>) => unknown;
@@ -42,7 +42,7 @@ export function clusterFields(input: InitInput, write: WriteFlags) {
     kind: 'ClusterConfiguration',
     clusterName: settings.clusterName,
     kubernetesVersion: `v${settings.version}`,
-    controlPlaneEndpoint: endpointOf(settings),
+    controlPlaneEndpoint: formatEndpoint(settings),
     imageRepository: settings.imageRepository,
     networking: {
       podSubnet: settings.podSubnet,
@@ -64,7 +64,7 @@ function etcdOf({ etcd }: ClusterSettings, write: WriteFlags): KubeadmDocument {
   return { local: { dataDir, ...imageOf(etcd.image), ...flagsOf(extraArgs, write) } };
 }
 
-function component({ extraArgs, extraVolumes }: Component, write: WriteFlags): KubeadmDocument {
+function component({ extraArgs, extraVolumes }: ComponentSettings, write: WriteFlags): KubeadmDocument {
   return { ...flagsOf(extraArgs, write), ...(extraVolumes.length === 0 ? {} : { extraVolumes }) };
 }
 

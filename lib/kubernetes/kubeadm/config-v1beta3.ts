@@ -1,6 +1,6 @@
 import { type ConfigApi, componentDocuments } from './config-input.ts';
 import { clusterFields, initFields, limitOn, localAPIEndpoint, nodeRegistration } from './config-parts.ts';
-import { endpointOf } from './settings.ts';
+import { formatEndpoint } from './settings.ts';
 
 const apiVersion = 'kubeadm.k8s.io/v1beta3';
 const asMap = (flags: Readonly<Record<string, string>>): unknown => flags;
@@ -17,7 +17,7 @@ export const v1beta3: ConfigApi = {
     ];
   },
   join({ settings, machine, token, caCertHash, certificateKey }) {
-    const bootstrapToken = { token, apiServerEndpoint: endpointOf(settings), caCertHashes: [caCertHash] };
+    const bootstrapToken = { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [caCertHash] };
     return {
       apiVersion,
       kind: 'JoinConfiguration',

@@ -1,6 +1,6 @@
 import { type ConfigApi, componentDocuments, type JoinInput } from './config-input.ts';
 import { clusterFields, initFields, limitOn, localAPIEndpoint, nodeRegistration } from './config-parts.ts';
-import { endpointOf } from './settings.ts';
+import { formatEndpoint } from './settings.ts';
 
 const apiVersion = 'kubeadm.k8s.io/v1beta4';
 const asList = (flags: Readonly<Record<string, string>>): unknown =>
@@ -32,7 +32,7 @@ export const v1beta4: ConfigApi = {
       kind: 'JoinConfiguration',
       nodeRegistration: nodeRegistration(settings, machine, asList),
       discovery: {
-        bootstrapToken: { token, apiServerEndpoint: endpointOf(settings), caCertHashes: [caCertHash] },
+        bootstrapToken: { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [caCertHash] },
       },
       timeouts: timeouts({ machine, settings }),
       ...(certificateKey === undefined

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { lately } from '../../index.ts';
+import { memoize } from '../../index.ts';
 import { atLeast } from '../version.ts';
 import type { ConfigApi, InitInput, JoinInput, KubeadmDocument } from './config-input.ts';
 import { v1beta3 } from './config-v1beta3.ts';
@@ -11,7 +11,7 @@ export function configApi(version: string): ConfigApi {
 }
 
 /** The file for `kubeadm init`, and for single phases of it. */
-export function initConfig(input: InitInput): string {
+export function buildInitConfig(input: InitInput): string {
   // What holds a secret is made once, and not kept.
   const isSecret = input.token !== undefined || input.certificateKey !== undefined;
   return configApi(input.settings.version)
@@ -21,11 +21,11 @@ export function initConfig(input: InitInput): string {
 }
 
 /** The file for `kubeadm join`. */
-export function joinConfig(input: JoinInput): string {
+export function buildJoinConfig(input: JoinInput): string {
   return textOf(configApi(input.settings.version).join(input));
 }
 
 // Go's YAML readers follow 1.1, where `no`, `on` and 0644 are not strings unless quoted.
 const textOf = (document: KubeadmDocument): string => stringify(document, { version: '1.1', lineWidth: 0 });
 
-const sameText = lately(textOf, JSON.stringify);
+const sameText = memoize(textOf, JSON.stringify);

@@ -1,18 +1,18 @@
 import { type Change, type Probe, precondition, type Resource, removal, type Script, sh } from '../../index.ts';
-import { type HostWitness, hostWitness, onlyAuthority } from '../host-witness.ts';
+import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from '../host-witness.ts';
 import type { ApiServer } from '../kubectl.ts';
 import {
   bootstrapConf,
   controlPlaneManifests,
   criSocket,
-  initMark,
+  initMarker,
   kubeletConf,
-  ownFolder,
-  resetMark,
-  upgradeMark,
+  markerDir,
+  resetMarker,
+  upgradeMarker,
 } from '../paths.ts';
-import { type ClusterSettings, memberDataOf } from './settings.ts';
-import { foreignMounts, unmounted, wouldBeDeleted } from './unmounted.ts';
+import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
+import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './unmounted.ts';
 
 export interface ResetTarget {
   readonly name: string;
@@ -33,28 +33,28 @@ export function resetHost(target: ResetTarget, settings: ClusterSettings, before
     kind: 'kubeadm-reset',
     id: target.name,
     ...harmless(target, settings),
-    diff: (remains) => found(beforeInit && onlyAuthority(remains.files) ? { ...remains, files: new Set() } : remains),
+    diff: (remains) => found(beforeInit && hasOnlyCaFiles(remains.files) ? { ...remains, files: new Set() } : remains),
     async apply(host) {
-      await unmounted(host, emptied(settings));
+      await stopPodsAndUnmount(host, emptied(settings));
       await host.run(resetScript(settings, beforeInit), { what: 'kubeadm reset', timeout: settings.timeout + 60 });
     },
   };
 }
 
 /** Asks before anything else is done to a host whether a reset would delete what is not Kubernetes’. @throws Refused when so */
-export const resettable = (target: ResetTarget, settings: ClusterSettings): Resource<Remains> =>
+export const resetPrecondition = (target: ResetTarget, settings: ClusterSettings): Resource<Remains> =>
   precondition('resettable', target.name, harmless(target, settings));
 
-interface Remains extends HostWitness {
+interface Remains extends KubeadmState {
   /** what is mounted in the kubelet’s folder, and not by a pod */
   readonly mounts: readonly string[];
 }
 
 function harmless({ name, api }: ResetTarget, settings: ClusterSettings) {
-  const witness = hostWitness(name, api, memberDataOf(settings));
+  const witness = kubeadmStateProbe(name, api, stackedEtcdDataDir(settings));
   const found = leftovers(settings.etcd.dataDir);
   const probe: Probe<Remains> = {
-    script: sh`${foreignMounts(emptied(settings))}
+    script: sh`${listUnmanagedMounts(emptied(settings))}
 ${witness.script}`,
     parse: (out) => ({
       ...witness.parse(out),
@@ -64,12 +64,12 @@ ${witness.script}`,
   return {
     probe,
     refuse: (remains: Remains) =>
-      remains.mounts.length > 0 && found(remains).length > 0 ? wouldBeDeleted(remains.mounts) : undefined,
+      remains.mounts.length > 0 && found(remains).length > 0 ? unmanagedMountsError(remains.mounts) : undefined,
   };
 }
 
 function leftovers(dataDir: string) {
-  return ({ files, etcdData, initUnfinished, resetUnfinished }: HostWitness): readonly Change[] => [
+  return ({ files, etcdData, initUnfinished, resetUnfinished }: KubeadmState): readonly Change[] => [
     ...(files.size === 0 ? [] : [{ path: 'kubeadm', from: `${files.size} files of a join that broke off` }]),
     ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}` }]),
     ...(initUnfinished || resetUnfinished ? [{ path: 'mark', from: 'an init or reset that broke off' }] : []),
@@ -78,18 +78,18 @@ function leftovers(dataDir: string) {
 
 /** Folders that kubeadm, which sees no mounts, and this script empty beside the kubelet's. */
 function emptied(settings: ClusterSettings): readonly string[] {
-  const dataDir = memberDataOf(settings);
+  const dataDir = stackedEtcdDataDir(settings);
   return [manifests, pki, ...(dataDir === undefined ? [] : [`${dataDir}/member`])];
 }
 
 /** Where manifests that are not kubeadm's wait while it deletes all that lies beside its own. */
-const aside = `${ownFolder}/manifests`;
+const aside = `${markerDir}/manifests`;
 const manifests = '/etc/kubernetes/manifests';
 const pki = '/etc/kubernetes/pki';
 
 /** Where CAs wait meanwhile: all of them, or none. */
 const keptPki = `${pki}.kept`;
-const authoritiesKept = sh`[ -e ${resetMark} ] || [ ! -d ${pki} ] || {
+const authoritiesKept = sh`[ -e ${resetMarker} ] || [ ! -d ${pki} ] || {
   remove_tree ${keptPki} ${keptPki}.part
   cp -a ${pki} ${keptPki}.part
   find ${keptPki}.part -type f ! -path '*/ca.*' ! -path '*/front-proxy-ca.*' ! -path '*/sa.*' -delete
@@ -100,12 +100,12 @@ const notOwn = controlPlaneManifests.flatMap((path) => ['!', '-path', path]);
 
 // The member is removed through a healthy control plane beforehand; kubeadm's own try would wait for a dead API.
 function resetScript(settings: ClusterSettings, beforeInit: boolean): Script {
-  const dataDir = memberDataOf(settings);
+  const dataDir = stackedEtcdDataDir(settings);
   return sh`set -eu
 ${removal}
 mkdir -p ${aside}
 ${beforeInit ? authoritiesKept : sh`remove_tree ${keptPki}`}
-: >${resetMark}
+: >${resetMarker}
 [ ! -d ${manifests} ] || find ${manifests} -mindepth 1 -maxdepth 1 ${notOwn} -exec mv -f {} ${aside}/ ';'
 log=$(mktemp /run/konverge-reset.XXXXXX)
 kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
@@ -124,7 +124,7 @@ rm -f /etc/cni/net.d/10-calico.conflist /etc/cni/net.d/calico-kubeconfig
 ${dataDir === undefined ? sh`` : sh`remove_tree ${dataDir}/member`}
 mkdir -p ${manifests}
 find ${aside} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
-rm -f ${initMark} ${upgradeMark} ${resetMark}
+rm -f ${initMarker} ${upgradeMarker} ${resetMarker}
 remove_tree ${keptPki}
-rmdir ${aside} && rmdir ${ownFolder} 2>/dev/null || :`;
+rmdir ${aside} && rmdir ${markerDir} 2>/dev/null || :`;
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/runtime-vars.ts';
 import { fields } from '../../index.ts';
-import { etcdData } from '../paths.ts';
+import { defaultEtcdDataDir } from '../paths.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -99,7 +99,7 @@ export const clusterShape = {
   scheduler: component.prefault({}).describe('flags and volumes of kube-scheduler'),
   etcd: z
     .strictObject({
-      dataDir: fields.ownFolder.default(etcdData),
+      dataDir: fields.ownFolder.default(defaultEtcdDataDir),
       extraArgs: flags(),
       image,
       external: externalEtcdSchema
@@ -127,20 +127,20 @@ export const clusterShape = {
 const clusterSchema = z.strictObject(clusterShape);
 export type ExternalEtcd = z.output<typeof externalEtcdSchema>;
 export type ClusterSettings = z.output<typeof clusterSchema>;
-export type Component = z.output<typeof component>;
+export type ComponentSettings = z.output<typeof component>;
 export type Taint = z.output<typeof taintSchema>;
 
 /** stacked: a member of etcd beside each API server, made by kubeadm. external: etcd is not kubeadm’s affair. */
 export type Topology = 'stacked' | 'external';
 
-export const topologyOf = ({ etcd }: Pick<ClusterSettings, 'etcd'>): Topology =>
+export const etcdTopology = ({ etcd }: Pick<ClusterSettings, 'etcd'>): Topology =>
   etcd.external === undefined ? 'stacked' : 'external';
 
 /** Where kubeadm’s own member keeps its data; undefined = there is none, and what lies there is not kubeadm’s. */
-export const memberDataOf = ({ etcd }: Pick<ClusterSettings, 'etcd'>): string | undefined =>
+export const stackedEtcdDataDir = ({ etcd }: Pick<ClusterSettings, 'etcd'>): string | undefined =>
   etcd.external === undefined ? etcd.dataDir : undefined;
 
 /** `host:port` that every kubeconfig of the cluster names. */
-export function endpointOf({ endpoint, endpointPort }: Pick<ClusterSettings, 'endpoint' | 'endpointPort'>): string {
+export function formatEndpoint({ endpoint, endpointPort }: Pick<ClusterSettings, 'endpoint' | 'endpointPort'>): string {
   return `${endpoint}:${endpointPort}`;
 }

@@ -29,12 +29,12 @@ foreign() {
  * @throws Refused when something is mounted there that no pod has brought, before anything was stopped; or when a volume
  * cannot be unmounted
  */
-export async function unmounted(host: Writer, others: readonly string[]): Promise<void> {
+export async function stopPodsAndUnmount(host: Writer, others: readonly string[]): Promise<void> {
   const what = 'stop the kubelet and its pods';
   const result = await host.run(stopAndUnmount(others), { what, timeout: 900, okCodes: [0, isMounted] });
   if (result.code === 0) return;
   const [kind = '', ...paths] = result.stdout.toString('utf8').trim().split('\n');
-  if (kind === 'foreign') throw wouldBeDeleted(paths);
+  if (kind === 'foreign') throw unmanagedMountsError(paths);
   throw refused(wouldBe(paths), {
     touched: true,
     fix: 'a process still uses it (`fuser -vm PATH`), or its server does not answer: end that, unmount it, and run again',
@@ -42,10 +42,10 @@ export async function unmounted(host: Writer, others: readonly string[]): Promis
 }
 
 /** Prints `mounted PATH` for whatever is mounted there and no pod has brought. */
-export const foreignMounts = (others: readonly string[]): Script => sh`${defineMounts(others)}
+export const listUnmanagedMounts = (others: readonly string[]): Script => sh`${defineMounts(others)}
 foreign | sed 's/^/mounted /'`;
 
-export const wouldBeDeleted = (paths: readonly string[]): KonvergeError =>
+export const unmanagedMountsError = (paths: readonly string[]): KonvergeError =>
   refused(wouldBe(paths), {
     touched: false,
     fix: 'no pod has mounted it: unmount it, then run again',

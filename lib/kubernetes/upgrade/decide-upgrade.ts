@@ -1,4 +1,4 @@
-import { type RunningCluster, recordedVersion } from './running.ts';
+import { type ClusterVersions, configuredVersion } from './running.ts';
 
 /**
  * What kubeadm is to do on a control plane. `apply`: upgrade the cluster, beginning here. `node`: follow it. undefined: all that
@@ -10,8 +10,8 @@ export type UpgradeStep = 'apply' | 'node' | undefined;
  * Pure. No control plane is special: whichever comes first applies. One that died while it did is known by the version that
  * kubeadm has stored, as this is written after the control plane itself. `running` was asked on this very host.
  */
-export function upgradeStep(host: string, version: string, running: RunningCluster): UpgradeStep {
-  if (recordedVersion(running) !== version) return 'apply';
+export function decideUpgradeStep(host: string, version: string, running: ClusterVersions): UpgradeStep {
+  if (configuredVersion(running) !== version) return 'apply';
   const own = running.components.filter((component) => component.host === host);
   const isThere = running.api === version && own.length >= 3 && own.every((component) => component.version === version);
   if (!isThere) return 'node';
@@ -23,5 +23,5 @@ export function upgradeStep(host: string, version: string, running: RunningClust
  * kube-proxy is older than every control plane: kubeadm leaves it, and CoreDNS, to the last one that it upgrades, and nobody does
  * it when that one died.
  */
-export const addonsLag = ({ components, kubeProxy }: RunningCluster, version: string): boolean =>
+export const needsAddonUpgrade = ({ components, kubeProxy }: ClusterVersions, version: string): boolean =>
   kubeProxy !== '' && kubeProxy !== version && components.every((component) => component.version === version);

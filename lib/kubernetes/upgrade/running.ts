@@ -1,11 +1,11 @@
 import { type Probe, sh } from '../../index.ts';
 import { type ApiServer, defineKubectl } from '../kubectl.ts';
-import { type NodeView, nodesTemplate, parseNode } from '../node-view.ts';
-import { upgradeMark } from '../paths.ts';
-import { controlPlaneParts } from '../static-pod.ts';
+import { type NodeSummary, nodesTemplate, parseNode } from '../node-view.ts';
+import { upgradeMarker } from '../paths.ts';
+import { controlPlaneComponents } from '../static-pod.ts';
 
 /** A part of a control plane that a static pod runs. */
-export interface Component {
+export interface ControlPlanePod {
   /** `kube-apiserver` */
   readonly name: string;
   readonly host: string;
@@ -15,21 +15,21 @@ export interface Component {
 }
 
 /** Which versions a cluster runs, whatever its files and its packages say. */
-export interface RunningCluster {
+export interface ClusterVersions {
   /** the API server that was asked, by its own word */
   readonly api: string;
   /** kubeadm’s ClusterConfiguration, YAML; '' = there is none */
   readonly configuration: string;
   /** apiserver, controller-manager and scheduler of every control plane */
-  readonly components: readonly Component[];
+  readonly components: readonly ControlPlanePod[];
   /** of the image of kube-proxy’s DaemonSet; '' = there is none */
   readonly kubeProxy: string;
-  readonly nodes: readonly NodeView[];
+  readonly nodes: readonly NodeSummary[];
   /** the version to which kubeadm began to upgrade the host that was asked, and did not come to its end */
   readonly unfinished?: string;
 }
 
-const names: readonly string[] = controlPlaneParts;
+const names: readonly string[] = controlPlaneComponents;
 
 const fields = [
   '{.metadata.labels.component}',
@@ -42,7 +42,7 @@ const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`
 const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
 /** Asked on a control plane. Fails (ProbeFailed) when that API server does not answer. */
-export function runningCluster(api: ApiServer): Probe<RunningCluster> {
+export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
   return {
     script: sh`${defineKubectl(api)}
 version=$(k get --raw /version) || exit 1
@@ -51,33 +51,33 @@ pods=$(k -n kube-system get pods -l tier=control-plane -o ${podsTemplate}) || ex
 proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyTemplate}) || exit 1
 nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
 printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"
-[ ! -f ${upgradeMark} ] || cat ${upgradeMark}`,
+[ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
     parse: (out) => parseRunning(out.toString('utf8')),
   };
 }
 
-function parseRunning(text: string): RunningCluster {
+function parseRunning(text: string): ClusterVersions {
   const [version = '', configuration = '', pods = '', proxy = '', nodes = '', mark = ''] = text.split(/\n@@\n/);
   return {
     api: /"gitVersion": *"v([^"]+)"/.exec(version)?.[1] ?? '',
     configuration,
     components: pods.split('\n').flatMap(parseComponent),
-    kubeProxy: imageVersion(proxy),
+    kubeProxy: parseImageVersion(proxy),
     nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
     ...(mark !== '' && { unfinished: mark.trim() }),
   };
 }
 
-function parseComponent(line: string): readonly Component[] {
+function parseComponent(line: string): readonly ControlPlanePod[] {
   const [name = '', host = '', runs = '', wished = '', ready = ''] = line.split('|');
   if (!names.includes(name)) return [];
   // containerd may name an image by its id alone; the pod then still says which it was made from.
-  return [{ name, host, version: imageVersion(runs) || imageVersion(wished), ready: ready === 'true' }];
+  return [{ name, host, version: parseImageVersion(runs) || parseImageVersion(wished), ready: ready === 'true' }];
 }
 
 /** `registry.k8s.io/kube-proxy:v1.31.4` → `1.31.4`; '' = its tag is none of Kubernetes’ versions */
-export const imageVersion = (image: string): string => /:v(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ?? '';
+export const parseImageVersion = (image: string): string => /:v(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ?? '';
 
 /** The version that kubeadm takes the cluster for; undefined = it has stored none. */
-export const recordedVersion = ({ configuration }: Pick<RunningCluster, 'configuration'>): string | undefined =>
+export const configuredVersion = ({ configuration }: Pick<ClusterVersions, 'configuration'>): string | undefined =>
   /^kubernetesVersion: *"?v?(\d+\.\d+\.\d+)/m.exec(configuration)?.[1];

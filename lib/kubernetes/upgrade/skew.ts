@@ -1,5 +1,5 @@
 import { minorOf } from '../version.ts';
-import { type RunningCluster, recordedVersion } from './running.ts';
+import { type ClusterVersions, configuredVersion } from './running.ts';
 
 /** What is wrong, and what the operator can do about it. */
 export interface Hindrance {
@@ -26,9 +26,9 @@ const minorsBetween = (older: string, newer: string): number => numbersOf(newer)
  * Why a cluster that runs this cannot become `version` in one go; [] = it can, or is. Pure.
  * @see https://kubernetes.io/releases/version-skew-policy/
  */
-export function skewHindrances(running: RunningCluster, version: string): readonly Hindrance[] {
+export function skewHindrances(running: ClusterVersions, version: string): readonly Hindrance[] {
   const servers = running.components.filter(({ name }) => name === 'kube-apiserver').map((each) => each.version);
-  const recorded = recordedVersion(running);
+  const recorded = configuredVersion(running);
   if (recorded === undefined) {
     return [
       {
@@ -69,7 +69,7 @@ function wayHindrances(oldest: string, newest: string, version: string): readonl
   ];
 }
 
-function kubeletHindrances({ nodes }: RunningCluster, oldest: string, version: string): readonly Hindrance[] {
+function kubeletHindrances({ nodes }: ClusterVersions, oldest: string, version: string): readonly Hindrance[] {
   // Since 1.28 a kubelet may be three minor versions behind.
   const behind = numbersOf(version)[1] >= 28 ? 3 : 2;
   const late = nodes.filter((node) => minorsBetween(node.version, version) > behind);

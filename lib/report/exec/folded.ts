@@ -1,5 +1,5 @@
-import { fold } from '../diff-text.ts';
-import type { Outlet } from '../outlet.ts';
+import { groupByText } from '../diff-text.ts';
+import type { OutputWriter } from '../outlet.ts';
 import type { Paint } from '../paint.ts';
 import type { ExecEvent, ExecView } from './events.ts';
 import { markedLine } from './lines.ts';
@@ -7,7 +7,7 @@ import { markedLine } from './lines.ts';
 type Line = Extract<ExecEvent, { type: 'exec-line' }>;
 
 /** At the end each output once, below the names of all hosts that printed it. */
-export function foldedView(outlet: Outlet, paint: Paint): ExecView {
+export function foldedView(outlet: OutputWriter, paint: Paint): ExecView {
   const outputs = new Map<string, Line[]>();
   const codes = new Map<string, number>();
   return {
@@ -35,7 +35,7 @@ function folded(
     const body = own.length === 0 ? ['(no output)'] : own.map((line) => markedLine(line, paint));
     return { text: [tail, ...body].join('\n'), of: host };
   });
-  return fold(entries)
+  return groupByText(entries)
     .map(({ text, of }) => {
       const [tail = '', ...body] = text.split('\n');
       return `${paint('cyan', of.join(', '))}${paint('red', tail)}\n${body.map((line) => `  ${line.trimEnd()}\n`).join('')}`;

@@ -1,19 +1,22 @@
 import type { KonvergeError } from '../../errors.ts';
-import { fold } from '../diff-text.ts';
-import { count, duration } from '../duration.ts';
-import { failureText } from '../failure.ts';
-import type { Outlet } from '../outlet.ts';
+import { groupByText } from '../diff-text.ts';
+import { formatCount, formatDuration } from '../duration.ts';
+import { formatFailure } from '../failure.ts';
+import type { OutputWriter } from '../outlet.ts';
 import type { Paint } from '../paint.ts';
 import type { ExecEvent, ExecView } from './events.ts';
 
 /** At the end: every failure in full, how it ended on each host where that is not 0 everywhere, one sentence. */
-export function summaryView(outlet: Outlet, options: { readonly paint: Paint; readonly verbose: boolean }): ExecView {
+export function summaryView(
+  outlet: OutputWriter,
+  options: { readonly paint: Paint; readonly verbose: boolean },
+): ExecView {
   const failures: KonvergeError[] = [];
   const ends = new Map<string, string>();
   let hosts: readonly string[] = [];
   const text = ({ exitCode, ms }: Extract<ExecEvent, { type: 'exec-end' }>): readonly string[] => [
     // What the operator has stopped needs no explanation.
-    ...failures.filter(({ code }) => code !== 'Interrupted').map((error) => failureText(error, options)),
+    ...failures.filter(({ code }) => code !== 'Interrupted').map((error) => formatFailure(error, options)),
     ...endLines(hosts, ends),
     sentence({ hosts, ends, exitCode, ms }, options.paint),
     '',
@@ -35,7 +38,7 @@ const wellEnded = 'exit 0';
 /** One line for each way in which it ended, with its hosts in inventory order; none when all is well. */
 function endLines(hosts: readonly string[], ends: ReadonlyMap<string, string>): readonly string[] {
   if (hosts.every((host) => ends.get(host) === wellEnded)) return [];
-  const groups = fold(hosts.map((of) => ({ text: ends.get(of) ?? '', of })));
+  const groups = groupByText(hosts.map((of) => ({ text: ends.get(of) ?? '', of })));
   const width = Math.max(...groups.map(({ text }) => text.length));
   return groups.map(({ text, of }) => `${text.padEnd(width)}  ${of.join(', ')}`);
 }
@@ -49,10 +52,10 @@ interface End {
 
 function sentence({ hosts, ends, exitCode, ms }: End, paint: Paint): string {
   const wrong = hosts.filter((host) => ends.get(host) !== wellEnded);
-  const all = count(hosts.length, 'host');
-  if (exitCode === 130) return paint('red', `Interrupted after ${duration(ms)}.`);
+  const all = formatCount(hosts.length, 'host');
+  if (exitCode === 130) return paint('red', `Interrupted after ${formatDuration(ms)}.`);
   if (wrong.length === 0)
-    return paint('green', `${all}, exit 0${hosts.length > 1 ? ' everywhere' : ''}, in ${duration(ms)}.`);
+    return paint('green', `${all}, exit 0${hosts.length > 1 ? ' everywhere' : ''}, in ${formatDuration(ms)}.`);
   const again = `again on these alone: --limit '${wrong.join(',')}'`;
-  return paint('red', `${wrong.length} of ${all} failed, in ${duration(ms)}; ${again}`);
+  return paint('red', `${wrong.length} of ${all} failed, in ${formatDuration(ms)}; ${again}`);
 }

@@ -1,4 +1,4 @@
-import { escape } from '../escape.ts';
+import { escapeMarkup } from '../escape.ts';
 
 const brand: unique symbol = Symbol('markup');
 
@@ -18,7 +18,7 @@ export function html(parts: TemplateStringsArray, ...values: readonly Value[]): 
 
 function render(value: Value): string {
   if (value === undefined) return '';
-  if (typeof value === 'string' || typeof value === 'number') return escape(String(value));
+  if (typeof value === 'string' || typeof value === 'number') return escapeMarkup(String(value));
   if ('text' in value) return value.text;
   return value.map((each) => each.text).join('');
 }

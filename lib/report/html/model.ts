@@ -1,7 +1,7 @@
 import type { KonvergeError } from '../../errors.ts';
-import { changeWords } from '../change-words.ts';
-import { fold } from '../diff-text.ts';
-import { diffsOf } from '../diffs.ts';
+import { formatChanges } from '../change-words.ts';
+import { groupByText } from '../diff-text.ts';
+import { formatResourceDiffs } from '../diffs.ts';
 import type { Recap, RunEvent } from '../events.ts';
 
 type Event<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
@@ -49,12 +49,12 @@ export interface Model {
 const shownSlowest = 10;
 
 /** What the page shows, gathered from events. */
-export interface Gatherer {
+export interface ModelBuilder {
   show(event: RunEvent): void;
   model(): Model;
 }
 
-export function gatherer(): Gatherer {
+export function createModelBuilder(): ModelBuilder {
   const lanes = new Map<string, Lane>();
   const plays: Model['plays'][number][] = [];
   const failures: KonvergeError[] = [];
@@ -117,10 +117,15 @@ const isChange = ({ status }: Event<'resource'>): boolean => status === 'changed
 function changeGroups(resources: readonly Event<'resource'>[]): readonly ChangeGroup[] {
   const each = resources.filter(isChange).map((event) => {
     const { role, kind, id, changes } = event;
-    const group = { role, title: `${kind} ${id}`, words: changeWords(changes), diff: diffsOf(event).join('\n') };
+    const group = {
+      role,
+      title: `${kind} ${id}`,
+      words: formatChanges(changes),
+      diff: formatResourceDiffs(event).join('\n'),
+    };
     return { text: JSON.stringify(group), of: { group, host: event.on ?? event.host } };
   });
-  return fold(each).flatMap(({ of }) => {
+  return groupByText(each).flatMap(({ of }) => {
     const [first] = of;
     return first === undefined ? [] : [{ ...first.group, hosts: [...new Set(of.map(({ host }) => host))] }];
   });

@@ -1,14 +1,14 @@
-import { count, duration } from '../duration.ts';
-import type { Document } from '../file-view.ts';
+import { formatCount, formatDuration } from '../duration.ts';
+import type { ReportDocument } from '../file-view.ts';
 import { html, type Markup } from './markup.ts';
-import { gatherer, type Model } from './model.ts';
+import { createModelBuilder, type Model } from './model.ts';
 import { changes, failures, hosts, notes, roles, slowest } from './sections.ts';
 import { style } from './style.ts';
 import { timeline } from './timeline.ts';
 
 /** The run as one page: no script, nothing fetched, readable on a phone and in the dark. */
-export function htmlDocument(began = new Date()): Document {
-  const gathered = gatherer();
+export function createHtmlDocument(began = new Date()): ReportDocument {
+  const gathered = createModelBuilder();
   return {
     show: (event) => gathered.show(event),
     text: () => page(gathered.model(), began).text,
@@ -31,7 +31,7 @@ function page(model: Model, began: Date): Markup {
 <body>
 <header>
 <h1>${model.playbook}</h1>
-<p class="when"><time datetime="${began.toISOString()}">${began.toISOString().slice(0, 16).replace('T', ' ')} UTC</time>, ${duration(model.ms)}</p>
+<p class="when"><time datetime="${began.toISOString()}">${began.toISOString().slice(0, 16).replace('T', ' ')} UTC</time>, ${formatDuration(model.ms)}</p>
 <p class="verdict ${tone}">${text}</p>
 ${tiles(model)}
 </header>
@@ -56,10 +56,10 @@ function verdict({ exitCode, failures: lost, recap, check }: Model): Verdict {
   const changed = recap.reduce((sum, each) => sum + each.changed, 0);
   if (exitCode === undefined) return { tone: 'failed', text: '✖ The run was cut off before its end' };
   if (exitCode === 130) return { tone: 'failed', text: '✖ Interrupted' };
-  if (lost.length > 0) return { tone: 'failed', text: `✖ ${count(lost.length, 'failure')}` };
+  if (lost.length > 0) return { tone: 'failed', text: `✖ ${formatCount(lost.length, 'failure')}` };
   if (exitCode !== 0 && exitCode !== 5) return { tone: 'failed', text: `✖ Failed (exit code ${exitCode})` };
   if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: everything as wished' };
-  return { tone: 'changed', text: `± ${count(changed, 'change')}${check ? ' to be made' : ''}` };
+  return { tone: 'changed', text: `± ${formatCount(changed, 'change')}${check ? ' to be made' : ''}` };
 }
 
 function tiles({ recap, lanes, check }: Model): Markup {

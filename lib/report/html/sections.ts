@@ -1,5 +1,5 @@
-import { count, duration } from '../duration.ts';
-import { commandLine, failureLine, isScript } from '../failure.ts';
+import { formatCount, formatDuration } from '../duration.ts';
+import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
 import { printable } from '../printable.ts';
 import { html, type Markup } from './markup.ts';
 import type { ChangeGroup, Model } from './model.ts';
@@ -11,10 +11,10 @@ export function failures({ failures: all }: Model): Markup | undefined {
     const script = isScript(ran)
       ? html`<details><summary>script</summary><pre>${printable(ran ?? '').trim()}</pre></details>`
       : undefined;
-    return html`<article class="failure"><h3>✖ ${failureLine(error)}</h3><dl>
-${field('command', commandLine(error.details, 'below'))}${field('output', said)}${field('from', place?.at)}${field('fix', fix)}</dl>${script}</article>`;
+    return html`<article class="failure"><h3>✖ ${formatFailureLine(error)}</h3><dl>
+${field('command', formatCommand(error.details, 'below'))}${field('output', said)}${field('from', place?.at)}${field('fix', fix)}</dl>${script}</article>`;
   });
-  return html`<section id="failures"><h2>${count(all.length, 'failure')}</h2>${cards}</section>`;
+  return html`<section id="failures"><h2>${formatCount(all.length, 'failure')}</h2>${cards}</section>`;
 }
 
 function field(name: string, text: string | undefined): Markup | undefined {
@@ -49,7 +49,7 @@ export function hosts({ recap, check }: Model): Markup | undefined {
   const rows = recap.map(
     (each) => html`<tr class="${each.failed > 0 || each.unreachable ? 'failed' : each.changed > 0 ? 'changed' : 'ok'}">
 <th scope="row">${each.host}</th><td>${each.ok}</td><td>${each.changed}</td><td>${each.failed}</td>
-<td>${each.unreachable ? 'yes' : ''}</td><td>${each.skipped}</td><td>${duration(each.ms)}</td><td>${each.trips}</td></tr>`,
+<td>${each.unreachable ? 'yes' : ''}</td><td>${each.skipped}</td><td>${formatDuration(each.ms)}</td><td>${each.trips}</td></tr>`,
   );
   const heads = ['host', 'ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped', 'time', 'trips'];
   return html`<section id="hosts"><h2>Hosts</h2>${grid(heads, rows)}</section>`;
@@ -68,7 +68,7 @@ export function roles({ lanes }: Model): Markup | undefined {
     const own = bars.filter((bar) => bar.role === role).toSorted((a, b) => b.ms - a.ms);
     const sum = (pick: (bar: (typeof own)[number]) => number): number => own.reduce((all, bar) => all + pick(bar), 0);
     return html`<tr><th scope="row">${role}</th><td>${own.length}</td><td>${sum((bar) => bar.changes)}</td>
-<td>${duration(own[0]?.ms ?? 0)}</td><td>${own[0]?.host ?? ''}</td><td>${sum((bar) => bar.trips)}</td></tr>`;
+<td>${formatDuration(own[0]?.ms ?? 0)}</td><td>${own[0]?.host ?? ''}</td><td>${sum((bar) => bar.trips)}</td></tr>`;
   });
   return html`<section id="roles"><h2>Roles</h2>${grid(['role', 'hosts', 'changes', 'slowest', 'on', 'trips'], rows)}</section>`;
 }
@@ -77,7 +77,7 @@ export function slowest({ slowest: all }: Model): Markup | undefined {
   if (all.length === 0) return undefined;
   const rows = all.map(
     ({ host, role, kind, id, ms }) =>
-      html`<tr><th scope="row">${kind} ${id}</th><td>${duration(ms)}</td><td>${host}</td><td>${role}</td></tr>`,
+      html`<tr><th scope="row">${kind} ${id}</th><td>${formatDuration(ms)}</td><td>${host}</td><td>${role}</td></tr>`,
   );
   return html`<section id="slowest"><h2>Slowest resources</h2>${grid(['resource', 'time', 'host', 'role'], rows)}</section>`;
 }

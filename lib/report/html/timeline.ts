@@ -1,4 +1,4 @@
-import { clock, duration } from '../duration.ts';
+import { formatDuration, formatElapsed } from '../duration.ts';
 import { html, type Markup } from './markup.ts';
 import type { Bar, Lane, Model } from './model.ts';
 
@@ -12,13 +12,13 @@ export function timeline({ lanes, plays, ms, check }: Model): Markup {
   const place = (from: number, to: number): string => `left:${share(from)};width:${share(Math.max(0, to - from))}`;
   const bands = plays.map(({ play, from, to }) => {
     const end = to > from ? to : ms;
-    return html`<li style="${place(from, end)}" title="${play}: ${duration(end - from)}"><span>${play}</span></li>`;
+    return html`<li style="${place(from, end)}" title="${play}: ${formatDuration(end - from)}"><span>${play}</span></li>`;
   });
   return html`<section id="timeline"><h2>Timeline</h2>
 <div class="chart">
 <ol class="plays">${bands}</ol>
 ${lanes.map((each) => lane(each, place, check))}
-<ol class="axis" aria-hidden="true">${ticks(whole).map((at) => html`<li style="left:${share(at)}">${clock(at)}</li>`)}</ol>
+<ol class="axis" aria-hidden="true">${ticks(whole).map((at) => html`<li style="left:${share(at)}">${formatElapsed(at)}</li>`)}</ol>
 </div>
 <p class="legend"><span class="key ok">✔ as wished</span> <span class="key changed">± ${check ? 'would change' : 'changed'}</span> <span class="key failed">✖ failed</span></p>
 </section>`;
@@ -28,7 +28,7 @@ function lane({ host, bars }: Lane, place: (from: number, to: number) => string,
   const items = bars.map((bar) => {
     const { role, play, from, to, status, changes, trips } = bar;
     const what = status === 'changed' && check ? 'would change' : words[status];
-    const title = `${role} on ${host}: ${what}, ${duration(to - from)}, ${changes} changes, ${trips} round trips (${play})`;
+    const title = `${role} on ${host}: ${what}, ${formatDuration(to - from)}, ${changes} changes, ${trips} round trips (${play})`;
     return html`<li class="${status}" style="${place(from, to)}" title="${title}"><span>${symbols[status]} ${role}</span></li>`;
   });
   return html`<div class="lane"><h3>${host}</h3><ol class="bars">${items}</ol></div>

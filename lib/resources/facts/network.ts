@@ -4,7 +4,7 @@ type Network = Pick<Facts, 'interfaces' | 'routes' | 'defaultInterface'>;
 type Sections = (name: string) => readonly string[];
 
 /** From iproute2's one-line output where it exists, else from /proc. */
-export function networkOf(section: Sections): Network {
+export function parseNetwork(section: Sections): Network {
   return section('link').length > 0 ? fromIp(section) : fromProc(section);
 }
 

@@ -18,12 +18,12 @@ const each = [...systems.values()].map(({ name, releases }) => `${name} ${releas
 const supported = `take ${each.slice(0, -1).join(', ')}, or ${each.at(-1)}`;
 
 /** The first number of the oldest release that will do, of this system or its family. */
-export const oldestRelease = ({ id, family }: Pick<Facts['os'], 'id' | 'family'>): number =>
+export const oldestSupportedRelease = ({ id, family }: Pick<Facts['os'], 'id' | 'family'>): number =>
   // Each family is a system of the table itself.
   Number.parseInt(String((systems.get(id) ?? systems.get(family))?.releases[0]), 10);
 
 /** What os-release(5) says, for the two families that are known here. @throws Refused on any other, and on one without a release */
-export function osOf(text: string): Facts['os'] {
+export function detectOs(text: string): Facts['os'] {
   const values = parseOsRelease(text);
   const id = values.get('ID') ?? 'linux';
   const name = values.get('PRETTY_NAME') ?? id;

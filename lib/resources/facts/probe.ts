@@ -1,14 +1,14 @@
 import { refused } from '../../errors.ts';
 import { sh } from '../../sh.ts';
 import type { Probe } from '../contract.ts';
-import { sectionsOf } from '../sections.ts';
+import { parseSections } from '../sections.ts';
 import type { Arch, Facts } from './facts.ts';
-import { machines } from './machines.ts';
-import { networkOf } from './network.ts';
-import { osOf } from './os.ts';
+import { unameMachines } from './machines.ts';
+import { parseNetwork } from './network.ts';
+import { detectOs } from './os.ts';
 
 /** When the question left the controller and when its answer was there, milliseconds since the epoch. */
-export interface AskedAt {
+export interface RequestTimes {
   readonly sentAt: number;
   readonly receivedAt: number;
 }
@@ -61,13 +61,13 @@ echo '#clock'; echo "$now"; date +%s.%N`,
 };
 
 /** @throws Refused on an operating system or a processor that nothing here is made for */
-export function parseFacts(out: Buffer, asked: AskedAt): Facts {
-  const section = sectionsOf(out.toString());
+export function parseFacts(out: Buffer, asked: RequestTimes): Facts {
+  const section = parseSections(out.toString());
   // In this order whatever the order of the flags: POSIX, uname(1).
   const [hostname = '', kernel = '', machine = ''] = section('uname')[0]?.split(' ') ?? [];
   const [enforce, ...others] = section('selinux');
   return {
-    os: osOf(section('os').join('\n')),
+    os: detectOs(section('os').join('\n')),
     arch: archOf(machine),
     kernel,
     hostname,
@@ -75,7 +75,7 @@ export function parseFacts(out: Buffer, asked: AskedAt): Facts {
     productUuid: section('product-uuid')[0]?.toLowerCase(),
     cpus: Number(section('cpus')[0]),
     memory: Math.floor(Number(/\d+/.exec(section('memory').join())?.[0]) / 1024),
-    ...networkOf(section),
+    ...parseNetwork(section),
     container: section('container').find((word) => word !== 'none'),
     systemd: versionOf(section('systemd')[0]),
     selinux: selinuxOf(enforce, others),
@@ -84,7 +84,7 @@ export function parseFacts(out: Buffer, asked: AskedAt): Facts {
 }
 
 function archOf(machine: string): Arch {
-  const arch = (['amd64', 'arm64'] as const).find((each) => machines[each] === machine);
+  const arch = (['amd64', 'arm64'] as const).find((each) => unameMachines[each] === machine);
   if (arch === undefined) {
     throw refused(`this host's processor is ${machine}`, { fix: 'take hosts with x86_64 (amd64) or aarch64 (arm64)' });
   }
@@ -108,7 +108,7 @@ function selinuxOf(first: string | undefined, others: readonly string[]): Facts[
 }
 
 /** Host clock at the first and the last command; RFC 5905 §8: the offset is the mean of both one-way differences. */
-function clockSkewOf(stamps: readonly string[], { sentAt, receivedAt }: AskedAt): number {
+function clockSkewOf(stamps: readonly string[], { sentAt, receivedAt }: RequestTimes): number {
   const [first = Number.NaN, last = Number.NaN] = stamps.map(milliseconds);
   return Math.round((first - sentAt + (last - receivedAt)) / 2);
 }

@@ -1,9 +1,9 @@
 import { badInput } from '../../errors.ts';
 import { sh } from '../../sh.ts';
 import type { Resource } from '../contract.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
 import { absolutePath } from './absolute-path.ts';
-import { look, type PathState, parseLook, typeInWords } from './path-state.ts';
+import { describeType, inspectPath, type PathState, parsePathState } from './path-state.ts';
 import { removal } from './removal.ts';
 
 export interface AbsentOptions {
@@ -25,8 +25,8 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   return {
     kind: 'absent',
     id: path,
-    probe: { script: look(at), parse: (out) => parseLook(out).state },
-    diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: typeInWords(state) }]),
+    probe: { script: inspectPath(at), parse: (out) => parsePathState(out).state },
+    diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {
       const script = sh`
 ${removal}
@@ -35,12 +35,12 @@ if [ -h "$p" ]; then rm -f "$p" || exit 71; exit; fi
 ${recursive ? sh`remove_tree "$p"; exit` : sh``}
 unmounted "$p" || exit
 if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
-      await runStaged(host, script, stagesOf(at), { what: `remove ${at}` });
+      await runWithExitCodes(host, script, stagesOf(at), { what: `remove ${at}` });
     },
   };
 }
 
-const stagesOf = (path: string): Stages => ({
+const stagesOf = (path: string): ExitCodeErrors => ({
   68: {
     message: `${path} leads to a top-level folder: nothing was removed`,
     fix: 'remove the link that leads there, or what is in the folder, one by one',

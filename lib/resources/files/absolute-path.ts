@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../errors.ts';
-import { withoutSlashes } from '../../without-slashes.ts';
+import { trimTrailingSlashes } from '../../without-slashes.ts';
 
 /**
  * The path itself, without a slash at its end.
  * @throws BadInput unless it is absolute, free of `.`, `..` and `undefined` parts, and on one line
  */
 export function absolutePath(kind: string, path: string): string {
-  const clean = path === '/' ? path : withoutSlashes(path);
+  const clean = path === '/' ? path : trimTrailingSlashes(path);
   const parts = clean.split('/').slice(1);
   const odd = !clean.startsWith('/') || /[\n\0]/.test(clean) || parts.some((part) => part === '..' || part === '.');
   if (odd)
@@ -24,16 +24,16 @@ export function absolutePath(kind: string, path: string): string {
 }
 
 /** `/etc` for `/etc/hosts`, `/` for `/etc` */
-export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
+export const parentDir = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 /** `hosts` for `/etc/hosts` */
-export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 /** The longest name that a file may have, in bytes: NAME_MAX of limits.h(0p). */
 const longest = 255;
 
 /** The name of the file, or its hash where it leaves no room for so many bytes more. */
 function shortName(path: string, more: number): string {
-  const name = nameOf(path);
+  const name = baseName(path);
   return Buffer.byteLength(name) + more <= longest ? name : createHash('sha256').update(name).digest('hex');
 }
 
@@ -41,8 +41,8 @@ function shortName(path: string, more: number): string {
  * `/etc/.hosts.konverge` for `/etc/hosts`: what is not finished yet lies beside its path under this name, a dot and something
  * more (at most 40 bytes), and the next run clears it away. Of a name that is too long for that the hash stands there.
  */
-export const besidePath = (path: string): string => `${folderOf(path)}/.${shortName(path, 50)}.konverge`;
+export const tempPathPrefix = (path: string): string => `${parentDir(path)}/.${shortName(path, 50)}.konverge`;
 
 /** `/etc/hosts`, to which `.20240131T120000Z~` is added for what was there before; the same with names that are too long. */
-export const backupPath = (path: string): string =>
+export const backupPathPrefix = (path: string): string =>
   `${path.slice(0, path.lastIndexOf('/'))}/${shortName(path, '.20240131T120000Z~'.length)}`;

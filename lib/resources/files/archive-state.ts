@@ -1,6 +1,6 @@
 import { type Script, sh } from '../../sh.ts';
 import type { Change } from '../contract.ts';
-import { octal } from './ownership.ts';
+import { formatMode } from './ownership.ts';
 import { defineSumOf } from './sum.ts';
 
 export interface InstalledFile {
@@ -20,7 +20,8 @@ export interface ArchiveState {
 }
 
 /** Inode, size and time of change of each file, to the nanosecond; GNU stat(1) has that, others print something else. */
-export const identities = (paths: readonly string[]): Script => sh`stat -c 'stat %i %s %.9Z %n' ${paths} 2>/dev/null`;
+export const statIdentities = (paths: readonly string[]): Script =>
+  sh`stat -c 'stat %i %s %.9Z %n' ${paths} 2>/dev/null`;
 
 /** Defines `sums FILE…`. Regular files alone: nobody may ever write to a pipe. */
 const defineSums = sh`${defineSumOf}
@@ -36,7 +37,7 @@ ${defineSums}
 kept=
 if [ -f ${receipt} ]; then kept=$(cat ${receipt}); fi
 printf '%s\n\n--\n' "$kept"
-now=$(${identities(paths)})
+now=$(${statIdentities(paths)})
 case $now in
   *.[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]\ *)
     case $kept in
@@ -83,7 +84,7 @@ export function archiveChanges(
     const known = state.receipt.get(path);
     if (known !== undefined && is.sha256 !== known) return [{ path, from: 'altered since it was installed', to }];
     if (known === undefined && state.archive === sha256) return [{ path, from: 'of unknown origin', to }];
-    return is.mode === mode ? [] : [{ path: `${path} mode`, from: octal(is.mode), to: octal(mode) }];
+    return is.mode === mode ? [] : [{ path: `${path} mode`, from: formatMode(is.mode), to: formatMode(mode) }];
   });
   if (state.archive === sha256) return changes;
   const from = state.archive === undefined ? {} : { from: state.archive.slice(0, 12) };

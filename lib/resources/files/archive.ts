@@ -1,12 +1,12 @@
 import { badInput } from '../../errors.ts';
 import { type Script, sh } from '../../sh.ts';
 import type { Resource } from '../contract.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
 import { absolutePath } from './absolute-path.ts';
-import { type ArchiveState, archiveChanges, archiveProbe, identities, parseArchive } from './archive-state.ts';
-import { checkSource, fetchScript, fetchStages, fetchTimeout, type Source } from './fetch.ts';
-import { makeFolders, ownLabel } from './labels.ts';
-import { own } from './ownership.ts';
+import { type ArchiveState, archiveChanges, archiveProbe, parseArchive, statIdentities } from './archive-state.ts';
+import { checkSource, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
+import { makeDirs, restoreLabel } from './labels.ts';
+import { chownAndChmod } from './ownership.ts';
 import { removal } from './removal.ts';
 
 export interface ArchiveOptions extends Source {
@@ -21,14 +21,14 @@ export interface ArchiveOptions extends Source {
 }
 
 /** Where konverge keeps its own things on a host. */
-export interface Places {
+export interface ArchiveDirs {
   /** one small file an archive: what was installed from what */
   readonly receipts: string;
   /** downloads under way; removed once installed */
   readonly cache: string;
 }
 
-const standardPlaces: Places = { receipts: '/var/lib/konverge/archives', cache: '/var/cache/konverge' };
+const standardPlaces: ArchiveDirs = { receipts: '/var/lib/konverge/archives', cache: '/var/cache/konverge' };
 
 /**
  * Each member is a regular file of root's below `dir`, unaltered since it was taken from exactly this archive. The archive
@@ -39,7 +39,7 @@ const standardPlaces: Places = { receipts: '/var/lib/konverge/archives', cache: 
 export const archive = (dir: string, options: ArchiveOptions): Resource<ArchiveState> =>
   archiveIn(standardPlaces, dir, options);
 
-export function archiveIn(places: Places, dir: string, options: ArchiveOptions): Resource<ArchiveState> {
+export function archiveIn(places: ArchiveDirs, dir: string, options: ArchiveOptions): Resource<ArchiveState> {
   const at = absolutePath('archive', dir);
   const { name, sha256, mode = 0o755 } = options;
   checkSource(`archive ${name}`, options);
@@ -59,8 +59,11 @@ export function archiveIn(places: Places, dir: string, options: ArchiveOptions):
     diff: (state) => archiveChanges(state, { sha256, paths, mode }),
     async apply(host) {
       const what = `install ${name}`;
-      const stages = { ...fetchStages(what), ...stagesOf(name) };
-      await runStaged(host, installScript(places, at, options, mode, paths), stages, { what, timeout: fetchTimeout });
+      const stages = { ...fetchErrors(what), ...stagesOf(name) };
+      await runWithExitCodes(host, installScript(places, at, options, mode, paths), stages, {
+        what,
+        timeout: fetchTimeout,
+      });
     },
     evidence: { paths, digest: sha256 },
     needs: { files: [{ urls: options.urls, sha256 }] },
@@ -70,7 +73,7 @@ export function archiveIn(places: Places, dir: string, options: ArchiveOptions):
 // GNU tar would tell the compression by itself, busybox's does not: by the magic numbers of gzip, bzip2 and xz. Times are
 // those of the installation (-m): a service tells by them whether it runs with something older.
 function installScript(
-  places: Places,
+  places: ArchiveDirs,
   dir: string,
   options: ArchiveOptions,
   mode: number,
@@ -81,7 +84,7 @@ function installScript(
 umask 077
 ${removal}
 cache=${places.cache} receipts=${places.receipts} name=${options.name} dir=${dir}
-mkdir -p "$cache" && ${makeFolders(sh`"$receipts" "$dir"`)} || exit 70
+mkdir -p "$cache" && ${makeDirs(sh`"$receipts" "$dir"`)} || exit 70
 part=$cache/$name-${options.sha256}.part
 for old in "$cache/$name-"????????????????????????????????????????????????????????????????.part; do
   [ "$old" = "$part" ] || rm -f "$old"
@@ -94,7 +97,7 @@ remove_tree "$x" && mkdir "$x" || exit 70
 case $(od -An -tx1 -N2 "$part" | tr -d ' ') in 1f8b) z=z ;; 425a) z=j ;; fd37) z=J ;; *) z= ;; esac
 tar "-x\${z}omf" "$part" -C "$x" --strip-components ${options.strip ?? 0} || exit 71
 ${installMembers(pairs, mode)}
-${identities(paths)} >>"$r"
+${statIdentities(paths)} >>"$r"
 sync "$r" || exit 73
 mv -fT "$r" "$receipts/$name" && sync "$receipts" || exit 73
 rm -f "$part"`;
@@ -113,14 +116,14 @@ echo "archive $want" >"$r" || exit 73
 set -- ${pairs}
 while [ $# -gt 0 ]; do
   to=$dir/$2
-  ${makeFolders(sh`"\${to%/*}"`)} && ${own({ mode, owner: 'root', group: 'root' }, sh`"$x/$1"`)} && sync "$x/$1" &&
+  ${makeDirs(sh`"\${to%/*}"`)} && ${chownAndChmod({ mode, owner: 'root', group: 'root' }, sh`"$x/$1"`)} && sync "$x/$1" &&
     mv -fT "$x/$1" "$to" || exit 73
   sum=$(sum_of "$to") && printf '%s  %s\n' "$sum" "$to" >>"$r" || exit 73
-  ${ownLabel(sh`"$to"`)}
+  ${restoreLabel(sh`"$to"`)}
   shift 2
 done`;
 
-const stagesOf = (name: string): Stages => ({
+const stagesOf = (name: string): ExitCodeErrors => ({
   70: { message: `${name}: a folder for it cannot be made` },
   71: { message: `${name}: the archive cannot be unpacked, nothing was installed`, touched: false },
   72: {

@@ -2,10 +2,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { isSecret, reveal, type Secret } from '../../secret.ts';
 import { type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
-import { runStaged } from '../staged-run.ts';
-import { backupPath, besidePath, folderOf } from './absolute-path.ts';
-import { makeFolders } from './labels.ts';
-import { type Ownership, octal, own } from './ownership.ts';
+import { runWithExitCodes } from '../staged-run.ts';
+import { backupPathPrefix, parentDir, tempPathPrefix } from './absolute-path.ts';
+import { makeDirs } from './labels.ts';
+import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
 import { writeStages } from './write-stages.ts';
 
 export type Content = string | Buffer | Secret<string>;
@@ -26,7 +26,7 @@ export interface RewrittenFile {
   readonly mode?: number | undefined;
 }
 
-export const bytesOf = (content: Content): Buffer => {
+export const contentToBuffer = (content: Content): Buffer => {
   if (isSecret<string>(content)) return Buffer.from(reveal(content));
   return typeof content === 'string' ? Buffer.from(content) : content;
 };
@@ -41,7 +41,7 @@ export const bytesOf = (content: Content): Buffer => {
 export async function atomicWrite(host: Writer, path: string, wish: WrittenFile): Promise<void> {
   await write(host, path, wish, {
     fill: sh`(set -C; cat >"$t") || exit 71`,
-    own: (target) => own(wish, target),
+    own: (target) => chownAndChmod(wish, target),
     unaltered: sh`:`,
   });
 }
@@ -56,7 +56,7 @@ export async function atomicRewrite(host: Writer, path: string, wish: RewrittenF
     // A copy with all that GNU cp(1) can copy, then other content: that keeps even what we do not know of.
     fill: sh`[ "$old" ] || exit 78
 cp -a "$p" "$t" && cat >"$t" || exit 71`,
-    own: (target) => (wish.mode === undefined ? sh`:` : sh`chmod ${octal(wish.mode)} ${target}`),
+    own: (target) => (wish.mode === undefined ? sh`:` : sh`chmod ${formatMode(wish.mode)} ${target}`),
     unaltered: sh`[ "$(sha256sum <"$p" | cut -c 1-64)" = ${sum} ] || exit 78`,
   });
 }
@@ -66,8 +66,8 @@ export async function setOwnership(host: Writer, path: string, wish: Ownership):
   const script = sh`
 p=${path}
 [ -f "$p" ] && [ ! -h "$p" ] || exit 69
-${own(wish, sh`"$p"`)} || exit 74`;
-  await runStaged(host, script, writeStages(path), { what: `chown and chmod ${path}` });
+${chownAndChmod(wish, sh`"$p"`)} || exit 74`;
+  await runWithExitCodes(host, script, writeStages(path), { what: `chown and chmod ${path}` });
 }
 
 interface Way {
@@ -85,19 +85,19 @@ async function write(
   way: Way,
 ): Promise<void> {
   // Random, as a local user must not be able to guess it; recognisable, so that the next run can clear it away.
-  const temp = `${besidePath(path)}.${randomBytes(6).toString('hex')}`;
+  const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
   const validate = wish.validate?.(temp);
   const script = sh`
 umask 077
-p=${path} d=${folderOf(path)} t=${temp}
-[ -d "$d" ] || ${makeFolders(sh`"$d"`)} || exit 70
+p=${path} d=${parentDir(path)} t=${temp}
+[ -d "$d" ] || ${makeDirs(sh`"$d"`)} || exit 70
 old=
 if [ -h "$p" ]; then :; elif [ -f "$p" ]; then old=1; elif [ -e "$p" ]; then exit 69; fi
-rm -f ${besidePath(path)}.*
+rm -f ${tempPathPrefix(path)}.*
 trap 'rm -f "$t" "$t.old"' EXIT
 trap 'exit 143' HUP INT TERM
 ${way.fill}
-[ "$(wc -c <"$t")" -eq ${bytesOf(wish.content).length} ] || exit 72
+[ "$(wc -c <"$t")" -eq ${contentToBuffer(wish.content).length} ] || exit 72
 ${
   validate === undefined
     ? sh``
@@ -109,10 +109,10 @@ selinux=
 if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then selinux=1; fi
 if [ "$old$selinux" = 11 ]; then chcon --reference="$p" "$t"; fi
 sync "$t" || exit 71
-${wish.backup === true ? sh`if [ "$old" ]; then cp -a "$p" ${backupPath(path)}."$(date -u +%Y%m%dT%H%M%SZ)~" || exit 75; fi` : sh``}
+${wish.backup === true ? sh`if [ "$old" ]; then cp -a "$p" ${backupPathPrefix(path)}."$(date -u +%Y%m%dT%H%M%SZ)~" || exit 75; fi` : sh``}
 ${way.unaltered}
 ${renameScript(way)}`;
-  await runStaged(host, script, writeStages(path, validate), { stdin: wish.content, what: `write ${path}` });
+  await runWithExitCodes(host, script, writeStages(path, validate), { stdin: wish.content, what: `write ${path}` });
 }
 
 // `busy` is in the words of GNU mv (Device or resource busy) and of busybox (Resource busy). What is written in place can

@@ -4,7 +4,7 @@ import type { Resource } from '../contract.ts';
 import { absolutePath } from './absolute-path.ts';
 import { edited } from './edit.ts';
 import type { TextState } from './text-edit.ts';
-import { asBytes, asText, insertLines, joinLines, splitLines, type TextLine } from './text-lines.ts';
+import { fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
 export interface BlockOptions {
   /** tells several blocks of one file apart */
@@ -33,7 +33,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     });
   }
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
-  const edit = (before: string): string => withBlock(before, asBytes(name), asBytes(content), above);
+  const edit = (before: string): string => withBlock(before, toByteString(name), toByteString(content), above);
   return {
     ...edited('block', path, name, { edit, mode, create: options.create === true ? (mode ?? 0o644) : undefined }),
     refuse: (state) => damaged(state, name),
@@ -46,7 +46,9 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
  * is never followed, also not by `block`. id = `path: no name`
  */
 export function blockAbsent(path: string, name: string): Resource<TextState> {
-  const wish = edited('blockAbsent', path, `no ${name}`, { edit: (before) => withoutBlock(before, asBytes(name)) });
+  const wish = edited('blockAbsent', path, `no ${name}`, {
+    edit: (before) => withoutBlock(before, toByteString(name)),
+  });
   return {
     ...wish,
     diff: (state, seen) => (state.type === 'file' ? wish.diff(state, seen) : []),
@@ -74,14 +76,14 @@ export function withBlock(text: string, name: string, content: string, above?: B
   const blocks = blocksIn(all, name);
   const rest = outside(all, blocks);
   const place = blocks.spans[0]?.[0] ?? rest.length;
-  const highest = above === undefined ? -1 : rest.findIndex(({ body }) => above(asText(body)));
+  const highest = above === undefined ? -1 : rest.findIndex(({ body }) => above(fromByteString(body)));
   return joinLines(insertLines(rest, highest === -1 ? place : Math.min(place, highest), fresh));
 }
 
 /** What is said of a file in which a marker has no partner: nobody knows what is the block's. */
 function damaged(state: TextState, name: string): KonvergeError | undefined {
   const content = 'content' in state ? state.content : undefined;
-  const { alone } = blocksIn(splitLines(content?.toString('latin1') ?? ''), asBytes(name));
+  const { alone } = blocksIn(splitLines(content?.toString('latin1') ?? ''), toByteString(name));
   if (alone === undefined) return undefined;
   const { begin, end } = markersOf(name);
   return refused(`line ${alone + 1} is a marker of the block without its partner`, {

@@ -1,14 +1,20 @@
 import { systemDirectory } from '../../compat/system-directory.ts';
 import { badInput } from '../../errors.ts';
 import { sh } from '../../sh.ts';
-import { systemFolders } from '../../system-folders.ts';
+import { systemDirectories } from '../../system-folders.ts';
 import type { Resource } from '../contract.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
-import { absolutePath, folderOf } from './absolute-path.ts';
-import { makeFolders, ownLabel } from './labels.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
+import { absolutePath, parentDir } from './absolute-path.ts';
+import { makeDirs, restoreLabel } from './labels.ts';
 import { statFormat } from './looking.ts';
-import { inWords, type OwnershipOptions, own, ownership, ownershipChanges } from './ownership.ts';
-import { type Absent, look, type Node, parseLook, typeChange } from './path-state.ts';
+import {
+  chownAndChmod,
+  formatOwnership,
+  type OwnershipOptions,
+  ownershipChanges,
+  resolveOwnership,
+} from './ownership.ts';
+import { type Absent, inspectPath, type Node, parsePathState, typeChange } from './path-state.ts';
 
 export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonly target: string };
 
@@ -20,46 +26,46 @@ export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonl
  */
 export function directory(path: string, options: OwnershipOptions = {}): Resource<DirectoryState> {
   const at = absolutePath('directory', path);
-  const isSystem = systemFolders.has(at);
+  const isSystem = systemDirectories.has(at);
   if (isSystem && Object.values(options).some((value) => value !== undefined)) {
     throw badInput(`directory ${path}: this folder is the system's, and so are its owner and mode`, {
       fix: 'name a folder below it',
     });
   }
-  const wish = ownership(options, 0o755);
+  const wish = resolveOwnership(options, 0o755);
   const resource: Resource<DirectoryState> = {
     kind: 'directory',
     id: path,
     probe: {
       // With the dot the shell is led through the link.
       script: sh`if [ -d ${at} ]; then stat -c ${statFormat} ${`${at}/.`}; exit; fi
-${look(at)}`,
-      parse: (out) => parseLook(out).state,
+${inspectPath(at)}`,
+      parse: (out) => parsePathState(out).state,
     },
     diff(state) {
-      if (state.type === 'absent') return [{ path: 'directory', to: inWords(wish) }];
+      if (state.type === 'absent') return [{ path: 'directory', to: formatOwnership(wish) }];
       return state.type === 'directory' ? ownershipChanges(state, wish) : [typeChange(state, 'directory')];
     },
     async apply(host) {
       const script = sh`
 p=${at}
 real=$(readlink -f "$p")
-for each in ${[...systemFolders]}; do
+for each in ${[...systemDirectories]}; do
   if [ "$real" = "$each" ]; then exit 68; fi
 done
 if [ ! -d "$p" ]; then
   if [ -h "$p" ] || [ -e "$p" ]; then exit 69; fi
-  ${makeFolders(sh`${folderOf(at)}`)} && mkdir -m 0700 "$p" || exit 70
-  ${ownLabel(sh`"$p"`)}
+  ${makeDirs(sh`${parentDir(at)}`)} && mkdir -m 0700 "$p" || exit 70
+  ${restoreLabel(sh`"$p"`)}
 fi
-${own(wish, sh`"$p/."`)} || exit 74`;
-      await runStaged(host, script, stagesOf(at), { what: `make directory ${at}` });
+${chownAndChmod(wish, sh`"$p/."`)} || exit 74`;
+      await runWithExitCodes(host, script, stagesOf(at), { what: `make directory ${at}` });
     },
   };
   return isSystem ? systemDirectory(at, resource) : resource;
 }
 
-const stagesOf = (path: string): Stages => ({
+const stagesOf = (path: string): ExitCodeErrors => ({
   68: {
     message: `${path} leads to a folder of the system: its owner and mode are left alone`,
     fix: 'let the link lead to a folder of its own',

@@ -2,7 +2,7 @@ import { badInput } from '../../errors.ts';
 import { isSha256 } from '../../fields.ts';
 import { type Script, sh } from '../../sh.ts';
 import type { Source } from '../needs.ts';
-import type { Stages } from '../staged-run.ts';
+import type { ExitCodeErrors } from '../staged-run.ts';
 import { defineSumOf } from './sum.ts';
 
 export type { Source } from '../needs.ts';
@@ -74,7 +74,7 @@ fetch() {
 }
 fetch ${urls}`;
 
-export const fetchStages = (what: string): Stages => ({
+export const fetchErrors = (what: string): ExitCodeErrors => ({
   80: { message: `${what}: the host has neither curl nor wget`, fix: 'install curl on the host', touched: false },
   81: { message: `${what}: no space left for it`, fix: 'free space on that file system (df -h), then run again' },
   82: {

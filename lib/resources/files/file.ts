@@ -4,10 +4,16 @@ import { type Script, sh } from '../../sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { textOf } from '../text.ts';
 import { absolutePath } from './absolute-path.ts';
-import { atomicWrite, bytesOf, type Content, setOwnership } from './atomic-write.ts';
-import { type FileState, parseFile } from './file-state.ts';
-import { inWords, type Ownership, type OwnershipOptions, ownership, ownershipChanges } from './ownership.ts';
-import { look, typeChange } from './path-state.ts';
+import { atomicWrite, type Content, contentToBuffer, setOwnership } from './atomic-write.ts';
+import { type FileState, parseFileState } from './file-state.ts';
+import {
+  formatOwnership,
+  type Ownership,
+  type OwnershipOptions,
+  ownershipChanges,
+  resolveOwnership,
+} from './ownership.ts';
+import { inspectPath, typeChange } from './path-state.ts';
 
 export interface FileOptions extends OwnershipOptions {
   /** a Secret never comes back from the host and is never shown */
@@ -28,14 +34,14 @@ const shownBytes = 128 * 1024;
  */
 export function file(path: string, options: FileOptions): Resource<FileState> {
   const at = absolutePath('file', path);
-  const wish = ownership(options, 0o644);
-  const bytes = bytesOf(options.content);
+  const wish = resolveOwnership(options, 0o644);
+  const bytes = contentToBuffer(options.content);
   const hidden = isSecret(options.content);
   const digest = createHash('sha256').update(bytes).digest('hex');
   return {
     kind: 'file',
     id: path,
-    probe: { script: look(at, hidden ? hash : hashAndContent(digest), true), parse: parseFile },
+    probe: { script: inspectPath(at, hidden ? hash : hashAndContent(digest), true), parse: parseFileState },
     diff: (state) => fileChanges(state, wish, { bytes, digest, hidden }),
     async apply(host, state) {
       if (state.type === 'file' && state.sha256 === digest) await setOwnership(host, at, wish);
@@ -69,7 +75,7 @@ interface Wished {
 function fileChanges(state: FileState, wish: Ownership, { bytes, digest, hidden }: Wished): readonly Change[] {
   const text = (before: Buffer | undefined): Pick<Change, 'text'> => (hidden ? {} : shown(before, bytes));
   if (state.type === 'absent') {
-    return [{ path: hidden ? 'file (secret)' : 'file', to: inWords(wish), ...text(Buffer.alloc(0)) }];
+    return [{ path: hidden ? 'file (secret)' : 'file', to: formatOwnership(wish), ...text(Buffer.alloc(0)) }];
   }
   if (state.type !== 'file') return [typeChange(state, 'file')];
   const ofOwner = ownershipChanges(state, wish);

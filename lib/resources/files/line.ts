@@ -4,7 +4,7 @@ import type { Resource } from '../contract.ts';
 import { absolutePath } from './absolute-path.ts';
 import { edited } from './edit.ts';
 import type { TextState } from './text-edit.ts';
-import { asBytes, insertLines, joinLines, matcher, splitLines, type TextLine } from './text-lines.ts';
+import { insertLines, joinLines, matcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
 export interface LineOptions {
   /** the whole line, without its end */
@@ -31,7 +31,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
       fix: 'for several lines there is block',
     });
   return {
-    ...edited('line', path, wished, { edit: (before) => withLine(before, asBytes(wished), options) }),
+    ...edited('line', path, wished, { edit: (before) => withLine(before, toByteString(wished), options) }),
     evidence: { paths: [absolutePath('line', path)], digest: createHash('sha256').update(wished).digest('hex') },
   };
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { kindOf } from '../../joint.ts';
+import { batchable } from '../../joint.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 
 /** Names of accounts may hold blanks (`domain users`), but no colon: passwd(5). */
@@ -17,7 +17,7 @@ interface Looking {
  * A question about what is at a path. Where several are asked together, stat(1) and sha256sum(1) are started once for all paths, and
  * functions of these names tell each script what they said.
  */
-export const lookingAt = kindOf<Looking>(
+export const lookingAt = batchable<Looking>(
   ({ script }) => script,
   (all) => {
     const mark = `${randomBytes(16).toString('hex')}\n`;

@@ -26,7 +26,7 @@ export interface OwnershipOptions {
 }
 
 /** @throws BadInput on a mode that chmod(2) does not know, or that was meant to be octal */
-export const ownership = (options: OwnershipOptions, mode: number): Ownership => ({
+export const resolveOwnership = (options: OwnershipOptions, mode: number): Ownership => ({
   mode: checkedMode(options.mode ?? mode),
   owner: options.owner ?? 'root',
   group: options.group ?? 'root',
@@ -44,21 +44,21 @@ function checkedMode(mode: number): number {
 }
 
 /** `0644`, for people */
-export const octal = (mode: number): string => mode.toString(8).padStart(4, '0');
+export const formatMode = (mode: number): string => mode.toString(8).padStart(4, '0');
 /**
  * Gives what the shell's word `target` names this owner and mode. The mode has five digits: with four, GNU chmod(1) leaves
  * the setgid bit of a folder. Owner first, as chown(2) clears such bits of files.
  */
-export const own = ({ mode, owner, group }: Ownership, target: Script): Script =>
-  sh`chown ${`${owner}:${group}`} ${target} && chmod ${octal(mode).padStart(5, '0')} ${target}`;
+export const chownAndChmod = ({ mode, owner, group }: Ownership, target: Script): Script =>
+  sh`chown ${`${owner}:${group}`} ${target} && chmod ${formatMode(mode).padStart(5, '0')} ${target}`;
 
 /** `0644 root:root` */
-export const inWords = (wish: Ownership): string => `${octal(wish.mode)} ${wish.owner}:${wish.group}`;
+export const formatOwnership = (wish: Ownership): string => `${formatMode(wish.mode)} ${wish.owner}:${wish.group}`;
 
 /** Differences in mode, owner and group. */
 export function ownershipChanges(is: Attributes, wish: Ownership): readonly Change[] {
   const changes: Change[] = [];
-  if (is.mode !== wish.mode) changes.push({ path: 'mode', from: octal(is.mode), to: octal(wish.mode) });
+  if (is.mode !== wish.mode) changes.push({ path: 'mode', from: formatMode(is.mode), to: formatMode(wish.mode) });
   if (is.owner !== wish.owner && is.uid !== wish.owner) {
     changes.push({ path: 'owner', from: is.owner, to: wish.owner });
   }

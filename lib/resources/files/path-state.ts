@@ -20,7 +20,7 @@ export type PathState = Absent | Link | Node;
  * Prints `absent`, or `symlink` and the target, or what stat(1) says in our format and then what `more` prints; in `more`
  * the path is `$p` and is no link. `isSummed`: it asks sha256sum(1).
  */
-export const look = (path: string, more: Script = sh``, isSummed = false): Script =>
+export const inspectPath = (path: string, more: Script = sh``, isSummed = false): Script =>
   lookingAt({
     path,
     isSummed,
@@ -38,7 +38,7 @@ export interface Looked {
   readonly rest: Buffer;
 }
 
-export function parseLook(out: Buffer): Looked {
+export function parsePathState(out: Buffer): Looked {
   const end = out.indexOf('\n');
   const head = out.toString('utf8', 0, end);
   const rest = out.subarray(end + 1);
@@ -62,11 +62,11 @@ function node(head: string): Node {
   return { type, mode: bits & 0o7777, uid, gid, owner, group };
 }
 
-export const typeInWords = (state: PathState): string =>
+export const describeType = (state: PathState): string =>
   state.type === 'symlink' ? `symlink to ${state.target}` : state.type;
 
 export const typeChange = (state: PathState, to: string): Change => ({
   path: 'type',
-  from: typeInWords(state),
+  from: describeType(state),
   to,
 });

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { badInput } from '../../errors.ts';
 import { sh } from '../../sh.ts';
 import type { Resource } from '../contract.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
-import { absolutePath, besidePath, folderOf } from './absolute-path.ts';
-import { makeFolders } from './labels.ts';
-import { look, type PathState, parseLook, typeChange } from './path-state.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
+import { absolutePath, parentDir, tempPathPrefix } from './absolute-path.ts';
+import { makeDirs } from './labels.ts';
+import { inspectPath, type PathState, parsePathState, typeChange } from './path-state.ts';
 
 /**
  * A symbolic link to `target` (which need not exist), put in place by a rename. A regular file at the path is replaced,
@@ -19,28 +19,28 @@ export function symlink(path: string, target: string): Resource<PathState> {
   return {
     kind: 'symlink',
     id: path,
-    probe: { script: look(at), parse: (out) => parseLook(out).state },
+    probe: { script: inspectPath(at), parse: (out) => parsePathState(out).state },
     diff(state) {
       if (state.type === 'absent') return [{ path: 'target', to: target }];
       if (state.type !== 'symlink') return [typeChange(state, `symlink to ${target}`)];
       return state.target === target ? [] : [{ path: 'target', from: state.target, to: target }];
     },
     async apply(host) {
-      const temp = `${besidePath(at)}.${randomBytes(6).toString('hex')}`;
+      const temp = `${tempPathPrefix(at)}.${randomBytes(6).toString('hex')}`;
       const script = sh`
-p=${at} d=${folderOf(at)} t=${temp}
-[ -d "$d" ] || ${makeFolders(sh`"$d"`)} || exit 70
+p=${at} d=${parentDir(at)} t=${temp}
+[ -d "$d" ] || ${makeDirs(sh`"$d"`)} || exit 70
 if [ -d "$p" ] && [ ! -h "$p" ]; then exit 69; fi
-rm -f ${besidePath(at)}.*
+rm -f ${tempPathPrefix(at)}.*
 trap 'rm -f "$t"' EXIT
 ln -s -- ${target} "$t" && mv -fT "$t" "$p" || exit 71`;
-      await runStaged(host, script, stagesOf(at), { what: `link ${at}` });
+      await runWithExitCodes(host, script, stagesOf(at), { what: `link ${at}` });
     },
   };
 }
 
-const stagesOf = (path: string): Stages => ({
+const stagesOf = (path: string): ExitCodeErrors => ({
   69: { message: `${path} is a directory`, fix: 'absent() with recursive removes it', touched: false },
-  70: { message: `the folder ${folderOf(path)} cannot be made` },
+  70: { message: `the folder ${parentDir(path)} cannot be made` },
   71: { message: `the link ${path} cannot be made`, touched: false },
 });

@@ -2,19 +2,27 @@ import { isUtf8 } from 'node:buffer';
 import { probeFailed, refused } from '../../errors.ts';
 import { sh } from '../../sh.ts';
 import type { Change, Probe, Writer } from '../contract.ts';
-import { understood } from '../understood.ts';
+import { parseOrThrow } from '../understood.ts';
 import { atomicRewrite, atomicWrite } from './atomic-write.ts';
-import { octal } from './ownership.ts';
-import { type Absent, type Link, look, type Node, parseLook, typeChange, typeInWords } from './path-state.ts';
+import { formatMode } from './ownership.ts';
+import {
+  type Absent,
+  describeType,
+  inspectPath,
+  type Link,
+  type Node,
+  parsePathState,
+  typeChange,
+} from './path-state.ts';
 import { joinLines, splitLines } from './text-lines.ts';
 
 export type TextState = Absent | Link | (Node & { readonly content?: Buffer });
 
 /** A file of which only a part is wished for: what it shall be is worked out here, from all that it holds. */
 export const textProbe = (path: string): Probe<TextState> => ({
-  script: look(path, sh`if [ -f "$p" ]; then cat "$p"; fi`),
+  script: inspectPath(path, sh`if [ -f "$p" ]; then cat "$p"; fi`),
   parse(out) {
-    const { state, rest } = parseLook(out);
+    const { state, rest } = parsePathState(out);
     return state.type === 'file' ? { ...state, content: rest } : state;
   },
 });
@@ -49,7 +57,7 @@ export function editChanges(state: TextState, path: string, wish: Edit): readonl
     changes.push({ path, ...from, to: 'as wished', text: shown(before, after, isPrivate) });
   }
   if (state.type === 'file' && wish.mode !== undefined && state.mode !== wish.mode) {
-    changes.push({ path: 'mode', from: octal(state.mode), to: octal(wish.mode) });
+    changes.push({ path: 'mode', from: formatMode(state.mode), to: formatMode(wish.mode) });
   }
   return changes;
 }
@@ -75,7 +83,7 @@ export async function applyEdit(host: Writer, path: string, wish: Edit, state: T
   const content = edited(before, wish);
   if (state.type === 'file') return atomicRewrite(host, path, { content, before, mode: wish.mode });
   if (state.type !== 'absent') {
-    throw refused(`${path} is a ${typeInWords(state)}`, { fix: 'name the file itself, or put a regular file there' });
+    throw refused(`${path} is a ${describeType(state)}`, { fix: 'name the file itself, or put a regular file there' });
   }
   if (wish.create === undefined) {
     throw refused(`${path} does not exist`, { fix: 'install what brings it first, or make it with file()' });
@@ -87,7 +95,7 @@ export async function applyEdit(host: Writer, path: string, wish: Edit, state: T
 export async function editFile(host: Writer, path: string, wish: Edit): Promise<void> {
   const probe = textProbe(path);
   const { stdout } = await host.run(probe.script, { what: `read ${path}`, secret: true });
-  const state = understood(
+  const state = parseOrThrow(
     () => probe.parse(stdout),
     (cause) => probeFailed(`nobody here understands what the host says of ${path}`, { cause, ran: probe.script.text }),
   );

@@ -2,8 +2,8 @@
  * A text as a string with one character a byte, and back. Files that others write too are edited so: what is not UTF-8, or
  * only in parts, comes out as it went in.
  */
-export const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
-export const asText = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('utf8');
+export const toByteString = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+export const fromByteString = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('utf8');
 
 /** One line of a text: what is on it, and its end, `''` for a last line that was not finished. */
 export interface TextLine {
@@ -39,16 +39,16 @@ export function insertLines(lines: readonly TextLine[], at: number, fresh: reado
 export function matcher(pattern: RegExp | undefined): (line: TextLine) => boolean {
   if (pattern === undefined) return () => false;
   const ofOneLine = new RegExp(pattern.source, `${pattern.flags.replace(/[gmsy]/g, '')}s`);
-  return ({ body }) => ofOneLine.test(asText(body));
+  return ({ body }) => ofOneLine.test(fromByteString(body));
 }
 
 /** Every line as `change` leaves it, undefined = it goes. A line that stays the same keeps its bytes, whatever they are. */
 export function mapLines(text: string, change: (line: string) => string | undefined): string {
   const lines = splitLines(text).flatMap((each): readonly TextLine[] => {
-    const before = asText(each.body);
+    const before = fromByteString(each.body);
     const after = change(before);
     if (after === undefined) return [];
-    return [after === before ? each : { ...each, body: asBytes(after) }];
+    return [after === before ? each : { ...each, body: toByteString(after) }];
   });
   return joinLines(lines);
 }

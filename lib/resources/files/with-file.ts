@@ -1,5 +1,5 @@
 import { type Script, sh } from '../../sh.ts';
-import type { Evidence, Probe, Resource, Seen, Writer } from '../contract.ts';
+import type { PriorChanges, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
 import type { FileState } from './file-state.ts';
 import { lookingAt } from './looking.ts';
 
@@ -11,7 +11,7 @@ export interface WithFile<State = FileState> {
 }
 
 /** Stands before what the file's own probe prints. */
-export const fileMark = '--- file';
+export const fileSectionMarker = '--- file';
 
 /** Asks `more` (which prints lines, in a subshell of its own) and then the file's own question. */
 export function probeWithFile<State>(
@@ -21,19 +21,19 @@ export function probeWithFile<State>(
   const script = sh`
 ( ${more}
 ) || exit
-echo ${fileMark}
+echo ${fileSectionMarker}
 ( ${probe.script}
 )`;
   const [path] = evidence?.paths ?? [];
   return {
     script: path === undefined ? script : lookingAt({ path, isSummed: true, script }),
     parse(out) {
-      const end = out.indexOf(`${fileMark}\n`);
+      const end = out.indexOf(`${fileSectionMarker}\n`);
       const lines = out
         .toString('utf8', 0, end)
         .split('\n')
         .filter((line) => line !== '');
-      return { file: probe.parse(out.subarray(end + fileMark.length + 1)), more: lines };
+      return { file: probe.parse(out.subarray(end + fileSectionMarker.length + 1)), more: lines };
     },
   };
 }
@@ -43,12 +43,14 @@ export async function applyFile(
   host: Writer,
   file: Resource<FileState> | undefined,
   state: FileState,
-  seen: Seen,
+  seen: PriorChanges,
 ): Promise<void> {
   if (file !== undefined && file.diff(state, seen).length > 0) await file.apply(host, state, seen);
 }
 
 /** The file's evidence, as the spread part of a resource that is more than the file. */
-export function evidenceOf({ evidence }: { readonly evidence?: Evidence }): { readonly evidence?: Evidence } {
+export function evidenceOf({ evidence }: { readonly evidence?: RestartTrigger }): {
+  readonly evidence?: RestartTrigger;
+} {
   return evidence === undefined ? {} : { evidence };
 }

@@ -1,13 +1,13 @@
 import type { Script } from '../../sh.ts';
-import type { Stages } from '../staged-run.ts';
-import { folderOf } from './absolute-path.ts';
+import type { ExitCodeErrors } from '../staged-run.ts';
+import { parentDir } from './absolute-path.ts';
 
 /** What the exit codes of a script that writes the file mean. */
-export function writeStages(path: string, validate?: Script): Stages {
+export function writeStages(path: string, validate?: Script): ExitCodeErrors {
   const intact = { touched: false };
   return {
     69: { message: `${path} is not a regular file`, fix: 'look at what it is; absent() removes it', ...intact },
-    70: { message: `the folder ${folderOf(path)} cannot be made` },
+    70: { message: `the folder ${parentDir(path)} cannot be made` },
     71: { message: `the new content cannot be written beside ${path}, the file is as it was`, ...intact },
     72: { message: `the content for ${path} arrived incomplete, the file is as it was`, fix: 'run again', ...intact },
     73: {

@@ -1,4 +1,4 @@
-import { own } from '../../own.ts';
+import { getOwn } from '../../own.ts';
 import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
 import { sameQuantity } from './kube-quantity.ts';
 
@@ -28,7 +28,7 @@ function compare(wished: unknown, live: unknown, place: Place): readonly FieldDi
   if (isNothing(wished, place) && isNothing(live, place)) return [];
   const keys = isRecord(wished) ? Object.keys(wished) : [];
   if (isRecord(wished) && (isRecord(live) || (live === undefined && keys.length > 0))) {
-    return keys.flatMap((key) => compare(wished[key], own(asRecord(live), key), below(place, `.${key}`)));
+    return keys.flatMap((key) => compare(wished[key], getOwn(asRecord(live), key), below(place, `.${key}`)));
   }
   if (Array.isArray(wished) && Array.isArray(live)) return compareLists(wished, live, place);
   return wished === live || sameQuantity(place.path, wished, live)
@@ -98,7 +98,7 @@ const defaults: ReadonlyMap<string, string> = new Map([['protocol', 'TCP']]);
 function identity(item: unknown, keys: readonly string[]): string {
   return keys
     .flatMap((key) => {
-      const value = own(asRecord(item), key) ?? defaults.get(key);
+      const value = getOwn(asRecord(item), key) ?? defaults.get(key);
       return typeof value === 'string' || typeof value === 'number' ? `${key}=${value}` : [];
     })
     .join(',');

@@ -28,11 +28,11 @@ const kubeObject = z.looseObject({
 const list = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
 /** Kubernetes objects out of YAML (any number of documents) or of values; lists are taken apart, empty ones left out. */
-export function kubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
+export function parseKubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
   return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
     if (document === null || document === undefined) return [];
     const many = list.safeParse(document);
-    if (many.success) return kubeObjects(many.data.items);
+    if (many.success) return parseKubeObjects(many.data.items);
     const one = kubeObject.safeParse(document);
     if (one.success) return one.data;
     throw badInput(`not a Kubernetes object: ${z.prettifyError(one.error)}`, {
@@ -43,7 +43,7 @@ export function kubeObjects(documents: string | readonly unknown[]): readonly Ku
 }
 
 /** `DaemonSet kube-system/calico-node` */
-export function titleOf({ kind, metadata }: KubeObject): string {
+export function describeObject({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
 
@@ -60,7 +60,7 @@ const builtInGroups: ReadonlySet<string> = new Set(
 export const isBuiltIn = (object: KubeObject): boolean => groupOf(object) === '' || builtInGroups.has(groupOf(object));
 
 /** Same kind, name and namespace; an object that says no namespace lives in `default` or in none. */
-export function isSame(wished: KubeObject, live: KubeObject): boolean {
+export function isSameObject(wished: KubeObject, live: KubeObject): boolean {
   return (
     wished.kind === live.kind &&
     groupOf(wished) === groupOf(live) &&

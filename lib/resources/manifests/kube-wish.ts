@@ -3,10 +3,10 @@ import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts
 import { isQuantity } from './kube-quantity.ts';
 
 /** Holds the digest of the wish that was applied last: what is no longer wished shows by it alone. */
-export const wishAnnotation = 'konverge/wish';
+export const digestAnnotation = 'konverge/wish';
 
 /** The object as it is sent: without what only the server writes, secrets encoded, and with its digest. */
-export function toApply(object: KubeObject): KubeObject {
+export function prepareForApply(object: KubeObject): KubeObject {
   const { status: _, stringData, ...rest } = object;
   const { creationTimestamp: _server, managedFields: _fields, ...metadata } = object.metadata;
   const data = stringData === undefined ? {} : { data: { ...asRecord(rest['data']), ...encoded(stringData) } };
@@ -21,7 +21,7 @@ export function toApply(object: KubeObject): KubeObject {
     metadata: {
       ...metadata,
       name: object.metadata.name,
-      annotations: { ...object.metadata.annotations, [wishAnnotation]: digest },
+      annotations: { ...object.metadata.annotations, [digestAnnotation]: digest },
     },
   };
 }

@@ -1,6 +1,6 @@
 import { sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
-import { isBuiltIn, type KubeObject, titleOf } from './kube-object.ts';
+import { describeObject, isBuiltIn, type KubeObject } from './kube-object.ts';
 
 /**
  * Server-side apply: no size limit by an annotation, and fields keep their owners (KEP-555). What other objects need first
@@ -29,7 +29,7 @@ const foundations: ReadonlySet<string> = new Set(['Namespace', 'CustomResourceDe
 async function apply(host: Writer, id: string, kubeconfig: string, objects: readonly KubeObject[]): Promise<void> {
   const [only] = objects;
   if (only === undefined) return;
-  const what = `kubectl apply ${id}: ${objects.length === 1 ? titleOf(only) : `${objects.length} objects`}`;
+  const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(only) : `${objects.length} objects`}`;
   const script = sh`kubectl --kubeconfig ${kubeconfig} apply --server-side --force-conflicts --field-manager=konverge -f -`;
   await host.run(script, { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), what });
 }

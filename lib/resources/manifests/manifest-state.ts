@@ -1,9 +1,9 @@
 import { probeFailed } from '../../errors.ts';
-import { kindOf } from '../../joint.ts';
-import { patiently } from '../../patience.ts';
+import { batchable } from '../../joint.ts';
+import { scaledTimeout } from '../../patience.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Probe } from '../contract.ts';
-import { isBuiltIn, type KubeObject, kubeObjects } from './kube-object.ts';
+import { isBuiltIn, type KubeObject, parseKubeObjects } from './kube-object.ts';
 
 export interface ManifestState {
   /** why the cluster could not be asked: no kubectl, no kubeconfig, no answer */
@@ -31,7 +31,7 @@ const questions = new Map<string, (asked: Asked) => Script>();
 /** Several manifests are asked for by the same kubectl. */
 const questionsBy = (kubeconfig: string): ((asked: Asked) => Script) => {
   const script = (batches: Batches): Script => lines(preamble(kubeconfig), ...[...batches.values()].map(ask));
-  return kindOf<Asked>(
+  return batchable<Asked>(
     ({ objects }) => script(batchesOf(objects)),
     (all) => {
       const batches = batchesOf(all.flatMap(({ objects }) => objects));
@@ -61,7 +61,7 @@ if ! command -v kubectl >/dev/null; then echo 'there is no kubectl'; exit 0; fi
 if [ ! -r ${kubeconfig} ]; then echo ${`there is no ${kubeconfig}`}; exit 0; fi
 echo asked
 get() {
-  { said=$(kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge --request-timeout ${patiently(15)}s \
+  { said=$(kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s \
     get --ignore-not-found -o json -f - 2>&1 >&3); } 3>&1
   code=$?
   printf '\n#said %s\n%s\n#end\n' "$code" "$said"
@@ -102,7 +102,7 @@ function stateOf(text: string, batches: number): ManifestState {
   const problems = answers.flatMap(({ code, said }) => (code === '0' || isUnknownKind(said) ? [] : said.trim()));
   return {
     problem: problems[0]?.split('\n').at(-1),
-    objects: answers.flatMap(({ json }) => (json.trim() === '' ? [] : kubeObjects([valueOf(json)]))),
+    objects: answers.flatMap(({ json }) => (json.trim() === '' ? [] : parseKubeObjects([valueOf(json)]))),
   };
 }
 

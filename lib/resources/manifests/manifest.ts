@@ -1,8 +1,8 @@
 import { badInput } from '../../errors.ts';
 import type { Change, Resource } from '../contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
-import { isSame, type KubeObject, kubeObjects, titleOf } from './kube-object.ts';
-import { toApply, wishAnnotation } from './kube-wish.ts';
+import { describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
+import { digestAnnotation, prepareForApply } from './kube-wish.ts';
 import { applyObjects } from './manifest-apply.ts';
 import { type ManifestState, manifestProbe } from './manifest-state.ts';
 
@@ -25,10 +25,10 @@ export function manifest(
   id: string,
   { kubeconfig, documents, owned = true }: ManifestOptions,
 ): Resource<ManifestState> {
-  const objects = kubeObjects(documents).map(toApply);
+  const objects = parseKubeObjects(documents).map(prepareForApply);
   if (objects.length === 0)
     throw badInput(`manifest ${id}: it holds no object`, { fix: 'see what its documents are made from' });
-  const titles = objects.map(titleOf);
+  const titles = objects.map(describeObject);
   const twice = titles.find((title, i) => titles.indexOf(title) !== i && isTwin(objects, i, titles.indexOf(title)));
   if (twice !== undefined) throw badInput(`manifest ${id}: it holds ${twice} twice`, { fix: 'take one of them out' });
   const pending = (state: ManifestState): readonly KubeObject[] =>
@@ -55,19 +55,19 @@ export function manifest(
 /** The same title in another API group is another object. */
 function isTwin(objects: readonly KubeObject[], i: number, k: number): boolean {
   const [one, other] = [objects[i], objects[k]];
-  return one !== undefined && other !== undefined && isSame(one, other);
+  return one !== undefined && other !== undefined && isSameObject(one, other);
 }
 
 /** An operator reads the first differences of an object, not hundreds. */
 const shown = 5;
 
 function changesOf(wished: KubeObject, state: ManifestState, owned: boolean): readonly Change[] {
-  const title = titleOf(wished);
-  const live = state.objects.find((object) => isSame(wished, object));
+  const title = describeObject(wished);
+  const live = state.objects.find((object) => isSameObject(wished, object));
   if (live === undefined) return [{ path: title, to: 'created' }];
   if (!owned) return [];
   const found = compareObjects(wished, live);
-  const telling = found.filter(({ path }) => path !== `metadata.annotations.${wishAnnotation}`);
+  const telling = found.filter(({ path }) => path !== `metadata.annotations.${digestAnnotation}`);
   if (found.length > 0 && telling.length === 0) return [{ path: title, from: 'an earlier wish', to: 'this one' }];
   const rest = telling.length - shown;
   return [

@@ -2,7 +2,7 @@ import { lines, type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin } from './package-version.ts';
-import { type PackageWish, packageMissing } from './package-wish.ts';
+import { type PackageOptions, packageMissing } from './package-wish.ts';
 
 /**
  * Everything that apt and dpkg do below this runs without questions, keeps the operator's configuration files, and
@@ -70,7 +70,7 @@ export function parseMadison(out: string): ReadonlyMap<string, readonly string[]
 }
 
 /** `name=version` for every name, exact. @throws PackageMissing naming what the repositories have instead */
-function specsFor(names: readonly string[], wish: PackageWish, out: string, said = ''): readonly string[] {
+function specsFor(names: readonly string[], wish: PackageOptions, out: string, said = ''): readonly string[] {
   const offers = parseMadison(out);
   return names.map((name) => {
     const versions = offers.get(name) ?? [];
@@ -82,14 +82,14 @@ function specsFor(names: readonly string[], wish: PackageWish, out: string, said
 }
 
 /** All names in one transaction. @throws PackageMissing, CommandFailed */
-export async function aptInstall(host: Writer, names: readonly string[], wish: PackageWish): Promise<void> {
+export async function aptInstall(host: Writer, names: readonly string[], wish: PackageOptions): Promise<void> {
   const specs = await resolve(host, names, wish);
   const options = ['--allow-change-held-packages', ...(wish.allowDowngrade === true ? ['--allow-downgrades'] : [])];
   const what = `apt-get install ${specs.join(' ')}`;
   await runTools(host, lines(surroundings, defineRefresh, install(specs, options)), { what });
 }
 
-async function resolve(host: Writer, names: readonly string[], wish: PackageWish): Promise<readonly string[]> {
+async function resolve(host: Writer, names: readonly string[], wish: PackageOptions): Promise<readonly string[]> {
   const first = await runTools(host, lines(surroundings, offered(names)), { what: 'apt-cache madison' });
   try {
     return specsFor(names, wish, first.stdout.toString());

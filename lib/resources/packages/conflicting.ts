@@ -2,7 +2,7 @@ import { refused } from '../../errors.ts';
 import type { Resource } from '../contract.ts';
 import { precondition } from '../precondition.ts';
 import { packageNames } from './package-manager.ts';
-import { installedOf, type PackageState, packageProbe } from './package-state.ts';
+import { listInstalled, type PackageState, packageProbe } from './package-state.ts';
 
 /**
  * None of these packages is installed; a host that has one is refused before anything on it is changed, also under
@@ -13,7 +13,7 @@ export function noConflictingPackages(names: readonly string[], why: string): Re
   return precondition('conflicts', all.join(' '), {
     probe: packageProbe(all),
     refuse(state) {
-      const found = installedOf(all, state).map(({ name, version }) => `${name} ${version}`);
+      const found = listInstalled(all, state).map(({ name, version }) => `${name} ${version}`);
       if (found.length === 0) return undefined;
       return refused(`installed on this host: ${found.join(', ')}; ${why}`, {
         fix: `move what uses it away, then remove the package (dnf remove, apt-get purge), or leave this host out`,

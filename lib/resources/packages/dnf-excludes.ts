@@ -36,7 +36,7 @@ function covers(patterns: readonly string[]): (name: string) => boolean {
 }
 
 /** Which names `[main]` of this dnf.conf excludes from every transaction: dnf's way to hold a package. */
-export const excludesOf = (configuration: string): ((name: string) => boolean) =>
+export const parseDnfExcludes = (configuration: string): ((name: string) => boolean) =>
   covers(find(configuration.split('\n')).found.flatMap(({ words }) => words));
 
 export interface Exclusion {

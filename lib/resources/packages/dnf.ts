@@ -4,7 +4,7 @@ import { editFile } from '../files/text-edit.ts';
 import { withExcludes } from './dnf-excludes.ts';
 import { runTools } from './package-tools.ts';
 import { defineNewestFirst, meetsPin } from './package-version.ts';
-import { type PackageWish, packageMissing } from './package-wish.ts';
+import { type PackageOptions, packageMissing } from './package-wish.ts';
 
 // `all` is what dnf calls every list of excludes, `*` what dnf5 does, which has no --disableexcludes any more. Both would
 // else wait for another dnf without end and without a word: `tool` does that.
@@ -24,7 +24,7 @@ tool 'dnf repoquery' offers || fail`;
  * One transaction for all. RPM packages start no service by themselves. Names that the operator excluded elsewhere stay
  * so, but an exact version or a hold is our own wish and goes before our own exclude.
  */
-const install = (specs: readonly string[], wish: PackageWish): Script => {
+const install = (specs: readonly string[], wish: PackageOptions): Script => {
   const own = wish.version !== undefined || wish.hold !== undefined;
   const title = `dnf install ${specs.join(' ')}`;
   return sh`tool ${title} ${own ? 'all_dnf' : 'dnf'} --setopt=install_weak_deps=False install -- ${specs} || fail`;
@@ -45,7 +45,7 @@ function specsFor(names: readonly string[], pin: string, found: CommandResult): 
 }
 
 /** All names in one transaction. @throws PackageMissing, CommandFailed */
-export async function dnfInstall(host: Writer, names: readonly string[], wish: PackageWish): Promise<void> {
+export async function dnfInstall(host: Writer, names: readonly string[], wish: PackageOptions): Promise<void> {
   const specs = wish.version === undefined ? names : await resolve(host, names, wish.version);
   await runTools(host, lines(defineDnf, install(specs, wish)), { what: `dnf install ${specs.join(' ')}` });
 }

@@ -13,30 +13,30 @@ const signingParts = (key: PublicKey): readonly KeyPart[] =>
     .map((part) => ({ ...part, expires: Math.min(part.expires, key.expires) }));
 
 /** When the last of these keys can no longer sign; Infinity when there are none. */
-export function expiryOf(keys: Keys): number {
+export function latestExpiry(keys: Keys): number {
   const times = keys.flatMap(signingParts).map(({ expires }) => expires);
   return times.length === 0 ? Infinity : Math.max(...times);
 }
 
-export const isDue = (keys: Keys, now: number): boolean =>
+export const isRenewalDue = (keys: Keys, now: number): boolean =>
   keys.flatMap(signingParts).some(({ expires }) => expires < now + renewalPeriod);
 
 /** Fingerprints in `offered` that `trusted` does not have. */
 export const unknownFingerprints = (trusted: Keys, offered: Keys): readonly string[] =>
-  fingerprintsOf(offered).filter((each) => !fingerprintsOf(trusted).includes(each));
+  listFingerprints(offered).filter((each) => !listFingerprints(trusted).includes(each));
 
-export const fingerprintsOf = (keys: Keys): readonly string[] => keys.map(({ fingerprint }) => fingerprint);
+export const listFingerprints = (keys: Keys): readonly string[] => keys.map(({ fingerprint }) => fingerprint);
 
 /** `offered` has only trusted fingerprints, and a signing key or subkey in it is valid for longer than in `trusted`. */
 export function isExtension(trusted: Keys, offered: Keys, now: number): boolean {
-  if (unknownFingerprints(trusted, offered).length > 0 || expiryOf(offered) < expiryOf(trusted)) return false;
+  if (unknownFingerprints(trusted, offered).length > 0 || latestExpiry(offered) < latestExpiry(trusted)) return false;
   const before = new Map(trusted.flatMap(signingParts).map((part) => [part.fingerprint, part.expires]));
   return offered.flatMap(signingParts).some((part) => part.expires > Math.max(now, before.get(part.fingerprint) ?? 0));
 }
 
 /** `expired on 2024-11-02`, `expires on 2026-12-29` or `never expires` */
 export function describeExpiry(keys: Keys, now: number): string {
-  const expires = expiryOf(keys);
+  const expires = latestExpiry(keys);
   if (expires === Infinity) return 'never expires';
   return `${expires <= now ? 'expired' : 'expires'} on ${new Date(expires * 1000).toISOString().slice(0, 10)}`;
 }

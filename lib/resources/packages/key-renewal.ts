@@ -4,15 +4,15 @@ import type { Change } from '../contract.ts';
 import {
   describeExpiry,
   expiredKeyFix,
-  expiryOf,
-  fingerprintsOf,
-  isDue,
   isExtension,
+  isRenewalDue,
+  latestExpiry,
+  listFingerprints,
   renewalPeriod,
   unknownFingerprints,
 } from './key-expiry.ts';
-import { armored, type PublicKey, readKeys } from './openpgp.ts';
-import type { Layout } from './repo-definition.ts';
+import { type PublicKey, readKeys, toArmored } from './openpgp.ts';
+import type { RepoLayout } from './repo-definition.ts';
 import { keyChange } from './repo-key.ts';
 
 /** What a host reports about the expiry of a repository's key. */
@@ -71,11 +71,11 @@ END {
 export const expiryMark = '\n# key expiry\n';
 
 /** A key that is given as text or pinned by its sha256 changes only with the vars. */
-const renewalUrl = ({ key }: Layout): string | undefined =>
+const renewalUrl = ({ key }: RepoLayout): string | undefined =>
   'url' in key && key.sha256 === undefined ? key.url : undefined;
 
 /** Downloads the key only when the installed one is about to expire, so that `--check` knows whether there is a newer one. */
-export function expiryScript(layout: Layout): Script {
+export function expiryScript(layout: RepoLayout): Script {
   const url = renewalUrl(layout);
   const download = sh`
 if awk -v limit="$((now + ${renewalPeriod}))" ${expiresBefore} ${layout.keyPath} 2>/dev/null; then
@@ -116,17 +116,17 @@ export interface Renewal {
 
 const nothing: Renewal = { changes: [], staleImports: new Map() };
 
-export function planRenewal(name: string, layout: Layout, file: Buffer | undefined, state?: ExpiryState): Renewal {
+export function planRenewal(name: string, layout: RepoLayout, file: Buffer | undefined, state?: ExpiryState): Renewal {
   if (file === undefined || state === undefined) return nothing;
   const { now } = state;
   const installed = readKeys(file);
-  const offered = isDue(installed, now) ? readKeys(state.offered) : [];
+  const offered = isRenewalDue(installed, now) ? readKeys(state.offered) : [];
   const unknown = unknownFingerprints(installed, offered);
   if (unknown.length > 0) return { ...nothing, refusal: otherFingerprint(name, layout, installed, unknown, now) };
   const extended = isExtension(installed, offered, now);
   const current = extended ? offered : installed;
   const replaced = keyChange(layout.key, file).length > 0;
-  if (expiryOf(current) <= now && state.enforced && !replaced) {
+  if (latestExpiry(current) <= now && state.enforced && !replaced) {
     return { ...nothing, refusal: notExtended(name, layout, installed, state) };
   }
   const change = (path: string, from: readonly PublicKey[]): Change => ({
@@ -135,19 +135,19 @@ export function planRenewal(name: string, layout: Layout, file: Buffer | undefin
     to: describeExpiry(current, now),
   });
   const stale = [...state.imported].filter(([, keys]) => {
-    const same = current.filter(({ fingerprint }) => fingerprintsOf(keys).includes(fingerprint));
-    return isDue(keys, now) && isExtension(keys, same, now);
+    const same = current.filter(({ fingerprint }) => listFingerprints(keys).includes(fingerprint));
+    return isRenewalDue(keys, now) && isExtension(keys, same, now);
   });
   return {
     changes: extended ? [change('key', installed)] : [],
-    ...(offered.length > 0 ? { checkedKey: armored(extended ? state.offered : file) } : {}),
+    ...(offered.length > 0 ? { checkedKey: toArmored(extended ? state.offered : file) } : {}),
     staleImports: new Map(stale.map(([id, keys]) => [id, change(`rpm ${id}`, keys)])),
   };
 }
 
 function otherFingerprint(
   name: string,
-  layout: Layout,
+  layout: RepoLayout,
   installed: readonly PublicKey[],
   unknown: readonly string[],
   now: number,
@@ -155,14 +155,19 @@ function otherFingerprint(
   return refused(
     `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has another fingerprint; the installed key was kept`,
     {
-      said: `installed: ${fingerprintsOf(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
+      said: `installed: ${listFingerprints(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
       fix: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
     },
   );
 }
 
-function notExtended(name: string, layout: Layout, installed: readonly PublicKey[], state: ExpiryState): KonvergeError {
-  const expired = `repository ${name}: its key ${fingerprintsOf(installed).join(', ')} ${describeExpiry(installed, state.now)}`;
+function notExtended(
+  name: string,
+  layout: RepoLayout,
+  installed: readonly PublicKey[],
+  state: ExpiryState,
+): KonvergeError {
+  const expired = `repository ${name}: its key ${listFingerprints(installed).join(', ')} ${describeExpiry(installed, state.now)}`;
   const url = renewalUrl(layout);
   if (url === undefined) {
     return refused(expired, { fix: "get the extended key from the publisher, and update the key's text or sha256" });

@@ -45,7 +45,7 @@ export function readKeys(file: Buffer): readonly PublicKey[] {
 }
 
 /** The file as ASCII armor, in the form that repo-apply.ts gives a binary key. */
-export function armored(file: Buffer): string {
+export function toArmored(file: Buffer): string {
   if (file.includes(armorStart)) return file.toString();
   const body = file.toString('base64').replace(/.{1,76}/g, '$&\n');
   return `${armorStart}\n\n${body}-----END PGP PUBLIC KEY BLOCK-----\n`;

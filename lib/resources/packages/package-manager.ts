@@ -7,14 +7,14 @@ export type PackageManager = 'apt' | 'dnf';
  * Prints `apt`, `dnf` or `none` as its first line and sets $manager. Debian's dpkg can be installed on RHEL (EPEL) and
  * RPM on Debian, so the one with a filled database of its own decides.
  */
-export const findManager: Script = sh`
+export const detectManager: Script = sh`
 if [ -s /var/lib/dpkg/status ] && command -v apt-get >/dev/null; then manager=apt
 elif command -v dnf >/dev/null; then manager=dnf
 else manager=none; fi
 echo "$manager"`;
 
 /** @throws Refused when the host has neither. */
-export function managerOf(word: string | undefined): PackageManager {
+export function parseManager(word: string | undefined): PackageManager {
   if (word === 'apt' || word === 'dnf') return word;
   throw refused('this host has neither apt-get nor dnf', {
     fix: 'take a host of the Debian or of the RHEL family (dnf must be installed, microdnf is not enough)',

@@ -2,13 +2,13 @@ import { badInput, refused } from '../../errors.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
-import { isDue } from './key-expiry.ts';
+import { isRenewalDue } from './key-expiry.ts';
 import { type ExpiryState, expiryMark, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
-import { findManager, managerOf, type PackageManager } from './package-manager.ts';
+import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { configureRepository, reimportKey } from './repo-apply.ts';
-import { type Layout, layoutOf } from './repo-definition.ts';
+import { type RepoLayout, repoLayout } from './repo-definition.ts';
 import { checkKey, keyChange } from './repo-key.ts';
-import { rivalry } from './repo-rivals.ts';
+import { repoConflictError } from './repo-rivals.ts';
 
 export type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 export type { RepositoryKey } from './repo-key.ts';
@@ -34,8 +34,8 @@ export interface PackageRepoState {
  */
 export function packageRepo(name: string, options: PackageRepoOptions): Resource<PackageRepoState> {
   checkOptions(name, options);
-  const layouts = { apt: layoutOf(name, 'apt', options), dnf: layoutOf(name, 'dnf', options) };
-  const fitting = (manager: PackageManager): Layout => {
+  const layouts = { apt: repoLayout(name, 'apt', options), dnf: repoLayout(name, 'dnf', options) };
+  const fitting = (manager: PackageManager): RepoLayout => {
     const layout = layouts[manager];
     if (layout !== undefined) return layout;
     throw refused(`package repository ${name}: this host has ${manager}, and nothing is said for it`, {
@@ -53,7 +53,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
       const planned = renewal(state);
       return [...differences(state, fitting(state.manager), planned), ...planned.staleImports.values()];
     },
-    refuse: (state) => rivalry(`package repository ${name}`, state.rivals) ?? renewal(state).refusal,
+    refuse: (state) => repoConflictError(`package repository ${name}`, state.rivals) ?? renewal(state).refusal,
     async apply(host, state) {
       const [layout, planned] = [fitting(state.manager), renewal(state)];
       if (differences(state, layout, planned).length > 0) {
@@ -69,7 +69,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
 }
 
 const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
-  expiry !== undefined && [...expiry.imported.values()].some((keys) => isDue(keys, expiry.now));
+  expiry !== undefined && [...expiry.imported.values()].some((keys) => isRenewalDue(keys, expiry.now));
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
@@ -83,7 +83,7 @@ function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   for (const each of [deb, rpm]) if (each !== undefined) checkKey(name, each.key);
 }
 
-function differences(state: PackageRepoState, layout: Layout, renewal: Renewal): readonly Change[] {
+function differences(state: PackageRepoState, layout: RepoLayout, renewal: Renewal): readonly Change[] {
   const before = state.definition?.toString();
   const after = layout.definition(layout.keyPath);
   const changes: Change[] = [];
@@ -101,13 +101,13 @@ function differences(state: PackageRepoState, layout: Layout, renewal: Renewal):
 }
 
 interface Layouts {
-  readonly apt: Layout | undefined;
-  readonly dnf: Layout | undefined;
+  readonly apt: RepoLayout | undefined;
+  readonly dnf: RepoLayout | undefined;
 }
 
 const repoProbe = ({ apt, dnf }: Layouts): Probe<PackageRepoState> => ({
   script: lines(
-    findManager,
+    detectManager,
     sh`
 emit() { if [ -f "$1" ]; then wc -c <"$1"; cat "$1"; else echo absent; fi; }
 look() { definition=$1 key=$2; shift 2; for each; do [ -s "$each" ] && fetched=yes; done; }
@@ -123,7 +123,7 @@ echo "$fetched"; emit "$definition"; emit "$key"; rivals; expiry; exit 0`,
   parse(out) {
     const cursor = reader(out);
     const state = {
-      manager: managerOf(cursor.line()),
+      manager: parseManager(cursor.line()),
       fetched: cursor.line() === 'yes',
       definition: cursor.blob(),
       key: cursor.blob(),
@@ -133,7 +133,7 @@ echo "$fetched"; emit "$definition"; emit "$key"; rivals; expiry; exit 0`,
   },
 });
 
-const lookAt = (layout: Layout | undefined): Script =>
+const lookAt = (layout: RepoLayout | undefined): Script =>
   layout === undefined
     ? sh`:`
     : sh`

@@ -1,8 +1,8 @@
-import { kindOf } from '../../joint.ts';
+import { batchable } from '../../joint.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Probe } from '../contract.ts';
-import { excludesOf } from './dnf-excludes.ts';
-import { findManager, managerOf, type PackageManager } from './package-manager.ts';
+import { parseDnfExcludes } from './dnf-excludes.ts';
+import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { newerThan } from './package-version.ts';
 
 /** One package as the host's database has it. */
@@ -28,7 +28,7 @@ const gone = ['not-installed', 'config-files'];
 /** Holds are read from dpkg's database and from dnf.conf(5): `apt-mark` and `dnf` take 20 to 500 times as long. */
 export function packageProbe(names: readonly string[], pin?: string): Probe<PackageState> {
   if (pin === undefined) return { script: anyVersion({ names }), parse };
-  return { script: lines(findManager, query(names), newerThan(pin), dnfConf), parse };
+  return { script: lines(detectManager, query(names), newerThan(pin), dnfConf), parse };
 }
 
 interface Asked {
@@ -36,10 +36,10 @@ interface Asked {
 }
 
 /** dpkg-query(1) reads its whole database to tell of one package. Who asks for some finds them among those of others. */
-const anyVersion = kindOf<Asked>(
-  ({ names }) => lines(findManager, query(names), dnfConf),
+const anyVersion = batchable<Asked>(
+  ({ names }) => lines(detectManager, query(names), dnfConf),
   (all) => ({
-    script: lines(findManager, query([...new Set(all.flatMap(({ names }) => names))]), dnfConf),
+    script: lines(detectManager, query([...new Set(all.flatMap(({ names }) => names))]), dnfConf),
     answers: (out) => all.map(() => out),
   }),
 );
@@ -62,8 +62,8 @@ function parse(out: Buffer): PackageState {
   const text = out.toString();
   const end = text.indexOf(`\n${mark}\n`);
   const [word, ...rows] = text.slice(0, end).split('\n');
-  const manager = managerOf(word);
-  const isExcluded = excludesOf(text.slice(end + mark.length + 2));
+  const manager = parseManager(word);
+  const isExcluded = parseDnfExcludes(text.slice(end + mark.length + 2));
   const packages = rows.flatMap((row) => {
     const [name, version, status, last] = row.split('\t');
     if (name === undefined || version === undefined || status === undefined || last === undefined) return [];
@@ -81,14 +81,14 @@ function parse(out: Buffer): PackageState {
 }
 
 /** Those of the named packages that the host has. */
-export const installedOf = (names: readonly string[], state: PackageState) =>
+export const listInstalled = (names: readonly string[], state: PackageState) =>
   names.flatMap((name) => {
-    const found = packageNamed(state, name, false);
+    const found = findPackage(state, name, false);
     return found === undefined ? [] : [{ name, version: found.version }];
   });
 
 /** The package that a name stands for. Only a wish without a version may be met by another package that provides it. */
-export function packageNamed(state: PackageState, name: string, byProvides: boolean): InstalledPackage | undefined {
+export function findPackage(state: PackageState, name: string, byProvides: boolean): InstalledPackage | undefined {
   const own = state.packages.find((each) => each.provides[0] === name);
   return own ?? (byProvides ? state.packages.find((each) => each.provides.includes(name)) : undefined);
 }

@@ -1,6 +1,6 @@
 import { KonvergeError } from '../../errors.ts';
 
-export interface PackageWish {
+export interface PackageOptions {
   /** upstream's (`1.29.6`) or the whole version of the package (`1.29.6-1.1`); default: whatever is installed, else the newest */
   readonly version?: string;
   /** true: no upgrade takes them along; false: not so; default: as it is */

@@ -3,11 +3,11 @@ import type { Change, Resource, Writer } from '../contract.ts';
 import { aptHold, aptInstall, aptRemove } from './apt.ts';
 import { dnfHold, dnfInstall, dnfRemove } from './dnf.ts';
 import { packageNames } from './package-manager.ts';
-import { type InstalledPackage, installedOf, type PackageState, packageNamed, packageProbe } from './package-state.ts';
+import { findPackage, type InstalledPackage, listInstalled, type PackageState, packageProbe } from './package-state.ts';
 import { checkPin, meetsPin } from './package-version.ts';
-import type { PackageWish } from './package-wish.ts';
+import type { PackageOptions } from './package-wish.ts';
 
-export type { PackageWish } from './package-wish.ts';
+export type { PackageOptions } from './package-wish.ts';
 
 /**
  * The packages are installed (at this version, held); the host's own apt or dnf does it, in one transaction, without
@@ -15,7 +15,7 @@ export type { PackageWish } from './package-wish.ts';
  * do, and on RHEL (unless held) a package that provides the name (`iptables-nft` for `iptables`) too.
  * @throws PackageMissing when no repository has it; Refused when it would be a downgrade and `allowDowngrade` is not set
  */
-export function pkg(names: string | readonly string[], wish: PackageWish = {}): Resource<PackageState> {
+export function pkg(names: string | readonly string[], wish: PackageOptions = {}): Resource<PackageState> {
   const all = packageNames(names);
   if (wish.version !== undefined) checkPin(wish.version);
   return {
@@ -39,24 +39,28 @@ export function pkgAbsent(packages: string | readonly string[]): Resource<Packag
     kind: 'pkgAbsent',
     id: all.join(' '),
     probe: packageProbe(all),
-    diff: (state) => installedOf(all, state).map(({ name, version }) => ({ path: name, from: version })),
+    diff: (state) => listInstalled(all, state).map(({ name, version }) => ({ path: name, from: version })),
     apply: async (host, state) => {
-      const names = installedOf(all, state).map(({ name }) => name);
+      const names = listInstalled(all, state).map(({ name }) => name);
       await (state.manager === 'apt' ? aptRemove : dnfRemove)(host, names);
     },
   };
 }
 
 /** The version that is wholly installed where `version` is wished. What a killed run left half done may be finished at any time. */
-export function otherVersion(name: string, version: string, state: PackageState): string | undefined {
-  const found = packageNamed(state, name, false);
+export function findMismatchedVersion(name: string, version: string, state: PackageState): string | undefined {
+  const found = findPackage(state, name, false);
   return found?.status !== 'installed' || meetsPin(found.version, version) ? undefined : found.version;
 }
 
-const find = (state: PackageState, name: string, wish: PackageWish): InstalledPackage | undefined =>
-  packageNamed(state, name, wish.version === undefined && wish.hold === undefined);
+const find = (state: PackageState, name: string, wish: PackageOptions): InstalledPackage | undefined =>
+  findPackage(state, name, wish.version === undefined && wish.hold === undefined);
 
-function versionChange(name: string, found: InstalledPackage | undefined, { version }: PackageWish): readonly Change[] {
+function versionChange(
+  name: string,
+  found: InstalledPackage | undefined,
+  { version }: PackageOptions,
+): readonly Change[] {
   const to = version ?? 'installed';
   if (found === undefined) return [{ path: name, to }];
   if (found.status !== 'installed') return [{ path: name, from: `${found.version} ${found.status}`, to }];
@@ -64,13 +68,18 @@ function versionChange(name: string, found: InstalledPackage | undefined, { vers
   return [{ path: name, from: found.version, to: found.newer ? `${to} (older)` : to }];
 }
 
-function holdChange(name: string, found: InstalledPackage | undefined, { hold }: PackageWish): readonly Change[] {
+function holdChange(name: string, found: InstalledPackage | undefined, { hold }: PackageOptions): readonly Change[] {
   const held = found?.held ?? false;
   if (hold === undefined || held === hold) return [];
   return [{ path: `${name} held`, from: held ? 'yes' : 'no', to: hold ? 'yes' : 'no' }];
 }
 
-async function install(host: Writer, names: readonly string[], wish: PackageWish, state: PackageState): Promise<void> {
+async function install(
+  host: Writer,
+  names: readonly string[],
+  wish: PackageOptions,
+  state: PackageState,
+): Promise<void> {
   const { manager } = state;
   const differing = names.filter((name) => versionChange(name, find(state, name, wish), wish).length > 0);
   // All of them, so that packages which require each other's versions move together.
@@ -81,11 +90,11 @@ async function install(host: Writer, names: readonly string[], wish: PackageWish
   if (wish.hold !== undefined) await (manager === 'apt' ? aptHold : dnfHold)(host, names, wish.hold);
 }
 
-function downgrade(names: readonly string[], wish: PackageWish, state: PackageState): KonvergeError | undefined {
+function downgrade(names: readonly string[], wish: PackageOptions, state: PackageState): KonvergeError | undefined {
   const { version } = wish;
   if (version === undefined || wish.allowDowngrade === true) return undefined;
   for (const name of names) {
-    const installed = packageNamed(state, name, false);
+    const installed = findPackage(state, name, false);
     if (installed === undefined || !installed.newer || meetsPin(installed.version, version)) continue;
     return refused(`${name} ${installed.version} is installed, which is newer than the wished ${version}`, {
       fix: `wish for ${installed.version}, or set allowDowngrade where this package is wished for`,

@@ -1,14 +1,14 @@
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
-import { makeFolders } from '../files/labels.ts';
+import { makeDirs } from '../files/labels.ts';
 import { removal } from '../files/removal.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix } from './key-expiry.ts';
 import { runTools, toolsOf } from './package-tools.ts';
-import type { Layout } from './repo-definition.ts';
+import type { RepoLayout } from './repo-definition.ts';
 import { keyText, type RepositoryKey } from './repo-key.ts';
-import { mendOfOutdated, outdatedSignature } from './tool-failed.ts';
+import { outdatedSignature, outdatedSignatureFix } from './tool-failed.ts';
 
 /**
  * The repository is first read from a definition of its own in a folder of ours; only when that and the signature are good
@@ -18,7 +18,7 @@ import { mendOfOutdated, outdatedSignature } from './tool-failed.ts';
 export async function configureRepository(
   host: Writer,
   name: string,
-  layout: Layout,
+  layout: RepoLayout,
   checkedKey?: string,
 ): Promise<void> {
   const box = `/var/lib/konverge/repo-${name}`;
@@ -32,7 +32,7 @@ trap 'exit 143' HUP INT TERM`,
     layout.manager === 'apt' ? tryApt(box, name, layout) : tryDnf(box, name, layout),
     place(layout),
   );
-  await runStaged(toolsOf(host), script, stagesOf(name, layout), { what: `configure repository ${name}` });
+  await runWithExitCodes(toolsOf(host), script, stagesOf(name, layout), { what: `configure repository ${name}` });
 }
 
 /** Afterwards $box/key is armored. Only a `.asc` may be armored for apt, so all keys are; base64(1) does it alone. */
@@ -58,7 +58,7 @@ else
 fi`,
       );
 
-const tryApt = (box: string, name: string, layout: Layout): Script =>
+const tryApt = (box: string, name: string, layout: RepoLayout): Script =>
   lines(
     defineRefresh,
     sh`
@@ -68,16 +68,16 @@ refresh -o Dir::Etc::sourcelist=${`${box}/${name}.sources`} -o Dir::Etc::sourcep
 mv "$box/key.asc" "$box/key"`,
   );
 
-const tryDnf = (box: string, name: string, layout: Layout): Script => sh`${removal}
+const tryDnf = (box: string, name: string, layout: RepoLayout): Script => sh`${removal}
 printf %s ${layout.definition(`${box}/key`)} >"$box/"${name}.repo || exit 70
 # dnf keeps its own copy of the key for repo_gpgcheck, and never updates it.
 remove_tree /var/cache/dnf/${name}-????????????????/pubring /var/cache/libdnf5/${name}-????????????????/pubring || exit 70
 tool 'dnf makecache' dnf -y --setopt=exit_on_lock=True --refresh --setopt=reposdir="$box" --repo=${name} makecache >&2 || exit 75`;
 
 /** By way of a temp name in the target folder, where new files get that folder's SELinux label. */
-const place = (layout: Layout): Script => sh`
+const place = (layout: RepoLayout): Script => sh`
 place() {
-  ${makeFolders(sh`"\${2%/*}"`)} && cp "$1" "$2.konverge" && chmod 644 "$2.konverge" && mv -fT "$2.konverge" "$2"
+  ${makeDirs(sh`"\${2%/*}"`)} && cp "$1" "$2.konverge" && chmod 644 "$2.konverge" && mv -fT "$2.konverge" "$2"
 }
 printf %s ${layout.definition(layout.keyPath)} >"$box/definition"
 place "$box/key" ${layout.keyPath} && place "$box/definition" ${layout.path} || exit 76`;
@@ -86,7 +86,7 @@ place "$box/key" ${layout.keyPath} && place "$box/definition" ${layout.path} || 
  * Replaces rpm's copies of the key with the key file: `rpm --import` alone does not update a key that rpm already has.
  * If the run is killed between the two commands, dnf imports the file at the next installation.
  */
-export async function reimportKey(host: Writer, { keyPath }: Layout, stale: readonly string[]): Promise<void> {
+export async function reimportKey(host: Writer, { keyPath }: RepoLayout, stale: readonly string[]): Promise<void> {
   if (stale.length === 0) return;
   const script = sh`
 tool 'rpm --erase' rpm --erase --allmatches ${stale} || fail
@@ -94,7 +94,7 @@ tool 'rpm --import' rpm --import ${keyPath} || fail`;
   await runTools(host, script, { what: `rpm --import ${keyPath}` });
 }
 
-function stagesOf(name: string, layout: Layout): Stages {
+function stagesOf(name: string, layout: RepoLayout): ExitCodeErrors {
   const from = 'url' in layout.key ? layout.key.url : 'the given text';
   const intact = { touched: false };
   return {
@@ -129,7 +129,7 @@ function stagesOf(name: string, layout: Layout): Stages {
 }
 
 /** What became of the metadata, before anything of the repository was put in its place. */
-const unread = (name: string, { manager }: Layout): Stages => ({
+const unread = (name: string, { manager }: RepoLayout): ExitCodeErrors => ({
   75: {
     message: `repository ${name} cannot be read, or its signature is not good; nothing was configured`,
     fix: `check the address (it must hold ${manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml'}) and that the key is the one it is signed with`,
@@ -137,7 +137,7 @@ const unread = (name: string, { manager }: Layout): Stages => ({
   },
   77: {
     message: `repository ${name} is signed in a way that this host's apt no longer accepts; nothing was configured`,
-    fix: mendOfOutdated,
+    fix: outdatedSignatureFix,
     touched: false,
   },
   78: {

@@ -1,13 +1,13 @@
 import { badInput } from '../../errors.ts';
 import { type Script, sh } from '../../sh.ts';
-import { withoutSlashes } from '../../without-slashes.ts';
+import { trimTrailingSlashes } from '../../without-slashes.ts';
 import type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 import type { PackageManager } from './package-manager.ts';
 import type { RepositoryKey } from './repo-key.ts';
-import { aptRivals, dnfRivals } from './repo-rivals.ts';
+import { aptConflictsScript, dnfConflictsScript } from './repo-rivals.ts';
 
 /** Where one package manager keeps what belongs to one repository. */
-export interface Layout {
+export interface RepoLayout {
   readonly manager: PackageManager;
   readonly path: string;
   readonly keyPath: string;
@@ -20,14 +20,18 @@ export interface Layout {
   definition(keyPath: string): string;
 }
 
-export function layoutOf(name: string, manager: PackageManager, { deb, rpm }: PackageRepoOptions): Layout | undefined {
+export function repoLayout(
+  name: string,
+  manager: PackageManager,
+  { deb, rpm }: PackageRepoOptions,
+): RepoLayout | undefined {
   if (manager === 'apt') return deb === undefined ? undefined : aptLayout(name, deb);
   return rpm === undefined ? undefined : dnfLayout(name, rpm);
 }
 
 const head = 'Written by konverge: changes made by hand do not last.';
 
-function aptLayout(name: string, repository: AptRepository): Layout {
+function aptLayout(name: string, repository: AptRepository): RepoLayout {
   const { uri, suite, components = [], key } = repository;
   const flat = suite.endsWith('/');
   if (flat === components.length > 0) {
@@ -56,20 +60,20 @@ function aptLayout(name: string, repository: AptRepository): Layout {
     keyPath,
     key,
     metadata: sh`${`${prefix}InRelease`} ${`${prefix}Release`}`,
-    rivals: aptRivals({ path, text: definition(keyPath), uris: [uri] }),
+    rivals: aptConflictsScript({ path, text: definition(keyPath), uris: [uri] }),
     definition,
   };
 }
 
 /** The names of apt's list files: the URI without its scheme, some characters escaped, `/` as `_` (URItoFileName). */
 export function listPrefix(uri: string, suite: string): string {
-  const base = `${withoutSlashes(uri.replace(/^[a-z+]+:(?:\/\/)?/, ''))}/`;
+  const base = `${trimTrailingSlashes(uri.replace(/^[a-z+]+:(?:\/\/)?/, ''))}/`;
   const folder = suite === '/' ? base : suite.endsWith('/') ? `${base}${suite}` : `${base}dists/${suite}/`;
   const escaped = folder.replace(/[\\|{}[\]<>"^~_=!@#$%&*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
   return `/var/lib/apt/lists/${escaped.replaceAll('/', '_')}`;
 }
 
-function dnfLayout(name: string, { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository): Layout {
+function dnfLayout(name: string, { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository): RepoLayout {
   oneLine(name, baseurl, ...exclude);
   const path = `/etc/yum.repos.d/${name}.repo`;
   return {
@@ -79,7 +83,7 @@ function dnfLayout(name: string, { baseurl, key, exclude = [], repoGpgcheck = fa
     key,
     // dnf adds a hash of the address to the name, so metadata of an older address is not mistaken for this one's.
     metadata: sh`/var/cache/dnf/${name}-????????????????/repodata/repomd.xml /var/cache/libdnf5/${name}-????????????????/repodata/repomd.xml`,
-    rivals: dnfRivals(path, [name]),
+    rivals: dnfConflictsScript(path, [name]),
     definition: (keyPath) =>
       text([
         `# ${head}`,

@@ -1,6 +1,6 @@
 import { type KonvergeError, refused } from '../../errors.ts';
 import { type Script, sh } from '../../sh.ts';
-import { withoutSlashes } from '../../without-slashes.ts';
+import { trimTrailingSlashes } from '../../without-slashes.ts';
 
 /** A list of apt's that is to stand among others. */
 export interface AptList {
@@ -17,9 +17,9 @@ export interface AptList {
  * repository and what apt says of all together, or nothing. Only where there is such a file is apt asked at all, by a folder of
  * links in /tmp.
  */
-export function aptRivals({ path, text, uris, besideMain = true }: AptList): Script {
+export function aptConflictsScript({ path, text, uris, besideMain = true }: AptList): Script {
   const main = besideMain ? '/etc/apt/sources.list' : '/dev/null';
-  const hosts = uris.flatMap((uri) => ['-e', withoutSlashes(uri.replace(/^[a-z+]+:\/*/, ''))]);
+  const hosts = uris.flatMap((uri) => ['-e', trimTrailingSlashes(uri.replace(/^[a-z+]+:\/*/, ''))]);
   return sh`
 others=$(grep -lsF ${hosts} -- ${main} /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources | grep -vxF -e ${path})
 if [ "$others" ] && parts=$(mktemp -d); then
@@ -32,12 +32,12 @@ fi`;
 }
 
 /** dnf takes the first section of a name and leaves out all others. Prints the other files that have one of `names`. */
-export const dnfRivals = (path: string, names: readonly string[]): Script => sh`
+export const dnfConflictsScript = (path: string, names: readonly string[]): Script => sh`
 grep -ls ${names.flatMap((name) => ['-e', `^\\[${name.replaceAll('.', '\\.')}\\]`])} -- /etc/dnf/dnf.conf /etc/yum.repos.d/*.repo /etc/yum/repos.d/*.repo \
   /etc/distro.repos.d/*.repo | grep -vxF -e ${path}`;
 
 /** What the answer of one of these means for what is to be placed; undefined = it stands well among the others. */
-export function rivalry(what: string, answer: string): KonvergeError | undefined {
+export function repoConflictError(what: string, answer: string): KonvergeError | undefined {
   const [files = '', said = ''] = answer.trim().split('\n\n');
   if (files === '') return undefined;
   const named = files.split('\n').join(' and ');

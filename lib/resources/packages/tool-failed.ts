@@ -1,5 +1,5 @@
 import { commandFailed, type KonvergeError } from '../../errors.ts';
-import { explain } from '../explain.ts';
+import { suggestFix } from '../explain.ts';
 import { packageMissing } from './package-wish.ts';
 
 /** `title` says which program failed and how (`dpkg --configure -a failed (exit 1)`), `said` what it printed. */
@@ -19,7 +19,7 @@ function mendFor(said: string): string | undefined {
     const found = pattern.exec(said)?.[0];
     if (found !== undefined) return found.replace(pattern, words);
   }
-  return explain(said);
+  return suggestFix(said);
 }
 
 /**
@@ -27,7 +27,7 @@ function mendFor(said: string): string | undefined {
  * minors that had no release since: https://github.com/kubernetes/release/issues/3869
  */
 export const outdatedSignature = 'not considered secure since';
-export const mendOfOutdated =
+export const outdatedSignatureFix =
   'take a later version, whose repository is signed anew; or set a later day in a copy of /usr/share/apt/default-sequoia.config as /etc/crypto-policies/back-ends/apt-sequoia.config';
 
 /** What apt, dpkg, dnf 4 and dnf5 say, and what helps; `$1` is what the pattern found. */
@@ -52,7 +52,7 @@ const mends: readonly (readonly [RegExp, string])[] = [
     /unmet dependencies|nothing provides|conflicting requests|held broken packages/,
     'wish for versions that fit together, or release what is held or excluded',
   ],
-  [new RegExp(outdatedSignature), mendOfOutdated],
+  [new RegExp(outdatedSignature), outdatedSignatureFix],
   [
     /EXPKEYSIG|Expired on \d{4}-/,
     "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the key of Kubernetes)",

@@ -2,7 +2,7 @@ import { commandFailed } from '../../errors.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
 import type { Owed } from './service-owed.ts';
-import { notesFolder, type ServiceState } from './service-state.ts';
+import { type ServiceState, startRecordDir } from './service-state.ts';
 import { unmask } from './unit.ts';
 
 export interface Digests {
@@ -112,10 +112,10 @@ systemctl reload-or-restart -- ${unit} || refuse 'did not reload'`;
  * may still fail, as the next run must know what this invocation was started with. `-` = the unit is not up.
  */
 function noteScript(unit: string, digests: Digests): Script {
-  const path = `${notesFolder}/${unit}`;
+  const path = `${startRecordDir}/${unit}`;
   return sh`
 invocation=$(property InvocationID)
-mkdir -p ${notesFolder} && printf '%s %s %s\n' "\${invocation:--}" ${digests.restart} ${digests.reload} > ${path}.new &&
+mkdir -p ${startRecordDir} && printf '%s %s %s\n' "\${invocation:--}" ${digests.restart} ${digests.reload} > ${path}.new &&
 mv -f ${path}.new ${path} || refuse 'is as wished, but the note of it could not be written'`;
 }
 

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../errors.ts';
-import type { AnyResource, Evidence, Seen } from '../contract.ts';
-import type { ServiceNote, ServiceState } from './service-state.ts';
+import type { AnyResource, PriorChanges, RestartTrigger } from '../contract.ts';
+import type { ServiceState, StartRecord } from './service-state.ts';
 
 /** A resource that the running process depends on, and what tells whether it has this very version of it. */
 interface Basis {
   readonly resource: AnyResource;
-  readonly evidence: Evidence;
+  readonly evidence: RestartTrigger;
 }
 
 /** All that one way of acting (restart or reload) is for. */
@@ -39,7 +39,7 @@ export interface Owed {
 }
 
 /** The restart or the reload that is owed to a unit that is up. The state's `modified` follows restart's paths, then reload's. */
-export function owed(state: ServiceState, restart: Bases, reload: Bases, seen: Seen): Owed | undefined {
+export function owed(state: ServiceState, restart: Bases, reload: Bases, seen: PriorChanges): Owed | undefined {
   const times = state.modified;
   const restarts = causes(restart, times.slice(0, restart.paths.length), state, state.note?.restartDigest, seen);
   if (restarts.length > 0) return { how: 'restart', older: restarts };
@@ -55,7 +55,7 @@ function causes(
   times: Times,
   state: ServiceState,
   noted: string | undefined,
-  seen: Seen,
+  seen: PriorChanges,
 ): readonly string[] {
   const { note } = state;
   const newer = newerOf(bases.all, times, state, seen);
@@ -68,11 +68,16 @@ function causes(
 }
 
 /** A unit that keeps dying has a new invocation each time; nothing was touched since it was given the wished content. */
-function isSettled(times: Times, note: ServiceNote, { started }: ServiceState): boolean {
+function isSettled(times: Times, note: StartRecord, { started }: ServiceState): boolean {
   return times.every((time) => time !== undefined && time <= note.at && started !== undefined && time <= started);
 }
 
-function newerOf(all: readonly Basis[], times: Times, { started }: ServiceState, seen: Seen): readonly string[] {
+function newerOf(
+  all: readonly Basis[],
+  times: Times,
+  { started }: ServiceState,
+  seen: PriorChanges,
+): readonly string[] {
   let at = 0;
   return all.flatMap(({ resource, evidence }) => {
     const own = times.slice(at, at + evidence.paths.length);

@@ -1,9 +1,9 @@
-import { kindOf } from '../../joint.ts';
+import { batchable } from '../../joint.ts';
 import { type Script, sh } from '../../sh.ts';
 import type { Probe } from '../contract.ts';
 
 /** What konverge itself last started or reloaded the unit with. */
-export interface ServiceNote {
+export interface StartRecord {
   /** systemd's id of that run of the unit, new with each start */
   readonly invocation: string;
   readonly restartDigest: string;
@@ -27,7 +27,7 @@ export interface ServiceState {
   readonly invocation: string;
   /** when the running process was started, microseconds since the epoch */
   readonly started: number | undefined;
-  readonly note: ServiceNote | undefined;
+  readonly note: StartRecord | undefined;
   /** mtimes of the asked paths, microseconds since the epoch, in the asked order; undefined = no such file */
   readonly modified: readonly (number | undefined)[];
 }
@@ -35,14 +35,14 @@ export interface ServiceState {
 const properties =
   'Id,LoadState,ActiveState,SubState,UnitFileState,SourcePath,WantedBy,RequiredBy,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp';
 
-export const notesFolder = '/var/lib/konverge/units';
+export const startRecordDir = '/var/lib/konverge/units';
 
 export function serviceProbe(unit: string, paths: readonly string[]): Probe<ServiceState> {
   const note = noteOf(unit);
   return { script: unitQuestion({ unit, paths }), parse: (out) => parseServiceState(out.toString(), { note, paths }) };
 }
 
-const noteOf = (unit: string): string => `${notesFolder}/${unit}`;
+const noteOf = (unit: string): string => `${startRecordDir}/${unit}`;
 
 /**
  * Exits 0 when `service` has last started or otherwise changed the unit, and none of these files has been changed or replaced since: by their ctime, which
@@ -56,7 +56,7 @@ interface Asked {
   readonly paths: readonly string[];
 }
 
-const unitQuestion = kindOf<Asked>(
+const unitQuestion = batchable<Asked>(
   (asked) => probeScript([asked]),
   (all) => ({ script: probeScript(all), answers: (out) => apart(out, all) }),
 );
@@ -122,7 +122,7 @@ function splitPair(line: string): readonly [string, string] {
   return at < 0 ? ['', ''] : [line.slice(0, at), line.slice(at + 1)];
 }
 
-function parseNote(text: string, at: number | undefined): ServiceNote | undefined {
+function parseNote(text: string, at: number | undefined): StartRecord | undefined {
   const [invocation, restartDigest, reloadDigest] = text.split(' ');
   if (!invocation || !restartDigest || !reloadDigest || at === undefined) return undefined;
   return { invocation, restartDigest, reloadDigest, at };

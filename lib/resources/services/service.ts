@@ -1,10 +1,10 @@
 import { badInput, type KonvergeError, refused } from '../../errors.ts';
-import type { AnyResource, Change, Resource, Seen } from '../contract.ts';
+import type { AnyResource, Change, PriorChanges, Resource } from '../contract.ts';
 import { applyService, type ServiceTodo } from './service-apply.ts';
 import { type Bases, basesOf, owed } from './service-owed.ts';
 import { type ServiceState, serviceProbe } from './service-state.ts';
 
-export interface ServiceWish {
+export interface ServiceOptions {
   /** started at boot; a unit that cannot be enabled (static, generated) counts as enabled */
   readonly enabled?: boolean;
   /** `any` (the default): left as it is, but what runs is still restarted when that is owed */
@@ -23,13 +23,13 @@ export interface ServiceWish {
  * konverge started this very invocation; without a valid note the file times and this run's changes decide.
  * @throws BadInput on a wish that contradicts itself or on a `restartOn` without evidence
  */
-export function service(unit: string, wish: ServiceWish): Resource<ServiceState> {
+export function service(unit: string, wish: ServiceOptions): Resource<ServiceState> {
   checkWish(unit, wish);
   const restart = basesOf(unit, wish.restartOn);
   const reload = basesOf(unit, wish.reloadOn);
   const hasBases = restart.all.length + reload.all.length > 0;
   const digests = hasBases ? { restart: restart.digest, reload: reload.digest } : undefined;
-  const todo = (state: ServiceState, seen: Seen): ServiceTodo => ({
+  const todo = (state: ServiceState, seen: PriorChanges): ServiceTodo => ({
     masked: masking(state, wish),
     enabled: enabling(state, wish),
     running: running(state, wish),
@@ -48,7 +48,7 @@ export function service(unit: string, wish: ServiceWish): Resource<ServiceState>
   };
 }
 
-function checkWish(unit: string, wish: ServiceWish): void {
+function checkWish(unit: string, wish: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`not the name of a systemd unit: ${unit}`, {
       fix: 'write it as in containerd.service',
@@ -65,7 +65,7 @@ const isMasked = (state: ServiceState): boolean => state.load === 'masked' || st
 const untilBoot = 'masked-runtime';
 const isUp = (state: ServiceState): boolean => state.active === 'active' || state.active === 'reloading';
 
-function masking(state: ServiceState, wish: ServiceWish): boolean | undefined {
+function masking(state: ServiceState, wish: ServiceOptions): boolean | undefined {
   const wanted = wish.masked ?? (wish.enabled === true || wish.running === true ? false : isMasked(state));
   const isLasting = wish.masked !== true || state.file !== untilBoot;
   return wanted === isMasked(state) && isLasting ? undefined : wanted;
@@ -76,19 +76,23 @@ const startsAtBoot: ReadonlySet<string> = new Set(['enabled', 'static', 'indirec
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 
 /** What systemctl cannot disable: SysV's scripts, and other units that generators make. */
-const keptAtBoot = (unit: string, { madeFrom }: ServiceState, { enabled }: ServiceWish): KonvergeError | undefined =>
+const keptAtBoot = (
+  unit: string,
+  { madeFrom }: ServiceState,
+  { enabled }: ServiceOptions,
+): KonvergeError | undefined =>
   enabled !== false || madeFrom === undefined
     ? undefined
     : refused(`${unit} starts at boot by ${madeFrom}, which systemctl cannot disable`, {
         fix: `take it out of ${madeFrom}, or mask it (masked: true)`,
       });
 
-function enabling(state: ServiceState, { enabled }: ServiceWish): boolean | undefined {
+function enabling(state: ServiceState, { enabled }: ServiceOptions): boolean | undefined {
   const asWished = enabled ? startsAtBoot.has(state.file) : !canBeDisabled.has(state.file);
   return asWished ? undefined : enabled;
 }
 
-function running(state: ServiceState, { running: wish = 'any' }: ServiceWish): boolean | undefined {
+function running(state: ServiceState, { running: wish = 'any' }: ServiceOptions): boolean | undefined {
   if (wish === 'any') return undefined;
   const down = state.active === 'inactive' || state.active === 'failed';
   return (wish ? isUp(state) : down) ? undefined : wish;
@@ -98,7 +102,7 @@ function running(state: ServiceState, { running: wish = 'any' }: ServiceWish): b
  * What comes before and brings the unit, or takes its mask off: the links that start it at boot may be there still, and systemd
  * tells of them only then. undefined = it tells now.
  */
-function hiddenBy(name: string, state: ServiceState, bases: Bases['all'], seen: Seen): string | undefined {
+function hiddenBy(name: string, state: ServiceState, bases: Bases['all'], seen: PriorChanges): string | undefined {
   // `bad`: the file was deleted, and systemd still has the unit in memory.
   if (state.file !== '' && state.file !== 'bad' && !isMasked(state)) return undefined;
   const unit = bases.find(({ resource }) => resource.kind === 'unit' && seen.changed(resource))?.resource.id;

@@ -4,8 +4,8 @@ import type { Change, Resource, Writer } from '../contract.ts';
 import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/text-edit.ts';
 import { mapLines } from '../files/text-lines.ts';
 import { probeWithFile, type WithFile } from '../files/with-file.ts';
-import { sectionsOf } from '../sections.ts';
-import { withoutSwap } from './fstab.ts';
+import { parseSections } from '../sections.ts';
+import { commentOutSwap } from './fstab.ts';
 
 export interface SwapState {
   /** names in /proc/swaps */
@@ -59,7 +59,7 @@ done
 exit 0`;
 
 function parseSwap({ file, more }: WithFile<TextState>): SwapState {
-  const part = sectionsOf(more.join('\n'));
+  const part = parseSections(more.join('\n'));
   return {
     active: part('active').map((line) => unescaped(line.replace(/\s.*$/, ''))),
     units: part('units').flatMap((line) => {
@@ -76,7 +76,7 @@ function parseSwap({ file, more }: WithFile<TextState>): SwapState {
 const unescaped = (name: string): string =>
   name.replaceAll(/\\([0-7]{3})/g, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 
-const fstabWish: Edit = { edit: (before) => mapLines(before, withoutSwap) };
+const fstabWish: Edit = { edit: (before) => mapLines(before, commentOutSwap) };
 
 const zramWish: Edit = {
   edit: (before) =>

@@ -2,7 +2,7 @@ import { commandFailed, type KonvergeError } from '../../errors.ts';
 import { lines, type Script, sh } from '../../sh.ts';
 import type { Writer } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
-import { type SysctlWish, sameSysctl } from './sysctl-values.ts';
+import { type SysctlSetting, sameSysctl } from './sysctl-values.ts';
 
 /** What `apply` found out: keys that this host cannot set, each with the reason in words. */
 export interface SysctlOutcome {
@@ -10,13 +10,13 @@ export interface SysctlOutcome {
 }
 
 /** `KEY=VALUE REASON` of what was tried in vain, so that it is no change again at the next run. */
-export const triedFile = '/var/lib/konverge/sysctl-unsettable';
+export const unsettableFile = '/var/lib/konverge/sysctl-unsettable';
 
 /**
  * Afterwards the kernel has these values, but for those that cannot be set from here: these are returned in words.
  * @throws CommandFailed naming each value that the kernel does not take, or takes for another one
  */
-export async function setSysctls(host: Writer, wishes: readonly SysctlWish[]): Promise<readonly string[]> {
+export async function setSysctls(host: Writer, wishes: readonly SysctlSetting[]): Promise<readonly string[]> {
   const { stdout } = await host.run(setScript(wishes), { what: `set ${wishes.length} kernel parameters` });
   const answers = stdout
     .toString()
@@ -33,7 +33,7 @@ export async function setSysctls(host: Writer, wishes: readonly SysctlWish[]): P
   return unsettable.map(({ key, value, word }) => `${key} = ${value}: ${inWords[word === 'absent' ? word : 'denied']}`);
 }
 
-interface Answer extends SysctlWish {
+interface Answer extends SysctlSetting {
   /** `absent`, `refused` (`said` is why) or `now` (`said` is the value) */
   readonly word: string;
   readonly said: string;
@@ -42,7 +42,7 @@ interface Answer extends SysctlWish {
 const inWords = { absent: 'the kernel has no such key', denied: 'the kernel lets nobody set it from here' } as const;
 
 /** printf(1), not the shell's own, which keeps the kernel's reason to itself. What was written is read again. */
-function setScript(wishes: readonly SysctlWish[]): Script {
+function setScript(wishes: readonly SysctlSetting[]): Script {
   const each = wishes.map(({ path, value }, i) => sh`put ${i} ${`/proc/sys/${path}`} ${value}`);
   return lines(
     sh`
@@ -74,11 +74,11 @@ const notTaken = (wrong: readonly string[]): KonvergeError =>
 /** Replaces what was recorded of these keys, keeps the others (another file's). */
 async function record(host: Writer, failed: readonly Answer[]): Promise<void> {
   if (failed.length === 0) return;
-  const kept = (await host.run(sh`cat ${triedFile} 2>/dev/null; :`, { what: 'read what could not be set' })).stdout
+  const kept = (await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read what could not be set' })).stdout
     .toString()
     .split('\n')
     .filter((line) => line !== '' && !failed.some(({ key }) => line.startsWith(`${key}=`)));
   const added = failed.map(({ key, value, word }) => `${key}=${value} ${word === 'absent' ? word : 'denied'}`);
   const content = [...kept, ...added].map((line) => `${line}\n`).join('');
-  await atomicWrite(host, triedFile, { content, mode: 0o644, owner: 'root', group: 'root' });
+  await atomicWrite(host, unsettableFile, { content, mode: 0o644, owner: 'root', group: 'root' });
 }

@@ -1,7 +1,7 @@
 import { badInput, type KonvergeError } from '../../errors.ts';
 
 /** One kernel parameter as it is wished: `net.ipv4.ip_forward` and the tokens of its value. */
-export interface SysctlWish {
+export interface SysctlSetting {
   /** as `sysctlKey` has it */
   readonly key: string;
   /** in one spelling: tokens separated by single blanks */
@@ -46,7 +46,7 @@ const exclusive: readonly (readonly [string, string])[] = [
  * @throws BadInput naming the key: one that is no name, is there twice or undoes another one, and a value that the kernel would cut
  * short silently
  */
-export function sysctlWishes(values: SysctlValues): readonly SysctlWish[] {
+export function parseSysctls(values: SysctlValues): readonly SysctlSetting[] {
   const spelt = new Map<string, string>();
   const wishes = Object.entries(values).map(([name, value]) => {
     if (!/^[a-z0-9_]+([./][A-Za-z0-9_-]+)+$/.test(name))
@@ -64,14 +64,14 @@ export function sysctlWishes(values: SysctlValues): readonly SysctlWish[] {
   );
   if (pair !== undefined)
     throw badInput(`sysctl ${pair.join(' and ')}: each sets the other one to 0`, { fix: leaveOneOut });
-  const isFirst = ({ key }: SysctlWish): boolean => resetters.has(key);
+  const isFirst = ({ key }: SysctlSetting): boolean => resetters.has(key);
   return [...wishes.filter(isFirst), ...wishes.filter((each) => !isFirst(each))];
 }
 
 /** Keys whose change resets others. */
 export const resetters: ReadonlySet<string> = new Set(['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding']);
 
-export const sysctlText = (wishes: readonly SysctlWish[]): string =>
+export const formatSysctls = (wishes: readonly SysctlSetting[]): string =>
   wishes.map(({ key, value }) => `${key} = ${value}\n`).join('');
 
 const leaveOneOut = 'leave one of them out';
@@ -101,7 +101,7 @@ function checkedValue(key: string, raw: string | number): string {
 const isMask = (key: string): boolean => /_(?:bitmap|mask)$/.test(key);
 
 /** A value as the kernel itself prints it: numbers decimal, `30000-32767,8443` sorted and merged. For comparing. */
-export function asPrinted(key: string, value: string): string {
+export function normalizeSysctl(key: string, value: string): string {
   if (isMask(key))
     return value
       .replaceAll(',', '')
@@ -116,7 +116,7 @@ export function asPrinted(key: string, value: string): string {
 
 /** Whether two values of a key are one to the kernel. */
 export const sameSysctl = (key: string, one: string, other: string): boolean =>
-  asPrinted(key, one) === asPrinted(key, other);
+  normalizeSysctl(key, one) === normalizeSysctl(key, other);
 
 function decimal(token: string): string {
   const digits = token.replace('-', '');

@@ -4,14 +4,14 @@ import type { Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/file-state.ts';
 import { applyFile, evidenceOf, probeWithFile } from '../files/with-file.ts';
-import { type SysctlOutcome, setSysctls, triedFile } from './sysctl-set.ts';
+import { type SysctlOutcome, setSysctls, unsettableFile } from './sysctl-set.ts';
 import {
+  formatSysctls,
+  parseSysctls,
   resetters,
+  type SysctlSetting,
   type SysctlValues,
-  type SysctlWish,
   sameSysctl,
-  sysctlText,
-  sysctlWishes,
   tokens,
 } from './sysctl-values.ts';
 
@@ -44,8 +44,8 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
     throw badInput(`not the name of a sysctl.d file: ${name}`, {
       fix: 'write it as in 90-mine.conf',
     });
-  const wishes = sysctlWishes(values);
-  const itself = file(`/etc/sysctl.d/${name}`, { content: sysctlText(wishes) });
+  const wishes = parseSysctls(values);
+  const itself = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(wishes) });
   const probe = probeWithFile(itself, liveScript(wishes));
   return {
     kind: 'sysctls',
@@ -75,7 +75,7 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
  * line in them, then `KEY=VALUE REASON` of each recorded attempt. A program a key would cost a second on a busy host; and
  * the shell's own `read` takes one byte at a time, of which the kernel answers only the first.
  */
-function liveScript(wishes: readonly SysctlWish[]): Script {
+function liveScript(wishes: readonly SysctlSetting[]): Script {
   const paths = wishes.map(({ path }) => path);
   // As root, busybox says "writable" of all files; the mode and the mount's options tell the truth.
   return sh`
@@ -87,13 +87,13 @@ ${paths.length === 0 ? sh`` : sh`stat -c '%A %n' ${paths} 2>/dev/null`}
 echo ${mark}
 grep -s '' /dev/null ${paths}
 echo ${mark}
-cat ${triedFile} 2>/dev/null
+cat ${unsettableFile} 2>/dev/null
 exit 0`;
 }
 
 const mark = '--';
 
-function parseLive(wishes: readonly SysctlWish[], more: readonly string[]): ReadonlyMap<string, LiveSysctl> {
+function parseLive(wishes: readonly SysctlSetting[], more: readonly string[]): ReadonlyMap<string, LiveSysctl> {
   const first = more.indexOf(mark);
   const second = more.indexOf(mark, first + 1);
   const there = new Set(more.slice(0, first));
@@ -111,7 +111,7 @@ function parseLive(wishes: readonly SysctlWish[], more: readonly string[]): Read
   );
 }
 
-function differing(wishes: readonly SysctlWish[], { live }: SysctlState): readonly SysctlWish[] {
+function differing(wishes: readonly SysctlSetting[], { live }: SysctlState): readonly SysctlSetting[] {
   return wishes.filter(({ key, value }) => {
     const now = live.get(key);
     if (now === undefined || now.writeOnly || isBeyondReach(now)) return false;
@@ -134,13 +134,13 @@ function isBeyondReach({ value, writable, tried }: LiveSysctl): boolean {
 }
 
 /** The keys that differ; all of them, when one is among them that resets others. */
-function toSet(wishes: readonly SysctlWish[], state: SysctlState): readonly SysctlWish[] {
+function toSet(wishes: readonly SysctlSetting[], state: SysctlState): readonly SysctlSetting[] {
   const differ = differing(wishes, state);
   if (!differ.some(({ key }) => resetters.has(key))) return differ;
   return wishes.filter((wish) => differ.includes(wish) || state.live.get(wish.key)?.writable === true);
 }
 
-async function setLive(host: Writer, wishes: readonly SysctlWish[], { live }: SysctlState): Promise<SysctlOutcome> {
+async function setLive(host: Writer, wishes: readonly SysctlSetting[], { live }: SysctlState): Promise<SysctlOutcome> {
   const beyond = [...live].filter(([, { value, writable }]) => value !== undefined && !writable).map(([key]) => key);
   const notes = beyond.map((key) => `${key}: read-only here`);
   return { notSettable: [...notes, ...(wishes.length === 0 ? [] : await setSysctls(host, wishes))] };

@@ -1,9 +1,9 @@
 import { badInput } from '../../errors.ts';
 import { sh } from '../../sh.ts';
-import { rightSpelling } from '../../time-zones.ts';
+import { suggestTimeZone } from '../../time-zones.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
-import { runStaged, type Stages } from '../staged-run.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
 
 export interface TimezoneState {
   /** what /etc/localtime leads to, below zoneinfo/: `Asia/Shanghai`; empty = no link, or elsewhere */
@@ -21,7 +21,7 @@ export function timezone(name: string): Resource<TimezoneState> {
     throw badInput(`not the name of a time zone: ${name}`, {
       fix: 'write it as in Europe/Berlin',
     });
-  const right = rightSpelling(name);
+  const right = suggestTimeZone(name);
   if (right !== undefined) throw badInput(`there is no time zone ${name}`, { fix: `it is spelt ${right}` });
   return {
     kind: 'timezone',
@@ -66,13 +66,13 @@ if [ "$(head -c 4 ${zone} 2>/dev/null)" != TZif ]; then
 fi
 trap 'rm -f /etc/.localtime.konverge' EXIT
 ln -sfn ${`..${zone}`} /etc/.localtime.konverge && mv -fT /etc/.localtime.konverge /etc/localtime || exit 71`;
-  await runStaged(host, script, stagesOf(name, zone), { what: `time zone ${name}` });
+  await runWithExitCodes(host, script, stagesOf(name, zone), { what: `time zone ${name}` });
   if (named !== undefined && named !== name) {
     await atomicWrite(host, '/etc/timezone', { content: `${name}\n`, mode: 0o644, owner: 'root', group: 'root' });
   }
 }
 
-const stagesOf = (name: string, zone: string): Stages => ({
+const stagesOf = (name: string, zone: string): ExitCodeErrors => ({
   66: {
     message: `the host does not know the time zone ${name}: there is no ${zone}`,
     fix: 'install tzdata, or correct the name: capitals count (timedatectl list-timezones)',

@@ -1,9 +1,9 @@
-import { asKonvergeError, isOfTheHost, type Probe } from '../../../lib/index.ts';
+import { asKonvergeError, isHostError, type Probe } from '../../../lib/index.ts';
 import type { ApiServer } from '../../../lib/kubernetes/index.ts';
 import { type DataPlaneReport, diagnose } from './diagnose.ts';
-import { plansOf } from './plan.ts';
+import { planTests } from './plan.ts';
 import { dataPlaneProbe } from './probe.ts';
-import { allPolicies, topology } from './topology.ts';
+import { allPoliciesProbe, topologyProbe } from './topology.ts';
 
 export interface DataPlaneAccess {
   /** the control plane that queries the API */
@@ -35,14 +35,14 @@ export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlan
   if (!settings.dataPlane) return notTested('verify.dataPlane is false');
   if (!settings.network) return notTested('network.plugin is none');
   const { controlPlane, api, nodes, read } = access;
-  const cluster = await read(controlPlane, topology(api, nodes.length));
+  const cluster = await read(controlPlane, topologyProbe(api, nodes.length));
   const errors = new Map<string, string>();
   const answers = await Promise.all(
-    plansOf(cluster, nodes).map(async (plan) => {
+    planTests(cluster, nodes).map(async (plan) => {
       try {
         return [{ plan, results: await read(plan.node.name, dataPlaneProbe(plan, cluster)) }];
       } catch (error) {
-        if (!isOfTheHost(error)) throw error;
+        if (!isHostError(error)) throw error;
         errors.set(plan.node.name, asKonvergeError(error).message);
         return [];
       }
@@ -53,7 +53,7 @@ export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlan
   const report =
     first.problems.length === 0
       ? first
-      : diagnose({ ...cluster, policies: await read(controlPlane, allPolicies(api)) }, tested);
+      : diagnose({ ...cluster, policies: await read(controlPlane, allPoliciesProbe(api)) }, tested);
   const names = new Set(tested.map(({ plan }) => plan.node.name));
   const untested = nodes
     .filter((name) => !names.has(name))

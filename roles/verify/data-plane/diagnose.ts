@@ -1,6 +1,6 @@
 import type { NodePlan, Target } from './plan.ts';
 import { type Connection, lookupName, type NodeResults, type Results } from './probe.ts';
-import { type NetworkPod, type Policy, policyFor, type Topology } from './topology.ts';
+import { findPolicy, type NetworkPod, type Policy, type Topology } from './topology.ts';
 
 export interface Tested {
   readonly plan: NodePlan;
@@ -58,7 +58,7 @@ export function diagnose(topology: Topology, tested: readonly Tested[]): DataPla
     ...dnsChecks(source, topology),
   ]);
   const excuse = ({ pods }: Check): Policy | undefined =>
-    pods.map((pod) => policyFor(topology.policies, pod)).find(Boolean);
+    pods.map((pod) => findPolicy(topology.policies, pod)).find(Boolean);
   const failed = checks.filter(({ failure }) => failure !== undefined);
   const noResolver = sources.filter(({ lookups }) => [...lookups.values()].includes('unavailable'));
   const tunnels = tested.filter(({ plan }) => unusable.has(plan.node.tunnelAddress ?? ''));

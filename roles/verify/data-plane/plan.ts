@@ -1,4 +1,4 @@
-import { type NetworkNode, type NetworkPod, policyFor, type Topology } from './topology.ts';
+import { findPolicy, type NetworkNode, type NetworkPod, type Topology } from './topology.ts';
 
 /** An address in the pod network: a pod's, or without `pod` the tunnel address of a node. */
 export interface Target {
@@ -30,13 +30,15 @@ const window = <T>(items: readonly T[], start: number, count: number): readonly 
 const targetOf = (pod: NetworkPod): Target => ({ node: pod.node, address: pod.address, pod });
 
 /** One plan for each Ready Node among `names`. */
-export function plansOf({ nodes: all, pods, policies }: Topology, names: readonly string[]): readonly NodePlan[] {
+export function planTests({ nodes: all, pods, policies }: Topology, names: readonly string[]): readonly NodePlan[] {
   const known = new Set(names);
   const nodes = all.filter(({ name }) => known.has(name));
   const dns = pods.filter(({ isDns, node }) => isDns && known.has(node));
   // A DNS pod comes last: it is a target already, and does not use its own Service.
   const rank = ({ isDns, namespace }: NetworkPod): number => (isDns ? 2 : namespace === 'kube-system' ? 0 : 1);
-  const candidates = pods.filter((pod) => policyFor(policies, pod) === undefined).toSorted((a, b) => rank(a) - rank(b));
+  const candidates = pods
+    .filter((pod) => findPolicy(policies, pod) === undefined)
+    .toSorted((a, b) => rank(a) - rank(b));
   const podOn = new Map(candidates.toReversed().map((pod) => [pod.node, pod]));
   const addresses = nodes.map(({ name, tunnelAddress }): Target | undefined => {
     const pod = podOn.get(name);

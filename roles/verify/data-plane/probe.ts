@@ -1,4 +1,4 @@
-import { lines, type Probe, patiently, type Script, sh } from '../../../lib/index.ts';
+import { lines, type Probe, type Script, scaledTimeout, sh } from '../../../lib/index.ts';
 import type { NodePlan, Target } from './plan.ts';
 import type { Topology } from './topology.ts';
 
@@ -37,7 +37,7 @@ function urlOf({ address, pod }: Pick<Target, 'address' | 'pod'>): string {
 
 // The padding makes the request larger than a jumbo frame. curl before 7.68 has no parallel mode, and exits with 2.
 // Only the verbose log tells a refused connection from an unreachable address. One write a line keeps the jobs' lines apart.
-const defineConnect = sh`limit=${patiently(4)}; echo "node limit $limit"
+const defineConnect = sh`limit=${scaledTimeout(4)}; echo "node limit $limit"
 request() {
   $enter curl -q -skv --http1.1 --noproxy '*' --max-time "$limit" \
     -H "X-Padding: $(printf %010000d 0)" -w '\nhttp %{url_effective} %{time_connect} %{time_total}\n' "$@" 2>&1
@@ -56,7 +56,7 @@ mount -n -t tmpfs tmpfs /etc && printf 'nameserver %s\\noptions timeout:%s attem
 exec timeout $(($3 * 3)) getent -s dns ahostsv4 "$2."`;
 
 const defineLookup = sh`lookup() {
-  answer=$($enter unshare --mount --propagation private sh -c ${resolve} sh "$1" "$2" ${patiently(1)} 2>/dev/null)
+  answer=$($enter unshare --mount --propagation private sh -c ${resolve} sh "$1" "$2" ${scaledTimeout(1)} 2>/dev/null)
   echo "$from lookup $1 $? \${answer%% *}"
 }`;
 

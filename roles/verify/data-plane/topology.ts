@@ -1,5 +1,5 @@
 import { type Probe, sh } from '../../../lib/index.ts';
-import { type ApiServer, defineKubectl, kubeletConfig, rowsOf } from '../../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl, jsonpathRows, kubeletConfig } from '../../../lib/kubernetes/index.ts';
 
 export interface NetworkNode {
   readonly name: string;
@@ -38,7 +38,7 @@ export interface Topology {
 }
 
 const row = (kind: string, ...paths: readonly string[]): string =>
-  rowsOf(kind, [kind, ...paths.map((path) => `{${path}}`)].join('|'));
+  jsonpathRows(kind, [kind, ...paths.map((path) => `{${path}}`)].join('|'));
 const ready = '.status.conditions[?(@.type=="Ready")].status';
 const identity = ['.metadata.namespace', '.metadata.name'];
 const app = '.metadata.labels.k8s-app';
@@ -71,7 +71,7 @@ const rows = [
 /** In a larger cluster only kube-system is listed: all pods would take kubectl many seconds and gigabytes. */
 const maxNodesForAllNamespaces = 30;
 
-export function topology(api: ApiServer, nodeCount: number): Probe<Topology> {
+export function topologyProbe(api: ApiServer, nodeCount: number): Probe<Topology> {
   const scope = nodeCount > maxNodesForAllNamespaces ? ['-n', 'kube-system'] : ['--all-namespaces'];
   return {
     script: sh`${defineKubectl(api)}
@@ -115,7 +115,7 @@ function parsePod(cells: readonly string[]): readonly NetworkPod[] {
 const policyRows = 'jsonpath={range .items[*]}{.kind}|{.metadata.namespace}|{.metadata.name}{"\\n"}{end}';
 
 /** Network policies of every kind, also those of Calico and Cilium. Slower than `topology`: read only after a failure. */
-export function allPolicies(api: ApiServer): Probe<readonly Policy[]> {
+export function allPoliciesProbe(api: ApiServer): Probe<readonly Policy[]> {
   return {
     script: sh`${defineKubectl(api)}
 kinds=$(k api-resources -o name 2>/dev/null | grep 'networkpolicies\.' | grep -v '^staged' | tr '\n' ,)
@@ -133,5 +133,5 @@ k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyR
 }
 
 /** A policy that may apply to the pod. Selectors and rules are not evaluated. */
-export const policyFor = (policies: readonly Policy[], pod: NetworkPod | undefined): Policy | undefined =>
+export const findPolicy = (policies: readonly Policy[], pod: NetworkPod | undefined): Policy | undefined =>
   pod && policies.find(({ namespace }) => namespace === '' || namespace === pod.namespace);

@@ -3,25 +3,27 @@ import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { writeSealed } from '../../../lib/index.ts';
-import { contentOf, planOf } from '../../../lib/testing/index.ts';
-import { version } from '../../../lib/version.ts';
+import { writeEncrypted } from '../../../lib/index.ts';
+import { plannedContent, planRole } from '../../../lib/testing/index.ts';
+import { konvergeVersion } from '../../../lib/version.ts';
 import { backupSchedule } from '../../../roles/backup-schedule/index.ts';
-import { backupAt, restore } from '../../../roles/restore/index.ts';
-import { tempFolder } from '../../resources/harness.ts';
+import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
+import { tempDir } from '../../resources/harness.ts';
 import { encryptedBackup, fixture, plainBackup, testIdentity } from './fixtures.ts';
 
 /** The first step of a restore, up to its first question to a host. */
 const validate = (file: string) => {
   const members = [{ name: 'host1', address: '192.0.2.11' }];
-  return planOf(restore({ cluster: 'lab', members, external: true, id: 'one', step: 'stage', ...backupAt(file) }));
+  return planRole(
+    restore({ cluster: 'lab', members, external: true, id: 'one', step: 'stage', ...resolveBackupFile(file) }),
+  );
 };
 
 const reason = 'written by konverge 9.0.0 in backup format 2';
 
 /** A backup in format 2, with files of these sizes ahead of about.json. */
 async function newerBackup(sizes: readonly number[] = []) {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   for (const [i, size] of sizes.entries()) writeFileSync(join(folder, `about.json${i}`), Buffer.alloc(size, '7'));
   writeFileSync(join(folder, 'about.json'), '{"schema":2,"konverge":"9.0.0","cluster":"lab"}\n');
   const names = [...sizes.map((_, i) => `about.json${i}`), 'about.json'];
@@ -39,7 +41,7 @@ test('a newer format is refused before any host is contacted, plain and encrypte
   vi.stubEnv('KONVERGE_AGE_IDENTITY', testIdentity());
   const plain = await newerBackup();
   const recipient = readFileSync(fixture('4f2525c/age-recipients'), 'utf8').trim();
-  await writeSealed(`${plain}.age`, createReadStream(plain), [recipient]);
+  await writeEncrypted(`${plain}.age`, createReadStream(plain), [recipient]);
   await expect(validate(plain)).rejects.toThrow(reason);
   await expect(validate(`${plain}.age`)).rejects.toThrow(reason);
 });
@@ -53,6 +55,8 @@ test('about.json is found at any position in the archive', async () => {
 });
 
 test('the backup script records both versions', async () => {
-  const plan = await planOf(backupSchedule({ cluster: 'lab', versions: {}, keep: 1, schedule: '01:30' }));
-  expect(contentOf(plan, '/usr/local/sbin/konverge-backup')).toContain(`{"schema":1,"konverge":"${version}",`);
+  const plan = await planRole(backupSchedule({ cluster: 'lab', versions: {}, keep: 1, schedule: '01:30' }));
+  expect(plannedContent(plan, '/usr/local/sbin/konverge-backup')).toContain(
+    `{"schema":1,"konverge":"${konvergeVersion}",`,
+  );
 });

@@ -1,34 +1,34 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { damagesOf, makeBundle, storeIn } from '../../../lib/bundle/index.ts';
-import { planOf } from '../../../lib/testing/index.ts';
-import { version } from '../../../lib/version.ts';
-import { bundleWhole } from '../../../roles/bundle-whole/index.ts';
-import { probeOn, tempFolder } from '../../resources/harness.ts';
+import { makeBundle, openStore, verifyBundle } from '../../../lib/bundle/index.ts';
+import { planRole } from '../../../lib/testing/index.ts';
+import { konvergeVersion } from '../../../lib/version.ts';
+import { bundleVerify } from '../../../roles/bundle-whole/index.ts';
+import { probeOn, tempDir } from '../../resources/harness.ts';
 import { fixture } from './fixtures.ts';
 
 async function oldBundle() {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   cpSync(fixture('c4248c2/bundle'), folder, { recursive: true });
   return folder;
 }
 
 /** Why the host that is to serve the bundle refuses it. */
 async function hostRefusal(folder: string) {
-  const [check] = (await planOf(bundleWhole({ folder }))).resources;
+  const [check] = (await planRole(bundleVerify({ folder }))).resources;
   if (check?.refuse === undefined) throw new Error('the role checks nothing');
   return check.refuse(await probeOn('dash', check))?.message;
 }
 
-const open = (folder: string) => storeIn(folder, { told: () => undefined });
+const open = (folder: string) => openStore(folder, { warn: () => undefined });
 
 test('a bundle of c4248c2 is verified on the controller and on the host', async () => {
   const folder = await oldBundle();
-  expect(await damagesOf(folder)).toEqual([]);
+  expect(await verifyBundle(folder)).toEqual([]);
   expect(await hostRefusal(folder)).toBeUndefined();
   writeFileSync(join(folder, 'github/example/tool'), 'changed');
-  expect(await damagesOf(folder)).toHaveLength(1);
+  expect(await verifyBundle(folder)).toHaveLength(1);
   expect(await hostRefusal(folder)).toContain('is damaged: github/example/tool');
 });
 
@@ -38,9 +38,9 @@ test('updating a bundle of c4248c2 reuses its files and records both versions', 
   await store.fetch({ path: 'github/example/tool', urls: [] });
   await makeBundle(store, [], { override: '', pathOf: () => undefined, urlsOf: () => [], namesOf: () => [] });
   const read = (name: string) => readFileSync(join(folder, name), 'utf8');
-  expect(JSON.parse(read('konverge-bundle.json'))).toEqual({ schema: 1, konverge: version });
+  expect(JSON.parse(read('konverge-bundle.json'))).toEqual({ schema: 1, konverge: konvergeVersion });
   expect(read('SHA256SUMS')).toMatch(/ github\/example\/tool\n.* konverge-bundle\.json\n$/);
-  expect(await damagesOf(folder)).toEqual([]);
+  expect(await verifyBundle(folder)).toEqual([]);
   expect(await hostRefusal(folder)).toBeUndefined();
 });
 
@@ -48,7 +48,7 @@ test('a newer format is not verified, served or overwritten', async () => {
   const folder = await oldBundle();
   writeFileSync(join(folder, 'konverge-bundle.json'), '{\n  "schema": 2,\n  "konverge": "9.0.0"\n}\n');
   const reason = 'written by konverge 9.0.0 in bundle format 2';
-  await expect(damagesOf(folder)).rejects.toThrow(reason);
+  await expect(verifyBundle(folder)).rejects.toThrow(reason);
   expect(() => open(folder)).toThrow(reason);
   expect(await hostRefusal(folder)).toContain(reason);
 });

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { backupAt, restore } from '../../../roles/restore/index.ts';
-import { etcdRelease, world } from '../../roles/etcd/etcd-hosts.ts';
+import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
+import { createEtcdHosts, serveEtcdRelease } from '../../roles/etcd/etcd-hosts.ts';
 import { encryptedBackup, testIdentity } from './fixtures.ts';
 
 const client = '/etc/kubernetes/etcd-client';
@@ -10,12 +10,12 @@ const files = { caFile: `${client}/ca.crt`, certFile: `${client}/client.crt`, ke
 
 test('a real etcd serves the data of a backup of c4248c2', { timeout: 240_000 }, async () => {
   vi.stubEnv('KONVERGE_AGE_IDENTITY', testIdentity());
-  const source = await etcdRelease();
-  const hosts = await world(['mn01']);
+  const source = await serveEtcdRelease();
+  const hosts = await createEtcdHosts(['mn01']);
   await hosts.run(etcd({ version: '3.4.23', source, token: 'lab' }), 'mn01');
   await hosts.run(etcdClient({ source, ...files }), 'mn01');
   const members = hosts.inventory.map(({ name, address }) => ({ name, address }));
-  const given = { cluster: 'lab', members, external: true, id: 'one', ...backupAt(encryptedBackup) };
+  const given = { cluster: 'lab', members, external: true, id: 'one', ...resolveBackupFile(encryptedBackup) };
   for (const step of ['stage', 'stop', 'swap'] as const) await hosts.run(restore({ ...given, step }), 'mn01');
   const { sh, view } = hosts.host('mn01');
   const access = `--endpoints=https://${view.address}:2379 --cacert=${files.caFile} --cert=${files.certFile} --key=${files.keyFile}`;

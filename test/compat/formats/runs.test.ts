@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { version } from '../../../lib/version.ts';
+import { konvergeVersion } from '../../../lib/version.ts';
 import { installIn } from '../../installed.ts';
-import { tempFolder } from '../../resources/harness.ts';
+import { tempDir } from '../../resources/harness.ts';
 import { fixture, testIdentity } from './fixtures.ts';
 
 /** The project that the fixtures of 4f2525c were written in, with today's konverge. */
 async function project() {
-  const folder = await tempFolder();
+  const folder = await tempDir();
   cpSync(join(import.meta.dirname, 'project'), folder, { recursive: true });
   installIn(folder);
   const write = (path: string, text: string | Buffer) => {
@@ -35,7 +35,7 @@ async function project() {
   };
 }
 
-const updated = `was made by konverge 0.1.0, and this is konverge ${version}`;
+const updated = `was made by konverge 0.1.0, and this is konverge ${konvergeVersion}`;
 const ended = (code: number, text: string) => ({ code, output: expect.stringContaining(text) });
 
 describe('plans', () => {
@@ -59,7 +59,7 @@ describe('plans', () => {
   test('a new plan records both versions, and its refusal does not blame an update', async () => {
     const { run, read } = await project();
     run('--check', '--out', 'plan.json');
-    expect(JSON.parse(read('plan.json'))).toMatchObject({ konvergePlan: 1, konverge: version });
+    expect(JSON.parse(read('plan.json'))).toMatchObject({ konvergePlan: 1, konverge: konvergeVersion });
     const refused = run('--plan', 'plan.json', '-e', 'greeting=other');
     expect(refused).toEqual(ended(3, 'give the same -e'));
     expect(refused.output).not.toContain('made by konverge');
@@ -88,7 +88,7 @@ describe('journals', () => {
     expect(run('--resume')).toEqual(ended(2, '1 role is done already'));
     expect(read('out/greeting')).toBe('edited\n');
     const journal = `.konverge/runs/${readdirSync(join(folder, '.konverge/runs')).toSorted().at(-1)}`;
-    write(journal, read(journal).replace(`"version":"${version}"`, '"version":"0.1.0"'));
+    write(journal, read(journal).replace(`"version":"${konvergeVersion}"`, '"version":"0.1.0"'));
     expect(run('--resume')).toEqual(ended(2, updated));
     expect(read('out/greeting')).toBe('hello\n');
   });

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { checkCluster } from '../../../cluster/checks/index.ts';
 import { clusterVars } from '../../../cluster/schema.ts';
-import { recogniseAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
+import { detectAnsibleInventory } from '../../../lib/inventory/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { baseVars, failureOf, folderWith, problemsOf } from '../base-vars.ts';
+import { baseVars, createInventoryFolder, loadProblems, rejectionMessage } from '../base-vars.ts';
 
 // What is wrong with the addresses of hosts is told once, with the file that has them. The cluster is in 192.168.10.0/24.
 
@@ -13,17 +13,17 @@ afterEach(() => vi.restoreAllMocks());
 
 async function told(lines: readonly string[]): Promise<readonly string[]> {
   const inventory = `[kube_control_plane]\n${lines.join('\n')}\n[kube_node]\n`;
-  const folder = folderWith({
+  const folder = createInventoryFolder({
     '/own/all.yaml': baseVars.replace('typhaReplicas: 3', 'typhaReplicas: 1'),
     '/hosts.ini': inventory,
   });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const load = async () => {
     const own = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', clusterVars, checkCluster) };
-    const definition = recogniseAnsible(join(folder, 'hosts.ini'), own);
+    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), own);
     return loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder });
   };
-  return (await failureOf(load()))
+  return (await rejectionMessage(load()))
     .split('\n')
     .slice(1)
     .map((line) => line.trim());
@@ -89,7 +89,7 @@ describe('one mistake, one problem', () => {
 it('in hosts.ts too', async () => {
   const own = { '192.168.10.11': { address: '192.168.10.11' } };
   const groups = { controlPlane: ['192.168.10.11'], workers: [] };
-  expect((await problemsOf({ hosts: own, groups })).join('\n')).toMatch(
+  expect((await loadProblems({ hosts: own, groups })).join('\n')).toMatch(
     /^hosts\.ts {2}192\.168\.10\.11 is an address/m,
   );
 });

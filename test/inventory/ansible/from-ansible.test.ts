@@ -1,25 +1,25 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { fromAnsible, recogniseAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
+import { detectAnsibleInventory, fromAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
 import { isSecret, reveal } from '../../../lib/secret.ts';
 import { root } from '../../house/imports.ts';
-import { failureOf, folderWith, messageOf } from '../base-vars.ts';
+import { createInventoryFolder, rejectionMessage, thrownMessage } from '../base-vars.ts';
 
 const schema = z.strictObject({ level: z.string().default('none'), map: z.record(z.string(), z.number()).default({}) });
 const vars = groupVars('own', schema);
 
 /** An inventory file in a folder of its own, read with two groups that are called what they are. */
 function read(text: string, files: Readonly<Record<string, string>> = {}, name = 'inventory') {
-  const folder = folderWith({ ...files, [`/${name}`]: text });
+  const folder = createInventoryFolder({ ...files, [`/${name}`]: text });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const definition = fromAnsible(join(folder, name), { groups: { one: 'one', two: ['two', 'more'] }, vars });
   return { folder, definition };
 }
 const problemOf = (text: string, files?: Readonly<Record<string, string>>, name?: string): string =>
-  messageOf(() => read(text, files, name))
+  thrownMessage(() => read(text, files, name))
     .split('\n')
     .slice(1)
     .map((line) => line.trim())
@@ -118,7 +118,7 @@ describe('vars', () => {
 
   it('that the schema finds wrong are told with their place', async () => {
     const text = `${groups}[one:vars]\nlevel=1.30\n`;
-    expect(await failureOf(loaded(text, { '/own/all.yaml': '' }))).toContain(
+    expect(await rejectionMessage(loaded(text, { '/own/all.yaml': '' }))).toContain(
       'inventory:8:1  level: is a number where text is wanted (a)',
     );
   });
@@ -148,9 +148,9 @@ describe('vars', () => {
 
 describe('groups', () => {
   const recognise = (text: string, name = 'inventory', optional: readonly string[] = []) => {
-    const folder = folderWith({ [`/${name}`]: text });
+    const folder = createInventoryFolder({ [`/${name}`]: text });
     vi.spyOn(process, 'cwd').mockReturnValue(folder);
-    return recogniseAnsible(join(folder, name), { groups: { controlPlane: [], workers: [] }, vars }, optional);
+    return detectAnsibleInventory(join(folder, name), { groups: { controlPlane: [], workers: [] }, vars }, optional);
   };
 
   it.each([
@@ -187,7 +187,7 @@ describe('groups', () => {
   });
 
   it('a name that the operator got wrong', () => {
-    const folder = folderWith({ '/inventory': groups });
+    const folder = createInventoryFolder({ '/inventory': groups });
     expect(() => fromAnsible(join(folder, 'inventory'), { groups: { one: 'onne' }, vars })).toThrow(
       expect.objectContaining({ details: expect.objectContaining({ fix: "did you mean 'one'?" }) }),
     );
@@ -209,7 +209,7 @@ describe('files that are no inventory', () => {
     ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is encrypted', 'decrypt'],
     ['aws.yml', 'plugin: aws_ec2\n', 'inventory plugin', 'ansible-inventory'],
   ])('%s', (name, text, message, fix) => {
-    const folder = folderWith({ [`/${name}`]: text });
+    const folder = createInventoryFolder({ [`/${name}`]: text });
     const attempt = () => fromAnsible(join(folder, name), { groups: {}, vars });
     expect(attempt).toThrow(expect.objectContaining({ code: 'BadInput', message: expect.stringContaining(message) }));
     expect(attempt).toThrow(
@@ -226,7 +226,11 @@ describe('files that are no inventory', () => {
 });
 
 it('our own group_vars beside an Ansible inventory are read once, by their own rules', async () => {
-  const folder = folderWith({ 'all.yaml': 'level: all\n', 'one.yaml': 'level: one\n', '/inventory': groups });
+  const folder = createInventoryFolder({
+    'all.yaml': 'level: all\n',
+    'one.yaml': 'level: one\n',
+    '/inventory': groups,
+  });
   const definition = fromAnsible(join(folder, 'inventory'), {
     groups: { one: 'one', two: ['two', 'more'] },
     vars: groupVars('group_vars', schema),

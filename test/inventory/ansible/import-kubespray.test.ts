@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { importCommand } from '../../../lib/command/import-kubespray.ts';
-import { commandOf } from '../../../lib/command/main.ts';
+import { playbookCommand } from '../../../lib/command/main.ts';
 import { site } from '../../../playbooks/site.ts';
-import { here } from '../../adhoc/loopback.ts';
+import { callCommand } from '../../adhoc/loopback.ts';
 import { installIn } from '../../installed.ts';
 
 // Inventories of Kubespray, written down as ours. Nothing is contacted.
@@ -15,14 +15,18 @@ installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 beforeEach(() => vi.stubEnv('KONVERGE_TEST_BECOME', 'open-sesame'));
 
-const bring = (...args: readonly string[]) => here(importCommand(['etcd']), args, 'import-kubespray.ts');
+const bring = (...args: readonly string[]) => callCommand(importCommand(['etcd']), args, 'import-kubespray.ts');
 const written = (name: string, file: string): string => readFileSync(join(folder, name, file), 'utf8');
 
 it('what was written is an inventory that site.ts takes', async () => {
   const { code, stdout } = await bring('test/fixtures/kubespray-vip', '--into', join(folder, 'vip'));
   expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining('vip/hosts.ts --check') });
   expect(stdout).toMatch(/^Without a counterpart\n {2}loadbalancer_apiserver: .*\n {2}metallb_enabled: true/m);
-  const listed = await here(commandOf(site), ['-i', join(folder, 'vip/hosts.ts'), '--list-hosts'], 'site.ts');
+  const listed = await callCommand(
+    playbookCommand(site),
+    ['-i', join(folder, 'vip/hosts.ts'), '--list-hosts'],
+    'site.ts',
+  );
   expect(listed).toMatchObject({ code: 0, stdout: 'cp1\ncp2\nw1\nw2\ndb1\ndb2\ndb3\n' });
 }, 60_000);
 
@@ -54,7 +58,11 @@ it('what konverge refuses is told with its place, and the rest stands', async ()
   );
   const file = join(folder, 'cilium/group_vars/all.yaml');
   writeFileSync(file, readFileSync(file, 'utf8').replace('endpoint: {}', 'endpoint: { vip: 10.30.0.5 }'));
-  const listed = await here(commandOf(site), ['-i', join(folder, 'cilium/hosts.ts'), '--list-hosts'], 'site.ts');
+  const listed = await callCommand(
+    playbookCommand(site),
+    ['-i', join(folder, 'cilium/hosts.ts'), '--list-hosts'],
+    'site.ts',
+  );
   expect(listed).toMatchObject({ code: 0, stdout: 'n1\nn2\n' });
   expect(written('cilium', 'hosts.ts')).toContain("jump: 'jump@198.51.100.7'");
 }, 60_000);

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { expandHosts } from '../../../lib/inventory/ansible/host-range.ts';
-import { readIni } from '../../../lib/inventory/ansible/ini.ts';
-import { membershipIn } from '../../../lib/inventory/ansible/membership.ts';
-import type { Outline } from '../../../lib/inventory/ansible/outline.ts';
-import { literal, splitWords } from '../../../lib/inventory/ansible/words.ts';
-import { readYaml } from '../../../lib/inventory/ansible/yaml.ts';
-import { originText, plain } from '../../../lib/inventory/tree.ts';
+import { parseIniInventory } from '../../../lib/inventory/ansible/ini.ts';
+import { resolveMembership } from '../../../lib/inventory/ansible/membership.ts';
+import type { ParsedInventory } from '../../../lib/inventory/ansible/outline.ts';
+import { parseIniValue, splitWords } from '../../../lib/inventory/ansible/words.ts';
+import { parseYamlInventory } from '../../../lib/inventory/ansible/yaml.ts';
+import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
 
 // The expected values are what ansible-inventory --list of ansible-core 2.14 says of the same text.
 
@@ -77,7 +77,7 @@ describe('words and values', () => {
     ['{{ jinja }}', '{{ jinja }}'],
     ['192.168.1.1', '192.168.1.1'],
   ])('%s', (text, value) => {
-    expect(plain(literal(text, { file: 'f' }))).toEqual(value);
+    expect(toPlainValue(parseIniValue(text, { file: 'f' }))).toEqual(value);
   });
 });
 
@@ -121,10 +121,10 @@ all:
 `;
 
 describe.each([
-  ['INI', readIni(ini, 'inventory', {})],
-  ['YAML', readYaml(yaml, 'inventory', {})],
+  ['INI', parseIniInventory(ini, 'inventory', {})],
+  ['YAML', parseYamlInventory(yaml, 'inventory', {})],
 ])('the same inventory as %s', (_, outline) => {
-  const membership = membershipIn(outline);
+  const membership = resolveMembership(outline);
 
   it('has the same members', () => {
     expect(outline.problems).toEqual([]);
@@ -138,20 +138,27 @@ describe.each([
     expect(varsOf(outline, 'w1')).toEqual({ a: 1, b: 'two words' });
     expect(varsOf(outline, 'w3')).toEqual({ ansible_port: 2222 });
     const group = (name: string) =>
-      Object.fromEntries([...(outline.groups.get(name)?.vars ?? [])].map(([key, tree]) => [key, plain(tree)]));
+      Object.fromEntries([...(outline.groups.get(name)?.vars ?? [])].map(([key, tree]) => [key, toPlainValue(tree)]));
     expect(group('all')).toEqual({ a: 'all', d: { x: 1 } });
     expect(group('both')).toEqual({ a: 'both', c: 'spaced' });
   });
 });
 
-function varsOf({ hosts }: Outline, host: string): object {
-  return Object.fromEntries([...(hosts.get(host)?.vars ?? [])].map(([key, tree]) => [key, plain(tree)]));
+function varsOf({ hosts }: ParsedInventory, host: string): object {
+  return Object.fromEntries([...(hosts.get(host)?.vars ?? [])].map(([key, tree]) => [key, toPlainValue(tree)]));
 }
 
 describe('priorities and depths', () => {
   it('deeper wins, then ansible_group_priority, then the name', () => {
     const text = '[b]\nh\n[a]\nh\n[z]\nh\n[deep]\nh\n[top:children]\ndeep\n[a:vars]\nansible_group_priority=10\n';
-    expect(membershipIn(readIni(text, 'f', {})).groupsOf('h')).toEqual(['all', 'b', 'top', 'z', 'a', 'deep']);
+    expect(resolveMembership(parseIniInventory(text, 'f', {})).groupsOf('h')).toEqual([
+      'all',
+      'b',
+      'top',
+      'z',
+      'a',
+      'deep',
+    ]);
   });
 
   it.each([20, 200])('%i diamonds below each other are read at once', (levels) => {
@@ -159,14 +166,14 @@ describe('priorities and depths', () => {
       const below = i + 1 === levels ? 'end' : `top${i + 1}`;
       return `[top${i}:children]\nleft${i}\nright${i}\n[left${i}:children]\n${below}\n[right${i}:children]\n${below}\n`;
     });
-    const members = membershipIn(readIni(`${text.join('')}[end]\nb\na\n`, 'f', {}));
+    const members = resolveMembership(parseIniInventory(`${text.join('')}[end]\nb\na\n`, 'f', {}));
     expect(members.hostsOf('top0')).toEqual(['b', 'a']);
     expect(members.groupsOf('a')).toHaveLength(3 * levels + 2);
   });
 
   it('a group that contains itself is told once', () => {
-    const outline = readIni('[a:children]\nb\n[b:children]\na\n', 'f', {});
-    membershipIn(outline);
+    const outline = parseIniInventory('[a:children]\nb\n[b:children]\na\n', 'f', {});
+    resolveMembership(outline);
     expect(outline.problems.map(({ message }) => message)).toEqual(['a group contains itself: a → b → a']);
   });
 });
@@ -180,8 +187,8 @@ describe('values that another tool might take for more than they are', () => {
     ['x=a#b # c', 'a#b # c'],
     ['x=1 # one', 1],
   ])('%s', (written, x) => {
-    const { groups } = readIni(`[g]\nh\n[g:vars]\n${written}\n`, 'f', {});
-    expect([...(groups.get('g')?.vars.values() ?? [])].map(plain)).toEqual([x]);
+    const { groups } = parseIniInventory(`[g]\nh\n[g:vars]\n${written}\n`, 'f', {});
+    expect([...(groups.get('g')?.vars.values() ?? [])].map(toPlainValue)).toEqual([x]);
   });
 });
 
@@ -197,13 +204,15 @@ describe('mistakes in an INI, each with its line', () => {
     ['[a:children]\nx y\n', "f:2:1 'x y' is no group"],
     ['[a]\n  n[5:1]\n', 'f:2:3 n[5:1]: [5:1] is no range such as [01:10], [a:c] or [1:9:2]'],
   ])('%j', (text, problem) => {
-    const told = readIni(text, 'f', {}).problems.map(({ origin, message }) => `${originText(origin)} ${message}`);
+    const told = parseIniInventory(text, 'f', {}).problems.map(
+      ({ origin, message }) => `${formatOrigin(origin)} ${message}`,
+    );
     expect(told).toEqual([problem]);
   });
 
   it('a misspelt child is recognised, a word that lost its name is not repeated', () => {
-    expect(readIni('[a:children]\nwebs\n[web]\nh\n', 'f', {}).problems[0]?.fix).toBe("did you mean 'web'?");
-    const secret = readIni('[a]\nh ansible_password=x y-secret-z\n', 'f', {}).problems;
+    expect(parseIniInventory('[a:children]\nwebs\n[web]\nh\n', 'f', {}).problems[0]?.fix).toBe("did you mean 'web'?");
+    const secret = parseIniInventory('[a]\nh ansible_password=x y-secret-z\n', 'f', {}).problems;
     expect(JSON.stringify(secret)).not.toContain('y-secret-z');
   });
 });
@@ -214,18 +223,20 @@ describe('mistakes in a YAML', () => {
     ['all:\n  hosts: [a, b]\n', 'f:2:3 hosts of all must be a map'],
     ['plugin: aws_ec2\n', 'f:1:1 is the configuration of an inventory plugin, not an inventory'],
   ])('%j', (text, problem) => {
-    const told = readYaml(text, 'f', {}).problems.map(({ origin, message }) => `${originText(origin)} ${message}`);
+    const told = parseYamlInventory(text, 'f', {}).problems.map(
+      ({ origin, message }) => `${formatOrigin(origin)} ${message}`,
+    );
     expect(told).toEqual([problem]);
   });
 
   it('a host that is named twice is noted', () => {
-    const outline = readYaml('all:\n  hosts:\n    a: { x: 1 }\n    a: { y: 1 }\n', 'f', {});
+    const outline = parseYamlInventory('all:\n  hosts:\n    a: { x: 1 }\n    a: { y: 1 }\n', 'f', {});
     expect(outline.notes.map(({ message }) => message)).toEqual(['is given twice, first at f:3:5; this one counts']);
     expect(varsOf(outline, 'a')).toEqual({ y: 1 });
   });
 
   it('a key that Ansible skips is noted; a single name stands for itself', () => {
-    const outline = readYaml('web:\n  host: { a: }\n  hosts: b\n', 'f', {});
+    const outline = parseYamlInventory('web:\n  host: { a: }\n  hosts: b\n', 'f', {});
     expect(outline.notes.map(({ message }) => message)).toEqual([
       "group web: 'host' is ignored, as Ansible does; it knows hosts, vars and children",
     ]);

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { inventory as own } from '../../../hosts.ts';
 import { execCommand } from '../../../lib/command/adhoc/exec.ts';
-import { commandOf } from '../../../lib/command/main.ts';
-import { recogniseAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
+import { playbookCommand } from '../../../lib/command/main.ts';
+import { detectAnsibleInventory } from '../../../lib/inventory/ansible/from-ansible.ts';
 import { isSecret } from '../../../lib/secret.ts';
 import { site as book } from '../../../playbooks/site.ts';
-import { here, run } from '../../adhoc/loopback.ts';
+import { callCommand, execPlaybook } from '../../adhoc/loopback.ts';
 import { root } from '../../house/imports.ts';
 import { installIn } from '../../installed.ts';
 
@@ -21,11 +21,11 @@ installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** site.ts in this process. */
-const site = (...args: readonly string[]) => here(commandOf(book), args, 'site.ts');
+const site = (...args: readonly string[]) => callCommand(playbookCommand(book), args, 'site.ts');
 
 it('says of each host how it is reached', () => {
   vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
-  const { hosts } = recogniseAnsible(join(root, file), own);
+  const { hosts } = detectAnsibleInventory(join(root, file), own);
   const shared = { user: 'ops', jump: 'jump@203.0.113.1' };
   expect(hosts['node1']).toEqual({
     address: '192.0.2.11',
@@ -41,7 +41,7 @@ it('says of each host how it is reached', () => {
 });
 
 it('is what --inventory reads: hosts in the order of their groups, and a word on all that is left out', async () => {
-  const { code, stdout, stderr } = await run(
+  const { code, stdout, stderr } = await execPlaybook(
     'site.ts',
     ['-i', file, '--list-hosts', '--limit', 'rack1:kube_control_plane'],
     env,
@@ -166,6 +166,6 @@ it('reaches a host with ansible_connection=local without SSH', async () => {
     '--',
     'pwd; echo "${SSH_CONNECTION:-no ssh}"',
   ];
-  const { code, stdout } = await here(execCommand(['etcd']), args);
+  const { code, stdout } = await callCommand(execCommand(['etcd']), args);
   expect({ code, stdout }).toEqual({ code: 0, stdout: 'here | /\nhere | no ssh\n' });
 }, 60_000);

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { recogniseAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
+import { detectAnsibleInventory } from '../../../lib/inventory/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
 import { isSecret, reveal } from '../../../lib/secret.ts';
-import { failureOf, folderWith } from '../base-vars.ts';
+import { createInventoryFolder, rejectionMessage } from '../base-vars.ts';
 
 // Where an Ansible inventory speaks our language: !env, and vars with the names of ours.
 
@@ -23,10 +23,10 @@ afterEach(() => {
 });
 
 function read(text: string, files: Readonly<Record<string, string>> = {}) {
-  const folder = folderWith({ '/own/all.yaml': '', ...files, '/hosts.ini': text });
+  const folder = createInventoryFolder({ '/own/all.yaml': '', ...files, '/hosts.ini': text });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const own = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', schema) };
-  return { folder, definition: recogniseAnsible(join(folder, 'hosts.ini'), own) };
+  return { folder, definition: detectAnsibleInventory(join(folder, 'hosts.ini'), own) };
 }
 const load = async (text: string, files: Readonly<Record<string, string>> = {}) => {
   const { folder, definition } = read(text, files);
@@ -67,7 +67,7 @@ describe("a var that is another tool's, with the name of one of ours", () => {
     ['a list for text', 'timezone', withHost(''), { 'kube_control_plane.yml': 'timezone: [a, b]\n' }],
     ['of a host', 'cluster', withHost('cluster=prod'), {}],
   ])('%s: is refused with the way out, which is one', async (_, name, text, files) => {
-    const said = await failureOf(load(text, files));
+    const said = await rejectionMessage(load(text, files));
     expect(said).toContain(`if '${name}' is meant for another tool, write konverge_ignore=${name} into [all:vars]`);
     const heeded = text.includes('[all:vars]')
       ? `${text}konverge_ignore=${name}\n`
@@ -86,7 +86,7 @@ describe("a var that is another tool's, with the name of one of ours", () => {
   });
 
   it('our own mistakes are told without it', async () => {
-    expect(await failureOf(load(withHost(''), { '/own/all.yaml': 'cluster: prod\n' }))).not.toContain(
+    expect(await rejectionMessage(load(withHost(''), { '/own/all.yaml': 'cluster: prod\n' }))).not.toContain(
       'konverge_ignore',
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { reachOf } from '../../../lib/inventory/ansible/reach.ts';
-import { readProxyCommand, readSshArgs } from '../../../lib/inventory/ansible/ssh-args.ts';
+import { parseProxyCommand, parseSshArgs } from '../../../lib/inventory/ansible/ssh-args.ts';
 import type { LocatedProblem } from '../../../lib/inventory/located-problem.ts';
 
 describe('what the flags of ssh say of a host', () => {
@@ -25,7 +25,7 @@ describe('what the flags of ssh say of a host', () => {
     ['-o HostKeyAlias=x -F other', { refused: ['-o HostKeyAlias=x', '-F other'] }],
     ['-o "open', { refused: ['-o "open'] }],
   ])('%s', (text, read) => {
-    expect(readSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...read });
+    expect(parseSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...read });
   });
 });
 
@@ -46,8 +46,8 @@ describe('the way of a ProxyCommand', () => {
     [`ssh -o ProxyCommand="ssh -W %h:%p first" -W %h:%p me@gate`, { jump: 'first,me@gate' }],
     ['ssh -l me -W %h:%p other@gate', { jump: 'me@gate' }],
   ])('%s', (command, ssh) => {
-    expect(readProxyCommand(command)?.ssh).toEqual(ssh);
-    expect(readSshArgs(`-o ProxyCommand='${command}'`)).toMatchObject({ ssh, refused: [] });
+    expect(parseProxyCommand(command)?.ssh).toEqual(ssh);
+    expect(parseSshArgs(`-o ProxyCommand='${command}'`)).toMatchObject({ ssh, refused: [] });
   });
 
   it.each([
@@ -59,11 +59,11 @@ describe('the way of a ProxyCommand', () => {
     'ssh -W %h:%p -F other gate',
     'ssh -W %h:%p "gate',
   ])('%s is another way, and refused', (command) => {
-    expect(readProxyCommand(command)).toBeUndefined();
+    expect(parseProxyCommand(command)).toBeUndefined();
   });
 
   it('the password of sshpass is not repeated', () => {
-    const { refused } = readSshArgs(`-o ProxyCommand="sshpass -p 's3 same' ssh -W %h:%p gate"`);
+    const { refused } = parseSshArgs(`-o ProxyCommand="sshpass -p 's3 same' ssh -W %h:%p gate"`);
     expect(refused).toEqual(['-o ProxyCommand=sshpass … ssh -W %h:%p gate']);
   });
 });

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { Document } from 'yaml';
 import { clusterVars } from '../../../cluster/schema.ts';
-import { counterparts } from '../../../lib/inventory/ansible/counterparts.ts';
-import { missing } from '../../../lib/inventory/ansible/no-counterparts.ts';
+import { varMappings } from '../../../lib/inventory/ansible/counterparts.ts';
+import { unsupportedVars } from '../../../lib/inventory/ansible/no-counterparts.ts';
 import { translate } from '../../../lib/inventory/ansible/translate.ts';
-import { readVars } from '../../../lib/inventory/yaml-tree.ts';
+import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 
 const of = (yaml: string) => {
-  const { tree } = readVars(yaml, 'all.yml', { SECRET: 'open-sesame' }, { dialect: 'ansible' });
+  const { tree } = parseVarsYaml(yaml, 'all.yml', { SECRET: 'open-sesame' }, { dialect: 'ansible' });
   return translate(new Map(tree?.entries), clusterVars);
 };
 const words = (yaml: string): Readonly<Record<string, unknown>> =>
@@ -110,7 +110,7 @@ describe('settings of Kubespray in our words', () => {
 
   it('every counterpart is in this table', () => {
     const tried = table.flatMap(([, expected]) => Object.keys(expected));
-    expect(counterparts.map(({ ours }) => ours).filter((path) => !tried.includes(path))).toEqual([]);
+    expect(varMappings.map(({ to: ours }) => ours).filter((path) => !tried.includes(path))).toEqual([]);
   });
 
   it('the schema takes each of them', () => {
@@ -167,6 +167,6 @@ describe('what would be missed is named, what asks for nothing is not', () => {
 
   it('the rest by name', () => {
     expect(of('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').rest).toEqual(['bin_dir']);
-    expect(missing.length).toBeGreaterThan(30);
+    expect(unsupportedVars.length).toBeGreaterThan(30);
   });
 });

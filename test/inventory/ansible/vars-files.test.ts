@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { recogniseAnsible } from '../../../lib/inventory/ansible/from-ansible.ts';
+import { detectAnsibleInventory } from '../../../lib/inventory/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { folderWith } from '../base-vars.ts';
+import { createInventoryFolder } from '../base-vars.ts';
 
 // Which files of vars count. The expected values are what ansible-inventory --list of ansible-core 2.14 says of the same files.
 
@@ -13,10 +13,10 @@ const schema = z.strictObject({ a: z.string().optional(), b: z.string().optional
 const planes = '[kube_control_plane]\nm1\n[kube_node]\nw1\n';
 
 async function loaded(files: Readonly<Record<string, string>>, inventory = planes) {
-  const folder = folderWith({ '/own/all.yaml': '', '/hosts.ini': inventory, ...files });
+  const folder = createInventoryFolder({ '/own/all.yaml': '', '/hosts.ini': inventory, ...files });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const own = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', schema) };
-  const definition = recogniseAnsible(join(folder, 'hosts.ini'), own);
+  const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), own);
   const { hosts, notes } = await loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder });
   return { vars: Object.fromEntries(hosts.map((host) => [host.name, host.vars])), notes: notes.join('\n') };
 }

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { portsOn } from '../../../cluster/ports.ts';
+import { listHostPorts } from '../../../cluster/ports.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { isPort } from '../../../lib/kubernetes/index.ts';
+import { includesTcpPort } from '../../../lib/kubernetes/index.ts';
 import { inventory } from '../hosts.ts';
 import { hostNames, hosts } from '../layout.ts';
 import { changed, inventoryFile, lab, on, type SiteRun, site, told } from '../ring/site.ts';
@@ -68,8 +68,11 @@ describe('their firewalls', () => {
     const loaded = await loadInventory(inventory, { file: resolve(inventoryFile) });
     const others = loaded.hosts.filter(({ name }) => name !== 'wn02');
     const expected = others.map((host) => {
-      const open = portsOn(host).filter(({ askedBy }) => askedBy !== 'itself');
-      return [host.name, ports.filter((port) => port === 22 || open.some((each) => isPort(each, port))).join(' ')];
+      const open = listHostPorts(host).filter(({ askedBy }) => askedBy !== 'itself');
+      return [
+        host.name,
+        ports.filter((port) => port === 22 || open.some((each) => includesTcpPort(each, port))).join(' '),
+      ];
     });
     expect(seen).toEqual(Object.fromEntries(expected));
   });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { anyPlaybook, isOurs, running, shown } from '../../docs/commands.ts';
-import { onTerminal } from '../../secrets/terminal.ts';
+import { spawnInTerminal } from '../../secrets/terminal.ts';
 import { changed, inventoryFile, site } from './site.ts';
 
 // Every command of the documentation that has a playbook here is run against the lab; test/docs/commands.ts says where the others are.
@@ -67,9 +67,9 @@ describe('commands of the documentation', () => {
   });
 
   it.each(asking)('%s, on a terminal', async (command) => {
-    const terminal = onTerminal(forLab(command).split(' '));
+    const terminal = spawnInTerminal(forLab(command).split(' '));
     for (const [question, keys] of answersTo(command) ?? []) {
-      await terminal.shows(question);
+      await terminal.waitFor(question);
       terminal.type(keys);
     }
     expect({ code: await terminal.ended, said: terminal.screen() }).toEqual({

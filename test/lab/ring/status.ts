@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { type Status, statusShape } from '../../../cluster/status/index.ts';
+import { type Status, statusSchema } from '../../../cluster/status/index.ts';
 import { inventoryFile } from './site.ts';
 
 export interface Told {
@@ -16,7 +16,7 @@ export function statusNow(...args: readonly string[]): Told {
   const words = ['--import', 'tsx', 'playbooks/status.ts', ...inventory, '--json', ...args];
   const { status: code, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   if (!stdout.startsWith('{')) throw new Error(`status.ts, exit ${code}: ${stderr}${stdout}`);
-  const status = statusShape.parse(JSON.parse(stdout));
+  const status = statusSchema.parse(JSON.parse(stdout));
   if (code !== status.exitCode) throw new Error(`status.ts ended with ${code} and says ${status.exitCode}`);
   const findings = status.findings.map(({ severity, message }) => `${severity}: ${message}`);
   return { status, findings, seconds: (performance.now() - began) / 1000 };

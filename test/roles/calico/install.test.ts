@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { definitionsServed, rolledOut } from '../../../lib/kubernetes/index.ts';
-import { world } from '../../../lib/testing/index.ts';
+import { waitForCrds, waitForRollout } from '../../../lib/kubernetes/index.ts';
+import { fakeHosts } from '../../../lib/testing/index.ts';
 import { calico } from '../../../roles/calico/index.ts';
-import { hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { nothingThere } from '../../kubernetes/nothing-there.ts';
-import { standIns } from '../../kubernetes/stand-ins.ts';
+import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
+import { emptyManifestOutput } from '../../kubernetes/nothing-there.ts';
+import { stubCommands } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 import { labManifest } from './lab-manifest.ts';
 
@@ -30,12 +30,12 @@ interface Scene {
 }
 
 async function run(on: string, { hosts, text: found = text, pools = '', check = false, vars }: Scene) {
-  const made = world({
+  const made = fakeHosts({
     hosts: inventory,
     answer(name, script) {
       if (script.includes('unfinished init')) return hosts[name];
       if (script.includes('k get ippools')) return pools;
-      if (script.includes('get --ignore-not-found -o json')) return nothingThere(script);
+      if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
       if (script.includes('sum_of "$p"')) return 'absent\n';
       return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? found : 'no';
     },
@@ -43,7 +43,11 @@ async function run(on: string, { hosts, text: found = text, pools = '', check = 
   return made.run(calico({ ...given, ...vars }), on, { check });
 }
 
-const up = { mn01: hostSays.controlPlane, mn02: hostSays.controlPlane, mn03: hostSays.controlPlane };
+const up = {
+  mn01: kubeadmStateOutput.controlPlane,
+  mn02: kubeadmStateOutput.controlPlane,
+  mn03: kubeadmStateOutput.controlPlane,
+};
 const down = { mn01: '', mn02: '', mn03: '' };
 const file = 'download /etc/kubernetes/konverge/calico-upstream.yaml';
 
@@ -57,8 +61,8 @@ test('definitions first, then the rest', async () => {
   ]);
   const kinds = text.match(/^kind: .*/gm) ?? [];
   const definitions = kinds.filter((kind) => kind === 'kind: CustomResourceDefinition');
-  expect(done.deeds[1]?.changes).toHaveLength(definitions.length);
-  expect(done.deeds[3]?.changes).toHaveLength(kinds.length - definitions.length);
+  expect(done.appliedChanges[1]?.changes).toHaveLength(definitions.length);
+  expect(done.appliedChanges[3]?.changes).toHaveLength(kinds.length - definitions.length);
   expect(done.notes).toEqual([]);
 });
 
@@ -88,7 +92,7 @@ test('--check: the same list before there is a cluster, or the file', async () =
   expect((await run('mn02', { hosts: down, text: '', check: true })).said()).toEqual([`mn02: ${file}`]);
   // In a cluster that stands the objects may all be there: only the file that was deleted tells.
   const depends = async (hosts: Scene['hosts']) =>
-    (await run('mn01', { hosts, text: '', check: true })).deeds.map(({ changes }) => changes[0]?.dependsOn);
+    (await run('mn01', { hosts, text: '', check: true })).appliedChanges.map(({ changes }) => changes[0]?.dependsOn);
   expect(await depends(down)).toEqual([undefined, undefined, undefined]);
   expect(await depends(up)).toEqual([undefined, file, file]);
   await expect(run('mn01', { hosts: down })).rejects.toThrow(/no control plane/);
@@ -120,10 +124,10 @@ describe.each(shells)('%s', (shell) => {
   ])('rolled out: %s (%s)', async (yes, state) => {
     const workloads = ['deployment/calico-typha', 'daemonset/calico-node'];
     const wished = { namespace: 'kube-system', workloads, seconds: 1, fix: '' };
-    const { script } = rolledOut(wished, { address: '10.0.0.11', port: 6443 }).probe;
+    const { script } = waitForRollout(wished, { address: '10.0.0.11', port: 6443 }).probe;
     const said = `Deployment/calico-typha,1,1,2,2,2\\nDaemonSet/calico-node,${state}\\n`;
     const kubectl = `printf 'Deployment/another,2,1,1,0,0\\n${said}'`;
-    const { stdout } = await runOn(shell, script, { path: [await standIns({ kubectl })] });
+    const { stdout } = await runOn(shell, script, { path: [await stubCommands({ kubectl })] });
     expect(stdout.toString().trim()).toBe(yes);
   });
 
@@ -134,11 +138,11 @@ describe.each(shells)('%s', (shell) => {
     ['no', ''],
   ])('definitions served: %s (%s)', async (yes, state) => {
     const kubectl = `grep -q '"name":"b.example.org"' && printf '%s' '${state}'`;
-    const { script } = definitionsServed(['a.example.org', 'b.example.org'], {
+    const { script } = waitForCrds(['a.example.org', 'b.example.org'], {
       address: '10.0.0.11',
       port: 6443,
     }).probe;
-    const { stdout } = await runOn(shell, script, { path: [await standIns({ kubectl })] });
+    const { stdout } = await runOn(shell, script, { path: [await stubCommands({ kubectl })] });
     expect(stdout.toString().trim()).toBe(yes);
   });
 });

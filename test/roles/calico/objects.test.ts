@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { documentsOf } from '../../../lib/kubernetes/index.ts';
+import { parseDocuments } from '../../../lib/kubernetes/index.ts';
 import { calico } from '../../../releases/sums/calico.ts';
 import { calicoTypha } from '../../../releases/sums/calico-typha.ts';
 import { calicoObjects, type KubernetesObject, type ObjectSettings } from '../../../roles/calico/objects.ts';
@@ -34,8 +34,8 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
   let original: readonly unknown[] = [];
   beforeAll(() => {
     manifest = read();
-    documents = [...documentsOf(manifest)];
-    original = [...documentsOf(manifest)];
+    documents = [...parseDocuments(manifest)];
+    original = [...parseDocuments(manifest)];
   });
   const edited = (more: Partial<ObjectSettings> = {}) => calicoObjects(documents, { ...settings, version, ...more });
   const node = (more: Partial<ObjectSettings> = {}) => textOf(edited(more), 'DaemonSet calico-node');
@@ -144,11 +144,11 @@ for (const [name, sums] of [
 test.each(['docker.io', 'quay.io'])('images from %s are taken from the configured registry', (registry) => {
   const manifest = labManifest.text.replaceAll(/\w+\.io\/calico\//g, `${registry}/calico/`);
   expect(manifest).toContain(registry);
-  expect(stringify(calicoObjects([...documentsOf(manifest)], settings))).not.toContain(registry);
+  expect(stringify(calicoObjects([...parseDocuments(manifest)], settings))).not.toContain(registry);
 });
 
 test("a branch's manifest, or a document without calico-node, is refused", () => {
-  const master = [...documentsOf(labManifest.text.replaceAll(`:v${labManifest.version}`, ':master'))];
+  const master = [...parseDocuments(labManifest.text.replaceAll(`:v${labManifest.version}`, ':master'))];
   expect(() => calicoObjects(master, settings)).toThrow(/:master/);
   expect(() => calicoObjects([{ apiVersion: 'v1', kind: 'List', metadata: { name: 'x' } }], settings)).toThrow(
     /no DaemonSet/,

@@ -4,19 +4,22 @@ import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { WriteOptions } from '../../../lib/resources/contract.ts';
 import { isSecret, reveal, secret } from '../../../lib/secret.ts';
-import { contentOf, planOf } from '../../../lib/testing/index.ts';
+import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { tempFolder } from '../../resources/harness.ts';
+import { tempDir } from '../../resources/harness.ts';
 import { sources } from '../release.ts';
-import { toml } from '../toml.ts';
-import { daemon, realContainerd } from './real-containerd.ts';
+import { parseToml } from '../toml.ts';
+import { containerdBinDir, startContainerd } from './real-containerd.ts';
 
-beforeAll(() => void realContainerd(), 120_000);
+beforeAll(() => void containerdBinDir(), 120_000);
 
 async function hostsToml(name: string, registry: object): Promise<string> {
   const registries = { [name]: { mirrors: ['https://mirror.example'], ...registry } };
   const vars = { version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9' };
-  return contentOf(await planOf(containerd({ ...vars, registries })), `/etc/containerd/certs.d/${name}/hosts.toml`);
+  return plannedContent(
+    await planRole(containerd({ ...vars, registries })),
+    `/etc/containerd/certs.d/${name}/hosts.toml`,
+  );
 }
 
 it.each([
@@ -26,7 +29,7 @@ it.each([
   ['_default', { server: 'https://all.example' }, { server: 'https://all.example' }],
 ])('%s %j', async (name, registry, expected) => {
   const host = { 'https://mirror.example': { capabilities: ['pull', 'resolve'] } };
-  expect(toml(await hostsToml(name, registry))).toEqual({ ...expected, host });
+  expect(parseToml(await hostsToml(name, registry))).toEqual({ ...expected, host });
 });
 
 it('mirrors keep their order; what is said of them is said of each', async () => {
@@ -36,7 +39,7 @@ it('mirrors keep their order; what is said of them is said of each', async () =>
     skipVerify: true,
   });
   const each = { capabilities: ['pull', 'resolve'], override_path: true, skip_verify: true };
-  expect(toml(text)).toMatchObject({ host: { 'https://a.example': each, 'https://b.example': each } });
+  expect(parseToml(text)).toMatchObject({ host: { 'https://a.example': each, 'https://b.example': each } });
   expect(text.indexOf('b.example')).toBeLessThan(text.indexOf('a.example'));
 });
 
@@ -62,11 +65,11 @@ it.each([
     const [first, second, server] = await Promise.all(
       ['first', 'second', 'server'].map((name) => emptyRegistry(name, asked)),
     );
-    const folder = join(await tempFolder(), 'certs.d');
+    const folder = join(await tempDir(), 'certs.d');
     mkdirSync(join(folder, 'docker.io'), { recursive: true });
     const text = await hostsToml('docker.io', { mirrors: [first, second], server, overridePath });
     writeFileSync(join(folder, 'docker.io/hosts.toml'), text);
-    const ctr = await daemon('version = 2\n');
+    const ctr = await startContainerd('version = 2\n');
     await ctr('content', 'fetch', '--hosts-dir', folder, 'docker.io/library/busybox:1');
     const inOrder = [...new Set(asked)].filter((each) => each.includes('/manifests/'));
     expect(inOrder).toEqual([`first ${path}`, `second ${path}`, 'server /v2/library/busybox/manifests/1?ns=docker.io']);
@@ -85,8 +88,8 @@ it('a real containerd tells a registry who asks, and the file is for root alone'
   const url = `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
   const registry = { mirrors: [url], server: url, user: 'puller', password: secret('s3same-öffne') };
   const vars = { version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9' };
-  const plan = await planOf(containerd({ ...vars, registries: { 'registry.example': registry } }));
-  const folder = await tempFolder();
+  const plan = await planRole(containerd({ ...vars, registries: { 'registry.example': registry } }));
+  const folder = await tempDir();
   const found = plan.resources.find(({ id }) => id.endsWith('/hosts.toml'));
   const written = join(folder, 'registry.example/hosts.toml');
   // Nothing that is shown or compared has the text of a secret: it is read where it is written.
@@ -107,7 +110,7 @@ it('a real containerd tells a registry who asks, and the file is for root alone'
   const [text] = scripts;
   mkdirSync(join(folder, 'registry.example'), { recursive: true });
   writeFileSync(written, isSecret<string>(text) ? reveal(text) : 'no secret');
-  const ctr = await daemon('version = 2\n');
+  const ctr = await startContainerd('version = 2\n');
   await ctr('content', 'fetch', '--hosts-dir', folder, 'registry.example/tool:1');
   const basic = `Basic ${Buffer.from('puller:s3same-öffne').toString('base64')}`;
   expect(new Set(seen)).toEqual(new Set([basic]));

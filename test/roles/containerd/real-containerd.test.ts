@@ -2,24 +2,24 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { defineRole, file } from '../../../lib/index.ts';
-import { contentOf, planOf } from '../../../lib/testing/index.ts';
-import { essentials } from '../../../roles/containerd/config.ts';
+import { plannedContent, planRole } from '../../../lib/testing/index.ts';
+import { requiredSettings } from '../../../roles/containerd/config.ts';
 import { effectiveConfig as effective } from '../../../roles/containerd/effective-config.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { applied, machine } from '../applied.ts';
-import { release, shellProgram, sources } from '../release.ts';
-import { toml } from '../toml.ts';
-import { daemon, effectiveConfig, realContainerd } from './real-containerd.ts';
+import { applyRole, createRoleMachine } from '../applied.ts';
+import { serveRelease, shellStub, sources } from '../release.ts';
+import { parseToml } from '../toml.ts';
+import { containerdBinDir, dumpContainerdConfig, startContainerd } from './real-containerd.ts';
 
 // Each script mounts its machine anew: seconds, and more where others work on the same processors.
 vi.setConfig({ testTimeout: 60_000 });
 
 const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.example/k8s/pause:3.9' };
 const configOf = async (more: object = {}): Promise<string> =>
-  contentOf(await planOf(containerd({ ...vars, ...more })), '/etc/containerd/config.toml');
+  plannedContent(await planRole(containerd({ ...vars, ...more })), '/etc/containerd/config.toml');
 
 // The first time it has to come from a package.
-beforeAll(() => void realContainerd(), 120_000);
+beforeAll(() => void containerdBinDir(), 120_000);
 
 describe('config.toml as a real containerd 1.6 understands it', () => {
   it('has what the kubelet needs', async () => {
@@ -37,7 +37,7 @@ describe('config.toml as a real containerd 1.6 understands it', () => {
         },
       }),
     });
-    expect(toml(await effectiveConfig(await configOf()))).toMatchObject({
+    expect(parseToml(await dumpContainerdConfig(await configOf()))).toMatchObject({
       disabled_plugins: [],
       plugins: { 'io.containerd.grpc.v1.cri': cri },
     });
@@ -45,15 +45,15 @@ describe('config.toml as a real containerd 1.6 understands it', () => {
 
   it('takes the rest from the vars', async () => {
     const extra = '[debug]\n  level = "debug"\n\n[plugins."io.containerd.grpc.v1.cri".cni]\n  max_conf_num = 7';
-    const config = await effectiveConfig(await configOf({ restrictOomScoreAdj: true, extra }));
-    expect(toml(config)).toMatchObject({
+    const config = await dumpContainerdConfig(await configOf({ restrictOomScoreAdj: true, extra }));
+    expect(parseToml(config)).toMatchObject({
       debug: { level: 'debug' },
       plugins: { 'io.containerd.grpc.v1.cri': { restrict_oom_score_adj: true, cni: { max_conf_num: 7 } } },
     });
   });
 
   it('lets the CRI plugin start, so that the gate opens', async () => {
-    const ctr = await daemon(await configOf());
+    const ctr = await startContainerd(await configOf());
     expect(await ctr('plugins', 'ls')).toMatch(/^io\.containerd\.grpc\.v1 +cri +.* ok *$/m);
   });
 });
@@ -63,7 +63,7 @@ it('config.toml of containerd 2 is TOML', async () => {
     runtime_type: 'io.containerd.runc.v2',
     options: { SystemdCgroup: true, BinaryName: '/usr/local/sbin/runc' },
   };
-  expect(toml(await configOf({ version: '2.0.1' }))).toEqual({
+  expect(parseToml(await configOf({ version: '2.0.1' }))).toEqual({
     version: 3,
     plugins: {
       'io.containerd.cri.v1.images': {
@@ -80,19 +80,19 @@ it('config.toml of containerd 2 is TOML', async () => {
 
 describe('on a machine', () => {
   const source = () =>
-    release({
-      'bin/containerd': shellProgram(
-        `[ ! -e /etc/says-otherwise ] || exec echo nothing\nexec ${join(realContainerd(), 'containerd')} "$@"`,
+    serveRelease({
+      'bin/containerd': shellStub(
+        `[ ! -e /etc/says-otherwise ] || exec echo nothing\nexec ${join(containerdBinDir(), 'containerd')} "$@"`,
       ),
-      'bin/containerd-shim-runc-v2': shellProgram(':'),
-      'bin/ctr': shellProgram('echo "io.containerd.grpc.v1    cri    linux/amd64    ok    "'),
-      'bin/containerd-stress': shellProgram(':'),
+      'bin/containerd-shim-runc-v2': shellStub(':'),
+      'bin/ctr': shellStub('echo "io.containerd.grpc.v1    cri    linux/amd64    ok    "'),
+      'bin/containerd-stress': shellStub(':'),
     });
 
   it('installs, then finds all as wished; a mirror needs no restart, a new setting does', async () => {
-    const host = await machine();
+    const host = await createRoleMachine();
     const given = { ...vars, source: await source() };
-    const run = async (more: object = {}) => applied(host, containerd({ ...given, ...more }));
+    const run = async (more: object = {}) => applyRole(host, containerd({ ...given, ...more }));
     expect(await run()).toEqual([
       'archive containerd',
       'file /etc/containerd/config.toml',
@@ -116,46 +116,46 @@ describe('on a machine', () => {
     ['there is a conf.d', '', '/etc/containerd/conf.d/more.toml'],
     ['the vars have extra', '[debug]\n  level = "info"', undefined],
   ])('containerd is asked again only when %s', async (_, extra, written) => {
-    const host = await machine();
+    const host = await createRoleMachine();
     const step = containerd({ ...vars, source: await source(), extra });
-    await applied(host, step);
+    await applyRole(host, step);
     await host.put('/etc/says-otherwise', '');
     if (written !== undefined) {
-      await applied(host, step);
+      await applyRole(host, step);
       await host.put(written, (await host.get(written)) ?? '');
     }
-    await expect(applied(host, step)).rejects.toThrow('effective configuration is not what Kubernetes needs');
+    await expect(applyRole(host, step)).rejects.toThrow('effective configuration is not what Kubernetes needs');
   });
 
   it('what containerd cannot read never takes the place of a good config.toml', async () => {
-    const host = await machine();
+    const host = await createRoleMachine();
     const given = { ...vars, source: await source() };
-    await applied(host, containerd(given));
+    await applyRole(host, containerd(given));
     const good = await host.get('/etc/containerd/config.toml');
     const broken = containerd({ ...given, extra: '[debug]\n  level = 5' });
-    await expect(applied(host, broken)).rejects.toMatchObject({ code: 'CommandFailed' });
+    await expect(applyRole(host, broken)).rejects.toMatchObject({ code: 'CommandFailed' });
     expect(await host.get('/etc/containerd/config.toml')).toBe(good);
   });
 
   it('what another file makes of the settings is seen by asking containerd', async () => {
-    const host = await machine();
+    const host = await createRoleMachine();
     const given = { ...vars, source: await source() };
     const cri = '[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]\n  SystemdCgroup = false\n';
-    await applied(host, containerd(given));
+    await applyRole(host, containerd(given));
     const asRendered = await host.get('/etc/containerd/config.toml');
     const config = file('/etc/containerd/config.toml', {
       content: `imports = ["/etc/containerd/more.toml"]\n${asRendered}`,
     });
-    const check = effective('/usr/local/bin/containerd', config, essentials(2, vars.sandboxImage));
+    const check = effective('/usr/local/bin/containerd', config, requiredSettings(2, vars.sandboxImage));
     await host.put('/etc/containerd/more.toml', 'version = 2\n');
     const asked = defineRole({
       name: 'asked',
       vars: z.strictObject({}),
       run: async ({ ensure }) => void (await ensure(config, check)),
     });
-    await applied(host, asked({}));
+    await applyRole(host, asked({}));
     await host.put('/etc/containerd/more.toml', `version = 2\n${cri}`);
-    await expect(applied(host, asked({}))).rejects.toMatchObject({ code: 'Refused' });
+    await expect(applyRole(host, asked({}))).rejects.toMatchObject({ code: 'Refused' });
   });
 });
 
@@ -170,7 +170,7 @@ describe('extra is refused before anything is contacted', () => {
     ],
     ['a table given twice', '[debug]\n[debug] # again', 'extra is no TOML: trying to redefine'],
   ])('%s', async (_, extra, message) => {
-    await expect(planOf(containerd({ ...vars, extra }))).rejects.toMatchObject({
+    await expect(planRole(containerd({ ...vars, extra }))).rejects.toMatchObject({
       code: 'BadInput',
       message: expect.stringContaining(message),
     });
@@ -182,7 +182,7 @@ describe('extra is refused before anything is contacted', () => {
     const tables = text.split('\n').filter((line) => line.startsWith('['));
     expect(tables.length).toBeGreaterThan(4);
     for (const table of tables) {
-      await expect(planOf(containerd({ ...vars, version, extra: table }))).rejects.toThrow('have a table in common');
+      await expect(planRole(containerd({ ...vars, version, extra: table }))).rejects.toThrow('have a table in common');
     }
   });
 });

@@ -3,12 +3,12 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
-import { tempFolder } from '../../resources/harness.ts';
+import { tempDir } from '../../resources/harness.ts';
 
 const cache = resolve(import.meta.dirname, '../../../node_modules/.cache/konverge-test');
 
 /** The folder with containerd and ctr of Debian's package `containerd` (1.6 in Debian 12): installed, or unpacked once. */
-export function realContainerd(): string {
+export function containerdBinDir(): string {
   if (existsSync('/usr/bin/containerd')) return '/usr/bin';
   const kept = join(cache, 'containerd');
   if (!existsSync(kept)) unpackInto(kept);
@@ -39,21 +39,21 @@ function unpackInto(kept: string): void {
 }
 
 /** The configuration that containerd makes of this file, as TOML. @throws when it refuses the file */
-export async function effectiveConfig(config: string): Promise<string> {
-  const file = join(await tempFolder(), 'config.toml');
+export async function dumpContainerdConfig(config: string): Promise<string> {
+  const file = join(await tempDir(), 'config.toml');
   writeFileSync(file, config);
-  const { status, stdout, stderr } = spawnSync(join(realContainerd(), 'containerd'), ['-c', file, 'config', 'dump']);
+  const { status, stdout, stderr } = spawnSync(join(containerdBinDir(), 'containerd'), ['-c', file, 'config', 'dump']);
   if (status !== 0) throw new Error(stderr.toString());
   return stdout.toString();
 }
 
 /** A running containerd with this configuration. @returns what `ctr` prints when it is asked this */
-export async function daemon(config: string): Promise<(...words: readonly string[]) => Promise<string>> {
-  const folder = await tempFolder();
+export async function startContainerd(config: string): Promise<(...words: readonly string[]) => Promise<string>> {
+  const folder = await tempDir();
   writeFileSync(join(folder, 'config.toml'), config);
   const socket = join(folder, 'socket');
   const places = ['--root', join(folder, 'root'), '--state', join(folder, 'state'), '--address', socket];
-  const child = spawn(join(realContainerd(), 'containerd'), ['-c', join(folder, 'config.toml'), ...places], {
+  const child = spawn(join(containerdBinDir(), 'containerd'), ['-c', join(folder, 'config.toml'), ...places], {
     stdio: 'ignore',
   });
   const ended = new Promise((done) => child.once('exit', done));
@@ -62,7 +62,7 @@ export async function daemon(config: string): Promise<(...words: readonly string
     await ended;
   });
   for (let tries = 0; tries < 100 && !existsSync(socket); tries += 1) await setTimeout(50);
-  return (...words) => ask(join(realContainerd(), 'ctr'), ['--address', socket, ...words]);
+  return (...words) => ask(join(containerdBinDir(), 'ctr'), ['--address', socket, ...words]);
 }
 
 // Not spawnSync: the registries that containerd asks may live in this process.

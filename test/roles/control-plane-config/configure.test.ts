@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { initConfig } from '../../../lib/kubernetes/index.ts';
-import { type Done, type World, world } from '../../../lib/testing/index.ts';
+import { buildInitConfig } from '../../../lib/kubernetes/index.ts';
+import { fakeHosts, type RunResult, type TestHosts } from '../../../lib/testing/index.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
-import { hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { controlPlanes, given, settings } from '../../kubernetes/settings.ts';
+import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
+import { clusterInput, clusterSettings, controlPlanes } from '../../kubernetes/settings.ts';
 
 const parts = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifest = (part: string, flags = ''): string =>
@@ -22,7 +22,7 @@ const certificate = execFileSync(
 
 const recorded = JSON.stringify({
   data: {
-    ClusterConfiguration: initConfig({ settings: settings(), machine: controlPlanes[0], controlPlanes })
+    ClusterConfiguration: buildInitConfig({ settings: clusterSettings(), machine: controlPlanes[0], controlPlanes })
       .split('---\n')
       .find((text) => text.includes('kind: ClusterConfiguration')),
   },
@@ -35,9 +35,9 @@ interface Story {
   readonly broken?: boolean;
 }
 
-function clusterOf({ wished = '', broken = false }: Story): World {
+function clusterOf({ wished = '', broken = false }: Story): TestHosts {
   const now = new Map<string, string>();
-  return world({
+  return fakeHosts({
     hosts: inventory,
     answer(name, script) {
       const have = (part: string): string => manifest(part, now.get(`${name} ${part}`));
@@ -56,7 +56,7 @@ function clusterOf({ wished = '', broken = false }: Story): World {
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
       if (script.startsWith('cat /etc/kubernetes/pki/apiserver.crt')) return certificate;
       const part = parts.find((each) => script.startsWith(`cat /etc/kubernetes/manifests/${each}.yaml`));
-      return part === undefined ? hostSays.controlPlane : have(part);
+      return part === undefined ? kubeadmStateOutput.controlPlane : have(part);
     },
     reply(name, script) {
       if (!script.includes('kube-scheduler')) return '';
@@ -67,8 +67,8 @@ function clusterOf({ wished = '', broken = false }: Story): World {
   });
 }
 
-const configured = (story: Story, more: Parameters<typeof given>[0] = {}, check = false): Promise<Done> =>
-  clusterOf(story).run(controlPlaneConfig(given(more)), 'mn02', { check });
+const configured = (story: Story, more: Parameters<typeof clusterInput>[0] = {}, check = false): Promise<RunResult> =>
+  clusterOf(story).run(controlPlaneConfig(clusterInput(more)), 'mn02', { check });
 
 const planes = controlPlanes.map(({ name }) => name);
 const everywhere = (what: string): readonly string[] => planes.map((name) => `${name}: command haproxy ${what}`);
@@ -89,7 +89,7 @@ describe('a control plane', () => {
 
   test('whose pod does not run with it gets its clients back, and the run ends', async () => {
     const made = clusterOf({ wished: ', --nonsense=1', broken: true });
-    await expect(made.run(controlPlaneConfig(given()), 'mn02')).rejects.toThrow('unknown flag');
+    await expect(made.run(controlPlaneConfig(clusterInput()), 'mn02')).rejects.toThrow('unknown flag');
     expect(made.said().slice(-3)).toEqual(everywhere('sends clients to mn02 again'));
   });
 
@@ -104,6 +104,6 @@ describe('a control plane', () => {
 });
 
 test('a host that is none yet is left alone', async () => {
-  const made = world({ hosts: inventory, answer: () => '' });
-  expect((await made.run(controlPlaneConfig(given()), 'mn02')).said()).toEqual([]);
+  const made = fakeHosts({ hosts: inventory, answer: () => '' });
+  expect((await made.run(controlPlaneConfig(clusterInput()), 'mn02')).said()).toEqual([]);
 });

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { isSecret, type Resource } from '../../../lib/index.ts';
-import { authorityHere, authorityKey, authorityState, decideAuthority } from '../../../roles/etcd/authority.ts';
-import { certificate } from '../../../roles/etcd/certificate.ts';
-import { signed } from '../../../roles/etcd/certificate-scripts.ts';
+import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../roles/etcd/authority.ts';
+import { signedCertificate } from '../../../roles/etcd/certificate.ts';
+import { signingProbe } from '../../../roles/etcd/certificate-scripts.ts';
 import { converge, runOn, type Shell, shells } from '../../resources/harness.ts';
 import { type Sandbox, sandbox } from '../../resources/sandbox.ts';
 
@@ -15,22 +15,22 @@ describe.each(shells)('with openssl, by %s', (shell) => {
   test('made once; made anew when names, CA, key or time ask for it', { timeout: 120_000 }, async () => {
     const host = await sandbox();
     const run = async (text: string): Promise<string> => {
-      const { code, stdout, stderr } = await runOn('dash', { ...authorityState.script, text }, host.surroundings);
+      const { code, stdout, stderr } = await runOn('dash', { ...etcdCaProbe.script, text }, host.environment);
       if (code !== 0) throw new Error(stderr.toString());
       return stdout.toString().trim();
     };
     await run('mkdir -p /etc/etcd/pki');
-    expect((await ask(shell, host, authorityState)).pem).toBeUndefined();
-    expect(await on(shell, host, authorityHere())).toEqual([{ path: 'CA', to: 'made here, for ten years' }]);
-    expect(await on(shell, host, authorityHere())).toEqual([]);
-    const { pem: authority = '', signs } = await ask(shell, host, authorityState);
+    expect((await ask(shell, host, etcdCaProbe)).pem).toBeUndefined();
+    expect(await on(shell, host, generatedCa())).toEqual([{ path: 'CA', to: 'made here, for ten years' }]);
+    expect(await on(shell, host, generatedCa())).toEqual([]);
+    const { pem: authority = '', signs } = await ask(shell, host, etcdCaProbe);
     expect(signs).toBe(true);
     expect(new X509Certificate(authority).ca).toBe(true);
-    expect(isSecret(await ask(shell, host, authorityKey))).toBe(true);
+    expect(isSecret(await ask(shell, host, caKeyProbe))).toBe(true);
 
     const wish = (names = sans, days = 365, pem = authority, renewBelow = 90) =>
-      certificate(files, { name: 'mn01', sans: names, authority: pem, renewBelow }, (request) =>
-        ask(shell, host, signed({ request, sans: names, usage: 'serverAuth,clientAuth', days })),
+      signedCertificate(files, { name: 'mn01', sans: names, authority: pem, renewBelow }, (request) =>
+        ask(shell, host, signingProbe({ request, sans: names, usage: 'serverAuth,clientAuth', days })),
       );
     expect(await on(shell, host, wish())).toEqual([
       { path: 'certificate', to: 'for mn01, 10.0.0.1, localhost, 127.0.0.1' },
@@ -60,8 +60,8 @@ describe.each(shells)('with openssl, by %s', (shell) => {
     await expect(on(shell, host, wish(sans, 80))).rejects.toThrow(/(79|80) days left/);
     expect(await why(wish())).toMatch(/^(79|80) days left$/);
     await run('rm /etc/etcd/pki/ca.crt');
-    await on(shell, host, authorityHere());
-    const { pem: other = '' } = await ask(shell, host, authorityState);
+    await on(shell, host, generatedCa());
+    const { pem: other = '' } = await ask(shell, host, etcdCaProbe);
     expect(await why(wish(sans, 365, other))).toBe('of another CA');
     expect(await on(shell, host, wish(sans, 365, other))).toEqual([]);
   });
@@ -69,7 +69,7 @@ describe.each(shells)('with openssl, by %s', (shell) => {
 
 async function ask<T>(
   shell: Shell,
-  { surroundings }: Sandbox,
+  { environment: surroundings }: Sandbox,
   probe: { readonly script: Resource<unknown>['probe']['script']; parse(out: Buffer): T },
 ): Promise<T> {
   const { code, stdout, stderr } = await runOn(shell, probe.script, surroundings);
@@ -77,7 +77,7 @@ async function ask<T>(
   return probe.parse(stdout);
 }
 
-const on = (shell: Shell, { surroundings }: Sandbox, resource: Resource<unknown>) =>
+const on = (shell: Shell, { environment: surroundings }: Sandbox, resource: Resource<unknown>) =>
   converge(shell, resource, surroundings);
 
 const selfSigned = (): string =>
@@ -125,6 +125,6 @@ describe('where the CA comes from', () => {
     ],
     ['there is data', { ...scene(none, none), data: true }, { act: 'refuse', why: 'there is etcd data, but no CA' }],
   ])('%s', (_, given, wished) => {
-    expect(decideAuthority(given)).toMatchObject(wished);
+    expect(decideCa(given)).toMatchObject(wished);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { EtcdMember } from '../../../lib/kubernetes/index.ts';
-import { canSettle, decideMember, type Scene } from '../../../roles/etcd/decide-member.ts';
-import { initialEnvironment, memberFlags, ownFlags } from '../../../roles/etcd/flags.ts';
-import type { MemberWitness } from '../../../roles/etcd/member-witness.ts';
+import { canReachQuorum, decideMember, type MemberSituation } from '../../../roles/etcd/decide-member.ts';
+import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
+import type { MemberState } from '../../../roles/etcd/member-witness.ts';
 
 const member = (n: number, more: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,
@@ -13,7 +13,7 @@ const member = (n: number, more: Partial<EtcdMember> = {}): EtcdMember => ({
   healthy: true,
   ...more,
 });
-const bare: MemberWitness = {
+const bare: MemberState = {
   data: false,
   ours: false,
   running: false,
@@ -21,9 +21,9 @@ const bare: MemberWitness = {
   cluster: undefined,
   members: [],
 };
-const stopped: MemberWitness = { ...bare, data: true, ours: true };
-const running: MemberWitness = { ...stopped, running: true };
-const healthy = (...members: readonly EtcdMember[]): MemberWitness => ({
+const stopped: MemberState = { ...bare, data: true, ours: true };
+const running: MemberState = { ...stopped, running: true };
+const healthy = (...members: readonly EtcdMember[]): MemberState => ({
   ...running,
   healthy: true,
   cluster: 'c1',
@@ -31,7 +31,7 @@ const healthy = (...members: readonly EtcdMember[]): MemberWitness => ({
 });
 
 const [m1, m2, m3] = [member(1), member(2), member(3)];
-const scene = (own: MemberWitness, mn02?: MemberWitness, mn03?: MemberWitness): Scene => ({
+const scene = (own: MemberState, mn02?: MemberState, mn03?: MemberState): MemberSituation => ({
   name: 'mn01',
   address: '10.0.0.1',
   own,
@@ -46,7 +46,7 @@ const dead = member(1, { healthy: false });
 const two = healthy(m2, m3);
 
 describe('an etcd host', () => {
-  test.each<[string, Scene, readonly string[], boolean]>([
+  test.each<[string, MemberSituation, readonly string[], boolean]>([
     ['all bare', scene(bare, bare, bare), ['found', 'start'], true],
     ['a beginning that died before the start', scene({ ...bare, ours: true }, bare, bare), ['found', 'start'], true],
     ['a beginning that died after it', scene(stopped, bare, bare), ['start'], true],
@@ -70,7 +70,7 @@ describe('an etcd host', () => {
   ])('%s', (_, given, steps, settles) => {
     const decision = decideMember(given);
     expect(decision).toMatchObject({ steps });
-    expect(canSettle(given, decision)).toBe(settles);
+    expect(canReachQuorum(given, decision)).toBe(settles);
   });
 
   test('of which the silent ones are known to be empty', () => {
@@ -79,7 +79,7 @@ describe('an etcd host', () => {
     });
   });
 
-  test.each<[string, Scene, RegExp]>([
+  test.each<[string, MemberSituation, RegExp]>([
     ['one cannot be reached', scene(bare, bare), /mn03 cannot be reached and may hold it/],
     ['another one has data and is down', scene(bare, stopped, bare), /mn02 holds etcd data, but no member answers/],
     ['two clusters', scene(healthy(m1), { ...two, cluster: 'c2' }), /mn01 and mn02 are members of two different/],
@@ -94,7 +94,7 @@ describe('an etcd host', () => {
     const decision = decideMember(given);
     expect(decision.refuse).toMatch(why);
     expect(decision).toHaveProperty('fix');
-    expect(canSettle(given, decision)).toBe(false);
+    expect(canReachQuorum(given, decision)).toBe(false);
   });
 });
 
@@ -116,7 +116,7 @@ test('its flags, and those of its beginning apart', () => {
   expect(flags).toContain('--auto-compaction-retention=1');
   expect(flags.filter((flag) => flag.startsWith('--logger'))).toEqual(['--logger=capnslog']);
   expect(flags.join()).not.toContain('initial');
-  expect(ownFlags).toContain('data-dir');
+  expect(reservedEtcdFlags).toContain('data-dir');
   const members = [
     { name: 'mn02', peerUrl: 'https://10.0.0.2:2380' },
     { name: 'mn01', peerUrl: 'https://10.0.0.1:2380' },

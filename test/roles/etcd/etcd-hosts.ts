@@ -8,7 +8,7 @@ import type { Session } from '../../../lib/connection/session.ts';
 import { unreachable } from '../../../lib/errors.ts';
 import { type HostView, type Script, type Step, sh } from '../../../lib/index.ts';
 import type { Host } from '../../../lib/inventory/types.ts';
-import { factsOf, type RunOptions, worldOf } from '../../../lib/testing/index.ts';
+import { fakeFacts, type RunOptions, realHosts } from '../../../lib/testing/index.ts';
 import { fakeSystemd } from '../../resources/fake-systemctl.ts';
 import { runOn, sessionOn } from '../../resources/harness.ts';
 import { sandbox } from '../../resources/sandbox.ts';
@@ -26,27 +26,27 @@ export interface EtcdHost {
   kill(): Promise<void>;
 }
 
-export interface Ran {
+export interface RoleRunResult {
   /** `mn01: file /etc/x` of what was changed, or would be; `mn02 on mn01: …` where it was done for another host */
   readonly changed: readonly string[];
   readonly notes: readonly string[];
 }
 
-export interface World {
+export interface EtcdHosts {
   readonly inventory: readonly HostView[];
   host(name: string): EtcdHost;
   /** the machine is replaced by a bare one of the same name and address */
   wipe(name: string): Promise<void>;
   /** from now on it cannot be reached (or can again) */
   cut(name: string, isCut?: boolean): void;
-  run(step: Step, on: string, options?: RunOptions): Promise<Ran>;
+  run(step: Step, on: string, options?: RunOptions): Promise<RoleRunResult>;
 }
 
 /** A block of loopback addresses of this process, so that two runs of the tests do not meet. */
 const block = `127.${60 + (process.pid % 150)}.${(Math.floor(process.pid / 150) % 200) + 1}`;
 
 /** `names` are control planes, and etcd hosts where they are not in `outside`. */
-export async function world(names: readonly string[], outside: readonly string[] = []): Promise<World> {
+export async function createEtcdHosts(names: readonly string[], outside: readonly string[] = []): Promise<EtcdHosts> {
   const inventory = names.map((name, i): Host => {
     const groups = outside.includes(name) ? ['controlPlane'] : ['controlPlane', 'etcd'];
     const rest = { vars: {}, ssh: {}, become: { method: 'none' as const }, local: false };
@@ -60,10 +60,10 @@ export async function world(names: readonly string[], outside: readonly string[]
     if (found === undefined) throw new Error(`no host ${name}`);
     return found;
   };
-  const reached = worldOf(inventory, async ({ name }) => {
+  const reached = realHosts(inventory, async ({ name }) => {
     const { view, session } = find(name);
     if (silent.has(name)) throw unreachable(`${name} is silent`);
-    return { host: view, session, facts: factsOf(view) };
+    return { host: view, session, facts: fakeFacts(view) };
   });
   return {
     inventory,
@@ -75,7 +75,7 @@ export async function world(names: readonly string[], outside: readonly string[]
     },
     cut: (name, isCut = true) => void (isCut ? silent.add(name) : silent.delete(name)),
     async run(step, on, options) {
-      const { deeds, notes } = await reached.run(step, on, options);
+      const { appliedChanges: deeds, notes } = await reached.run(step, on, options);
       const changes = deeds.filter(({ status }) => status !== 'ok');
       return {
         changed: changes.map(({ by, host, name }) => `${by}${by === host ? '' : ` on ${host}`}: ${name}`),
@@ -94,11 +94,11 @@ interface LiveHost extends EtcdHost {
 async function bareHost(view: Host): Promise<LiveHost> {
   const made = await sandbox({ layers: ['/usr/local', '/var/cache'] });
   await fakeSystemd(made);
-  const [bin = ''] = made.surroundings.path ?? [];
+  const [bin = ''] = made.environment.path ?? [];
   renameSync(join(bin, 'systemctl'), join(bin, 'systemctl-fake'));
   rmSync(join(bin, 'sleep'));
-  await made.standIn('systemctl', systemctl);
-  const { surroundings, end: leave } = made;
+  await made.stub('systemctl', systemctl);
+  const { environment: surroundings, end: leave } = made;
   const run = (text: string) => runOn('dash', scriptOf(text), surroundings);
   const session = sessionOn('dash', surroundings, view.name);
   const kill = async (): Promise<void> => {
@@ -159,7 +159,7 @@ if [ -e "$MEMORY/pid" ] && ! alive; then sed -i 's/^ActiveState=.*/ActiveState=f
 exec "$fake" "$@"`;
 
 /** Debian's etcd as upstream would publish it, from a server of this machine. */
-export async function etcdRelease() {
+export async function serveEtcdRelease() {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-etcd-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const inside = 'etcd-v3.4.23-linux-amd64';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Facts, OsFamily, Step } from '../../../lib/index.ts';
-import { contentOf, host, type Plan, planOf, titles } from '../../../lib/testing/index.ts';
+import { host, type Plan, plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { sources as source } from '../release.ts';
-import { complaintsAbout } from '../verify-units.ts';
+import { verifyUnits } from '../verify-units.ts';
 
 const inventory = [
   ...['store01', 'store02', 'store03'].map((name, i) => host(name, `192.168.10.${51 + i}`, 'etcd')),
@@ -13,11 +13,11 @@ const inventory = [
 const vars = { version: '3.5.12', source };
 
 const planOn = (on: string, step: Step, family: OsFamily = 'rhel', facts: Partial<Facts> = {}): Promise<Plan> =>
-  planOf(step, { hosts: inventory, on, family, facts });
+  planRole(step, { hosts: inventory, on, family, facts });
 
 describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
   it('etcd', async () => {
-    expect(titles(await planOn('store01', etcd(vars), family))).toEqual([
+    expect(resourceTitles(await planOn('store01', etcd(vars), family))).toEqual([
       'conflicts etcd etcd-server',
       'etcd-data /var/lib/etcd',
       'pkg openssl',
@@ -39,24 +39,26 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
   });
   it('etcd-client, beside etcd and elsewhere', async () => {
     const all = ['pkg openssl', 'archive etcdctl', `directory ${folder}`, 'command the kubelet is not kept to itself'];
-    expect(titles(await planOn('k8s-mn01', client, family))).toEqual(all);
-    expect(titles(await planOn('store01', client, family))).toEqual(all.filter((each) => each !== 'archive etcdctl'));
+    expect(resourceTitles(await planOn('k8s-mn01', client, family))).toEqual(all);
+    expect(resourceTitles(await planOn('store01', client, family))).toEqual(
+      all.filter((each) => each !== 'archive etcdctl'),
+    );
   });
 });
 
 it('the unit', async () => {
-  const text = contentOf(
+  const text = plannedContent(
     await planOn('store02', etcd({ ...vars, quota: 8192, extraArgs: { 'auto-compaction-retention': '1' } })),
     'etcd.service',
   );
   expect(text).toMatchSnapshot();
-  expect(await complaintsAbout({ 'etcd.service': text }, ['usr/local/bin/etcd'])).toBe('');
+  expect(await verifyUnits({ 'etcd.service': text }, ['usr/local/bin/etcd'])).toBe('');
 });
 
 it('etcd 3.4 on arm64 is told that this is meant; no other needs to be', async () => {
   const arm = { arch: 'arm64' as const };
   const of = async (version: string, facts: Partial<Facts>): Promise<string> =>
-    contentOf(await planOn('store01', etcd({ ...vars, version }), 'debian', facts), 'etcd.service');
+    plannedContent(await planOn('store01', etcd({ ...vars, version }), 'debian', facts), 'etcd.service');
   expect(await of('3.4.23', arm)).toContain('\nEnvironment=ETCD_UNSUPPORTED_ARCH=arm64\n');
   expect(await of('3.5.12', arm)).not.toContain('UNSUPPORTED');
   expect(await of('3.4.23', {})).not.toContain('UNSUPPORTED');

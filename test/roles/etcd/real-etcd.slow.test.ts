@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { clientEtcdctl, etcdFindings, etcdView } from '../../../lib/kubernetes/index.ts';
+import { defineExternalEtcdctl, etcdStateProbe, findEtcdProblems } from '../../../lib/kubernetes/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { registryKeys } from '../../../roles/kubeadm-init/registry.ts';
-import { etcdRelease, type World, world } from './etcd-hosts.ts';
+import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/registry.ts';
+import { createEtcdHosts, type EtcdHosts, serveEtcdRelease } from './etcd-hosts.ts';
 
 const minutes = 60_000;
 const names = ['mn01', 'mn02', 'mn03'];
 
 // An election may be going on, and the machine be busy.
 const etcdctl = `etcdctl --command-timeout=30s --cacert=/etc/etcd/pki/ca.crt --cert=/etc/etcd/pki/member.crt --key=/etc/etcd/pki/member.key`;
-const on = ({ inventory }: World, name: string): string =>
+const on = ({ inventory }: EtcdHosts, name: string): string =>
   `${etcdctl} --endpoints=https://${inventory.find((host) => host.name === name)?.address}:2379`;
 
 /** `mn01 started false`, sorted: name, whether it has started, whether it only learns. */
-async function members(all: World, via: string): Promise<readonly string[]> {
+async function members(all: EtcdHosts, via: string): Promise<readonly string[]> {
   const list = await all.host(via).sh(`${on(all, via)} member list`);
   return list
     .split('\n')
@@ -26,7 +26,11 @@ async function members(all: World, via: string): Promise<readonly string[]> {
 const whole = names.map((name) => `${name} started false`);
 
 /** Runs the role on each host in turn, as `serial: 1` does; what was changed on all of them. */
-async function inTurn(all: World, step: Parameters<World['run']>[0], check = false): Promise<readonly string[]> {
+async function inTurn(
+  all: EtcdHosts,
+  step: Parameters<EtcdHosts['run']>[0],
+  check = false,
+): Promise<readonly string[]> {
   const changed: string[] = [];
   for (const name of names) changed.push(...(await all.run(step, name, { check })).changed);
   return changed;
@@ -35,8 +39,8 @@ async function inTurn(all: World, step: Parameters<World['run']>[0], check = fal
 test('the life of an etcd: begun, grown, left alone, replaced, broken off, powered down', {
   timeout: 8 * minutes,
 }, async () => {
-  const source = await etcdRelease();
-  const all = await world([...names, 'mn04'], ['mn04']);
+  const source = await serveEtcdRelease();
+  const all = await createEtcdHosts([...names, 'mn04'], ['mn04']);
   const step = etcd({ version: '3.4.23', source, token: 'lab' });
   const settled = async (): Promise<void> => {
     expect(await inTurn(all, step)).toEqual([]);
@@ -108,12 +112,12 @@ for i in 1 2 3 4 5 6 7 8; do ${via} member add mn03 --learner --peer-urls=https:
 
   // What init and verify ask through it.
   const external = { endpoints: all.inventory.slice(0, 3).map(({ address }) => `https://${address}:2379`), ...files };
-  expect(await sh(registryKeys(external, '/registry').script.text)).toBe('held');
-  expect(await sh(registryKeys(external, '/other').script.text)).toBe('empty');
-  const view = etcdView(clientEtcdctl(external));
+  expect(await sh(etcdHasClusterProbe(external, '/registry').script.text)).toBe('held');
+  expect(await sh(etcdHasClusterProbe(external, '/other').script.text)).toBe('empty');
+  const view = etcdStateProbe(defineExternalEtcdctl(external));
   const seen = view.parse(Buffer.from(await sh(view.script.text)));
-  expect(etcdFindings(seen, all.inventory.slice(0, 3))).toEqual([]);
-  expect(etcdFindings(seen, all.inventory)).toEqual([expect.stringMatching(/^etcd: mn04 .* is not a member$/)]);
+  expect(findEtcdProblems(seen, all.inventory.slice(0, 3))).toEqual([]);
+  expect(findEtcdProblems(seen, all.inventory)).toEqual([expect.stringMatching(/^etcd: mn04 .* is not a member$/)]);
 
   // The power goes everywhere: the first has nobody to vote with, and does not wait for it.
   for (const name of names) await all.host(name).kill();
@@ -138,8 +142,8 @@ const expired = `cd /etc/etcd/pki && openssl x509 -x509toreq -copy_extensions co
 test('a member whose data are gone begins no cluster of its own, and a run makes it a member again', {
   timeout: 3 * minutes,
 }, async () => {
-  const all = await world(['mn01', 'mn02', 'mn03']);
-  const step = etcd({ version: '3.4.23', source: await etcdRelease(), token: 'lab' });
+  const all = await createEtcdHosts(['mn01', 'mn02', 'mn03']);
+  const step = etcd({ version: '3.4.23', source: await serveEtcdRelease(), token: 'lab' });
   await inTurn(all, step);
   for (const name of ['mn01', 'mn02']) {
     const { sh } = all.host(name);
@@ -155,7 +159,7 @@ test('a member whose data are gone begins no cluster of its own, and a run makes
 
 test('what is not touched', { timeout: 2 * minutes }, async () => {
   const source = { amd64: { urls: ['http://127.0.0.1:9/none'], sha256: 'a'.repeat(64) } };
-  const all = await world(['mn01', 'mn02']);
+  const all = await createEtcdHosts(['mn01', 'mn02']);
   const step = etcd({ version: '3.4.23', source });
   const { sh } = all.host('mn01');
   await sh('mkdir -p /var/lib/etcd/member/wal && touch /var/lib/etcd/member/wal/0.wal');

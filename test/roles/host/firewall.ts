@@ -1,11 +1,11 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import type { Surroundings } from '../../resources/harness.ts';
+import type { RunEnvironment } from '../../resources/harness.ts';
 
 /** A real firewalld on a host with a pod. Beside it there is one machine, which speaks from any of three addresses. */
 export interface Firewall {
   /** scripts run beside firewalld: with its settings, its bus and its network */
-  readonly surroundings: Surroundings;
+  readonly surroundings: RunEnvironment;
   /** of `22/tcp 53/udp`, those that the firewall lets in from this address, to the host or to its pod */
   letIn(source: string, ports: string, target?: string): string;
   readonly end: () => Promise<void>;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Script, sh } from '../../../lib/index.ts';
-import { port } from '../../../lib/kubernetes/index.ts';
+import { definePort } from '../../../lib/kubernetes/index.ts';
 import { anyonesService, openToAnyone } from '../../../roles/firewalld/open-to-anyone.ts';
 import { opened } from '../../../roles/firewalld/opened.ts';
 import { hostsService, policies } from '../../../roles/firewalld/policies.ts';
@@ -20,8 +20,8 @@ const letIn = (ports = tried, target?: string): readonly string[] =>
 beforeAll(async () => {
   wall = await startFirewall();
   const files = [
-    opened(anyonesService, [port('6443/tcp', 'x')]),
-    opened(hostsService, [port('2379/tcp', 'x'), port('4789/udp', 'x')]),
+    opened(anyonesService, [definePort('6443/tcp', 'x')]),
+    opened(hostsService, [definePort('2379/tcp', 'x'), definePort('4789/udp', 'x')]),
     ...policies({ nodeNetwork: '10.77.0.0/24', podSubnet: '10.244.0.0/16' }),
   ];
   for (const each of files) await converge('dash', each, wall.surroundings);

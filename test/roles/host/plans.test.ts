@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { Step } from '../../../lib/index.ts';
-import { portsOf } from '../../../lib/kubernetes/index.ts';
+import { requiredPorts } from '../../../lib/kubernetes/index.ts';
 import {
-  contentOf,
-  type Done,
-  find,
+  fakeHosts,
+  findResource,
   type Plan,
   type PlanOptions,
-  planOf,
-  titles,
-  world,
+  plannedContent,
+  planRole,
+  type RunResult,
+  resourceTitles,
 } from '../../../lib/testing/index.ts';
 import { chrony } from '../../../roles/chrony/index.ts';
 import { firewalld } from '../../../roles/firewalld/index.ts';
@@ -18,13 +18,14 @@ import { hostname } from '../../../roles/hostname/index.ts';
 import { selinux } from '../../../roles/selinux/index.ts';
 import { swap } from '../../../roles/swap/index.ts';
 import { sysctl } from '../../../roles/sysctl/index.ts';
-import { nothingYet } from '../../kubernetes/duties.ts';
+import { workerRoles } from '../../kubernetes/duties.ts';
 import { inventory } from './two-hosts.ts';
 
 const rhel = { family: 'rhel' } as const;
 const nothingSeen = { changed: () => false };
-const plan = (step: Step, more: PlanOptions = {}): Promise<Plan> => planOf(step, { hosts: inventory, ...more });
-const wishes = async (step: Step, more: PlanOptions = {}): Promise<readonly string[]> => titles(await plan(step, more));
+const plan = (step: Step, more: PlanOptions = {}): Promise<Plan> => planRole(step, { hosts: inventory, ...more });
+const wishes = async (step: Step, more: PlanOptions = {}): Promise<readonly string[]> =>
+  resourceTitles(await plan(step, more));
 
 describe('chrony', () => {
   const step = chrony({ pools: ['pool.example'], servers: ['10.0.0.1'], timezone: 'Asia/Shanghai', waitForSync: 60 });
@@ -40,7 +41,7 @@ describe('chrony', () => {
       `service ${unit}`,
       'gate the clock is synchronised',
     ]);
-    expect(contentOf(await plan(step, { family }), conf)).toMatchSnapshot();
+    expect(plannedContent(await plan(step, { family }), conf)).toMatchSnapshot();
   });
   test('in a container the clock is never set; served when asked', async () => {
     const container = { facts: { container: 'podman' } };
@@ -52,7 +53,7 @@ describe('chrony', () => {
       'unit chrony.service.d/konverge-container.conf',
       'service chrony.service',
     ]);
-    const content = contentOf(await plan(serving, container), '/etc/chrony/chrony.conf');
+    const content = plannedContent(await plan(serving, container), '/etc/chrony/chrony.conf');
     expect(content).toContain('\nlocal stratum 10 orphan\nallow 10.0.0.0/24\n');
     expect(content).not.toContain('rtcsync');
   });
@@ -66,7 +67,10 @@ describe('firewalld', () => {
     expect(await wishes(firewalld({}), rhel)).toEqual(['service firewalld.service', 'service ufw.service']);
   });
   const networks = { nodeNetwork: '10.0.0.0/24', podSubnet: '10.244.0.0/16' };
-  const ports = [...portsOf({ ...nothingYet, controlPlane: true }), { what: '8472/udp', askedBy: 'hosts' as const }];
+  const ports = [
+    ...requiredPorts({ ...workerRoles, controlPlane: true }),
+    { what: '8472/udp', askedBy: 'hosts' as const },
+  ];
   const rules = { mode: 'rules' as const, ...networks, ports, extra: ['9100/tcp'] };
   test('rules', async () => {
     expect(await wishes(firewalld(rules), rhel)).toEqual([
@@ -85,7 +89,7 @@ describe('firewalld', () => {
   });
   test('opens to anyone and to other hosts what they ask, and nothing that only the host itself does', async () => {
     const planned = await plan(firewalld(rules));
-    expect(contentOf(planned, '/etc/firewalld/services/konverge.xml')).toContain(`changes are lost.</description>
+    expect(plannedContent(planned, '/etc/firewalld/services/konverge.xml')).toContain(`changes are lost.</description>
   <port port="10256" protocol="tcp"/> <!-- kube-proxy -->
   <port port="30000-32767" protocol="tcp"/> <!-- NodePorts -->
   <port port="30000-32767" protocol="udp"/> <!-- NodePorts -->
@@ -94,7 +98,9 @@ describe('firewalld', () => {
   <port port="9100" protocol="tcp"/> <!-- asked for -->
 </service>
 `);
-    expect(contentOf(planned, '/etc/firewalld/services/konverge-hosts.xml')).toContain(`changes are lost.</description>
+    expect(
+      plannedContent(planned, '/etc/firewalld/services/konverge-hosts.xml'),
+    ).toContain(`changes are lost.</description>
   <port port="10250" protocol="tcp"/> <!-- kubelet -->
   <port port="10257" protocol="tcp"/> <!-- kube-controller-manager -->
   <port port="10259" protocol="tcp"/> <!-- kube-scheduler -->
@@ -139,7 +145,7 @@ describe('hostname', () => {
       'block /etc/hosts: cluster',
       'command cloud-init keeps name and hosts',
     ]);
-    expect(contentOf(await plan(step), '/etc/hosts: cluster')).toBe(`# BEGIN cluster (konverge)
+    expect(plannedContent(await plan(step), '/etc/hosts: cluster')).toBe(`# BEGIN cluster (konverge)
 10.0.0.11 mn01
 10.0.0.21 wn01
 10.0.0.240 api.example
@@ -156,7 +162,7 @@ describe('hostname', () => {
     ['# 10.9.9.9 wn01\n', false],
     ['10.9.9.9 wn011 xwn01 wn01.lan\n', false],
   ])('a line that gives another address comes below the block: %j', async (text, isBelow) => {
-    const block = find(await plan(hostname({})), 'block /etc/hosts: cluster');
+    const block = findResource(await plan(hostname({})), 'block /etc/hosts: cluster');
     const state = block.probe.parse(Buffer.from(`81a4 0 0 root:root\n${text}`));
     const after = block.diff(state, nothingSeen)[0]?.text?.after ?? '';
     expect(after).toContain('10.0.0.21 wn01');
@@ -179,7 +185,7 @@ describe('hostname', () => {
     expect(await wishes(hostname({ endpoint: { name, vip: '10.0.0.240' } }))).not.toHaveLength(0);
   });
   test('without a name for the API', async () => {
-    expect(contentOf(await plan(hostname({})), '/etc/hosts: cluster')).not.toContain('10.0.0.240');
+    expect(plannedContent(await plan(hostname({})), '/etc/hosts: cluster')).not.toContain('10.0.0.240');
   });
 });
 
@@ -187,7 +193,7 @@ describe('sysctl', () => {
   const step = sysctl({ modules: ['overlay'], settings: { 'vm.swappiness': 0, 'net/ipv4/ip_forward': 1 } });
   const first = ['mn01: kernelModule overlay', 'mn01: sysctls 99-zz-konverge.conf'];
   /** The role on a host that has nothing yet, may not set vm.swappiness and says this of its surroundings. */
-  const on = (around: string, role = step): Promise<Done> => {
+  const on = (around: string, role = step): Promise<RunResult> => {
     const nothing = '--- file\nabsent\n';
     const answer = (_: string, script: string): string => {
       if (script.includes('/etc/NetworkManager/conf.d ]')) return around;
@@ -196,7 +202,7 @@ describe('sysctl', () => {
       if (script.includes('/proc/sys || exit')) return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${nothing}`;
       return nothing;
     };
-    return world({ hosts: inventory, answer }).run(role, 'mn01');
+    return fakeHosts({ hosts: inventory, answer }).run(role, 'mn01');
   };
 
   test('without NetworkManager; what cannot be set is said', async () => {
@@ -212,7 +218,7 @@ describe('sysctl', () => {
       'mn01: service nm-cloud-setup.service',
       'mn01: service NetworkManager',
     ]);
-    const [, , file] = (await on('networkmanager\n')).deeds;
+    const [, , file] = (await on('networkmanager\n')).appliedChanges;
     expect(file?.changes[0]?.text?.after).toContain('unmanaged-devices+=interface-name:cali*;');
     const left = sysctl({ settings: {}, networkManager: 'leave' });
     expect((await on('networkmanager\n', left)).said()).toEqual([

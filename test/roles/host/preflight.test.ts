@@ -1,18 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { asKonvergeError, type Facts, type KonvergeError, type Step } from '../../../lib/index.ts';
-import { type Duties, type Port, portsOf } from '../../../lib/kubernetes/index.ts';
-import { world } from '../../../lib/testing/index.ts';
+import { type NodeRoles, type Port, requiredPorts } from '../../../lib/kubernetes/index.ts';
+import { fakeHosts } from '../../../lib/testing/index.ts';
 import { calicoPorts } from '../../../roles/calico/index.ts';
 import { preflight } from '../../../roles/preflight/index.ts';
-import { parseWitness, witness } from '../../../roles/preflight/witness.ts';
-import { nothingYet } from '../../kubernetes/duties.ts';
+import { parsePreflightState, preflightProbe } from '../../../roles/preflight/witness.ts';
+import { workerRoles } from '../../kubernetes/duties.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 import { sandbox } from '../../resources/sandbox.ts';
 import { inventory } from './two-hosts.ts';
 
 const subnets = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/16' };
-const ports = (duties: Partial<Duties>): Port[] => [...portsOf({ ...nothingYet, ...duties })];
+const ports = (duties: Partial<NodeRoles>): Port[] => [...requiredPorts({ ...workerRoles, ...duties })];
 const cluster = {
   ...subnets,
   controlPlane: true,
@@ -71,7 +71,7 @@ interface Ran {
 }
 
 async function run(step: Step, { answer, facts = {}, other: beside }: Asked): Promise<Ran> {
-  const made = world({
+  const made = fakeHosts({
     hosts: inventory,
     answer(name, script) {
       if (name === 'wn01') return beside === undefined ? undefined : '';
@@ -323,7 +323,7 @@ test('routes that are no cluster’s', () => {
     'free odd',
     'listen odd',
   ];
-  const seen = parseWitness(lines.map((line) => (line.includes(' odd') ? line : `route ${line}`)).join('\n'));
+  const seen = parsePreflightState(lines.map((line) => (line.includes(' odd') ? line : `route ${line}`)).join('\n'));
   expect(seen).toMatchObject({ free: [], listeners: [], vipAnswers: undefined });
   expect(seen.routes).toEqual([
     { to: '10.1.0.0/16', via: 'eth1' },
@@ -335,19 +335,19 @@ describe.each(shells)('the question, in %s', (shell) => {
   test('about a machine of known state', async () => {
     const it = await sandbox({ mounted: { '/proc/swaps': 'Filename\tType\n/dev/sda2 partition 1 0 -2\n' } });
     await it.put('/etc/resolv.conf', '# x\nnameserver  10.0.0.1\nnameserver\tfd00::1\n');
-    await it.standIn(
+    await it.stub(
       'ss',
       'echo "tcp LISTEN 0 1 [::ffff:127.0.0.1]:10250 *:* users:((\\"kubelet\\",pid=1,fd=2),(\\"sh\\",pid=2,fd=2))"; echo odd',
     );
-    await it.standIn('ping', 'exit 1');
+    await it.stub('ping', 'exit 1');
     await it.put('/etc/kubernetes/kubelet.conf', '');
     const pem = '-----BEGIN CERTIFICATE-----\nMII=\n-----END CERTIFICATE-----\n';
     const key = '-----BEGIN EC PRIVATE KEY-----\nSECRET\n-----END EC PRIVATE KEY-----\n';
     await it.put('/var/lib/kubelet/pki/kubelet-client-current.pem', `${pem}${key}`);
-    const proxied = { ...it.surroundings, env: { ...it.surroundings.env, https_proxy: 'http://p', no_proxy: 'a,b' } };
-    const said = (await runOn(shell, witness('10.0.0.240').script, proxied)).stdout.toString();
+    const proxied = { ...it.environment, env: { ...it.environment.env, https_proxy: 'http://p', no_proxy: 'a,b' } };
+    const said = (await runOn(shell, preflightProbe('10.0.0.240').script, proxied)).stdout.toString();
     expect(said).not.toContain('SECRET');
-    const seen = parseWitness(said);
+    const seen = parsePreflightState(said);
     expect(seen).toMatchObject({
       listeners: [{ protocol: 'tcp', address: '[::ffff:127.0.0.1]', port: 10250, owners: ['kubelet', 'sh'] }],
       dns: ['10.0.0.1', 'fd00::1'],
@@ -361,9 +361,9 @@ describe.each(shells)('the question, in %s', (shell) => {
     expect(seen.free.every(({ mib }) => mib > 0)).toBe(true);
   });
   test('about this machine', async () => {
-    const { code, stdout } = await runOn(shell, witness(undefined).script);
+    const { code, stdout } = await runOn(shell, preflightProbe(undefined).script);
     expect(code).toBe(0);
-    expect(parseWitness(stdout.toString()).vipAnswers).toBeUndefined();
+    expect(parsePreflightState(stdout.toString()).vipAnswers).toBeUndefined();
   });
 });
 

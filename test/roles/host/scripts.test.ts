@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { endpointUncontradicted } from '../../../roles/hostname/contradictions.ts';
-import { keptByCloudInit, nowhereOnLoopback } from '../../../roles/hostname/own-name.ts';
-import { surroundings } from '../../../roles/sysctl/surroundings.ts';
+import { noEndpointConflict } from '../../../roles/hostname/contradictions.ts';
+import { cloudInitOverride, nameNotOnLoopback } from '../../../roles/hostname/own-name.ts';
+import { sysctlEnvironmentProbe } from '../../../roles/sysctl/surroundings.ts';
 import { converge, runOn, shells } from '../../resources/harness.ts';
 import { sandbox } from '../../resources/sandbox.ts';
 
@@ -15,29 +15,29 @@ describe.each(shells)('in %s', (shell) => {
     ['127.0.0.1 localhost\n127.0.1.1 mn01', '127.0.0.1 localhost\n'],
   ])('the own name leaves the loopback lines: %j', async (before, after) => {
     const it = await sandbox({ mounted: { '/etc/hosts': before } });
-    expect(await converge(shell, nowhereOnLoopback('mn01'), it.surroundings)).toHaveLength(1);
+    expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toHaveLength(1);
     expect((await it.get('/etc/hosts'))?.replaceAll(/ +/g, ' ')).toBe(after);
-    expect(await converge(shell, nowhereOnLoopback('mn01'), it.surroundings)).toEqual([]);
+    expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toEqual([]);
   });
 
   test.each(['127.0.0.1 localhost\n', '127.0.1.1 mn01x # mn01\n10.0.0.1 mn01\n', '127.0.1.1 mnx01\n'])(
     'nothing to do: %j',
     async (content) => {
       const it = await sandbox({ mounted: { '/etc/hosts': content } });
-      expect(await converge(shell, nowhereOnLoopback('mn01'), it.surroundings)).toEqual([]);
+      expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toEqual([]);
       const dotted = await sandbox({ mounted: { '/etc/hosts': content.replace('mnx01', 'mnx01') } });
-      expect(await converge(shell, nowhereOnLoopback('mn.01'), dotted.surroundings)).toEqual([]);
+      expect(await converge(shell, nameNotOnLoopback('mn.01'), dotted.environment)).toEqual([]);
     },
   );
 
-  const uncontradicted = endpointUncontradicted({ name: 'api.example', address: '10.0.0.240' });
+  const uncontradicted = noEndpointConflict({ name: 'api.example', address: '10.0.0.240' });
 
   test.each([
     ['10.9.9.9 api.example # old\n', '10.9.9.9'],
     ['10.0.0.240 api.example\n10.0.0.1\tmn01 API.example\n', '10.0.0.1'],
   ])('a line that sends the API’s name elsewhere is refused: %j', async (content, elsewhere) => {
     const it = await sandbox({ mounted: { '/etc/hosts': content } });
-    const looked = converge(shell, uncontradicted, it.surroundings);
+    const looked = converge(shell, uncontradicted, it.environment);
     await expect(looked).rejects.toThrow(`/etc/hosts says ${elsewhere} for api.example`);
   });
 
@@ -46,14 +46,14 @@ describe.each(shells)('in %s', (shell) => {
     '10.0.0.240 api.example\n10.9.9.9 api.example.org xapi.example\n',
   ])('others, and those of our block, are not: %j', async (content) => {
     const it = await sandbox({ mounted: { '/etc/hosts': content } });
-    expect(await converge(shell, uncontradicted, it.surroundings)).toEqual([]);
+    expect(await converge(shell, uncontradicted, it.environment)).toEqual([]);
   });
 
   test('cloud-init is told only where it is', async () => {
     const it = await sandbox();
-    expect(await converge(shell, keptByCloudInit, it.surroundings)).toEqual([]);
+    expect(await converge(shell, cloudInitOverride, it.environment)).toEqual([]);
     await it.put('/etc/cloud/cloud.cfg.d/05.cfg', '');
-    expect(await converge(shell, keptByCloudInit, it.surroundings)).toHaveLength(1);
+    expect(await converge(shell, cloudInitOverride, it.environment)).toHaveLength(1);
     expect(await it.get('/etc/cloud/cloud.cfg.d/99-konverge.cfg')).toBe(
       'preserve_hostname: true\nmanage_etc_hosts: false\n',
     );
@@ -64,8 +64,8 @@ describe.each(shells)('in %s', (shell) => {
     await it.put('/etc/sysctl.d/98-x.conf', 'a.b = 1\n');
     await it.put('/etc/sysctl.d/99-konverge.conf', 'a.b = 2\n');
     await it.put('/etc/sysctl.d/99-z.conf', '# c\n a.b = 3 4 \n-c/d=5\nodd\n');
-    const probe = surroundings('99-konverge.conf');
-    const seen = probe.parse((await runOn(shell, probe.script, it.surroundings)).stdout);
+    const probe = sysctlEnvironmentProbe('99-konverge.conf');
+    const seen = probe.parse((await runOn(shell, probe.script, it.environment)).stdout);
     expect(seen.hasNetworkManager).toBe(false);
     expect(
       seen.later.filter(({ file }) => file.startsWith('/etc/sysctl.d/99-') && !file.includes('sysctl.conf')),
@@ -74,7 +74,7 @@ describe.each(shells)('in %s', (shell) => {
       { file: '/etc/sysctl.d/99-z.conf', key: 'c.d', value: '5' },
     ]);
     await it.put('/etc/NetworkManager/conf.d/x.conf', '');
-    const again = probe.parse((await runOn(shell, probe.script, it.surroundings)).stdout);
+    const again = probe.parse((await runOn(shell, probe.script, it.environment)).stdout);
     expect(again.hasNetworkManager).toBe(true);
   });
 });

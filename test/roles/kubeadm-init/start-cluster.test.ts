@@ -1,17 +1,17 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { secret, type Writer } from '../../../lib/index.ts';
-import type { HostWitness } from '../../../lib/kubernetes/index.ts';
-import { type Done, type RunOptions, world } from '../../../lib/testing/index.ts';
+import type { KubeadmState } from '../../../lib/kubernetes/index.ts';
+import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { decideInit, type Scene } from '../../../roles/kubeadm-init/decide-init.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { kubeadmInit as initResource } from '../../../roles/kubeadm-init/init-resource.ts';
-import { hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { given, settings } from '../../kubernetes/settings.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
-import { nothingChanged, runOn, shells } from '../../resources/harness.ts';
+import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
+import { clusterInput, clusterSettings } from '../../kubernetes/settings.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
+import { noPriorChanges, runOn, shells } from '../../resources/harness.ts';
 
-const bare: HostWitness = {
+const bare: KubeadmState = {
   files: new Set(),
   etcdData: undefined,
   ca: undefined,
@@ -23,9 +23,11 @@ const bare: HostWitness = {
   initUnfinished: false,
   resetUnfinished: false,
 };
-const running: HostWitness = { ...bare, files: new Set(['x']), etcdData: 9, api: 'ready', configured: true };
+const running: KubeadmState = { ...bare, files: new Set(['x']), etcdData: 9, api: 'ready', configured: true };
 const complete = new Set(
-  hostSays.controlPlane.split('\n').flatMap((line) => (line.startsWith('file ') ? [line.slice('file '.length)] : [])),
+  kubeadmStateOutput.controlPlane
+    .split('\n')
+    .flatMap((line) => (line.startsWith('file ') ? [line.slice('file '.length)] : [])),
 );
 const certs = new Set(['/etc/kubernetes/pki/apiserver.crt', '/etc/kubernetes/pki/ca.crt']);
 
@@ -41,7 +43,7 @@ const scene: Scene = {
   endpointState: 'open',
   registry: undefined,
 };
-const mn02 = (witness: HostWitness | undefined): Pick<Scene, 'others'> => ({ others: [{ name: 'mn02', witness }] });
+const mn02 = (witness: KubeadmState | undefined): Pick<Scene, 'others'> => ({ others: [{ name: 'mn02', witness }] });
 
 test.each<[string, Partial<Scene>, string]>([
   ['all bare', {}, 'init'],
@@ -133,12 +135,12 @@ interface Given extends RunOptions {
   readonly endpoint?: string;
 }
 
-async function run(on: string, { hosts, endpoint = 'open', ...options }: Given, vars = {}): Promise<Done> {
-  const made = world({
+async function run(on: string, { hosts, endpoint = 'open', ...options }: Given, vars = {}): Promise<RunResult> {
+  const made = fakeHosts({
     hosts: inventory,
     answer: (name, script) => (script.includes('echo "$state"') ? endpoint : hosts[name]),
   });
-  return made.run(kubeadmInit({ ...given(), ...vars }), on, options);
+  return made.run(kubeadmInit({ ...clusterInput(), ...vars }), on, options);
 }
 
 const allBare = { mn01: '', mn02: '', mn03: '' };
@@ -153,14 +155,14 @@ describe('the role', () => {
   test('starts the cluster on the first control plane, and on no other', async () => {
     expect((await run('mn01', { hosts: allBare })).said()).toEqual(starts);
     expect((await run('mn02', { hosts: allBare })).said()).toEqual([]);
-    expect((await run('mn02', { hosts: allBare, lost: ['mn01'] }, { assumeNoCluster: ['mn01'] })).said()[1]).toBe(
-      'mn02: kubeadm-init mn02',
-    );
+    expect(
+      (await run('mn02', { hosts: allBare, failedHosts: ['mn01'] }, { assumeNoCluster: ['mn01'] })).said()[1],
+    ).toBe('mn02: kubeadm-init mn02');
   });
 
   test('the token of init is random, short-lived, on stdin alone', async () => {
     const token = async (): Promise<string> => {
-      const { deeds, notes } = await run('mn01', { hosts: allBare });
+      const { appliedChanges: deeds, notes } = await run('mn01', { hosts: allBare });
       const [ran] = deeds[1]?.ran ?? [];
       const found = /token: ([0-9a-f]{6}\.[0-9a-f]{16})\n/.exec(ran?.stdin ?? '')?.[1] ?? '';
       expect(found).not.toBe('');
@@ -174,7 +176,7 @@ describe('the role', () => {
   });
 
   test('leaves the others’ cluster alone when the first one was wiped', async () => {
-    const hosts = { mn01: '', mn02: hostSays.controlPlane, mn03: hostSays.controlPlane };
+    const hosts = { mn01: '', mn02: kubeadmStateOutput.controlPlane, mn03: kubeadmStateOutput.controlPlane };
     expect((await run('mn01', { hosts })).said()).toEqual([]);
   });
 
@@ -185,41 +187,41 @@ describe('the role', () => {
   });
 
   test('takes up what died with etcd data, without a reset', async () => {
-    const hosts = { ...allBare, mn01: `${hostSays.controlPlane}\nunfinished init` };
+    const hosts = { ...allBare, mn01: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
     const done = await run('mn01', { hosts });
     expect(done.said()).toEqual(starts);
-    expect(done.deeds[1]?.ran[0]?.text).toContain('--skip-phases preflight');
+    expect(done.appliedChanges[1]?.ran[0]?.text).toContain('--skip-phases preflight');
     expect(done.notes).toEqual(['resume: an init broke off here']);
   });
 
   test('clears away what died before etcd', async () => {
-    const done = await run('mn01', { hosts: { ...allBare, mn01: hostSays.some } });
+    const done = await run('mn01', { hosts: { ...allBare, mn01: kubeadmStateOutput.some } });
     expect(done.said()).toEqual([starts[0], 'mn01: kubeadm-reset mn01', ...starts.slice(1)]);
-    expect(done.deeds[2]?.ran[0]?.text).not.toContain('--skip-phases preflight');
+    expect(done.appliedChanges[2]?.ran[0]?.text).not.toContain('--skip-phases preflight');
   });
 
   test('an init that died elsewhere is taken up there, when the first one is not it', async () => {
-    const hosts = { ...allBare, mn02: `${hostSays.controlPlane}\nunfinished init` };
+    const hosts = { ...allBare, mn02: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
     expect((await run('mn01', { hosts })).said()).toEqual([]);
     expect((await run('mn02', { hosts })).said()[1]).toBe('mn02: kubeadm-init mn02');
   });
 
   test('gives a cluster that boots its time, under --check too', async () => {
-    const booting = hostSays.controlPlane.replace('api ready\nconfigured', 'api failing');
+    const booting = kubeadmStateOutput.controlPlane.replace('api ready\nconfigured', 'api failing');
     let hasWaited = false;
     const only = inventory.slice(0, 1);
-    const waited = world({
+    const waited = fakeHosts({
       hosts: only,
       answer: (_, script) => {
         if (script.includes('echo "$state"')) return 'open';
-        return hasWaited ? hostSays.controlPlane : booting;
+        return hasWaited ? kubeadmStateOutput.controlPlane : booting;
       },
       reply() {
         hasWaited = true;
         return '';
       },
     });
-    await waited.run(kubeadmInit(given()), 'mn01');
+    await waited.run(kubeadmInit(clusterInput()), 'mn01');
     expect(waited.said()).toContain('mn01: gate the API server of mn01 is ready');
     const checked = await run('mn01', { hosts: { ...allBare, mn01: booting }, check: true });
     expect(checked.said()).toEqual([]);
@@ -228,7 +230,7 @@ describe('the role', () => {
   test('--check says that it would start one', async () => {
     const done = await run('mn01', { hosts: allBare, check: true });
     expect(done.said()).toEqual(['mn01: kubeadm-init mn01']);
-    expect(done.deeds[0]?.changes).toEqual([{ path: 'cluster', to: 'k8s-api.example:8443, started here' }]);
+    expect(done.appliedChanges[0]?.changes).toEqual([{ path: 'cluster', to: 'k8s-api.example:8443, started here' }]);
   });
 
   test('one control plane that is its own endpoint needs no load balancer', async () => {
@@ -243,19 +245,19 @@ describe('the role', () => {
       certFile: '/etc/x/client.crt',
       keyFile: '/etc/x/client.key',
     };
-    const over = (registry: string, options: RunOptions = {}): Promise<Done> => {
-      const made = world({
+    const over = (registry: string, options: RunOptions = {}): Promise<RunResult> => {
+      const made = fakeHosts({
         hosts: inventory,
         answer: (_, script) => (script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? registry : ''),
       });
-      return made.run(kubeadmInit(given({ etcd: { external } })), 'mn01', options);
+      return made.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };
 
     test('starts where that is empty, and says where it is', async () => {
       const done = await over('empty');
       expect(done.said()).toEqual(starts);
-      expect(done.deeds[1]?.ran[0]?.stdin).toContain('keyFile: /etc/x/client.key');
-      expect(done.deeds[1]?.ran[0]?.stdin).not.toContain('local:');
+      expect(done.appliedChanges[1]?.ran[0]?.stdin).toContain('keyFile: /etc/x/client.key');
+      expect(done.appliedChanges[1]?.ran[0]?.stdin).not.toContain('local:');
     });
 
     test('refuses over the keys of a cluster that nobody has', async () => {
@@ -277,24 +279,26 @@ describe('the role', () => {
     const [mn01] = inventory;
     const worker = inventory[3];
     if (mn01 === undefined || worker === undefined) throw new Error('no host');
-    expect(() => kubeadmInit({ ...given(), assumeNoCluster: ['mn09'] }).prepare(mn01, inventory)).toThrow(/mn09/);
-    expect(() => kubeadmInit(given()).prepare(worker, inventory)).toThrow(/not in the group/);
+    expect(() => kubeadmInit({ ...clusterInput(), assumeNoCluster: ['mn09'] }).prepare(mn01, inventory)).toThrow(
+      /mn09/,
+    );
+    expect(() => kubeadmInit(clusterInput()).prepare(worker, inventory)).toThrow(/not in the group/);
   });
 });
 
 describe.each(shells)('the script of init under %s', (shell) => {
   const machine = { name: 'mn01', address: '10.0.0.11' };
   const apply = async (kubeadm: string) => {
-    const root = await tree({ 'run/konverge-init.dead/config.yaml': 'what a run that was killed has left' });
-    const path = [await standIns({ kubeadm, kubectl: 'exit 0' })];
-    const resource = initResource(machine, settings(), secret({ text: 'the configuration\n' }), false);
+    const root = await createFileTree({ 'run/konverge-init.dead/config.yaml': 'what a run that was killed has left' });
+    const path = [await stubCommands({ kubeadm, kubectl: 'exit 0' })];
+    const resource = initResource(machine, clusterSettings(), secret({ text: 'the configuration\n' }), false);
     const results: Awaited<ReturnType<typeof runOn>>[] = [];
     const writer: Writer = {
       host: 'mn01',
       async run(script, { stdin = '' } = {}) {
         const result = await runOn(
           shell,
-          below(root, script),
+          rebaseScript(root, script),
           { path, env: { ROOT: root } },
           Buffer.isBuffer(stdin) ? stdin : '',
         );
@@ -303,7 +307,7 @@ describe.each(shells)('the script of init under %s', (shell) => {
       },
       upload: () => Promise.resolve(),
     };
-    await resource.apply(writer, bare, nothingChanged);
+    await resource.apply(writer, bare, noPriorChanges);
     return { root, result: results[0] };
   };
 
@@ -314,8 +318,8 @@ describe.each(shells)('the script of init under %s', (shell) => {
     expect(result?.code).toBe(0);
     const seen = await runOn(
       'dash',
-      below(root, {
-        ...initResource(machine, settings(), secret({ text: '' }), false).probe.script,
+      rebaseScript(root, {
+        ...initResource(machine, clusterSettings(), secret({ text: '' }), false).probe.script,
         text: `cat ${root}/seen ${root}/mode`,
       }),
     );

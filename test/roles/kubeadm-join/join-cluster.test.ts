@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
-import { type Done, type RunOptions, world } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
-import { clusterSays, hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { given } from '../../kubernetes/settings.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
+import { inventory, kubeadmStateOutput, membershipOutput } from '../../kubernetes/hosts.ts';
+import { clusterInput } from '../../kubernetes/settings.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 
 const token = 'canary.secretsecret0000';
@@ -19,9 +19,9 @@ interface Scene extends RunOptions {
 
 async function run(
   on: string,
-  { hosts, cluster = clusterSays({}), version = '1.29.6', ...options }: Scene,
-): Promise<Done> {
-  const made = world({
+  { hosts, cluster = membershipOutput({}), version = '1.29.6', ...options }: Scene,
+): Promise<RunResult> {
+  const made = fakeHosts({
     hosts: inventory,
     answer(name, script) {
       if (isCluster(script)) return cluster;
@@ -29,14 +29,14 @@ async function run(
     },
     reply: (_name, script) => (script.includes('token create') ? `${token}\n` : ''),
   });
-  return made.run(kubeadmJoin(given({ version })), on, options);
+  return made.run(kubeadmJoin(clusterInput({ version })), on, options);
 }
 
 /** Everything an operator, a log or `ps` could see. */
-const visible = ({ deeds, notes }: Done): string =>
+const visible = ({ appliedChanges: deeds, notes }: RunResult): string =>
   JSON.stringify([notes, deeds.map((deed) => [deed.name, deed.changes, deed.ran.map((each) => each.text)])]);
 
-const others = { mn01: hostSays.controlPlane, mn03: hostSays.controlPlane };
+const others = { mn01: kubeadmStateOutput.controlPlane, mn03: kubeadmStateOutput.controlPlane };
 const members = [
   { name: 'mn01', address: '10.0.0.11' },
   { name: 'mn03', address: '10.0.0.33' },
@@ -55,26 +55,29 @@ const gates = [
 ];
 
 test('a bare control plane joins through another one', async () => {
-  const done = await run('mn02', { hosts: { ...others, mn02: hostSays.bare }, cluster: clusterSays({ members }) });
+  const done = await run('mn02', {
+    hosts: { ...others, mn02: kubeadmStateOutput.bare },
+    cluster: membershipOutput({ members }),
+  });
   expect(done.said()).toEqual([...joins, ...gates]);
 });
 
 test.each(['mn01', 'mn03'])('etcd beside the API server of %s cannot be asked: another one is', async (deaf) => {
-  const made = world({
+  const made = fakeHosts({
     hosts: inventory,
     answer(name, script) {
-      if (isCluster(script)) return name === deaf ? '' : clusterSays({ members });
-      return isHost(script) || script === '' ? { ...others, mn02: hostSays.bare }[name] : 'no';
+      if (isCluster(script)) return name === deaf ? '' : membershipOutput({ members });
+      return isHost(script) || script === '' ? { ...others, mn02: kubeadmStateOutput.bare }[name] : 'no';
     },
     reply: (_name, script) => (script.includes('token create') ? `${token}\n` : ''),
   });
-  const done = await made.run(kubeadmJoin(given()), 'mn02');
+  const done = await made.run(kubeadmJoin(clusterInput()), 'mn02');
   const asked = deaf === 'mn01' ? 'mn03' : 'mn01';
   expect(done.said()).toEqual([...joins, ...gates].map((line) => line.replace(/^mn01/, asked)));
 });
 
 test('a bare worker', async () => {
-  const done = await run('wn01', { hosts: { ...others, wn01: hostSays.bare } });
+  const done = await run('wn01', { hosts: { ...others, wn01: kubeadmStateOutput.bare } });
   expect(done.said()).toEqual([
     'mn01: output bootstrap token for wn01',
     'wn01: kubeadm-join wn01',
@@ -84,8 +87,11 @@ test('a bare worker', async () => {
 });
 
 test('no secret is seen anywhere but on the stdin that is meant to carry it', async () => {
-  const done = await run('mn02', { hosts: { ...others, mn02: hostSays.bare }, cluster: clusterSays({ members }) });
-  const [, upload, join] = done.deeds.map((deed) => deed.ran.map((each) => each.stdin).join(''));
+  const done = await run('mn02', {
+    hosts: { ...others, mn02: kubeadmStateOutput.bare },
+    cluster: membershipOutput({ members }),
+  });
+  const [, upload, join] = done.appliedChanges.map((deed) => deed.ran.map((each) => each.stdin).join(''));
   expect(join).toContain(`token: ${token}`);
   const [key] = /certificateKey: ([0-9a-f]{64})/.exec(join ?? '')?.slice(1) ?? [];
   expect(key).toBeDefined();
@@ -98,10 +104,10 @@ test('no secret is seen anywhere but on the stdin that is meant to carry it', as
 });
 
 test('the token is revoked when the join fails, and the failure is what is told', async () => {
-  const failing = world({
+  const failing = fakeHosts({
     hosts: inventory,
     answer: (name, script) =>
-      isCluster(script) ? clusterSays({}) : isHost(script) || script === '' ? { ...others, wn01: '' }[name] : 'no',
+      isCluster(script) ? membershipOutput({}) : isHost(script) || script === '' ? { ...others, wn01: '' }[name] : 'no',
     reply(_name, script) {
       if (script.includes('token create')) return token;
       if (script.includes('kubeadm join')) throw new Error('kubeadm join failed');
@@ -109,18 +115,18 @@ test('the token is revoked when the join fails, and the failure is what is told'
       return '';
     },
   });
-  await expect(failing.run(kubeadmJoin(given()), 'wn01')).rejects.toThrow('kubeadm join failed');
+  await expect(failing.run(kubeadmJoin(clusterInput()), 'wn01')).rejects.toThrow('kubeadm join failed');
   expect(failing.said().at(-1)).toBe('mn01: command join data of wn01 revoked');
   expect(failing.notes.join()).toMatch(/could not be revoked.*the API went away/);
 });
 
 test.each([
-  ['a worker', 'wn01', { wn01: hostSays.worker }, clusterSays({})],
+  ['a worker', 'wn01', { wn01: kubeadmStateOutput.worker }, membershipOutput({})],
   [
     'a control plane',
     'mn02',
-    { ...others, mn02: hostSays.controlPlane },
-    clusterSays({
+    { ...others, mn02: kubeadmStateOutput.controlPlane },
+    membershipOutput({
       node: 'mn02|True|10.0.0.22|v1.29.6|{"node-role.kubernetes.io/control-plane":""}|',
       members: [...members, { name: 'mn02', address: '10.0.0.22' }],
     }),
@@ -130,8 +136,8 @@ test.each([
 });
 
 test('a machine built anew under its old name', async () => {
-  const cluster = clusterSays({ node: 'mn02|Unknown|10.0.0.22|v1.29.6|{}|', members: [...members, dead] });
-  const done = await run('mn02', { hosts: { ...others, mn02: hostSays.bare }, cluster });
+  const cluster = membershipOutput({ node: 'mn02|Unknown|10.0.0.22|v1.29.6|{}|', members: [...members, dead] });
+  const done = await run('mn02', { hosts: { ...others, mn02: kubeadmStateOutput.bare }, cluster });
   expect(done.said()).toEqual([
     'mn01: command etcd member mn02 (a3) removed',
     'mn01: command Node mn02 and its pods deleted',
@@ -142,7 +148,7 @@ test('a machine built anew under its old name', async () => {
 });
 
 test('the first control plane of the inventory is no exception', async () => {
-  const cluster = clusterSays({
+  const cluster = membershipOutput({
     node: 'mn01|Unknown|10.0.0.11|v1.29.6|{}|',
     members: [
       { name: 'mn01', address: '10.0.0.11', healthy: false },
@@ -150,7 +156,11 @@ test('the first control plane of the inventory is no exception', async () => {
       { name: 'mn03', address: '10.0.0.33' },
     ],
   });
-  const hosts = { mn01: hostSays.bare, mn02: hostSays.controlPlane, mn03: hostSays.controlPlane };
+  const hosts = {
+    mn01: kubeadmStateOutput.bare,
+    mn02: kubeadmStateOutput.controlPlane,
+    mn03: kubeadmStateOutput.controlPlane,
+  };
   const done = await run('mn01', { hosts, cluster });
   expect(done.said().slice(0, 3)).toEqual([
     'mn02: command etcd member mn01 (a1) removed',
@@ -160,19 +170,19 @@ test('the first control plane of the inventory is no exception', async () => {
 });
 
 test('what would cost the quorum is refused, with the sum', async () => {
-  const cluster = clusterSays({
+  const cluster = membershipOutput({
     node: 'mn02|Unknown|10.0.0.22|v1.29.6|{}|',
     members: [{ name: 'mn01', address: '10.0.0.11' }, dead, { name: 'mn03', address: '10.0.0.33', healthy: false }],
   });
-  const hosts = { mn01: hostSays.controlPlane, mn02: hostSays.bare, mn03: '' };
+  const hosts = { mn01: kubeadmStateOutput.controlPlane, mn02: kubeadmStateOutput.bare, mn03: '' };
   await expect(run('mn02', { hosts, cluster })).rejects.toThrow(/lose its quorum: 3 voting members, 1 healthy/);
 });
 
 test('a join that broke off is cleared away first, and says what goes', async () => {
-  const hosts = { ...others, mn02: `${hostSays.some}\ndata 2048` };
-  const done = await run('mn02', { hosts, cluster: clusterSays({ members }) });
+  const hosts = { ...others, mn02: `${kubeadmStateOutput.some}\ndata 2048` };
+  const done = await run('mn02', { hosts, cluster: membershipOutput({ members }) });
   expect(done.said()).toEqual(['mn02: kubeadm-reset mn02', ...joins, ...gates]);
-  const [reset] = done.deeds;
+  const [reset] = done.appliedChanges;
   expect(reset?.changes.map(({ path, from }) => `${path}: ${from}`)).toContain('etcd data: 2048 KiB in /var/lib/etcd');
   const text = reset?.ran.map((each) => each.text).join('\n') ?? '';
   expect(text).not.toMatch(/iptables|ipvsadm|rm -rf \/etc\/cni/);
@@ -180,7 +190,10 @@ test('a join that broke off is cleared away first, and says what goes', async ()
 });
 
 test('the CA of another cluster is refused', async () => {
-  const hosts = { ...others, wn01: hostSays.worker.replace('ca cafe', 'ca beef').replace(/^node.*$/m, 'node') };
+  const hosts = {
+    ...others,
+    wn01: kubeadmStateOutput.worker.replace('ca cafe', 'ca beef').replace(/^node.*$/m, 'node'),
+  };
   await expect(run('wn01', { hosts })).rejects.toThrow(/another cluster/);
 });
 
@@ -189,7 +202,7 @@ test('without a control plane nothing is guessed', async () => {
 });
 
 test('an unreachable control plane is passed over', async () => {
-  const done = await run('wn01', { hosts: { mn03: hostSays.controlPlane, mn02: '', wn01: '' } });
+  const done = await run('wn01', { hosts: { mn03: kubeadmStateOutput.controlPlane, mn02: '', wn01: '' } });
   expect(done.said()[0]).toBe('mn03: output bootstrap token for wn01');
 });
 
@@ -197,7 +210,10 @@ const planOf = async (scene: Scene, on = 'mn02'): Promise<readonly string[]> =>
   (await run(on, { ...scene, check: true })).said();
 
 test('--check lists what the run then does, gates apart', async () => {
-  const scene = { hosts: { ...others, mn02: hostSays.some }, cluster: clusterSays({ members: [...members, dead] }) };
+  const scene = {
+    hosts: { ...others, mn02: kubeadmStateOutput.some },
+    cluster: membershipOutput({ members: [...members, dead] }),
+  };
   const real = (await run('mn02', scene)).said().filter((each) => !each.includes(': gate '));
   expect(await planOf(scene)).toEqual(real);
 });
@@ -206,12 +222,12 @@ test('--check before there is a cluster: the others would join through the first
   const hosts = { mn01: '', mn02: '', mn03: '', wn01: '' };
   expect(await planOf({ hosts })).toEqual(joins);
   expect(await planOf({ hosts }, 'mn01')).toEqual([]);
-  expect(await planOf({ hosts, lost: ['mn01'] }, 'mn03')).toEqual(
+  expect(await planOf({ hosts, failedHosts: ['mn01'] }, 'mn03')).toEqual(
     joins.map((each) => each.replaceAll('mn02', 'mn03').replaceAll('mn01', 'mn02')),
   );
   const checked = await run('wn01', { hosts, check: true });
   expect(checked.notes.join()).toMatch(/minted at run time/);
-  expect(checked.deeds.flatMap((deed) => deed.ran)).toEqual([]);
+  expect(checked.appliedChanges.flatMap((deed) => deed.ran)).toEqual([]);
 });
 
 test.each([
@@ -226,13 +242,13 @@ test.each([
     ['mn02: command Node mn02 is marked as a control plane'],
   ],
 ])('a control plane that is nearly there: %s', async (_, { node }, wished) => {
-  const cluster = clusterSays({ node, members: [...members, { name: 'mn02', address: '10.0.0.22' }] });
-  const done = await run('mn02', { hosts: { ...others, mn02: hostSays.controlPlane }, cluster });
+  const cluster = membershipOutput({ node, members: [...members, { name: 'mn02', address: '10.0.0.22' }] });
+  const done = await run('mn02', { hosts: { ...others, mn02: kubeadmStateOutput.controlPlane }, cluster });
   expect(done.said()).toEqual([...wished, ...gates]);
 });
 
 test.each(shells)('a field that kubeadm does not know ends it before it joins, under %s', async (shell) => {
-  const { deeds } = await run('wn01', { hosts: { ...others, wn01: hostSays.bare } });
+  const { appliedChanges: deeds } = await run('wn01', { hosts: { ...others, wn01: kubeadmStateOutput.bare } });
   const script = deeds.find(({ name }) => name.startsWith('kubeadm-join'))?.ran[0];
   if (script === undefined) throw new Error('nothing was run');
   const said = 'strict decoding error: unknown field "cgroupDrvier"';
@@ -241,8 +257,8 @@ test.each(shells)('a field that kubeadm does not know ends it before it joins, u
   'config validate --config '*) echo '${said}'; exit 1 ;;
   *) exit 9 ;;
 esac`;
-  const path = [await standIns({ kubeadm })];
-  const again = below(await tree({}), sh`eval ${script.text}`);
+  const path = [await stubCommands({ kubeadm })];
+  const again = rebaseScript(await createFileTree({}), sh`eval ${script.text}`);
   const { code, stderr } = await runOn(shell, again, { path }, 'kind: x\n');
   expect([code, stderr.toString()]).toEqual([65, `${said}\n`]);
 });

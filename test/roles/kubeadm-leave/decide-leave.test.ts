@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { EtcdMember, NodeView } from '../../../lib/kubernetes/index.ts';
+import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/index.ts';
 import { decideLeave, type LeaveWitnesses } from '../../../roles/kubeadm-leave/decide-leave.ts';
 
-const node: NodeView = {
+const node: NodeSummary = {
   name: 'mn03',
   ready: true,
   internalIP: '10.0.0.33',

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { type Done, world } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
-import { clusterSays, hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { given } from '../../kubernetes/settings.ts';
+import { inventory, kubeadmStateOutput, membershipOutput } from '../../kubernetes/hosts.ts';
+import { clusterInput } from '../../kubernetes/settings.ts';
 
 const mn03 = { name: 'mn03', address: '10.0.0.33', groups: ['controlPlane'] };
 
@@ -31,20 +31,20 @@ interface Last {
 const ready = 'mn03|True|10.0.0.33|v1.29.6|{}|';
 
 /** The role on one control plane, with mn03 switched off. */
-async function run(on: string, healthy: readonly string[], last: Last = {}): Promise<Done> {
+async function run(on: string, healthy: readonly string[], last: Last = {}): Promise<RunResult> {
   const { node = 'mn03|Unknown|10.0.0.33|v1.29.6|{}|', reports = false } = last;
-  const made = world({
+  const made = fakeHosts({
     // As the engine gives it: without those who leave.
     hosts: inventory.map((host) => (host.name === 'mn03' ? { ...host, groups: [] } : host)),
     answer(name, script) {
       if (name === 'mn03') return undefined;
       if (script.includes('alarm list')) return etcdSays(healthy);
       if (script.includes('kube-node-lease')) return reports ? 'yes' : '';
-      if (script.includes('@@ ')) return clusterSays({ node });
-      return script.includes('unfinished init') || script === '' ? hostSays.controlPlane : 'no';
+      if (script.includes('@@ ')) return membershipOutput({ node });
+      return script.includes('unfinished init') || script === '' ? kubeadmStateOutput.controlPlane : 'no';
     },
   });
-  return made.run(kubeadmLeave({ ...given(), leaving: [mn03] }), on);
+  return made.run(kubeadmLeave({ ...clusterInput(), leaving: [mn03] }), on);
 }
 
 test('a control plane that is off: one that stays removes its member, then its Node, and tells to keep it off', async () => {
@@ -81,5 +81,5 @@ test.each([
   const [host] = inventory;
   if (host === undefined) throw new Error('no host');
   const others = inventory.filter(({ groups }) => !groups.includes('workers'));
-  expect(() => kubeadmLeave({ ...given(), ...more }).prepare(host, others)).toThrow(said);
+  expect(() => kubeadmLeave({ ...clusterInput(), ...more }).prepare(host, others)).toThrow(said);
 });

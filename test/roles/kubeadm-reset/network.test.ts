@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { podNetworkGone } from '../../../roles/kubeadm-reset/network.ts';
-import { nothingChanged, runOn, shells } from '../../resources/harness.ts';
+import { noPriorChanges, runOn, shells } from '../../resources/harness.ts';
 
 const rules = `*filter
 :KUBE-FORWARD - [0:0]
@@ -54,7 +54,7 @@ test.each(shells)('what belongs to pods goes, and every other rule, route and in
     },
     upload: () => Promise.resolve(),
   };
-  await resource.apply(writer, [], nothingChanged);
+  await resource.apply(writer, [], noPriorChanges);
   // A network of its own, which is gone with the script: all in one.
   const inside = [devices, resource.probe.script.text, ...texts, 'echo @@', resource.probe.script.text, 'echo @@'];
   const kept =

@@ -1,23 +1,23 @@
 import { chmod, mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { world } from '../../../lib/testing/index.ts';
+import { fakeHosts } from '../../../lib/testing/index.ts';
 import { kubeconfig } from '../../../roles/kubeconfig/index.ts';
 import { userKubeconfig } from '../../../roles/kubeconfig/user-kubeconfig.ts';
 import { inventory } from '../../kubernetes/hosts.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
-import { nothingChanged, runOn, shells } from '../../resources/harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
+import { noPriorChanges, runOn, shells } from '../../resources/harness.ts';
 
 const secretLine = 'client-key-data: c2VjcmV0IGtleQ==\n';
 
 describe.each(shells)('%s', (shell) => {
   const setUp = async () => {
-    const root = await tree({ 'etc/kubernetes/admin.conf': secretLine, 'home/x': '' });
+    const root = await createFileTree({ 'etc/kubernetes/admin.conf': secretLine, 'home/x': '' });
     const home = join(root, 'home');
-    const path = [await standIns({ getent: `[ "$2" != nobody2 ] && echo "$2:x:0:0::${home}:/bin/sh"` })];
+    const path = [await stubCommands({ getent: `[ "$2" != nobody2 ] && echo "$2:x:0:0::${home}:/bin/sh"` })];
     const resource = userKubeconfig('root');
     const isSo = async () => {
-      const { stdout } = await runOn(shell, below(root, resource.probe.script), { path });
+      const { stdout } = await runOn(shell, rebaseScript(root, resource.probe.script), { path });
       return resource.diff(resource.probe.parse(stdout), { changed: () => false }).length === 0;
     };
     const scripts: string[] = [];
@@ -26,16 +26,16 @@ describe.each(shells)('%s', (shell) => {
       let said = '';
       const writer = {
         host: 'mn01',
-        run: async (script: Parameters<typeof below>[1]) => {
+        run: async (script: Parameters<typeof rebaseScript>[1]) => {
           scripts.push(script.text);
-          const result = await runOn(shell, below(root, script), { path });
+          const result = await runOn(shell, rebaseScript(root, script), { path });
           ({ code } = result);
           said = result.stdout.toString() + result.stderr.toString();
           return result;
         },
         upload: () => Promise.resolve(),
       };
-      await which.apply(writer, { yes: false }, nothingChanged);
+      await which.apply(writer, { yes: false }, noPriorChanges);
       return { code, said, text: scripts.join('') };
     };
     return { root, home, isSo, apply };
@@ -65,7 +65,10 @@ describe.each(shells)('%s', (shell) => {
     expect(config).toBe('config');
     expect(await readFile(join(home, '.kube', kept ?? ''), 'utf8')).toBe('of another cluster');
     await writeFile(join(root, 'victim'), 'untouched');
-    await runOn('dash', below(root, { ...userKubeconfig('root').probe.script, text: `rm ${home}/.kube/config` }));
+    await runOn(
+      'dash',
+      rebaseScript(root, { ...userKubeconfig('root').probe.script, text: `rm ${home}/.kube/config` }),
+    );
     await symlink(join(root, 'victim'), join(home, '.kube/config'));
     await apply();
     expect(await readFile(join(root, 'victim'), 'utf8')).toBe('untouched');
@@ -82,9 +85,9 @@ describe.each(shells)('%s', (shell) => {
 });
 
 test('the role: one resource a user, the content never passes the controller', async () => {
-  const made = world({ hosts: inventory, answer: () => 'no' });
+  const made = fakeHosts({ hosts: inventory, answer: () => 'no' });
   await made.run(kubeconfig({ users: ['root', 'ops'] }), 'mn01');
   expect(made.said()).toEqual(['mn01: command ~root/.kube/config', 'mn01: command ~ops/.kube/config']);
-  expect(made.deeds.flatMap((deed) => deed.ran.map((each) => each.stdin))).toEqual(['', '']);
+  expect(made.appliedChanges.flatMap((deed) => deed.ran.map((each) => each.stdin))).toEqual(['', '']);
   await expect(made.run(kubeconfig({}), 'wn01')).rejects.toThrow(/is not in the group controlPlane/);
 });

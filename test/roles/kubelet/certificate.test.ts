@@ -3,9 +3,9 @@ import { readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
-import { kubeletSigned } from '../../../roles/kubelet-certificate/signed-here.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
-import { localWriter, nothingChanged, runOn, shells } from '../../resources/harness.ts';
+import { locallySignedCertificate } from '../../../roles/kubelet-certificate/signed-here.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
+import { localWriter, noPriorChanges, runOn, shells } from '../../resources/harness.ts';
 
 const authority = sh`openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -subj /CN=kubernetes -days 30 2>/dev/null`;
 const conf = 'users:\n- user:\n    client-certificate-data: b2xk\n    client-key-data: b2xk\n';
@@ -13,23 +13,23 @@ const conf = 'users:\n- user:\n    client-certificate-data: b2xk\n    client-key
 test.each(shells)(
   'a control plane whose kubelet was off for too long gives it a certificate itself (%s)',
   async (shell) => {
-    const root = await tree({ 'etc/kubernetes/pki/sa.pub': '', 'etc/kubernetes/kubelet.conf': conf });
+    const root = await createFileTree({ 'etc/kubernetes/pki/sa.pub': '', 'etc/kubernetes/kubelet.conf': conf });
     const pki = join(root, 'etc/kubernetes/pki');
     await runOn(shell, sh`cd ${pki} && ${authority}`);
-    const surroundings = { path: [await standIns({ systemctl: `echo "$*" >>${root}/said`, curl: 'printf ok' })] };
-    const resource = kubeletSigned('mn01');
+    const surroundings = { path: [await stubCommands({ systemctl: `echo "$*" >>${root}/said`, curl: 'printf ok' })] };
+    const resource = locallySignedCertificate('mn01');
     const state = async () =>
-      resource.probe.parse((await runOn(shell, below(root, resource.probe.script), surroundings)).stdout);
-    expect(resource.diff(await state(), nothingChanged)).toMatchObject([{ from: 'none', to: 'new' }]);
+      resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script), surroundings)).stdout);
+    expect(resource.diff(await state(), noPriorChanges)).toMatchObject([{ from: 'none', to: 'new' }]);
 
     const writer = localWriter(shell, surroundings);
     await resource.apply(
-      { ...writer, run: (script, options) => writer.run(below(root, script), options) },
+      { ...writer, run: (script, options) => writer.run(rebaseScript(root, script), options) },
       await state(),
-      nothingChanged,
+      noPriorChanges,
     );
     const seen = await state();
-    expect(resource.diff(seen, nothingChanged)).toEqual([]);
+    expect(resource.diff(seen, noPriorChanges)).toEqual([]);
     expect(seen.followed).toBe(true);
     const current = join(root, 'var/lib/kubelet/pki/kubelet-client-current.pem');
     expect(await readlink(current)).toMatch(/kubelet-client-\d{4}(-\d\d){5}\.pem$/);

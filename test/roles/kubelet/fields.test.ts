@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { withFields } from '../../../lib/kubernetes/with-fields.ts';
+import { mergeConfigFields } from '../../../lib/kubernetes/with-fields.ts';
 
 // As kubeadm 1.32 writes it.
 const text = `apiVersion: kubelet.config.k8s.io/v1beta1
@@ -24,7 +24,7 @@ describe('what is there already leaves the text as it is', () => {
     [{ clusterDNS: ['172.16.0.10'] }],
     [{ evictionPressureTransitionPeriod: '1m' }],
     [{ evictionPressureTransitionPeriod: '60s' }],
-  ])('%j', (fields) => expect(withFields(text, fields)).toBe(text));
+  ])('%j', (fields) => expect(mergeConfigFields(text, fields)).toBe(text));
 });
 
 test.each([
@@ -36,8 +36,8 @@ test.each([
   [{ evictionHard: { 'memory.available': '5%' } }, '  memory.available: 5%'],
   [{ clusterDNS: ['172.16.0.10', '172.16.0.11'] }, '  - 172.16.0.11'],
 ])('%j is written, and all else stays', (fields, line) => {
-  const after = withFields(text, fields);
+  const after = mergeConfigFields(text, fields);
   expect(after.split('\n')).toContain(line);
   expect(after).toContain('clientCAFile: /etc/kubernetes/pki/ca.crt');
-  expect(withFields(after, fields)).toBe(after);
+  expect(mergeConfigFields(after, fields)).toBe(after);
 });

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { certificatesServed, strangeRequests } from '../../../roles/kubelet-serving/served.ts';
-import { standIns } from '../../kubernetes/stand-ins.ts';
+import { servingCertificatesApproved, unexpectedRequestsProbe } from '../../../roles/kubelet-serving/served.ts';
+import { stubCommands } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 
 const nodes = [
@@ -46,20 +46,20 @@ describe.each(shells)('%s', (shell) => {
   ])('%s', async (_, node, names, strange) => {
     const line = `csr-1 system:node:${node} |${requestFor(names)}`;
     const path = [
-      await standIns({ kubectl: `echo '${line}'; echo 'csr-2 system:node:wn01 Approved|x'`, curl: 'exit 0' }),
+      await stubCommands({ kubectl: `echo '${line}'; echo 'csr-2 system:node:wn01 Approved|x'`, curl: 'exit 0' }),
     ];
-    const granted = certificatesServed(nodes, api).probe;
+    const granted = servingCertificatesApproved(nodes, api).probe;
     const { stdout } = await runOn(shell, granted.script, { path });
     expect(granted.parse(stdout)).toEqual(strange === undefined ? [node] : []);
-    const told = strangeRequests(nodes, api);
+    const told = unexpectedRequestsProbe(nodes, api);
     expect(told.parse((await runOn(shell, told.script, { path })).stdout)).toEqual(
       strange === undefined ? [] : [strange],
     );
   });
 
   test('who shows a certificate of nobody is named', async () => {
-    const path = [await standIns({ kubectl: ':', curl: 'case "$*" in *10.0.0.100:*) exit 60 ;; esac' })];
-    const { probe } = certificatesServed(nodes, api);
+    const path = [await stubCommands({ kubectl: ':', curl: 'case "$*" in *10.0.0.100:*) exit 60 ;; esac' })];
+    const { probe } = servingCertificatesApproved(nodes, api);
     expect(probe.parse((await runOn(shell, probe.script, { path })).stdout)).toEqual(['wn01']);
   });
 });

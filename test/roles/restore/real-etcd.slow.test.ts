@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { contentOf, planOf } from '../../../lib/testing/index.ts';
+import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { backup } from '../../../roles/backup/index.ts';
-import { backupSchedule, backupsOnHost } from '../../../roles/backup-schedule/index.ts';
+import { backupSchedule, scheduledBackupDir } from '../../../roles/backup-schedule/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { backupAt, restore } from '../../../roles/restore/index.ts';
-import { tempFolder } from '../../resources/harness.ts';
-import { etcdRelease, world } from '../etcd/etcd-hosts.ts';
+import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
+import { tempDir } from '../../resources/harness.ts';
+import { createEtcdHosts, serveEtcdRelease } from '../etcd/etcd-hosts.ts';
 
 const minutes = 60_000;
 const names = ['mn01', 'mn02', 'mn03'];
@@ -25,8 +25,8 @@ printf '#!/bin/sh\necho ok\n' >/usr/local/bin/kubectl && chmod +x /usr/local/bin
 
 /** Hosts with an etcd of their own; `e` asks all of them, on mn01. */
 async function etcdOn(hosts: readonly string[]) {
-  const source = await etcdRelease();
-  const all = await world(hosts);
+  const source = await serveEtcdRelease();
+  const all = await createEtcdHosts(hosts);
   for (const name of hosts) await all.run(etcd({ version: '3.4.23', source, token: 'lab' }), name);
   const { sh } = all.host('mn01');
   await sh(controlPlane);
@@ -42,13 +42,13 @@ test('one member: a backup fails while etcd is down, and a restore is killed at 
   const { all, sh, e, externalEtcd } = await etcdOn(['mn01']);
   await sh(`${e} put /registry/before x`);
   const own = { cluster: 'lab', versions: {}, externalEtcd, keep: 2, schedule: '01:30' };
-  const program = contentOf(await planOf(backupSchedule(own)), '/usr/local/sbin/konverge-backup');
+  const program = plannedContent(await planRole(backupSchedule(own)), '/usr/local/sbin/konverge-backup');
   await sh(program);
-  const made = await sh(`ls -A ${backupsOnHost}`);
+  const made = await sh(`ls -A ${scheduledBackupDir}`);
   await all.host('mn01').kill();
   // Its unit is then `failed`, which status.ts tells; what was there stays.
   await expect(sh(program)).rejects.toThrow(/exit 1/);
-  expect(await sh(`ls ${backupsOnHost}`)).toBe(made);
+  expect(await sh(`ls ${scheduledBackupDir}`)).toBe(made);
   await sh('systemctl start etcd.service');
 
   // A stand-in for the etcdutl of 3.6, which lets no revision come twice; the etcd here is older.
@@ -60,11 +60,11 @@ ETCDCTL_API=3 exec /usr/local/bin/etcdctl $(echo "$*" | sed 's/ --bump-revision 
 END
 chmod +x /usr/local/bin/etcdutl`);
 
-  const directory = await tempFolder();
-  const text = await sh(`base64 -w0 ${backupsOnHost}/${made}`);
+  const directory = await tempDir();
+  const text = await sh(`base64 -w0 ${scheduledBackupDir}/${made}`);
   writeFileSync(join(directory, made), Buffer.from(text, 'base64'));
   const members = all.inventory.map(({ name, address }) => ({ name, address }));
-  const given = { cluster: 'lab', members, external: true, ...backupAt(join(directory, made)) };
+  const given = { cluster: 'lab', members, external: true, ...resolveBackupFile(join(directory, made)) };
   const data = '/var/lib/etcd';
   const killed: Readonly<Record<string, string>> = {
     'while the data were laid beside': `mkdir -p ${data}/restore-ID.part/member`,
@@ -92,7 +92,7 @@ test('three members: backup, more writes, all data lost, restore broken off and 
   await sh(`${e} put /registry/before x`);
 
   // The archive lies on this machine, for its user alone; nothing of it stays on the host.
-  const directory = join(await tempFolder(), 'backups');
+  const directory = join(await tempDir(), 'backups');
   const step = backup({
     directory,
     cluster: 'lab',
@@ -115,26 +115,28 @@ test('three members: backup, more writes, all data lost, restore broken off and 
     keep: 2,
     schedule: '01:30',
   });
-  const program = contentOf(await planOf(own), '/usr/local/sbin/konverge-backup');
+  const program = plannedContent(await planRole(own), '/usr/local/sbin/konverge-backup');
   for (let turn = 0; turn < 3; turn++) await sh(`${program}\nsleep 1`);
-  expect(await sh(`cd ${backupsOnHost} && ls -A | wc -l && stat -c %a * | sort -u`)).toBe('2\n600');
-  expect(await sh(`cd ${backupsOnHost} && tar -tzf $(ls | tail -n 1) | grep -cxE 'snapshot.db|pki/ca.crt'`)).toBe('2');
+  expect(await sh(`cd ${scheduledBackupDir} && ls -A | wc -l && stat -c %a * | sort -u`)).toBe('2\n600');
+  expect(await sh(`cd ${scheduledBackupDir} && tar -tzf $(ls | tail -n 1) | grep -cxE 'snapshot.db|pki/ca.crt'`)).toBe(
+    '2',
+  );
 
   await sh(`${e} put /registry/after y`);
   await sh(`${e} member list`);
   const members = all.inventory.map(({ name, address }) => ({ name, address }));
-  const given = { cluster: 'lab', members, external: true, id: 'one', ...backupAt(join(directory, file)) };
+  const given = { cluster: 'lab', members, external: true, id: 'one', ...resolveBackupFile(join(directory, file)) };
   const inAll = async (name: 'stage' | 'stop' | 'swap' | 'finish', hosts = names): Promise<readonly string[]> => {
     const ran = await Promise.all(hosts.map((host) => all.run(restore({ ...given, step: name }), host)));
     return ran.flatMap(({ changed }) => changed);
   };
 
   // One flipped byte, another cluster: nothing is stopped for it.
-  const bad = join(await tempFolder(), 'bad.tgz');
+  const bad = join(await tempDir(), 'bad.tgz');
   const bytes = readFileSync(join(directory, file));
   bytes[Math.floor(bytes.length / 2)] = (bytes[Math.floor(bytes.length / 2)] ?? 0) ^ 1;
   writeFileSync(bad, bytes);
-  await expect(all.run(restore({ ...given, step: 'stage', ...backupAt(bad) }), 'mn02')).rejects.toThrow(
+  await expect(all.run(restore({ ...given, step: 'stage', ...resolveBackupFile(bad) }), 'mn02')).rejects.toThrow(
     'the data of the backup',
   );
   await all.host('mn02').sh('rm /etc/kubernetes/konverge/restore.unfinished');

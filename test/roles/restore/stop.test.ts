@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { stopped } from '../../../roles/restore/stop.ts';
+import { controlPlaneStopped } from '../../../roles/restore/stop.ts';
 import { restoreVars } from '../../../roles/restore/vars.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
-import { localWriter, nothingChanged, runOn, shells } from '../../resources/harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
+import { localWriter, noPriorChanges, runOn, shells } from '../../resources/harness.ts';
 
 const vars = restoreVars.parse({
   step: 'stop',
@@ -23,20 +23,24 @@ test.each(shells)('an external etcd is stopped wherever it runs, or tries to (%s
     // No such unit: `stop` would fail.
     ['inactive', ''],
   ]) {
-    const root = await tree({ 'etc/kubernetes/manifests/kube-scheduler.yaml': 'x', state: `${state}`, calls: '' });
+    const root = await createFileTree({
+      'etc/kubernetes/manifests/kube-scheduler.yaml': 'x',
+      state: `${state}`,
+      calls: '',
+    });
     const systemctl = `case $1 in
   is-active) cat ${root}/state; exit 3 ;;
   stop) [ "$(cat ${root}/state)" != inactive ] || exit 5; echo "$*" >>${root}/calls; echo inactive >${root}/state ;;
 esac`;
-    const path = [await standIns({ systemctl })];
-    const resource = stopped(vars);
+    const path = [await stubCommands({ systemctl })];
+    const resource = controlPlaneStopped(vars);
     const { probe } = resource;
-    const isSo = async () => probe.parse((await runOn(shell, below(root, probe.script), { path })).stdout);
+    const isSo = async () => probe.parse((await runOn(shell, rebaseScript(root, probe.script), { path })).stdout);
     const before = await isSo();
     expect(before).toEqual({ yes: false });
     const writer = localWriter(shell, { path });
-    const host = { ...writer, run: (script: typeof probe.script) => writer.run(below(root, script)) };
-    await resource.apply(host, before, nothingChanged);
+    const host = { ...writer, run: (script: typeof probe.script) => writer.run(rebaseScript(root, script)) };
+    await resource.apply(host, before, noPriorChanges);
     expect([state, await readFile(join(root, 'calls'), 'utf8'), await isSo()]).toEqual([state, calls, { yes: true }]);
   }
 });

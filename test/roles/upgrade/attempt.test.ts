@@ -1,10 +1,10 @@
 import { utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { upgradeMark } from '../../../lib/kubernetes/index.ts';
+import { upgradeMarker } from '../../../lib/kubernetes/index.ts';
 import { sh } from '../../../lib/sh.ts';
 import { attemptBegins } from '../../../roles/kubeadm-upgrade/attempt.ts';
-import { below, tree } from '../../kubernetes/stand-ins.ts';
+import { createFileTree, rebaseScript } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 
 const manifest = 'etc/kubernetes/manifests/etcd.yaml';
@@ -12,7 +12,7 @@ const manifest = 'etc/kubernetes/manifests/etcd.yaml';
 test.each(shells)(
   'an upgrade that is repeated restarts etcd only until it has its new manifest (%s)',
   async (shell) => {
-    const root = await tree({ [manifest]: '' });
+    const root = await createFileTree({ [manifest]: '' });
     const attempt = async (version: string, tag: string, seconds: number): Promise<string> => {
       await writeFile(join(root, manifest), `    image: mirror:5000/etcd:${tag}\n`);
       const written = Date.now() / 1000 + seconds;
@@ -20,14 +20,14 @@ test.each(shells)(
       const script = sh`kubeadm() { echo registry.example/pause:3.10; echo registry.example/etcd:3.5.21-0; }
 ${attemptBegins(version)}
 printf %s "$with_etcd"`;
-      return String((await runOn(shell, below(root, script))).stdout);
+      return String((await runOn(shell, rebaseScript(root, script))).stdout);
     };
     // The same etcd as before: its certificates are due all the same.
     expect(await attempt('1.33.4', '3.5.21-0', -600)).toBe('true');
     // Somebody else has written it since.
     expect(await attempt('1.33.4', '3.5.16-0', 60)).toBe('true');
     expect(await attempt('1.33.4', '3.5.21-0', 60)).toBe('false');
-    await utimes(join(root, upgradeMark), 1000, 1000);
+    await utimes(join(root, upgradeMarker), 1000, 1000);
     expect(await attempt('1.33.5', '3.5.21-0', -600)).toBe('true');
   },
 );

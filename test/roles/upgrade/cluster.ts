@@ -1,5 +1,5 @@
-import { type World, world } from '../../../lib/testing/index.ts';
-import { hostSays, inventory } from '../../kubernetes/hosts.ts';
+import { fakeHosts, type TestHosts } from '../../../lib/testing/index.ts';
+import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
 
 export const [old, next] = ['1.29.6', '1.29.9'];
 export const planes = ['mn01', 'mn02', 'mn03'];
@@ -69,12 +69,12 @@ const packages = ['kubeadm', 'kubelet', 'kubectl'];
 const wellHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
 
 /** The cluster as it is; kubeadm and systemctl make it what they should. */
-export function clusterOf(start: Versions, says: Says = {}): World {
+export function clusterOf(start: Versions, says: Says = {}): TestHosts {
   let now = start;
   const word = (line: string): string => line.slice(0, line.indexOf(' '));
   const { host = [], down = [], load = '\t\n@@\n\n@@\n', metrics = '' } = says;
   const held = (name: string): string => `${name}\t${says.packages}-1.1\tinstalled\thold`;
-  return world({
+  return fakeHosts({
     hosts: inventory,
     answer(name, script) {
       if (script.includes('daemonset kube-proxy')) return running(now, down, name);
@@ -86,7 +86,7 @@ export function clusterOf(start: Versions, says: Says = {}): World {
         return [...wellHost.filter((line) => !host.some((other) => word(other) === word(line))), ...host].join('\n');
       }
       if (script.includes('unfinished init') || script === '') {
-        return planes.includes(name) ? hostSays.controlPlane : hostSays.worker;
+        return planes.includes(name) ? kubeadmStateOutput.controlPlane : kubeadmStateOutput.worker;
       }
       return 'no';
     },

@@ -2,9 +2,9 @@ import { readFile, rename, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { manifestsInPlace } from '../../../roles/kubeadm-upgrade/manifests.ts';
-import { settings } from '../../kubernetes/settings.ts';
-import { below, tree } from '../../kubernetes/stand-ins.ts';
-import { localWriter, nothingChanged, runOn, type Shell, shells } from '../../resources/harness.ts';
+import { clusterSettings } from '../../kubernetes/settings.ts';
+import { createFileTree, rebaseScript } from '../../kubernetes/stand-ins.ts';
+import { localWriter, noPriorChanges, runOn, type Shell, shells } from '../../resources/harness.ts';
 
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifests = 'etc/kubernetes/manifests';
@@ -13,7 +13,7 @@ const copies = 'etc/kubernetes/tmp/kubeadm-backup-manifests-2026-12';
 /** A control plane whose manifests are of the second of two upgrades. */
 async function controlPlane(): Promise<string> {
   const of = (folder: string, text: string) => pods.map((pod) => [`${folder}/${pod}.yaml`, text] as const);
-  const root = await tree(
+  const root = await createFileTree(
     Object.fromEntries([...of(`${copies}-01`, 'oldest'), ...of(`${copies}-20`, 'older'), ...of(manifests, 'now')]),
   );
   for (const pod of pods) await utimes(join(root, `${copies}-01/${pod}.yaml`), 1000, 1000);
@@ -22,14 +22,14 @@ async function controlPlane(): Promise<string> {
 
 /** Whether something was to be done; it is then done. */
 async function mended(root: string, shell: Shell): Promise<boolean> {
-  const resource = manifestsInPlace(settings());
-  const state = resource.probe.parse((await runOn(shell, below(root, resource.probe.script))).stdout);
-  if (resource.diff(state, nothingChanged).length === 0) return false;
+  const resource = manifestsInPlace(clusterSettings());
+  const state = resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script))).stdout);
+  if (resource.diff(state, noPriorChanges).length === 0) return false;
   const writer = localWriter(shell);
   await resource.apply(
-    { ...writer, run: (script, more) => writer.run(below(root, script), more) },
+    { ...writer, run: (script, more) => writer.run(rebaseScript(root, script), more) },
     state,
-    nothingChanged,
+    noPriorChanges,
   );
   return true;
 }
@@ -49,7 +49,9 @@ test.each(shells)(
 );
 
 test('one that nobody has kept is named', async () => {
-  const root = await tree(Object.fromEntries(pods.slice(1).map((pod) => [`${manifests}/${pod}.yaml`, 'now'])));
+  const root = await createFileTree(
+    Object.fromEntries(pods.slice(1).map((pod) => [`${manifests}/${pod}.yaml`, 'now'])),
+  );
   await expect(mended(root, 'dash')).rejects.toMatchObject({
     details: { said: expect.stringContaining('etcd.yaml is missing, and no upgrade has kept a copy of it') },
   });

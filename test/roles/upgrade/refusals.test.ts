@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { backup } from '../../../roles/backup/index.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
-import { given } from '../../kubernetes/settings.ts';
+import { clusterInput } from '../../kubernetes/settings.ts';
 import { allAt, clusterOf, old, planes, type Says, type Versions } from './cluster.ts';
 
 type Vars = Omit<Parameters<typeof upgradePreflight>[0], 'version'>;
 
 const look = (start: Versions, to: string, says: Says = {}, vars: Partial<Vars> = {}, on = 'mn01') => {
   const made = clusterOf(start, says);
-  const step = upgradePreflight({ ...given({ version: to }), containerd: '2.0.1', ...vars });
+  const step = upgradePreflight({ ...clusterInput({ version: to }), containerd: '2.0.1', ...vars });
   return { made, ran: made.run(step, on) };
 };
 
@@ -66,7 +66,7 @@ test.each<[string, Versions, string, Says, Partial<Vars>, RegExp]>([
 ])('refused without a write: %s', async (_, start, to, says, vars, said) => {
   const { made, ran } = look(start, to, says, vars);
   await expect(ran).rejects.toThrow(said);
-  expect(made.deeds).toEqual([]);
+  expect(made.appliedChanges).toEqual([]);
 });
 
 test('nothing is in the way of a whole cluster', async () => {

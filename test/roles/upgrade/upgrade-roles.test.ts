@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Done, world } from '../../../lib/testing/index.ts';
+import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
@@ -7,13 +7,13 @@ import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { nodePrograms, reasonsToDrain } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { inventory } from '../../kubernetes/hosts.ts';
-import { given } from '../../kubernetes/settings.ts';
-import { standIns } from '../../kubernetes/stand-ins.ts';
+import { clusterInput } from '../../kubernetes/settings.ts';
+import { stubCommands } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 import { allAt, clusterOf, next, old, planes, type Versions } from './cluster.ts';
 
-const upgraded = (on: string, start: Versions, check = false): Promise<Done> =>
-  clusterOf(start).run(kubeadmUpgrade({ ...given({ version: next }), step: 'upgrade' }), on, { check });
+const upgraded = (on: string, start: Versions, check = false): Promise<RunResult> =>
+  clusterOf(start).run(kubeadmUpgrade({ ...clusterInput({ version: next }), step: 'upgrade' }), on, { check });
 
 const everywhere = (what: string): readonly string[] => planes.map((name) => `${name}: command haproxy ${what}`);
 
@@ -31,18 +31,18 @@ describe('a control plane', () => {
       'mn01: gate etcd is whole with mn01',
       ...everywhere('sends clients to mn01 again'),
     ]);
-    const ran = done.deeds.find(({ name }) => name === 'kubeadm-upgrade mn01')?.ran[0]?.text;
+    const ran = done.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn01')?.ran[0]?.text;
     expect(ran).toContain('kubeadm upgrade apply v1.29.9 --yes');
   });
 
   test('the others follow', async () => {
     const done = await upgraded('mn02', { runs: { ...all, mn01: next }, recorded: next });
-    const ran = done.deeds.find(({ name }) => name === 'kubeadm-upgrade mn02')?.ran[0]?.text;
+    const ran = done.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn02')?.ran[0]?.text;
     expect(ran).toContain('kubeadm upgrade node --ignore');
   });
 
   test('what a run that died has left is waited for before anything is judged', async () => {
-    const resume = kubeadmUpgrade({ ...given({ version: next }), step: 'resume' });
+    const resume = kubeadmUpgrade({ ...clusterInput({ version: next }), step: 'resume' });
     expect((await clusterOf({ runs: all }).run(resume, 'mn02')).said()).toEqual([
       'mn02: command the manifests of the control plane are in place',
       'mn02: gate the API server of mn02 is ready',
@@ -52,7 +52,7 @@ describe('a control plane', () => {
   test('--check lists it, and asks kubeadm nothing', async () => {
     const done = await upgraded('mn01', { runs: all }, true);
     expect(done.said()).toContain('mn01: kubeadm-upgrade mn01');
-    expect(done.deeds.flatMap((deed) => deed.ran)).toEqual([]);
+    expect(done.appliedChanges.flatMap((deed) => deed.ran)).toEqual([]);
   });
 });
 
@@ -67,7 +67,7 @@ describe('a kubelet', () => {
   test('is not upgraded before every API server is', async () => {
     const made = clusterOf({ runs: { mn01: next, mn02: next, mn03: old }, recorded: next });
     await expect(made.run(kubeletUpgrade(vars), 'wn01')).rejects.toThrow(/API server of mn03 is not at 1\.29\.9/);
-    expect(made.deeds).toEqual([]);
+    expect(made.appliedChanges).toEqual([]);
   });
 });
 
@@ -86,7 +86,7 @@ test('pods that a drain would end stand in the way only of Nodes that will be dr
   const load = '\t\n@@\ndefault\tdebug\tRunning\t\t\t\n@@\n';
   const look = (kubelet: string, evenAlone = false) =>
     clusterOf({ runs, recorded: next, kubelet }, { load }).run(
-      upgradePreflight({ ...given({ version: next }), containerd: '1.7.2', evenAlone }),
+      upgradePreflight({ ...clusterInput({ version: next }), containerd: '1.7.2', evenAlone }),
       'wn01',
     );
   await expect(look(old)).rejects.toThrow('default/debug');
@@ -118,7 +118,7 @@ test.each(shells)('what a node runs, %s', async (shell) => {
   const kubectl = `echo 'wn01|True|10.0.0.100|v${old}|{}|False'`;
   const probe = nodePrograms('wn01');
   const parse = (out: Buffer) => probe.parse(out);
-  const { code, stdout } = await runOn(shell, probe.script, { path: [await standIns({ kubectl })] });
+  const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl })] });
   expect(code).toBe(0);
   expect(parse(stdout).kubelet).toBe(old);
   const text = `containerd containerd github.com/containerd/containerd 1.6.20~ds1 1.6.20~ds1-1+deb12u1\nrunc version 1.1.5+ds1\n`;
@@ -127,7 +127,7 @@ test.each(shells)('what a node runs, %s', async (shell) => {
 
 test('a node at its versions is not asked for a control plane', async () => {
   const programs = `containerd containerd x v1.7.2 y\nrunc version 1.1.5\nwn01|True|10.0.0.100|v${next}|{}|False`;
-  const made = world({ hosts: inventory, answer: (name) => (name === 'wn01' ? programs : undefined) });
+  const made = fakeHosts({ hosts: inventory, answer: (name) => (name === 'wn01' ? programs : undefined) });
   const done = await made.run(nodeDrained({ version: next, containerd: '1.7.2', runc: '1.1.5' }), 'wn01');
   expect(done.said()).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
-import { plansOf } from '../../../roles/verify/data-plane/plan.ts';
-import { topology } from '../../../roles/verify/data-plane/topology.ts';
+import { planTests } from '../../../roles/verify/data-plane/plan.ts';
+import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
 import { checkDataPlane } from '../../../roles/verify/index.ts';
 import { statusWith } from '../../cluster/sight.ts';
 
@@ -11,7 +11,9 @@ const dns = ['Pod|kube-system|coredns|n0|10.244.0.2|kube-dns|True|||', 'Service|
 
 function cluster(count: number, rows: readonly string[] = dns) {
   const nodes = names(count).map((name, i) => `Node|${name}|True|node-${i}|tunnel-${i}|`);
-  return topology(api, count).parse(Buffer.from([...nodes, ...rows, 'ApiService|10.96.0.1', 'Domain|'].join('\n')));
+  return topologyProbe(api, count).parse(
+    Buffer.from([...nodes, ...rows, 'ApiService|10.96.0.1', 'Domain|'].join('\n')),
+  );
 }
 
 /** Diagnoses nodes on which everything works but the connections that `fails` names. */
@@ -21,7 +23,7 @@ function diagnosis(
   route = '',
   forwards = true,
 ) {
-  const tested = plansOf(seen, names(seen.nodes.length)).map((plan) => {
+  const tested = planTests(seen, names(seen.nodes.length)).map((plan) => {
     const addresses = ['10.96.0.1', ...plan.targets.map(({ address }) => address)];
     const connections = new Map(
       addresses.map((to) => [to, fails(plan.node.name, to) ? 'failed' : 'answered'] as const),
@@ -45,12 +47,12 @@ test('only Ready pods with a network namespace of their own are used', () => {
 
 test('a pod in a namespace with a policy is not chosen', () => {
   const seen = cluster(1, ['Pod|a|x|n0|10.244.0.2||True|||', 'Pod|b|y|n0|10.244.0.3||True|||', 'NetworkPolicy|a|deny']);
-  expect(plansOf(seen, ['n0'])[0]?.pod?.name).toBe('y');
+  expect(planTests(seen, ['n0'])[0]?.pod?.name).toBe('y');
 });
 
 test('nine nodes test all their pairs; 500 test five addresses each at most', () => {
   expect(diagnosis(cluster(9), () => false).verified[0]).toContain('36 node pairs');
-  const plans = plansOf(cluster(500), names(500));
+  const plans = planTests(cluster(500), names(500));
   expect(Math.max(...plans.map(({ targets }) => targets.length))).toBe(5);
   expect(new Set(plans.flatMap(({ targets }) => targets.map(({ node }) => node))).size).toBe(500);
 });

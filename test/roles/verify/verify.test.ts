@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { host as etcdHost, world } from '../../../lib/testing/index.ts';
-import { expiries, firstToExpire } from '../../../roles/verify/certificates.ts';
+import { host as etcdHost, fakeHosts } from '../../../lib/testing/index.ts';
+import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';
 import {
-  clusterState,
+  clusterStateProbe,
   dnsTogether,
   nodeFindings,
   onHosts,
@@ -12,10 +12,10 @@ import {
   secondsUntilStable,
   versionFindings,
 } from '../../../roles/verify/cluster-state.ts';
-import { holds, hostFindings, hostState, vipFindings } from '../../../roles/verify/host-checks.ts';
+import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
-import { caPem, hostSays, inventory } from '../../kubernetes/hosts.ts';
-import { below, standIns, tree } from '../../kubernetes/stand-ins.ts';
+import { caPem, inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
 import { runOn, shells } from '../../resources/harness.ts';
 
 const given = {
@@ -33,7 +33,7 @@ const nodes = inventory.map(({ name, address }) => `${name}|True|${address}|v1.2
 const pods = ['etcd-mn01|mn01|Running|true|2', 'coredns-1|wn01|Running|true true|0 1', 'job|wn01|Succeeded|false|0'];
 const say = (nodeLines: readonly string[] = nodes, podLines: readonly string[] = pods): string =>
   `${nodeLines.join('\n')}\n@@\n${podLines.join('\n')}\n@@\n2026-03-01T10:00:00Z\n`;
-const parse = (text: string) => clusterState(api).parse(Buffer.from(text));
+const parse = (text: string) => clusterStateProbe(api).parse(Buffer.from(text));
 
 test('Nodes and pods as they should be', () => {
   const state = parse(say());
@@ -75,7 +75,9 @@ test('control planes of another version than their kubelets', () => {
     say(nodes, [image('kube-apiserver', 'v1.30.1'), image('kube-proxy', 'v1.29.6'), image('etcd', '3.5.21-0')]),
   );
   expect(versionFindings(seen, '1.29.6')).toEqual(['pod kube-apiserver-mn01 on mn01 runs 1.30.1, wished 1.29.6']);
-  const state = hostState(vars, api).parse(Buffer.from('kubelet active\nendpoint \n  "gitVersion": "v1.30.1",\n'));
+  const state = hostHealthProbe(vars, api).parse(
+    Buffer.from('kubelet active\nendpoint \n  "gitVersion": "v1.30.1",\n'),
+  );
   expect(hostFindings('mn01', state, vars)).toEqual(['mn01: its API server runs 1.30.1, wished 1.29.6']);
 });
 
@@ -131,11 +133,11 @@ test('the VIP is on one host', () => {
 describe.each(shells)('%s', (shell) => {
   test('what a host says', async () => {
     const ask = async (kubectl: string, systemctl: string) => {
-      const { code, stdout } = await runOn(shell, hostState(vars, api).script, {
-        path: [await standIns({ kubectl, systemctl })],
+      const { code, stdout } = await runOn(shell, hostHealthProbe(vars, api).script, {
+        path: [await stubCommands({ kubectl, systemctl })],
       });
       expect(code).toBe(0);
-      return hostFindings('wn01', hostState(vars, api).parse(stdout), vars);
+      return hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars);
     };
     expect(await ask('echo ok', 'echo active')).toEqual([]);
     expect(await ask('echo one >&2; echo refused >&2; exit 1', 'echo failed; exit 3')).toEqual([
@@ -158,41 +160,52 @@ describe.each(shells)('%s', (shell) => {
     ['chronyd does not run', '506 Cannot talk to daemon', '', 'none answers'],
   ])('the clock: %s', async (_, sources, tracking, said) => {
     const chronyc = `case "$*" in *sources) printf '%b\\n' '${sources}' ;; *) echo '${tracking}' ;; esac`;
-    const path = [await standIns({ kubectl: 'echo ok', systemctl: 'echo active', chronyc })];
-    const { code, stdout } = await runOn(shell, hostState(vars, api).script, { path });
+    const path = [await stubCommands({ kubectl: 'echo ok', systemctl: 'echo active', chronyc })];
+    const { code, stdout } = await runOn(shell, hostHealthProbe(vars, api).script, { path });
     expect(code).toBe(0);
-    expect(hostFindings('wn01', hostState(vars, api).parse(stdout), vars)).toEqual(
+    expect(hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars)).toEqual(
       said === '' ? [] : [`wn01: its clock follows no time server (chronyc -n sources: ${said})`],
     );
   });
 
   test('whether it holds an address: this machine has one of the two', async () => {
-    const ask = async (address: string) => holds(address).parse((await runOn(shell, holds(address).script)).stdout);
+    const ask = async (address: string) =>
+      hasAddressProbe(address).parse((await runOn(shell, hasAddressProbe(address).script)).stdout);
     expect(await ask('127.0.0.1')).toBe(true);
     expect(await ask('192.0.2.1')).toBe(false);
   });
 
   test('what the API says, or that it says nothing', async () => {
     const kubectl = `printf 'mn01|True|10.0.0.11|v1|{}|\\n@@\\na|mn01|Running|true|0\\n'`;
-    const { stdout } = await runOn(shell, clusterState(api).script, { path: [await standIns({ kubectl })] });
-    expect(clusterState(api).parse(stdout)).toMatchObject({ nodes: [{ name: 'mn01' }], pods: [{ name: 'a' }] });
-    const silent = await runOn(shell, clusterState(api).script, { path: [await standIns({ kubectl: 'exit 1' })] });
+    const { stdout } = await runOn(shell, clusterStateProbe(api).script, { path: [await stubCommands({ kubectl })] });
+    expect(clusterStateProbe(api).parse(stdout)).toMatchObject({ nodes: [{ name: 'mn01' }], pods: [{ name: 'a' }] });
+    const silent = await runOn(shell, clusterStateProbe(api).script, {
+      path: [await stubCommands({ kubectl: 'exit 1' })],
+    });
     expect(silent.code).toBe(1);
   });
 
   test('when certificates expire, without reading a key', async () => {
-    const root = await tree({
+    const root = await createFileTree({
       'etc/kubernetes/pki/ca.crt': caPem,
       'etc/kubernetes/pki/ca.key': 'secret',
       'etc/kubernetes/pki/etcd/ca.crt': caPem,
       'etc/kubernetes/admin.conf': `    client-certificate-data: ${Buffer.from(caPem).toString('base64')}\n    client-key-data: c2VjcmV0\n`,
       'etc/kubernetes/scheduler.conf': '',
     });
-    const { code, stdout } = await runOn(shell, below(root, expiries.script));
+    const { code, stdout } = await runOn(shell, rebaseScript(root, certificateExpiryProbe.script));
     expect(code).toBe(0);
     expect(stdout.toString()).not.toContain('secret');
-    expect(expiries.parse(stdout).map(({ path }) => path)).toEqual(['pki/ca.crt', 'pki/etcd/ca.crt', 'admin.conf']);
-    expect(expiries.parse((await runOn(shell, below('/nowhere', expiries.script))).stdout)).toEqual([]);
+    expect(certificateExpiryProbe.parse(stdout).map(({ path }) => path)).toEqual([
+      'pki/ca.crt',
+      'pki/etcd/ca.crt',
+      'admin.conf',
+    ]);
+    expect(
+      certificateExpiryProbe.parse(
+        (await runOn(shell, rebaseScript('/nowhere', certificateExpiryProbe.script))).stdout,
+      ),
+    ).toEqual([]);
   });
 });
 
@@ -201,7 +214,7 @@ test('the first to expire', () => {
     .toString()
     .trim()
     .slice('notAfter='.length);
-  const [only] = expiries.parse(Buffer.from(`@@ pki/ca.crt\n${caPem}`));
+  const [only] = certificateExpiryProbe.parse(Buffer.from(`@@ pki/ca.crt\n${caPem}`));
   expect(only?.until).toEqual(new Date(end));
   const now = new Date('2030-01-01T00:00:00Z');
   const all = [
@@ -233,10 +246,10 @@ interface Scene {
   readonly check?: boolean;
 }
 const up = {
-  mn01: hostSays.controlPlane,
-  mn02: hostSays.controlPlane,
-  mn03: hostSays.controlPlane,
-  wn01: hostSays.worker,
+  mn01: kubeadmStateOutput.controlPlane,
+  mn02: kubeadmStateOutput.controlPlane,
+  mn03: kubeadmStateOutput.controlPlane,
+  wn01: kubeadmStateOutput.worker,
 };
 
 async function run(
@@ -245,7 +258,7 @@ async function run(
   { on: all = inventory, ...more }: { readonly on?: typeof inventory } & Partial<Parameters<typeof verify>[0]> = {},
 ) {
   const asked: string[] = [];
-  const made = world({
+  const made = fakeHosts({
     hosts: all,
     answer(name, script) {
       if (script.includes('alarm list')) {
@@ -270,7 +283,7 @@ describe('the role', () => {
       'skipped the data plane: verify.dataPlane is false',
     ]);
     expect((await run('wn01', {})).notes).toEqual([]);
-    expect(first.deeds).toEqual([]);
+    expect(first.appliedChanges).toEqual([]);
   });
 
   test('everything that is wrong, at once', async () => {

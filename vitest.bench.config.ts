@@ -1,12 +1,12 @@
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/by-name.ts';
+import { sourcesByName } from './test/support/source-aliases.ts';
 
 // Tests that assert on time (`npm run bench:timing`). Files run one at a time, so that they do not slow each other down.
 export default defineConfig({
   resolve: { alias: sourcesByName },
   test: {
     include: ['test/bench/**/*.test.ts'],
-    globalSetup: ['test/machine.ts', 'test/built.ts'],
+    globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],
     fileParallelism: false,
     testTimeout: 120_000,
     hookTimeout: 60_000,

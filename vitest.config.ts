@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/by-name.ts';
+import { sourcesByName } from './test/support/source-aliases.ts';
 
 export default defineConfig({
   resolve: { alias: sourcesByName },
@@ -8,10 +8,10 @@ export default defineConfig({
     // The type tests in test/types are checked by `npm run types`.
     include: ['test/**/*.test.ts'],
     exclude: ['test/lab/**', 'test/bench/**', 'test/compat/projects/**', 'node_modules'],
-    globalSetup: ['test/machine.ts', 'test/built.ts'],
+    globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],
     // Half of the files take less time than to start a worker: files share workers and what they have loaded.
     isolate: false,
-    setupFiles: ['test/fresh.ts'],
+    setupFiles: ['test/support/reset-state.ts'],
     unstubEnvs: true,
     // A test that starts programs is slow where others work on the same processors.
     testTimeout: 60_000,

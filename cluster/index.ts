@@ -1,12 +1,12 @@
-export { bundleHosts } from './bundle-host.ts';
-export { bundleSources } from './bundle-sources.ts';
+export { bundleHosts } from './artifacts/bundle-host.ts';
+export { bundleSources } from './artifacts/bundle-sources.ts';
 export { checkCluster } from './checks/index.ts';
-export { isEtcdMember, isEtcdMember as hasMember, usesExternalEtcd, usesExternalEtcd as isExternal } from './etcd.ts';
+export { isEtcdMember, isEtcdMember as hasMember, usesExternalEtcd, usesExternalEtcd as isExternal } from './topology.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
 export { isControlPlane, isWorker } from './nodes.ts';
-export { releasesTable } from './releases-table.ts';
+export { releasesTable } from './artifacts/releases-table.ts';
 export {
   type ClusterVars,
   clusterVars,
@@ -16,9 +16,9 @@ export {
   hasNetworkPlugin as hasNetwork,
   usesServerTlsBootstrap,
   usesServerTlsBootstrap as certifiesKubelets,
-} from './schema.ts';
-export { type GroupLookup, type GroupLookup as GroupOf, roleVars, roleVars as settingsOf } from './settings/index.ts';
-export { releaseSources, releaseSources as filesOf } from './sources.ts';
+} from './schema/index.ts';
+export { type GroupLookup, type GroupLookup as GroupOf, roleVars, roleVars as settingsOf } from './role-vars/index.ts';
+export { releaseSources, releaseSources as filesOf } from './artifacts/sources.ts';
 export {
   formatMetrics,
   formatMetrics as metricsOf,

@@ -1,5 +1,5 @@
 import { sysctlKey } from '../lib/index.ts';
-import type { ClusterVars } from './schema.ts';
+import type { ClusterVars } from './schema/index.ts';
 
 export interface KernelSetting {
   /** as it is written in the vars */

@@ -1,7 +1,7 @@
 import { badInput } from '../lib/index.ts';
 import { minorOf } from '../releases/index.ts';
-import { getBundleUrl, resolveMirror } from './mirrors.ts';
-import type { ClusterVars } from './schema.ts';
+import { getBundleUrl, resolveMirror } from './artifacts/mirrors.ts';
+import type { ClusterVars } from './schema/index.ts';
 
 /** The signed package repository of one Kubernetes minor version, in both packagings. */
 export interface PackageRepositories {

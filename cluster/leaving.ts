@@ -1,5 +1,5 @@
 import { badInput, type HostSet } from '../lib/index.ts';
-import type { ClusterVars } from './schema.ts';
+import type { ClusterVars } from './schema/index.ts';
 
 /** The hosts that kubeadm-leave takes out. @throws BadInput when none is marked */
 export function leavingHosts({ hosts }: HostSet<ClusterVars>): { name: string; address: string; groups: string[] }[] {

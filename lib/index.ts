@@ -1,5 +1,5 @@
-import './once.ts';
-import './uncompiled.ts';
+import './core/setup.ts';
+import './core/uncompiled.ts';
 
 /** For the vars of your own roles: zod's own hundred files would take as long to load as all the rest. */
 export { z } from 'zod';
@@ -19,7 +19,7 @@ export {
   isReservedAddress as isReservedIn,
   parseAddress,
   parseCidr,
-} from './cidr.ts';
+} from './core/cidr.ts';
 export {
   type Drift,
   execOnHosts,
@@ -34,11 +34,11 @@ export {
   runReadCommand,
   runReadCommand as lookAtHosts,
   showFacts,
-} from './command/adhoc/index.ts';
-export { main } from './command/main.ts';
-export { withFlags } from './command/own-flags.ts';
-export { printMain } from './command/print-main.ts';
-export { secretsMain } from './command/secrets/main.ts';
+} from './cli/commands.ts';
+export { main } from './cli/main.ts';
+export { withFlags } from './cli/custom-flags.ts';
+export { printMain } from './cli/print-main.ts';
+export { secretsMain } from './cli/secrets/main.ts';
 export { badInput } from './compat/faults.ts';
 export { mountPoint } from './compat/mount-point.ts';
 export {
@@ -53,9 +53,9 @@ export {
   isHostError as isOfTheHost,
   KonvergeError,
   refused,
-} from './errors.ts';
-export * as fields from './fields.ts';
-export { fromAnsible } from './inventory/ansible/from-ansible.ts';
+} from './core/errors.ts';
+export * as fields from './schema/fields.ts';
+export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   createCluster,
   createCluster as clusterOf,
@@ -80,9 +80,9 @@ export type {
   SshSettings,
   VarsSource,
 } from './inventory/types.ts';
-export { batchable, batchable as kindOf, splitOutput, splitOutput as answersApart } from './joint.ts';
-export { memoize, memoize as lately } from './lately.ts';
-export { scaledTimeout, scaledTimeout as patiently } from './patience.ts';
+export { batchable, batchable as kindOf, splitOutput, splitOutput as answersApart } from './script/batch.ts';
+export { memoize, memoize as lately } from './core/memoize.ts';
+export { scaledTimeout, scaledTimeout as patiently } from './script/timeout.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export { defineRole } from './play/define-role.ts';
 export {
@@ -156,18 +156,18 @@ export {
   dnfConflictsScript as dnfRivals,
   repoConflictError,
   repoConflictError as rivalry,
-} from './resources/packages/repo-rivals.ts';
+} from './resources/packages/repo-conflicts.ts';
 export { planned } from './resources/planned.ts';
 export { precondition } from './resources/precondition.ts';
-export { startedAfter } from './resources/services/service-state.ts';
+export { startedAfter } from './resources/services/service-probe.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
-export { isSecret, redact, reveal, type Secret, secret } from './secret.ts';
+export { isSecret, redact, reveal, type Secret, secret } from './core/secret.ts';
 export {
   readEncrypted,
   readEncrypted as readSealed,
   writeEncrypted,
   writeEncrypted as writeSealed,
 } from './secrets/index.ts';
-export { lines, type ProbeBatch, type ProbeBatch as Joint, quote, type Script, type ShellValue, sh } from './sh.ts';
-export { concurrentProbe, concurrentProbe as sideBySide } from './side-by-side.ts';
-export { closest, didYouMean } from './suggest.ts';
+export { lines, type ProbeBatch, type ProbeBatch as Joint, quote, type Script, type ShellValue, sh } from './script/sh.ts';
+export { concurrentProbe, concurrentProbe as sideBySide } from './script/side-by-side.ts';
+export { closest, didYouMean } from './core/suggest.ts';

@@ -1,4 +1,4 @@
 // What built-in roles need from lib beyond the public API. This module is not a package export.
 
-export { bundleMetadataName, checkFormatVersion, formatVersions } from './stored-format.ts';
-export { konvergeVersion } from './version.ts';
+export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
+export { konvergeVersion } from './core/package-version.ts';

@@ -1,5 +1,5 @@
 export { knownMinor, knownMinors, minorOf } from './catalogue.ts';
-export { knownChecksum } from './checksums.ts';
+export { knownChecksum } from './checksums/index.ts';
 export { compareVersions } from './compare.ts';
 export {
   buildkitMisfit,
@@ -9,6 +9,6 @@ export {
   etcdMisfit,
   kubernetesMisfit,
   type Misfit,
-} from './fit.ts';
+} from './compatibility.ts';
 export type { Minor, ReleaseSet } from './minor.ts';
 export type { Checksum } from './sums.ts';

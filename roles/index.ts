@@ -2,7 +2,7 @@
 export * from './backup/index.ts';
 export * from './backup-schedule/index.ts';
 export * from './buildkit/index.ts';
-export * from './bundle-whole/index.ts';
+export * from './bundle-verify/index.ts';
 export * from './calico/index.ts';
 export * from './chrony/index.ts';
 export * from './cni-plugins/index.ts';
@@ -45,4 +45,4 @@ export * from './swap/index.ts';
 export * from './sysctl/index.ts';
 export * from './upgrade-preflight/index.ts';
 export * from './verify/index.ts';
-export * from './way-out/index.ts';
+export * from './proxy-and-ca/index.ts';

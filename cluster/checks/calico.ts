@@ -1,7 +1,7 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import { calicoSettings } from '../../roles/calico/index.ts';
-import { isNode } from '../etcd.ts';
+import { isNode } from '../topology.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 const plainLimit = 50;

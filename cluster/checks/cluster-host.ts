@@ -1,6 +1,6 @@
 import { type HostView, type Problem, withoutLeavingHosts } from '../../lib/index.ts';
 import { isControlPlane } from '../nodes.ts';
-import type { ClusterVars } from '../schema.ts';
+import type { ClusterVars } from '../schema/index.ts';
 
 export type ClusterHost = HostView<ClusterVars>;
 

@@ -1,7 +1,7 @@
 import type { Problem } from '../../lib/index.ts';
 import { includesTcpPort } from '../../lib/kubernetes/index.ts';
 import { isWorker } from '../nodes.ts';
-import { getNodePortRange, listHostPorts } from '../ports.ts';
+import { getNodePortRange, listHostPorts } from '../role-vars/ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
 
 // On every machine, and no port of the cluster.

@@ -1,6 +1,6 @@
 import { type Problem, withoutLeavingHosts } from '../../lib/index.ts';
-import { isNode } from '../etcd.ts';
-import type { ClusterVars } from '../schema.ts';
+import { isNode } from '../topology.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
 
 const at = ['cluster', 'etcd'];

@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { keepalivedPriority } from '../priorities.ts';
+import { keepalivedPriority } from '../role-vars/priorities.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
 /** Priorities differ, and a failing check moves the VIP from whoever has it to any other control plane. */

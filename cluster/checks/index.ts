@@ -1,5 +1,5 @@
 import { withBothFixNames } from '../../lib/compat/mend.ts';
-import { checkAdvice } from '../advice.ts';
+import { checkAdvice } from './advice.ts';
 import { checksums, pause } from './artifacts.ts';
 import { calico } from './calico.ts';
 import type { ClusterCheck } from './cluster-host.ts';

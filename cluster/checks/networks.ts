@@ -7,7 +7,7 @@ import {
   parseAddress,
   parseCidr,
 } from '../../lib/index.ts';
-import type { ClusterVars } from '../schema.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import type { ClusterCheck, ClusterHost } from './cluster-host.ts';
 
 // RFC 6890: this host, loopback, link-local, multicast and above.

@@ -1,5 +1,5 @@
 import { fields, type Problem } from '../../lib/index.ts';
-import { getNodePortRange, listHostPorts } from '../ports.ts';
+import { getNodePortRange, listHostPorts } from '../role-vars/ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
 const { port } = fields;

@@ -1,6 +1,6 @@
 import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
 import type { Problem } from '../../lib/index.ts';
-import { ownFlags } from '../own-flags.ts';
+import { ownFlags } from './reserved-flags.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 /** No flag and no field that is given freely overrules what the rest of the cluster was told. */

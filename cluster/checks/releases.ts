@@ -8,7 +8,7 @@ import {
   etcdMisfit,
   kubernetesMisfit,
 } from '../../releases/index.ts';
-import type { ClusterVars } from '../schema.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 /** Releases go together, as far as they are used here. Each host may have versions of its own. */

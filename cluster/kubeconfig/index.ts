@@ -12,7 +12,7 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { isControlPlane } from '../nodes.ts';
-import type { ClusterVars } from '../schema.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import { adminCredentials, type Credentials, firstCertified } from './credentials.ts';
 import { missingIgnoreRule, readLocal, writeLocal } from './local-file.ts';
 import { type Access, parseKubeconfig, refuseCollisions, refuseOtherEntries, withAccess } from './merge.ts';

@@ -1,8 +1,8 @@
 import type { HostView } from '../../lib/index.ts';
 import { calicoPorts, calicoWorkloads, calico as role } from '../../roles/calico/index.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/index.ts';
-import { resolveMirror } from '../mirrors.ts';
-import { calicoManifest } from '../sources.ts';
+import { resolveMirror } from '../artifacts/mirrors.ts';
+import { calicoManifest } from '../artifacts/sources.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 export const calico = {

@@ -4,7 +4,7 @@ import type { Port } from '../../lib/kubernetes/index.ts';
 import type { Calico } from '../schema/calico.ts';
 import type { cluster } from '../schema/cluster.ts';
 import type { manifest } from '../schema/manifest.ts';
-import type { SourceVars } from '../sources.ts';
+import type { SourceVars } from '../artifacts/sources.ts';
 
 /** The vars that a network plugin may build on: those of a cluster, but for which plugin it has. */
 export interface NetworkVars extends SourceVars {

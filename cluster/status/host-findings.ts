@@ -1,7 +1,7 @@
-import { isEtcdMember, isNode } from '../etcd.ts';
-import type { HostStatus } from './host-look.ts';
-import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './look.ts';
-import { type Finding, say } from './shape.ts';
+import { isEtcdMember, isNode } from '../topology.ts';
+import type { HostStatus } from './host-probe.ts';
+import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './snapshot.ts';
+import { type Finding, say } from './schema.ts';
 
 const nearDays = 7;
 const farOffMs = 1_000;

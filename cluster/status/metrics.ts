@@ -1,4 +1,4 @@
-import type { Status } from './shape.ts';
+import type { Status } from './schema.ts';
 
 type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];

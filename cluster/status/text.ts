@@ -1,5 +1,5 @@
 import { type Paint, table } from '../../lib/index.ts';
-import type { Finding, Status } from './shape.ts';
+import type { Finding, Status } from './schema.ts';
 
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;
 

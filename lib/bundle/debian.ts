@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { badInput, commandFailed } from '../errors.ts';
+import { badInput, commandFailed } from '../core/errors.ts';
 import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { expiredKeyFix } from '../resources/packages/key-expiry.ts';
-import { sh } from '../sh.ts';
+import { sh } from '../script/sh.ts';
 import {
   type DebianArchive,
   parsePackageIndexes,
@@ -12,7 +12,7 @@ import {
   releaseFolder,
   sourcesText,
 } from './debian-index.ts';
-import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './gathering.ts';
+import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
 import { fetchLists } from './lists.ts';
 import { hasProgram, shell } from './local-shell.ts';
 import { placesOf } from './repositories.ts';

@@ -1,4 +1,4 @@
-import { sh } from '../sh.ts';
+import { sh } from '../script/sh.ts';
 import { type Said, shell } from './local-shell.ts';
 
 export interface DnfQuestion {

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandFailed } from '../errors.ts';
+import { commandFailed } from '../core/errors.ts';
 import type { FetchedArtifacts } from '../resources/needs.ts';
-import { sh } from '../sh.ts';
-import { type Gathering, type Here, packagesIn } from './gathering.ts';
+import { sh } from '../script/sh.ts';
+import { type Gathering, type Here, packagesIn } from './context.ts';
 import { shell } from './local-shell.ts';
 
 /** What is in the store already, for whoever must ask it what else is needed. */

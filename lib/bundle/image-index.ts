@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { commandFailed } from '../errors.ts';
-import { parseOrThrow } from '../resources/understood.ts';
+import { commandFailed } from '../core/errors.ts';
+import { parseOrThrow } from '../resources/parse.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 
 const descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });

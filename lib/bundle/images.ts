@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { badInput, commandFailed, KonvergeError } from '../errors.ts';
-import { sh } from '../sh.ts';
+import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
+import { sh } from '../script/sh.ts';
 import { imagePlace, parseImageManifest, parseSkopeoError } from './image-index.ts';
 import { hasProgram, shell } from './local-shell.ts';
-import { hashFile } from './lock.ts';
+import { hashFile } from './checksums.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 import type { Store } from './store.ts';
 

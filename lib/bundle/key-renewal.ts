@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { refused } from '../errors.ts';
+import { refused } from '../core/errors.ts';
 import {
   describeExpiry,
   isExtension,
@@ -9,9 +9,9 @@ import {
   unknownFingerprints,
 } from '../resources/packages/key-expiry.ts';
 import { readKeys } from '../resources/packages/openpgp.ts';
-import { sh } from '../sh.ts';
+import { sh } from '../script/sh.ts';
 import { shell } from './local-shell.ts';
-import { hashFile } from './lock.ts';
+import { hashFile } from './checksums.ts';
 import { type BundleFile, type Store, scratch } from './store.ts';
 
 /**

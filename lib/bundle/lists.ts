@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Gathering } from './gathering.ts';
+import type { Gathering } from './context.ts';
 import type { BundleFile } from './store.ts';
 
 type Listed = Omit<BundleFile, 'urls'>;

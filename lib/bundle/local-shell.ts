@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import { type Script, sh } from '../sh.ts';
+import { type Script, sh } from '../script/sh.ts';
 
 export interface Said {
   readonly code: number;

@@ -1,7 +1,7 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RepositoryKey } from '../resources/needs.ts';
-import type { Gathering } from './gathering.ts';
+import type { Gathering } from './context.ts';
 import { renewKey } from './key-renewal.ts';
 import { wantedAt } from './sources.ts';
 

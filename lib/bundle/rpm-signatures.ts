@@ -1,8 +1,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandFailed } from '../errors.ts';
-import { sh } from '../sh.ts';
-import type { Gathering } from './gathering.ts';
+import { commandFailed } from '../core/errors.ts';
+import { sh } from '../script/sh.ts';
+import type { Gathering } from './context.ts';
 import { shell } from './local-shell.ts';
 import { type BundleFile, type Store, scratch } from './store.ts';
 

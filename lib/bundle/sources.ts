@@ -1,4 +1,4 @@
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import type { BundleFile } from './store.ts';
 
 /** Where things lie in a bundle, and who else has them. */

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { commandFailed } from '../errors.ts';
+import { commandFailed } from '../core/errors.ts';
 import { fetchScript } from '../resources/files/fetch.ts';
-import { lines, type Script, sh } from '../sh.ts';
+import { lines, type Script, sh } from '../script/sh.ts';
 import { shell } from './local-shell.ts';
-import { hashFile, type Lock, lockName, parseChecksums } from './lock.ts';
+import { hashFile, type Lock, lockName, parseChecksums } from './checksums.ts';
 import { refuseNewerBundle } from './metadata.ts';
 
 /** A file of a bundle, and who may have it. */

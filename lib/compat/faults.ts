@@ -1,4 +1,4 @@
-import { type Diagnostic, type ErrorDetails, KonvergeError } from '../errors.ts';
+import { type Diagnostic, type ErrorDetails, KonvergeError } from '../core/errors.ts';
 import { deprecated } from './deprecation.ts';
 import { type RequiredFix, readFix } from './mend.ts';
 

@@ -1,5 +1,5 @@
-import type { ClusterVars } from '../../cluster/schema.ts';
-import { addressAt, parseCidr } from '../cidr.ts';
+import type { ClusterVars } from '../../cluster/schema/index.ts';
+import { addressAt, parseCidr } from '../core/cidr.ts';
 import { atLeast } from '../kubernetes/index.ts';
 
 function ownValues({ cluster, etcd }: ClusterVars): Readonly<Record<string, string | undefined>> {

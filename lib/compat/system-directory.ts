@@ -1,5 +1,5 @@
 import type { Resource } from '../resources/contract.ts';
-import { sh } from '../sh.ts';
+import { sh } from '../script/sh.ts';
 import { deprecated } from './deprecation.ts';
 
 /** `directory('/opt')` without mode or owner: the directory is created if it is missing, and otherwise left as it is. */

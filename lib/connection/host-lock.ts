@@ -1,5 +1,5 @@
-import { type KonvergeError, refused } from '../errors.ts';
-import { type Script, sh } from '../sh.ts';
+import { type KonvergeError, refused } from '../core/errors.ts';
+import { type Script, sh } from '../script/sh.ts';
 
 /**
  * Takes the lock on descriptor 9 of the shell itself (bare frame): it lives as long as that shell, whatever happens to us.

@@ -1,13 +1,13 @@
 import type { BecomeSettings } from '../inventory/types.ts';
 import { HostSession } from './host-session.ts';
-import { dialLocal } from './local-link.ts';
+import { dialLocal } from './local-transport.ts';
 import type { Session } from './session.ts';
-import { createSshDialer } from './ssh/link.ts';
+import { createSshDialer } from './ssh/transport.ts';
 import { type ConnectOptions, resolveLimits, type Target } from './target.ts';
 
 export type { RunOptions, Session } from './session.ts';
 export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
-export { type ConnectionSetting, listConnectionSettings } from './ssh/way.ts';
+export { type ConnectionSetting, listConnectionSettings } from './ssh/effective-settings.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**

@@ -1,8 +1,8 @@
 import pLimit from 'p-limit';
 import type { CommandResult } from '../resources/contract.ts';
-import { sh } from '../sh.ts';
-import { yieldToEventLoop } from '../turns.ts';
-import { type LocalChannel, spawnLocalShell } from './local-link.ts';
+import { sh } from '../script/sh.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
+import { type LocalChannel, spawnLocalShell } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';
 
 export interface ProgramResult {

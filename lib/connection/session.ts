@@ -1,5 +1,5 @@
 import type { CommandResult } from '../resources/contract.ts';
-import type { Script } from '../sh.ts';
+import type { Script } from '../script/sh.ts';
 
 export type StreamName = 'stdout' | 'stderr';
 

@@ -1,5 +1,5 @@
 import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
-import type { Secret } from '../secret.ts';
+import type { Secret } from '../core/secret.ts';
 
 /** One host as the connection sees it. */
 export interface Target {

@@ -1,8 +1,8 @@
-import { isHostError } from '../errors.ts';
+import { isHostError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
-import { yieldToEventLoop } from '../turns.ts';
-import type { HostPool } from './fleet.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
+import type { HostPool } from './host-pool.ts';
 
 const gathered = new WeakMap<HostPool, Promise<readonly HostFacts[]>>();
 

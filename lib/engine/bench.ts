@@ -1,7 +1,7 @@
 import type { Session } from '../connection/session.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult } from '../resources/contract.ts';
-import type { Script } from '../sh.ts';
+import type { Script } from '../script/sh.ts';
 
 /** What one `ensure` needs to know about the host it works on. */
 export interface EnsureContext {

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { KonvergeError } from '../errors.ts';
-import { mapStackToSources } from '../stack.ts';
+import type { KonvergeError } from '../core/errors.ts';
+import { mapStackToSources } from '../core/stack.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const engine = fileURLToPath(new URL('..', import.meta.url));

@@ -1,19 +1,19 @@
-import { asKonvergeError, type ErrorLocation, type KonvergeError } from '../errors.ts';
+import { asKonvergeError, type ErrorLocation, type KonvergeError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Change, Outcome, Outcomes } from '../resources/contract.ts';
 import { factsOfAll } from './all-facts.ts';
-import { parseProbeResult } from './answers.ts';
+import { parseProbeResult } from './results.ts';
 import type { EnsureContext } from './bench.ts';
 import { type Caller, captureCaller } from './caller.ts';
 import { ensureAll } from './ensure.ts';
-import type { ConnectedHost, HostPool } from './fleet.ts';
-import { askingAnew, type Inquiry } from './inquiry.ts';
-import type { ProbeCache } from './memory.ts';
+import type { ConnectedHost, HostPool } from './host-pool.ts';
+import { askingAnew, type Inquiry } from './prefetch/probe-source.ts';
+import type { ProbeCache } from './prefetch/probe-cache.ts';
 import type { Emit } from './say.ts';
 import { twinGuard } from './twins.ts';
-import { type UnderWay, underWayIn } from './unawaited.ts';
+import { type UnderWay, underWayIn } from './guards.ts';
 
 /** One resource that a role wants to change. */
 export interface ResourceChange {

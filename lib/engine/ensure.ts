@@ -1,9 +1,9 @@
-import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-form.ts';
-import { asKonvergeError, didNotConverge, type KonvergeError } from '../errors.ts';
+import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-signature.ts';
+import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, Outcome, PriorChanges } from '../resources/contract.ts';
-import type { Script } from '../sh.ts';
-import { parseStates, resourceTitle } from './answers.ts';
+import type { Script } from '../script/sh.ts';
+import { parseStates, resourceTitle } from './results.ts';
 import type { EnsureContext } from './bench.ts';
 import { writerFor } from './writer.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { interrupted, type KonvergeError } from '../errors.ts';
-import type { HostPool } from './fleet.ts';
+import { interrupted, type KonvergeError } from '../core/errors.ts';
+import type { HostPool } from './host-pool.ts';
 
 interface Way {
   readonly check: boolean;

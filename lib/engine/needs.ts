@@ -1,9 +1,9 @@
-import { asKonvergeError } from '../errors.ts';
+import { asKonvergeError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import type { Needs } from '../resources/needs.ts';
-import { assumedFacts, type OfflineRun, runOffline } from './rehearse.ts';
+import { assumedFacts, type OfflineRun, runOffline } from './offline.ts';
 import { stepsFor } from './select-plays.ts';
 
 /** What tells one kind of machine from another where packages and programs are chosen. */

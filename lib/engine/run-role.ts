@@ -1,8 +1,8 @@
-import { asKonvergeError } from '../errors.ts';
+import { asKonvergeError } from '../core/errors.ts';
 import { withSourceLocation } from './caller.ts';
 import { contextFor, type RunState } from './context.ts';
-import type { ConnectedHost } from './fleet.ts';
-import { type Inquiry, remembering } from './inquiry.ts';
+import type { ConnectedHost } from './host-pool.ts';
+import { type Inquiry, remembering } from './prefetch/probe-source.ts';
 import type { HostStep } from './prepare.ts';
 import type { Emit } from './say.ts';
 

@@ -1,11 +1,11 @@
 import pLimit, { type LimitFunction } from 'p-limit';
-import { asKonvergeError, type KonvergeError } from '../errors.ts';
+import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
-import { abortable } from '../task.ts';
-import { yieldToEventLoop } from '../turns.ts';
+import { abortable } from '../core/async.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { RunState } from './context.ts';
-import { lookAhead, type Now } from './foresee.ts';
+import { lookAhead, type Now } from './prefetch/prefetch.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
 import { nothingToDo, runRole } from './run-role.ts';
 

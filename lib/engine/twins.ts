@@ -1,6 +1,6 @@
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import type { AnyResource } from '../resources/contract.ts';
-import { resourceTitle } from './answers.ts';
+import { resourceTitle } from './results.ts';
 
 /**
  * Watches what one role wishes of one host: two contents for one file would overwrite each other in every run, and every

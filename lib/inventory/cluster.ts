@@ -1,6 +1,6 @@
 import { type InventoryInput, missingFolder } from '../compat/inventory.ts';
-import { badInput } from '../errors.ts';
-import { didYouMean } from '../suggest.ts';
+import { badInput } from '../core/errors.ts';
+import { didYouMean } from '../core/suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory } from './types.ts';
 
 /** The hosts that are there to stay: what plays and roles see of an inventory. */

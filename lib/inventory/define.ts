@@ -1,5 +1,5 @@
 import type { ZodType } from 'zod';
-import type { Secret } from '../secret.ts';
+import type { Secret } from '../core/secret.ts';
 import type { HostEntry, HostView, InventoryDefinition, Problem, VarsSource } from './types.ts';
 
 /** Some of the vars, as a host gives them in hosts.ts: maps are merged, the rest replaces. */

@@ -1,6 +1,6 @@
-import { getOwn } from '../own.ts';
+import { getOwn } from '../core/objects.ts';
 import type { Environment } from '../secrets/index.ts';
-import type { LocatedProblem } from './located-problem.ts';
+import type { LocatedProblem } from './problems.ts';
 import type { LeafTree, Origin, VarPath } from './tree.ts';
 
 /** What `!env NAME` stands for. One that is not set or empty is told. */

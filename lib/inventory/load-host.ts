@@ -1,10 +1,10 @@
-import { getOwn as ownOf } from '../own.ts';
-import { isSameData } from '../same-data.ts';
-import { isSecret } from '../secret.ts';
-import { preserveNumberLiterals } from './as-written.ts';
-import type { LocatedProblem } from './located-problem.ts';
-import type { InventoryLocations } from './places.ts';
-import { noSecret, schemaProblems, typedSecret } from './schema-problem.ts';
+import { getOwn as ownOf } from '../core/objects.ts';
+import { isSameData } from '../core/same-data.ts';
+import { isSecret } from '../core/secret.ts';
+import { preserveNumberLiterals } from './number-literals.ts';
+import type { LocatedProblem } from './problems.ts';
+import type { InventoryLocations } from './locations.ts';
+import { noSecret, schemaProblems, typedSecret } from './schema-problems.ts';
 import {
   isCommandLineLiteral,
   type MapTree,

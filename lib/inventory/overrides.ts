@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
-import { inventoryError } from './located-problem.ts';
+import { inventoryError } from './problems.ts';
 import { type MapTree, mergeMaps, type Origin, toMapTree, type VarTree } from './tree.ts';
 import { readVarsFile, type VarsFileContext } from './vars-file.ts';
 import { readValue } from './yaml-tree.ts';

@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
-import type { Diagnostic } from '../errors.ts';
-import { isSecret, reveal, type Secret, secret } from '../secret.ts';
+import type { Diagnostic } from '../core/errors.ts';
+import { isSecret, reveal, type Secret, secret } from '../core/secret.ts';
 
 export interface SecretLimits {
   /** characters */

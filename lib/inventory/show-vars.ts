@@ -1,4 +1,4 @@
-import { isSecret, redact } from '../secret.ts';
+import { isSecret, redact } from '../core/secret.ts';
 import { formatOrigin, isSensitive, treeAt, type VarPath, type VarTree } from './tree.ts';
 
 export interface ShownVar {

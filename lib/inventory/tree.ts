@@ -1,4 +1,4 @@
-import { isSecret } from '../secret.ts';
+import { isSecret } from '../core/secret.ts';
 
 /** Where a var was written. */
 export interface Origin {

@@ -1,5 +1,5 @@
 import type { Decryptor } from '../secrets/index.ts';
-import type { LocatedProblem } from './located-problem.ts';
+import type { LocatedProblem } from './problems.ts';
 import type { LeafTree, MapTree, VarPath, VarTree } from './tree.ts';
 
 export interface Unlocked {

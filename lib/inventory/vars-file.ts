@@ -1,4 +1,4 @@
-import { reveal } from '../secret.ts';
+import { reveal } from '../core/secret.ts';
 import { type Decryptor, type Environment, isAgeFile } from '../secrets/index.ts';
 import { unlock } from './unlock.ts';
 import type { VarsText } from './yaml-tree.ts';

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Decryptor, Environment } from '../secrets/index.ts';
-import { didYouMean } from '../suggest.ts';
-import type { LocatedProblem } from './located-problem.ts';
+import { didYouMean } from '../core/suggest.ts';
+import type { LocatedProblem } from './problems.ts';
 import type { MapTree } from './tree.ts';
 import { readVarsFile } from './vars-file.ts';
 

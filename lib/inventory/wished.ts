@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { descriptionAt, schemasAt } from './schema-shape.ts';
+import { descriptionAt, schemasAt } from './schema-paths.ts';
 
 /** What the schema asks for at `path`, as a request: `write a whole number from 1 to 255 (unique in the network segment)`. */
 export function requestAt(schema: unknown, path: readonly PropertyKey[]): string {

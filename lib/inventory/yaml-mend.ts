@@ -1,4 +1,4 @@
-import { getOwn } from '../own.ts';
+import { getOwn } from '../core/objects.ts';
 
 const mends: Readonly<Record<string, string>> = {
   TAB_AS_INDENT: 'indent with spaces, YAML knows no tabs',

@@ -1,9 +1,9 @@
 import type { Pair, Scalar, ScalarTag, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
 import type { Environment } from '../secrets/index.ts';
-import { parseYamlDocument } from '../yaml.ts';
+import { parseYamlDocument } from '../core/yaml.ts';
 import { envValue } from './env-value.ts';
-import type { LocatedNote, LocatedProblem } from './located-problem.ts';
+import type { LocatedNote, LocatedProblem } from './problems.ts';
 import type { MapTree, Origin, VarPath, VarTree } from './tree.ts';
 import { formatOrigin } from './tree.ts';
 import { type Aliases, newAliases } from './yaml-aliases.ts';

@@ -10,7 +10,7 @@ import {
   refused,
   sh,
 } from '../index.ts';
-import { awaitBoth } from './ask-hosts.ts';
+import { awaitBoth } from './query-hosts.ts';
 import {
   type ControlPlaneAccess,
   findHealthyControlPlane,

@@ -1,6 +1,6 @@
 import type { Context, Diagnostic, HostHandle, HostView } from '../index.ts';
-import { ifReachable, tryConnect } from './ask-hosts.ts';
-import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './host-witness.ts';
+import { ifReachable, tryConnect } from './query-hosts.ts';
+import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './kubeadm/settings.ts';
 import type { ApiServer } from './kubectl.ts';
 

@@ -1,5 +1,5 @@
 import { command, type Resource, sh } from '../index.ts';
-import type { MembershipQuery } from './cluster-witness.ts';
+import type { MembershipQuery } from './membership.ts';
 import { defineKubectl } from './kubectl.ts';
 
 type Via = MembershipQuery['via'];

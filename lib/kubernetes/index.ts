@@ -11,7 +11,7 @@ export {
   queryHosts as askHosts,
   tryConnect,
   tryConnect as reachOf,
-} from './ask-hosts.ts';
+} from './query-hosts.ts';
 export { caCertHash } from './ca-hash.ts';
 export {
   applyClusterManifest,
@@ -23,7 +23,7 @@ export {
   type ClusterMembership as ClusterWitness,
   membershipProbe,
   membershipProbe as clusterWitness,
-} from './cluster-witness.ts';
+} from './membership.ts';
 export { configMapEntry, configMapEntry as configMapHas } from './config-map.ts';
 export {
   type ControlPlaneAccess,
@@ -58,7 +58,7 @@ export {
   type JoinState,
   type JoinState as Witnesses,
   type JoinStep,
-} from './decide.ts';
+} from './decide-join.ts';
 export { dnsSpread, plannedDnsSpread, plannedDnsSpread as dnsSpreadLater } from './dns-spread.ts';
 export { parseDocuments, parseDocuments as documentsOf } from './documents.ts';
 export {
@@ -69,8 +69,8 @@ export {
   drainPrecondition as drainable,
   drainPreviewProbe,
   drainPreviewProbe as drainOutlook,
-} from './drain/drained.ts';
-export { type Cordon, uncordonedNode, uncordonedNode as cordonReturned } from './drain/lease.ts';
+} from './drain/drain.ts';
+export { type Cordon, uncordonedNode, uncordonedNode as cordonReturned } from './drain/cordon.ts';
 export {
   type EndpointState,
   endpointStateProbe,
@@ -129,7 +129,7 @@ export {
   findLeader as leaderOf,
   raftLag,
   raftLag as lagOf,
-} from './etcd/view.ts';
+} from './etcd/state.ts';
 export { deleteNode, deleteNode as nodeForgotten } from './forget.ts';
 export {
   waitForApiServer,
@@ -140,7 +140,7 @@ export {
   waitForNodeNotReady as nodeNotReady,
   waitForNodeRegistered,
   waitForNodeRegistered as nodeRegistered,
-} from './gates.ts';
+} from './waits.ts';
 export {
   classifyKubeadmFiles,
   classifyKubeadmFiles as fileState,
@@ -151,7 +151,7 @@ export {
   type KubeadmState as HostWitness,
   kubeadmStateProbe,
   kubeadmStateProbe as hostWitness,
-} from './host-witness.ts';
+} from './kubeadm-state.ts';
 export {
   buildInitConfig,
   buildInitConfig as initConfig,
@@ -198,7 +198,7 @@ export {
   nodesTemplate,
   nodeTemplate,
   parseNode,
-} from './node-view.ts';
+} from './nodes.ts';
 export {
   adminConf,
   bootstrapConf,
@@ -270,7 +270,7 @@ export {
   configuredVersion as recordedVersion,
   parseImageVersion,
   parseImageVersion as imageVersion,
-} from './upgrade/running.ts';
+} from './upgrade/versions.ts';
 export { compareReleases, type Hindrance, skewHindrances } from './upgrade/skew.ts';
 export { atLeast, minorOf } from './version.ts';
-export { mergeConfigFields, mergeConfigFields as withFields } from './with-fields.ts';
+export { mergeConfigFields, mergeConfigFields as withFields } from './component-config.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { refused } from '../errors.ts';
-import { baseUrl, sha256 } from '../fields.ts';
+import { refused } from '../core/errors.ts';
+import { baseUrl, sha256 } from '../schema/fields.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 
 /** Not a role: how the roles that install release files are told where these come from. */

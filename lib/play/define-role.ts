@@ -1,8 +1,8 @@
 import type { ZodType, z } from 'zod';
 import { asFault } from '../compat/faults.ts';
-import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError } from '../errors.ts';
-import type { LocatedProblem } from '../inventory/located-problem.ts';
-import { schemaProblems } from '../inventory/schema-problem.ts';
+import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError } from '../core/errors.ts';
+import type { LocatedProblem } from '../inventory/problems.ts';
+import { schemaProblems } from '../inventory/schema-problems.ts';
 import { toVarTree } from '../inventory/tree.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, PreparedStep, Role, RoleDefinition, Step } from './role.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
-import { badInput } from '../errors.ts';
-import { composedSecret, isSecret, reveal, type Secret } from '../secret.ts';
+import { badInput } from '../core/errors.ts';
+import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import type { Context } from './role.ts';
 
 /** How a role in this folder renders its templates. */

@@ -1,4 +1,4 @@
-import { groupByText, unifiedDiff } from './diff-text.ts';
+import { groupByText, unifiedDiff } from './unified-diff.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';

@@ -1,4 +1,4 @@
-import type { KonvergeError } from '../errors.ts';
+import type { KonvergeError } from '../core/errors.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { createProfiler } from './profile.ts';

@@ -1,4 +1,4 @@
-import type { KonvergeError } from '../errors.ts';
+import type { KonvergeError } from '../core/errors.ts';
 import type { Change } from '../resources/contract.ts';
 
 /** Version of the event schema that `--json` prints; raised when a field changes its meaning or goes. */

@@ -1,5 +1,5 @@
-import type { ErrorDetails, KonvergeError } from '../errors.ts';
-import { mapStackToSources } from '../stack.ts';
+import type { ErrorDetails, KonvergeError } from '../core/errors.ts';
+import { mapStackToSources } from '../core/stack.ts';
 import { noPaint, type Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
 import { findCause, selectRelevantLines, truncateMiddle } from './relevant-output.ts';

@@ -1,6 +1,6 @@
 import { closeSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { badInput } from '../errors.ts';
-import { redact } from '../secret.ts';
+import { badInput } from '../core/errors.ts';
+import { redact } from '../core/secret.ts';
 import type { RunEvent, View } from './events.ts';
 
 /** What becomes a file at the end of a run. */

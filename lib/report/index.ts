@@ -1,14 +1,14 @@
 import type { View } from './events.ts';
 import { createJsonView } from './json.ts';
-import { createLiveView } from './live.ts';
-import { createOutputWriter, type OutputStream } from './outlet.ts';
+import { createLiveView } from './live/index.ts';
+import { createOutputWriter, type OutputStream } from './output.ts';
 import { createPainter } from './paint.ts';
 import { createPlainView } from './plain.ts';
 
 export type { Recap, ResourceStatus, RunEvent, View } from './events.ts';
 export { eventSchemaVersion } from './events.ts';
 export { type FailureOptions, formatFailure } from './failure.ts';
-export type { OutputStream } from './outlet.ts';
+export type { OutputStream } from './output.ts';
 export { createPainter, type Paint } from './paint.ts';
 export { printable } from './printable.ts';
 export { printToStderr } from './tell.ts';

@@ -1,9 +1,9 @@
-import { printableJson } from '../control-codes.ts';
-import { KonvergeError } from '../errors.ts';
-import { redact } from '../secret.ts';
+import { printableJson } from '../core/terminal.ts';
+import { KonvergeError } from '../core/errors.ts';
+import { redact } from '../core/secret.ts';
 import { eventSchemaVersion, type RunEvent, type View } from './events.ts';
-import type { ExecEvent } from './exec/events.ts';
-import type { OutputWriter } from './outlet.ts';
+import type { ExecEvent } from './exec-events.ts';
+import type { OutputWriter } from './output.ts';
 
 /** One event a line (JSON Lines), each with the schema's version; see docs/events.md. */
 export function createJsonView(outlet: OutputWriter): View {

@@ -1,5 +1,5 @@
-import { isUnreachable, type KonvergeError } from '../errors.ts';
-import { formatChanges } from './change-words.ts';
+import { isUnreachable, type KonvergeError } from '../core/errors.ts';
+import { formatChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
 import type { RunEvent } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';

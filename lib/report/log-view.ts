@@ -1,8 +1,8 @@
 import { appendFileSync, closeSync, openSync } from 'node:fs';
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import type { View } from './events.ts';
 import { createJsonView } from './json.ts';
-import { createOutputWriter } from './outlet.ts';
+import { createOutputWriter } from './output.ts';
 
 /**
  * Every event as one line of JSON, appended as it comes: what a killed run did stays readable, and one file can hold

@@ -1,9 +1,9 @@
-import { board } from './board.ts';
+import { board } from './live/tasks.ts';
 import type { RunEvent } from './events.ts';
-import { renderFrame } from './frame.ts';
-import type { OutputStream, OutputWriter } from './outlet.ts';
+import { renderFrame } from './live/frame.ts';
+import type { OutputStream, OutputWriter } from './output.ts';
 import type { Paint } from './paint.ts';
-import { createScreen } from './screen.ts';
+import { createScreen } from './live/screen.ts';
 
 /** A run on a terminal: rows that are redrawn, and text above them that stays. */
 export interface Picture {

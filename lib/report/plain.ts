@@ -1,7 +1,7 @@
 import { ending } from './ending.ts';
 import type { View } from './events.ts';
-import { createLineFormatter } from './narrator.ts';
-import type { OutputWriter } from './outlet.ts';
+import { createLineFormatter } from './event-lines.ts';
+import type { OutputWriter } from './output.ts';
 import type { Paint } from './paint.ts';
 
 export interface TextOptions {

@@ -1,4 +1,4 @@
-import { formatDuration } from './duration.ts';
+import { formatDuration } from './format.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';

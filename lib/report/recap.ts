@@ -1,5 +1,5 @@
-import type { KonvergeError } from '../errors.ts';
-import { formatCount, formatDuration } from './duration.ts';
+import type { KonvergeError } from '../core/errors.ts';
+import { formatCount, formatDuration } from './format.ts';
 import type { Recap } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { collapseHostRanges } from './host-names.ts';

@@ -1,4 +1,4 @@
-import { formatCount } from './duration.ts';
+import { formatCount } from './format.ts';
 
 // Picks the lines of a failed command's output that explain the failure. Callers mask secrets first: a secret that was cut
 // in two would no longer be recognised.

@@ -1,4 +1,4 @@
-import type { Script } from '../sh.ts';
+import type { Script } from '../script/sh.ts';
 import type { Change, Resource } from './contract.ts';
 import { type ConditionState, conditionProbe } from './question.ts';
 

@@ -1,6 +1,6 @@
-import type { KonvergeError } from '../errors.ts';
-import type { Secret } from '../secret.ts';
-import type { Script } from '../sh.ts';
+import type { KonvergeError } from '../core/errors.ts';
+import type { Secret } from '../core/secret.ts';
+import type { Script } from '../script/sh.ts';
 import type { Needs } from './needs.ts';
 
 /** One difference between what is and what is wished, in words an operator reads. */

@@ -1,7 +1,7 @@
-import { badInput } from '../errors.ts';
-import { sh } from '../sh.ts';
+import { badInput } from '../core/errors.ts';
+import { sh } from '../script/sh.ts';
 import type { Resource, Writer } from './contract.ts';
-import { type ExitCodeError, type ExitCodeErrors, runWithExitCodes } from './staged-run.ts';
+import { type ExitCodeError, type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
 
 export interface ImageOptions {
   /** containerd's namespace; the kubelet's is `k8s.io`, the default */

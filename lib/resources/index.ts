@@ -9,7 +9,7 @@ export { file } from './files/file.ts';
 export { line } from './files/line.ts';
 export { removal } from './files/removal.ts';
 export { symlink } from './files/symlink.ts';
-export { waitFor } from './gate.ts';
+export { waitFor } from './wait-for.ts';
 export { image, imageName } from './image.ts';
 export { manifest } from './manifests/manifest.ts';
 export { output } from './output.ts';

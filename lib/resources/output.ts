@@ -1,9 +1,9 @@
-import { commandFailed, type ErrorDetails, type KonvergeError } from '../errors.ts';
-import { secret as hide } from '../secret.ts';
-import { type Script, sh } from '../sh.ts';
+import { commandFailed, type ErrorDetails, type KonvergeError } from '../core/errors.ts';
+import { secret as hide } from '../core/secret.ts';
+import { type Script, sh } from '../script/sh.ts';
 import type { Resource } from './contract.ts';
 import { type ConditionState, conditionProbe } from './question.ts';
-import { parseOrThrow } from './understood.ts';
+import { parseOrThrow } from './parse.ts';
 
 export interface OutputOptions<Out> {
   readonly run: Script;

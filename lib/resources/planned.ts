@@ -1,5 +1,5 @@
-import { refused } from '../errors.ts';
-import { sh } from '../sh.ts';
+import { refused } from '../core/errors.ts';
+import { sh } from '../script/sh.ts';
 import type { Change, Resource } from './contract.ts';
 
 /**

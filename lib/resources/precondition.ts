@@ -1,4 +1,4 @@
-import type { KonvergeError } from '../errors.ts';
+import type { KonvergeError } from '../core/errors.ts';
 import type { Probe, Resource } from './contract.ts';
 
 export interface PreconditionOptions<State> {

@@ -1,4 +1,4 @@
-import { type Script, sh } from '../sh.ts';
+import { type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
 
 /** The answer to a read-only script that says yes by exit code 0. */

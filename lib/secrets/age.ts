@@ -1,4 +1,4 @@
-import { reveal, type Secret, secret } from '../secret.ts';
+import { reveal, type Secret, secret } from '../core/secret.ts';
 
 /** https://age-encryption.org/v1: how a file of age begins, in binary and in ASCII armor. */
 const magic = 'age-encryption.org/v1\n';

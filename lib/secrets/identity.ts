@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { badInput } from '../errors.ts';
-import { type Secret, secret } from '../secret.ts';
+import { badInput } from '../core/errors.ts';
+import { type Secret, secret } from '../core/secret.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,5 +1,5 @@
 import { type Document, isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import { changesOnlyPath, indentLines, parseVarsText, type VarPath } from './vars-text.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { badInput } from '../errors.ts';
+import { badInput } from '../core/errors.ts';
 import { recipientProblem } from './age.ts';
 
 /** Beside package.json: a public key a line, `#` begins a comment. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isScalar, LineCounter, visit } from 'yaml';
-import { badInput } from '../errors.ts';
-import { parseYamlDocument, yamlToValue } from '../yaml.ts';
+import { badInput } from '../core/errors.ts';
+import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
 
 const scalarTags = ['!env', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
 

@@ -1,5 +1,5 @@
-import { globMatcher } from '../glob.ts';
-import { didYouMean } from '../suggest.ts';
+import { globMatcher } from '../core/glob.ts';
+import { didYouMean } from '../core/suggest.ts';
 import { type PatternItem, parsePattern } from './pattern-items.ts';
 
 export interface PatternContext {

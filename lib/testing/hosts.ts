@@ -1,4 +1,4 @@
-import { assumedFacts } from '../engine/rehearse.ts';
+import { assumedFacts } from '../engine/offline.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 

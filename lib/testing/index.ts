@@ -6,7 +6,7 @@ export type {
   ExecutedScript as Ran,
   RunResult,
   RunResult as Done,
-} from './ledger.ts';
+} from './recorder.ts';
 export {
   findResource,
   findResource as find,
@@ -19,7 +19,7 @@ export {
   resourceTitles,
   resourceTitles as titles,
 } from './plan.ts';
-export type { FakeResponses, FakeResponses as ToldHosts } from './told-hosts.ts';
+export type { FakeResponses, FakeResponses as ToldHosts } from './fake-session.ts';
 export {
   type FakeHostsOptions,
   type FakeHostsOptions as WorldOptions,
@@ -30,4 +30,4 @@ export {
   realHosts as worldOf,
   type TestHosts,
   type TestHosts as World,
-} from './world.ts';
+} from './test-hosts.ts';

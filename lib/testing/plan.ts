@@ -1,4 +1,4 @@
-import { type OfflineRun, runOffline } from '../engine/rehearse.ts';
+import { type OfflineRun, runOffline } from '../engine/offline.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Step } from '../play/role.ts';
 import type { AnyResource, PriorChanges } from '../resources/contract.ts';

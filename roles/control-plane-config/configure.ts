@@ -16,10 +16,10 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { certificateFor, missingNames } from './certificate.ts';
-import { type Look, lookAt } from './look.ts';
+import { type Look, lookAt } from './state.ts';
 import { podAsWished } from './pod-as-wished.ts';
 import { podChanges } from './pods.ts';
-import { clusterConfigurationIn, otherIdentity, withSettings } from './recorded.ts';
+import { clusterConfigurationIn, otherIdentity, withSettings } from './cluster-configuration.ts';
 import type { ControlPlaneConfigVars } from './vars.ts';
 
 export async function configureControlPlane(context: Context, vars: ControlPlaneConfigVars): Promise<void> {

@@ -12,7 +12,7 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { etcdHosts, localEtcdctl } from '../etcd/index.ts';
 import { returnToService, takeOutOfService } from '../haproxy/index.ts';
-import { defragmentedMember, noSpaceAlarmCleared } from './defragmented.ts';
+import { defragmentedMember, noSpaceAlarmCleared } from './resources.ts';
 import { hasNoSpaceAlarm } from './space.ts';
 import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/index.ts';
-import type { MemberState } from './member-witness.ts';
+import type { MemberState } from './member-state.ts';
 
 /** All that is known before something is done about one etcd host. */
 export interface MemberSituation {

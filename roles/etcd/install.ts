@@ -13,7 +13,7 @@ import {
 } from '../../lib/index.ts';
 import { atLeast } from '../../lib/kubernetes/index.ts';
 import { memberFlags } from './flags.ts';
-import { noOtherEtcd } from './member-witness.ts';
+import { noOtherEtcd } from './member-state.ts';
 import { account, initialEnv, pkiFolder } from './paths.ts';
 import type { EtcdVars } from './vars.ts';
 

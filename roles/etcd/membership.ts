@@ -1,6 +1,6 @@
 import { command, type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import { etcdPeerUrl } from '../../lib/kubernetes/index.ts';
-import { localEtcdctl } from './member-witness.ts';
+import { localEtcdctl } from './member-state.ts';
 
 /**
  * etcd lists the host as a member that learns: one that never comes up takes no quorum with it. `etcdctl` defines the shell

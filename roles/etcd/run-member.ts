@@ -9,7 +9,7 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
 import { initialEnvironment } from './flags.ts';
-import { localEtcdctl, type MemberState } from './member-witness.ts';
+import { localEtcdctl, type MemberState } from './member-state.ts';
 import { learnerAdded, memberPromoted, memberReady } from './membership.ts';
 import { initialEnv, memberMarker } from './paths.ts';
 import type { Peer } from './peers.ts';

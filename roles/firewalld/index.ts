@@ -3,7 +3,7 @@ import { isLegacyFirewall, withFirewalldPorts } from '../../lib/compat/ports.ts'
 import { defineRole, pkg, service } from '../../lib/index.ts';
 import { anyonesService, openToAnyone } from './open-to-anyone.ts';
 import { opened } from './opened.ts';
-import { hostsService, policies } from './policies.ts';
+import { hostsService, policies } from './rules.ts';
 import { firewalldVars } from './vars.ts';
 
 /** Afterwards no firewall runs, or firewalld runs and lets through what the cluster needs. */

@@ -9,7 +9,7 @@ import {
   transferLeadership,
   tryConnect,
 } from '../../lib/kubernetes/index.ts';
-import { backendDrained, backendRestored } from './out-of-service.ts';
+import { backendDrained, backendRestored } from './backend-state.ts';
 
 /**
  * haproxy runs on every control plane, and whichever holds the VIP sends the clients. One that is off sends nobody. What is given back

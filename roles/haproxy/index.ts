@@ -1,5 +1,5 @@
 import { command, defineRole, file, pkg, type Script, service, sh } from '../../lib/index.ts';
-import { adminPaths, backendRestored } from './out-of-service.ts';
+import { adminPaths, backendRestored } from './backend-state.ts';
 import { haproxyVars } from './vars.ts';
 
 /** Afterwards haproxy hands connections on its port to the API servers that are ready. */

@@ -1,5 +1,5 @@
 import { defineRole, file, pkg, refused, service, sh } from '../../lib/index.ts';
-import { findVipInterface } from './place.ts';
+import { findVipInterface } from './vip-interface.ts';
 import { refuse } from './refuse.ts';
 import { keepalivedVars } from './vars.ts';
 
@@ -47,5 +47,5 @@ const checkScript = {
   rhel: '/usr/libexec/keepalived/check-haproxy.sh',
 } as const;
 
-export { findVipInterface, findVipInterface as placeOf } from './place.ts';
+export { findVipInterface, findVipInterface as placeOf } from './vip-interface.ts';
 export { keepalivedPriority, keepalivedSettings, keepalivedVars } from './vars.ts';

@@ -10,9 +10,9 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { quorumProbe } from './quorum.ts';
-import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renewed.ts';
-import { type Consumer, listCertificates, listConsumers } from './table.ts';
-import { certificatesInUse, consumerProbe, reasonToRestart } from './taken-up.ts';
+import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renew.ts';
+import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
+import { certificatesInUse, consumerProbe, reasonToRestart } from './restart.ts';
 import { type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 
 /**

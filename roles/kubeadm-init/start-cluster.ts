@@ -19,7 +19,7 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { kubeadmInit } from './init-resource.ts';
-import { askRegistry } from './registry.ts';
+import { askRegistry } from './external-etcd.ts';
 import type { KubeadmInitVars } from './vars.ts';
 
 /** One control plane’s turn: it starts the cluster, takes up an init that died on it, or sees that there is nothing to do. */

@@ -12,5 +12,5 @@ export const kubeadmJoin = defineRole({
   run: joinCluster,
 });
 
-export { bootstrapToken, revokeJoinCredentials, revokeJoinCredentials as joinDataRevoked } from './join-data.ts';
+export { bootstrapToken, revokeJoinCredentials, revokeJoinCredentials as joinDataRevoked } from './credentials.ts';
 export { kubeadmJoinVars } from './vars.ts';

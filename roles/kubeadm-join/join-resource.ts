@@ -12,7 +12,7 @@ import {
   stackedEtcdDataDir,
   validateKubeadmConfig,
 } from '../../lib/kubernetes/index.ts';
-import type { HiddenText } from './join-data.ts';
+import type { HiddenText } from './credentials.ts';
 
 /** The host has everything that kubeadm gives to a member of this role. `config` undefined: it exists only in a real run. */
 export function kubeadmJoin(

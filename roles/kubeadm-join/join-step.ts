@@ -6,7 +6,7 @@ import {
   certificatesUploaded,
   type HiddenText,
   revokeJoinCredentials,
-} from './join-data.ts';
+} from './credentials.ts';
 import { kubeadmJoin } from './join-resource.ts';
 import type { Journey } from './journey.ts';
 

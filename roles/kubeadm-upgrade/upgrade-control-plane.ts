@@ -11,7 +11,7 @@ import {
 } from '../../lib/kubernetes/index.ts';
 import { returnToService, takeOutOfService } from '../haproxy/index.ts';
 import { manifestsInPlace } from './manifests.ts';
-import { addonsUpgraded, controlPlaneUpgraded } from './upgrade-resource.ts';
+import { addonsUpgraded, controlPlaneUpgraded } from './resources.ts';
 import type { KubeadmUpgradeVars } from './vars.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { defineRole, pkg } from '../../lib/index.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/index.ts';
-import { servingCertificatesApproved, unexpectedRequestsProbe } from './served.ts';
+import { servingCertificatesApproved, unexpectedRequestsProbe } from './approval.ts';
 import { kubeletServingVars } from './vars.ts';
 
 /**

@@ -7,7 +7,7 @@ import {
   file,
   pkg,
 } from '../../lib/index.ts';
-import { isEnabled, managedRepoFile, parseComponents } from './taking-over.ts';
+import { isEnabled, managedRepoFile, parseComponents } from './repo-file.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
 
 /** What Kubernetes and these roles call on a host. */

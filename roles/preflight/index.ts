@@ -9,7 +9,7 @@ import { portComplaints } from './ports.ts';
 import { proxyComplaints } from './proxy.ts';
 import { preflightVars } from './vars.ts';
 import { vipComplaints } from './virtual-address.ts';
-import { preflightProbe } from './witness.ts';
+import { preflightProbe } from './probe.ts';
 
 /** Changes nothing. Refuses a host that would harm a cluster or fail in it, with everything that is wrong at once. */
 export const preflight = defineRole({

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { type Facts, oldestSupportedRelease } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { preflightVars } from './vars.ts';
-import type { PreflightState } from './witness.ts';
+import type { PreflightState } from './probe.ts';
 
 export type PreflightVars = z.output<typeof preflightVars>;
 

@@ -2,7 +2,7 @@ import { cidrContains, cidrsOverlap, type Facts, type HostView, parseAddress, pa
 import { findVipInterface } from '../keepalived/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
-import type { PreflightState } from './witness.ts';
+import type { PreflightState } from './probe.ts';
 
 /** Whether the addresses of the cluster and of the network that the host is in go together. */
 export function networkComplaints(

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { HostView } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
-import type { PreflightState } from './witness.ts';
+import type { PreflightState } from './probe.ts';
 
 /** A node of a cluster under another name: the role hostname would rename it, and its kubelet, `system:node:OLD`, be locked out. */
 export function nodeComplaints({ name }: HostView, { certificate }: PreflightState): readonly Complaint[] {

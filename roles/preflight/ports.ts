@@ -1,7 +1,7 @@
 import { includesTcpPort } from '../../lib/kubernetes/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
-import type { Listener } from './witness.ts';
+import type { Listener } from './probe.ts';
 
 /** The kernel keeps 15 characters of a process's name: `kube-controller`. */
 const nameLimit = 15;

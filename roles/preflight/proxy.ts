@@ -1,7 +1,7 @@
 import { cidrContains, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
-import type { PreflightState } from './witness.ts';
+import type { PreflightState } from './probe.ts';
 
 const named = 3;
 

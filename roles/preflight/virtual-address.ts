@@ -2,7 +2,7 @@ import { type Context, type Facts, lines, type Probe, sh } from '../../lib/index
 import { hasAddressProbe } from '../verify/index.ts';
 import type { Complaint } from './complaint.ts';
 import { addressesOf } from './network.ts';
-import { ping } from './witness.ts';
+import { ping } from './probe.ts';
 
 const rounds = 3;
 

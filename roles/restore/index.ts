@@ -1,7 +1,7 @@
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
 import { defineKubectl, findHealthyControlPlane, hostApiServer, waitForApiServer } from '../../lib/kubernetes/index.ts';
-import { refuseNewerBackup } from './format.ts';
-import { readRestoreId, recordRestore, restoreMarker } from './mark.ts';
+import { refuseNewerBackup } from './backup-file.ts';
+import { readRestoreId, recordRestore, restoreMarker } from './marker.ts';
 import { previousDataFolder, stagedSnapshot } from './stage.ts';
 import { controlPlaneStopped, staticPodsStarted } from './stop.ts';
 import { dataSwapped, etcdStarted, memberHealthy } from './swap.ts';

@@ -1,7 +1,7 @@
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
 import { findConflictingSysctls } from './contradictions.ts';
 import { modulesToLoad } from './modules.ts';
-import { describeOverrides, sysctlEnvironmentProbe } from './surroundings.ts';
+import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
 import { sysctlVars } from './vars.ts';
 
 /** Afterwards the modules are loaded and the parameters set, now and after each boot. */

@@ -15,8 +15,8 @@ import {
   stackedEtcdDataDir,
 } from '../../lib/kubernetes/index.ts';
 import { type Complaint, refuse } from '../preflight/index.ts';
-import { apiComplaints, clusterComplaints, deprecatedApis, storeComplaints } from './cluster-side.ts';
-import { hostComplaints, hostSide } from './host-side.ts';
+import { apiComplaints, clusterComplaints, deprecatedApis, storeComplaints } from './cluster-checks.ts';
+import { hostComplaints, hostSide } from './host-checks.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 
 /** Changes nothing. Refuses an upgrade that would fail half-way or cannot be, with everything that is wrong at once. */

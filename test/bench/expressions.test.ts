@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { houses, read, sources } from '../house/imports.ts';
+import { houses, read, sources } from '../architecture/imports.ts';
 
 /** Their text has a bound, or is our own. */
 const bounded = new Set([
-  'lib/inventory/ansible/host-range.ts /\\[[^\\]]*\\]/g',
-  'lib/inventory/ansible/host-range.ts /^(.*?)\\[([^\\]]*)\\](.*)$/s',
+  'lib/ansible/host-range.ts /\\[[^\\]]*\\]/g',
+  'lib/ansible/host-range.ts /^(.*?)\\[([^\\]]*)\\](.*)$/s',
   'lib/resources/manifests/kube-compare.ts /\\[[^\\]]*\\]$/',
 ]);
 

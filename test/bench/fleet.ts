@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { hosts as machines } from '../lab/layout.ts';
-import { lab } from '../lab/ring/site.ts';
+import { lab } from '../e2e/site.ts';
 import { delayed, silent } from './fleet/delay.ts';
 import { type Figures, measure, silentPort, type Way } from './fleet/measure.ts';
 import { nowhere } from './fleet/nowhere.ts';

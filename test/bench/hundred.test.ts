@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
-import { sh } from '../../lib/sh.ts';
-import { createLoopbackInventory } from '../adhoc/loopback.ts';
-import { prepareMachine, type Sshd, startSshd } from '../connection/sshd.ts';
-import { root } from '../house/imports.ts';
+import { sh } from '../../lib/script/sh.ts';
+import { createLoopbackInventory } from '../support/loopback.ts';
+import { prepareMachine, type Sshd, startSshd } from '../support/sshd.ts';
+import { root } from '../architecture/imports.ts';
 
 let sshd: Sshd;
 let inventory: ReturnType<typeof createLoopbackInventory>;

@@ -1,7 +1,7 @@
 // What the session costs, on loopback, against a real sshd. Run as root: node --import tsx test/bench/session.ts
 import { connect, type Session } from '../../lib/connection/index.ts';
-import { sh } from '../../lib/sh.ts';
-import { prepareMachine, startSshd, users } from '../connection/sshd.ts';
+import { sh } from '../../lib/script/sh.ts';
+import { prepareMachine, startSshd, users } from '../support/sshd.ts';
 
 prepareMachine();
 const sshd = await startSshd();

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 
 let folder: string;
 const at = (path: string): string => join(folder, path);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { clusterVars } from '../../cluster/schema.ts';
+import { clusterVars } from '../../cluster/schema/index.ts';
 import { inventory } from '../../hosts.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import { varsJsonSchema } from '../../lib/inventory/json-schema.ts';
@@ -29,7 +29,7 @@ test('the VRRP password comes from the environment once its line is uncommented'
   expect(text).toContain('\n  # authPass: !env KONVERGE_VRRP_PASS\n');
 });
 
-test('schema.json is up to date, else: node --import tsx test/house/write-schema.ts', () => {
+test('schema.json is up to date, else: node --import tsx scripts/generate/schema.ts', () => {
   const written: unknown = JSON.parse(readFileSync(join(root, 'group_vars/schema.json'), 'utf8'));
   expect(written).toEqual(JSON.parse(JSON.stringify(varsJsonSchema(clusterVars))));
 });

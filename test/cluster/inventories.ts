@@ -1,5 +1,5 @@
-import { fiveHosts, type InventoryFixture } from '../inventory/base-vars.ts';
-import { appendVars, replaceVars } from './mistake.ts';
+import { fiveHosts, type InventoryFixture } from '../support/inventory.ts';
+import { appendVars, replaceVars } from './checks/invalid-case.ts';
 
 /** Clusters that are unlike each other, by what is unlike. */
 export const inventories: Readonly<Record<string, InventoryFixture>> = {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { knownMinors } from '../../releases/index.ts';
 import { inventory } from '../../starter/hosts.ts';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 
 const file = join(root, 'starter/hosts.ts');
 

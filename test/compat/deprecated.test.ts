@@ -14,9 +14,9 @@ import { host, plannedContent, planRole, resourceTitles } from '../../lib/testin
 import { crictl } from '../../roles/crictl/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
-import { baseVars, loadFixture, rejectionMessage } from '../inventory/base-vars.ts';
-import { noPriorChanges, probeOn } from '../resources/harness.ts';
-import { shellSession } from '../run/shell-session.ts';
+import { baseVars, loadFixture, rejectionMessage } from '../support/inventory.ts';
+import { noPriorChanges, probeOn } from '../support/resource-harness.ts';
+import { shellSession } from '../support/shell-session.ts';
 
 const subnets = { podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' };
 const withVars = (text: string) =>

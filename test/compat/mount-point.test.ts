@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type MountPointOptions, type MountPointState, mountPoint } from '../../lib/compat/mount-point.ts';
-import { lines, sh } from '../../lib/sh.ts';
-import { localWriter, noPriorChanges, probeOn, runOn, shells } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
+import { lines, sh } from '../../lib/script/sh.ts';
+import { localWriter, noPriorChanges, probeOn, runOn, shells } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const xfs: MountPointOptions = { source: '/dev/sdb1', fstype: 'xfs', options: 'noatime,nofail' };
 const entry = '/dev/sdb1 /data xfs noatime,nofail 0 0\n';

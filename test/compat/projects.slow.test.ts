@@ -3,8 +3,8 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { root } from '../house/imports.ts';
-import { installIn } from '../installed.ts';
+import { root } from '../architecture/imports.ts';
+import { installIn } from '../support/install-package.ts';
 
 // projects/ holds frozen copies of each release's example project and guide examples. Never edit them.
 

@@ -18,17 +18,17 @@ export const elsewhere: readonly (readonly [RegExp, string])[] = [
   [/^npm ci && npm pack$/, 'test/package'],
   [/^npx (tsc|konverge --(help|version))$/, 'test/package'],
   [/^npx konverge logs /, 'test/docs/writing.test.ts, where that playbook is'],
-  [/--inventory inventory\/(mycluster|prod)\//, 'test/inventory/ansible, which has such inventories'],
-  [running('import-kubespray', 'init'), 'test/inventory/ansible and test/cli'],
+  [/--inventory inventory\/(mycluster|prod)\//, 'test/lib/ansible, which has such inventories'],
+  [running('import-kubespray', 'init'), 'test/lib/ansible and test/lib/cli'],
   [
     running('remove', 'reset', 'upgrade', 'renew', 'defrag'),
     'the drills of these names: they end or change the cluster',
   ],
   [running('restore'), 'drills/restore.test.ts, with a backup that exists'],
-  [running('bundle', 'mirror'), 'test/bundle; they need the internet, or a bundle'],
+  [running('bundle', 'mirror'), 'test/lib/bundle; they need the internet, or a bundle'],
   [/variants\/bundled\.ts/, 'drills/bundle.test.ts, with the bundle that it needs'],
   [/^scp -r bundle/, 'nobody: it copies to a host that is only an example'],
-  [running('secrets'), 'test/secrets, with keys and files of its own'],
+  [running('secrets'), 'test/lib/secrets, with keys and files of its own'],
 ];
 
 /** Every command that the documentation shows. */

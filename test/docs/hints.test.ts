@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { read, root, sources } from '../house/imports.ts';
+import { read, root, sources } from '../architecture/imports.ts';
 import { pages } from './markdown.ts';
 
 // A user's project has no playbooks/upgrade.ts and no docs/ folder. Hints and the manual name what it does have.
@@ -42,7 +42,7 @@ it('every `npx konverge NAME` in a hint is a playbook of the package', () => {
 
 it('a hint names a page by its path in the installed package, and the page exists', () => {
   // The descriptions of vars are printed in the manual itself; the help of `bundle` is a help text.
-  const hints = code.filter(({ at, text }) => !text.includes('.describe(') && !at.startsWith('lib/command/bundle.ts'));
+  const hints = code.filter(({ at, text }) => !text.includes('.describe(') && !at.startsWith('lib/cli/bundle.ts'));
   expect(hints.filter(({ text }) => relativePage.test(text))).toEqual([]);
   const named = hints.flatMap(({ text }) => /node_modules\/konverge\/([\w/-]+\.md)/.exec(text)?.[1] ?? []);
   expect(named.length).toBeGreaterThan(3);

@@ -1,21 +1,21 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseExecFlags } from '../../lib/command/adhoc/exec-flags.ts';
-import { parseFactsFlags } from '../../lib/command/adhoc/facts.ts';
-import { parseArguments } from '../../lib/command/arguments.ts';
-import { bundleFlags } from '../../lib/command/bundle.ts';
-import { parseFlags } from '../../lib/command/flags.ts';
-import { formatPlaybookHelp } from '../../lib/command/help.ts';
-import { importFlags } from '../../lib/command/import-kubespray.ts';
-import { toFlagSpecs } from '../../lib/command/own-flags.ts';
-import { subcommandHelp } from '../../lib/command/secrets/help.ts';
+import { parseExecFlags } from '../../lib/cli/adhoc/exec-flags.ts';
+import { parseFactsFlags } from '../../lib/cli/adhoc/facts.ts';
+import { parseArguments } from '../../lib/cli/arguments.ts';
+import { bundleFlags } from '../../lib/cli/bundle.ts';
+import { parseFlags } from '../../lib/cli/flags.ts';
+import { formatPlaybookHelp } from '../../lib/cli/help.ts';
+import { importFlags } from '../../lib/cli/import-kubespray.ts';
+import { toFlagSpecs } from '../../lib/cli/custom-flags.ts';
+import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removing } from '../../playbooks/remove.ts';
 import { resetting } from '../../playbooks/reset.ts';
 import { restoring } from '../../playbooks/restore.ts';
 import { statusLook } from '../../playbooks/status.ts';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 import { anchorsIn, commandsIn, flagsIn, linksIn, pages, textOf } from './markdown.ts';
 
 const own = {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 
 const elsewhere = new Set(['node_modules', '.git', 'coverage', '.konverge', '.lab', 'fixtures']);
 

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { root } from '../house/imports.ts';
-import { installIn } from '../installed.ts';
+import { root } from '../architecture/imports.ts';
+import { installIn } from '../support/install-package.ts';
 
 export const page = (name: string): string => readFileSync(join(root, 'docs', name), 'utf8');
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { read, sources } from '../house/imports.ts';
+import { read, sources } from '../architecture/imports.ts';
 import { page } from './pages.ts';
 
 const text = page('resources.md');

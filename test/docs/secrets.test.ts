@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { inventory } from '../../hosts.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
-import { isSecret, reveal } from '../../lib/secret.ts';
-import { root } from '../house/imports.ts';
+import { isSecret, reveal } from '../../lib/core/secret.ts';
+import { root } from '../architecture/imports.ts';
 import { page, repository } from './pages.ts';
 
 // The five minutes of the page, in a repository of a user's own.

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { KonvergeError } from '../../lib/errors.ts';
+import { KonvergeError } from '../../lib/core/errors.ts';
 import { formatFailure } from '../../lib/report/failure.ts';
 import { file } from '../../lib/resources/files/file.ts';
-import { sh } from '../../lib/sh.ts';
-import { read, sources } from '../house/imports.ts';
-import { converge } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
+import { sh } from '../../lib/script/sh.ts';
+import { read, sources } from '../architecture/imports.ts';
+import { converge } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
 import { textOf } from './markdown.ts';
 
 const page = textOf('docs/troubleshooting.md');

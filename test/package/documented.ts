@@ -25,7 +25,7 @@ node3 ansible_host=192.0.2.33
   ['inventory/mycluster/group_vars/all.yml', 'loadbalancer_apiserver: { address: 192.0.2.30, port: 8443 }\n'],
 ]);
 
-/** Making a bundle downloads from the internet, so only its flags are parsed here. test/bundle covers the rest. */
+/** Making a bundle downloads from the internet, so only its flags are parsed here. test/lib/bundle covers the rest. */
 export const offline = (command: string): string =>
   /konverge bundle .*--for /.test(command) ? `${command} --help` : command;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { textOf } from '../docs/markdown.ts';
 import { filesOf } from '../docs/pages.ts';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
 import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
 

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type { Ended } from '../docs/pages.ts';
-import { root } from '../house/imports.ts';
+import { root } from '../architecture/imports.ts';
 
 export const manifest = z
   .object({ version: z.string(), files: z.array(z.string()) })

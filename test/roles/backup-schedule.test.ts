@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { backupSchedule } from '../../roles/backup-schedule/index.ts';
-import { verifyUnits } from './verify-units.ts';
+import { verifyUnits } from '../support/systemd-analyze.ts';
 
 const given = { cluster: 'lab', versions: {}, keep: 3 };
 const program = '/usr/local/sbin/konverge-backup';

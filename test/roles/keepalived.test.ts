@@ -4,10 +4,10 @@ import { redact, secret, sh } from '../../lib/index.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
 import { findVipInterface, keepalived } from '../../roles/keepalived/index.ts';
-import { inventory } from '../kubernetes/hosts.ts';
-import { runOn, shells } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
-import { writeFiles } from './applied.ts';
+import { inventory } from '../support/kubernetes-hosts.ts';
+import { runOn, shells } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
+import { writeFiles } from '../support/role-machine.ts';
 
 const members = inventory.slice(0, 3).map(({ name, address }, i) => ({ name, address, priority: 100 - i }));
 const vars = {

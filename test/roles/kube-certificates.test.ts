@@ -5,12 +5,12 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
-import { certificatesProbe, findDueCertificates } from '../../roles/kube-certificates/renewed.ts';
-import { listCertificates, listConsumers } from '../../roles/kube-certificates/table.ts';
-import { annotation, reasonToRestart, withAnnotation } from '../../roles/kube-certificates/taken-up.ts';
-import { inventory } from '../kubernetes/hosts.ts';
-import { clusterInput, clusterSettings } from '../kubernetes/settings.ts';
-import { runOn, shells, tempDir } from '../resources/harness.ts';
+import { certificatesProbe, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
+import { listCertificates, listConsumers } from '../../roles/kube-certificates/catalog.ts';
+import { annotation, reasonToRestart, withAnnotation } from '../../roles/kube-certificates/restart.ts';
+import { inventory } from '../support/kubernetes-hosts.ts';
+import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
+import { runOn, shells, tempDir } from '../support/resource-harness.ts';
 
 const openssl = (...words: readonly string[]): string =>
   execFileSync('openssl', words, { stdio: ['ignore', 'pipe', 'ignore'] }).toString();

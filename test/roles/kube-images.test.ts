@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { findResource, planRole } from '../../lib/testing/index.ts';
 import { kubeImages } from '../../roles/kube-images/index.ts';
-import { inventory } from '../kubernetes/hosts.ts';
-import { converge, localWriter, noPriorChanges, probeOn, shells } from '../resources/harness.ts';
-import { type Sandbox, sandbox } from '../resources/sandbox.ts';
+import { inventory } from '../support/kubernetes-hosts.ts';
+import { converge, localWriter, noPriorChanges, probeOn, shells } from '../support/resource-harness.ts';
+import { type Sandbox, sandbox } from '../support/sandbox.ts';
 
 const vars = {
   version: '1.29.6',

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { findResource, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
-import { noPriorChanges, runOn, shells } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
+import { noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const key = { url: 'https://pkgs.k8s.io/core:/stable:/v1.29/deb/Release.key' };
 const vars = {

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
-import { inventory, kubeadmStateOutput } from '../kubernetes/hosts.ts';
-import { emptyManifestOutput } from '../kubernetes/nothing-there.ts';
+import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
+import { emptyManifestOutput } from '../support/manifest-output.ts';
 
 const text = `apiVersion: v1
 kind: Namespace

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { networkReady } from '../../roles/network-ready/index.ts';
-import { inventory, kubeadmStateOutput } from '../kubernetes/hosts.ts';
+import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
 
 interface Scene {
   readonly check?: boolean;

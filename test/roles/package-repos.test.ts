@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { sh } from '../../lib/sh.ts';
+import { sh } from '../../lib/script/sh.ts';
 import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
-import { noPriorChanges, runOn } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
-import { writeFiles } from './applied.ts';
+import { noPriorChanges, runOn } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
+import { writeFiles } from '../support/role-machine.ts';
 
 const rocky = 'https://mirrors.aliyun.com/rockylinux';
 const debian = 'https://mirrors.aliyun.com/debian';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { findConflictingSysctls } from '../../roles/sysctl/contradictions.ts';
 import { modulesToLoad } from '../../roles/sysctl/modules.ts';
-import { describeOverrides, sysctlEnvironmentProbe } from '../../roles/sysctl/surroundings.ts';
-import { runOn } from '../resources/harness.ts';
-import { sandbox } from '../resources/sandbox.ts';
+import { describeOverrides, sysctlEnvironmentProbe } from '../../roles/sysctl/overrides.ts';
+import { runOn } from '../support/resource-harness.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const bridged = { 'net.bridge.bridge-nf-call-iptables': 1 };
 test.each<[string[], Record<string, number>, string[]]>([

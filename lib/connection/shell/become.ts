@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { connectionLost, KonvergeError, unreachable } from '../../errors.ts';
+import { connectionLost, KonvergeError, unreachable } from '../../core/errors.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
-import { redact, reveal } from '../../secret.ts';
-import type { Channel, Transport } from '../link.ts';
+import { redact, reveal } from '../../core/secret.ts';
+import type { Channel, Transport } from '../transport.ts';
 import { buildBootCommand, type Escalation, readyPattern, startLine } from './boot.ts';
 import { createShell, type Shell } from './shell.ts';
 

@@ -1,4 +1,4 @@
-import { quote } from '../../sh.ts';
+import { quote } from '../../script/sh.ts';
 
 /** Up to this size stdin travels inside the frame, above it beside it (one more round trip). */
 export const inlineLimit = 32 * 1024;

@@ -1,5 +1,5 @@
-import { connectionLost, type KonvergeError } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { connectionLost, type KonvergeError } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /** A shell that we can no longer talk to, and what is to become of it. */
 export interface Orphan {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { commandFailed, connectionLost, type KonvergeError } from '../../errors.ts';
+import { commandFailed, connectionLost, type KonvergeError } from '../../core/errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
-import type { Channel, ExitStatus } from '../link.ts';
+import type { Channel, ExitStatus } from '../transport.ts';
 import { type CollectorOptions, createCollector, type OnLine } from './collector.ts';
 import { bufferFrameOutput, buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
 

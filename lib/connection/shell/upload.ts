@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { badInput, commandFailed, type KonvergeError } from '../../errors.ts';
+import { badInput, commandFailed, type KonvergeError } from '../../core/errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
-import { type Script, sh } from '../../sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { StdinSource } from './shell.ts';
 
 export interface Upload {

@@ -1,11 +1,11 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { badInput, unreachable } from '../../errors.ts';
+import { badInput, unreachable } from '../../core/errors.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import { type LoginContext, logIn, openTcp, type SshClient } from './client.ts';
 import { parseJump, resolveSshHost, type SshHost } from './host.ts';
-import { isDroppedBeforeHandshake } from './login-failure.ts';
+import { isDroppedBeforeHandshake } from './login-error.ts';
 
 /** A way to a host's port, and what to give back when it is no longer used. */
 export interface Route {

@@ -2,13 +2,13 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { NodeSSH } from 'node-ssh';
 import type { AuthHandlerMiddleware, Client } from 'ssh2';
-import { resolveWithin } from '../../task.ts';
-import { readCooperatively } from '../../turns.ts';
+import { resolveWithin } from '../../core/async.ts';
+import { readCooperatively } from '../../core/event-loop.ts';
 import { type ConnectOptions, defaultKeepalive } from '../target.ts';
 import { createAuthHandler, loadCredentials } from './credentials.ts';
 import type { SshHost } from './host.ts';
 import { lookUpHostKeys, preferredAlgorithms, recordHostKey, verifyHostKey } from './host-keys.ts';
-import { type LoginAttempt, toLoginError } from './login-failure.ts';
+import { type LoginAttempt, toLoginError } from './login-error.ts';
 
 /** A logged-in SSH connection. */
 export interface SshClient {

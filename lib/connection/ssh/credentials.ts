@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod, ParsedKey } from 'ssh2';
-import { tryReadFile } from '../../content-of.ts';
-import { unreachable } from '../../errors.ts';
-import { reveal, type Secret } from '../../secret.ts';
+import { tryReadFile } from '../../core/content-of.ts';
+import { unreachable } from '../../core/errors.ts';
+import { reveal, type Secret } from '../../core/secret.ts';
 import type { ConnectOptions } from '../target.ts';
 import type { SshHost } from './host.ts';
 import { isEncrypted, parsePrivateKey } from './key-file.ts';

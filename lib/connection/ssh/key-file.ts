@@ -1,8 +1,8 @@
 import { createHmac, createPrivateKey, sign } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ParsedKey } from 'ssh2';
-import { memoize } from '../../lately.ts';
-import { reveal, type Secret } from '../../secret.ts';
+import { memoize } from '../../core/memoize.ts';
+import { reveal, type Secret } from '../../core/secret.ts';
 
 /** PEM says it in words; the OpenSSH format (PROTOCOL.key) names its cipher after the magic: `none` or another. */
 export function isEncrypted(text: string): boolean {

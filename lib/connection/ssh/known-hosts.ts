@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
-import { tryReadFile } from '../../content-of.ts';
-import { memoize } from '../../lately.ts';
+import { tryReadFile } from '../../core/content-of.ts';
+import { memoize } from '../../core/memoize.ts';
 import { runProgram } from '../local-program.ts';
 
 /**

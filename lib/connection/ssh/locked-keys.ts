@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import type { Secret } from '../../secret.ts';
+import type { Secret } from '../../core/secret.ts';
 import { runProgram } from '../local-program.ts';
 import type { ConnectOptions, Target } from '../target.ts';
 import { resolveBastion, withBastionSettings } from './bastion.ts';

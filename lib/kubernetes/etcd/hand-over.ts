@@ -1,6 +1,6 @@
 import { type Change, type Resource, type Script, sh } from '../../index.ts';
 import type { EtcdMember } from './members.ts';
-import { type EtcdState, etcdStateProbe, findLeader } from './view.ts';
+import { type EtcdState, etcdStateProbe, findLeader } from './state.ts';
 
 /**
  * Another member leads etcd than this one, which is about to restart. Without that, nobody is answered until the others have

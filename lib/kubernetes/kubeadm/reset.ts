@@ -1,5 +1,5 @@
 import { type Change, type Probe, precondition, type Resource, removal, type Script, sh } from '../../index.ts';
-import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from '../host-witness.ts';
+import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from '../kubeadm-state.ts';
 import type { ApiServer } from '../kubectl.ts';
 import {
   bootstrapConf,
@@ -12,7 +12,7 @@ import {
   upgradeMarker,
 } from '../paths.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
-import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './unmounted.ts';
+import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './mounts.ts';
 
 export interface ResetTarget {
   readonly name: string;

@@ -1,4 +1,4 @@
-import { type ClusterVersions, configuredVersion } from './running.ts';
+import { type ClusterVersions, configuredVersion } from './versions.ts';
 
 /**
  * What kubeadm is to do on a control plane. `apply`: upgrade the cluster, beginning here. `node`: follow it. undefined: all that

@@ -1,5 +1,5 @@
 import { minorOf } from '../version.ts';
-import { type ClusterVersions, configuredVersion } from './running.ts';
+import { type ClusterVersions, configuredVersion } from './versions.ts';
 
 /** What is wrong, and what the operator can do about it. */
 export interface Hindrance {

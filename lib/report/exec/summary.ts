@@ -1,10 +1,10 @@
-import type { KonvergeError } from '../../errors.ts';
-import { groupByText } from '../diff-text.ts';
-import { formatCount, formatDuration } from '../duration.ts';
+import type { KonvergeError } from '../../core/errors.ts';
+import { groupByText } from '../unified-diff.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import { formatFailure } from '../failure.ts';
-import type { OutputWriter } from '../outlet.ts';
+import type { OutputWriter } from '../output.ts';
 import type { Paint } from '../paint.ts';
-import type { ExecEvent, ExecView } from './events.ts';
+import type { ExecEvent, ExecView } from '../exec-events.ts';
 
 /** At the end: every failure in full, how it ended on each host where that is not 0 everywhere, one sentence. */
 export function summaryView(

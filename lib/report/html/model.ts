@@ -1,6 +1,6 @@
-import type { KonvergeError } from '../../errors.ts';
-import { formatChanges } from '../change-words.ts';
-import { groupByText } from '../diff-text.ts';
+import type { KonvergeError } from '../../core/errors.ts';
+import { formatChanges } from '../changes.ts';
+import { groupByText } from '../unified-diff.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import type { Recap, RunEvent } from '../events.ts';
 

@@ -1,4 +1,4 @@
-import { formatCount, formatDuration } from '../duration.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import type { ReportDocument } from '../file-view.ts';
 import { html, type Markup } from './markup.ts';
 import { createModelBuilder, type Model } from './model.ts';

@@ -1,4 +1,4 @@
-import { formatCount, formatDuration } from '../duration.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
 import { printable } from '../printable.ts';
 import { html, type Markup } from './markup.ts';

@@ -1,4 +1,4 @@
-import { formatDuration, formatElapsed } from '../duration.ts';
+import { formatDuration, formatElapsed } from '../format.ts';
 import { html, type Markup } from './markup.ts';
 import type { Bar, Lane, Model } from './model.ts';
 

@@ -1,4 +1,4 @@
-import { refused } from '../../errors.ts';
+import { refused } from '../../core/errors.ts';
 import type { Facts, OsFamily } from './facts.ts';
 
 /**

@@ -1,9 +1,9 @@
-import { refused } from '../../errors.ts';
-import { sh } from '../../sh.ts';
+import { refused } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { parseSections } from '../sections.ts';
 import type { Arch, Facts } from './facts.ts';
-import { unameMachines } from './machines.ts';
+import { unameMachines } from './arch.ts';
 import { parseNetwork } from './network.ts';
 import { detectOs } from './os.ts';
 

@@ -1,9 +1,9 @@
-import { badInput } from '../../errors.ts';
-import { sh } from '../../sh.ts';
+import { badInput } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
-import { absolutePath } from './absolute-path.ts';
-import { describeType, inspectPath, type PathState, parsePathState } from './path-state.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { absolutePath } from './paths.ts';
+import { describeType, inspectPath, type PathState, parsePathState } from './path-probe.ts';
 import { removal } from './removal.ts';
 
 export interface AbsentOptions {

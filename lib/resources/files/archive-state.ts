@@ -1,4 +1,4 @@
-import { type Script, sh } from '../../sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 import { formatMode } from './ownership.ts';
 import { defineSumOf } from './sum.ts';

@@ -1,11 +1,11 @@
-import { badInput } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
-import { absolutePath } from './absolute-path.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { absolutePath } from './paths.ts';
 import { type ArchiveState, archiveChanges, archiveProbe, parseArchive, statIdentities } from './archive-state.ts';
 import { checkSource, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
-import { makeDirs, restoreLabel } from './labels.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 import { chownAndChmod } from './ownership.ts';
 import { removal } from './removal.ts';
 

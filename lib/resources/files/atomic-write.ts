@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { isSecret, reveal, type Secret } from '../../secret.ts';
-import { type Script, sh } from '../../sh.ts';
+import { isSecret, reveal, type Secret } from '../../core/secret.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import { runWithExitCodes } from '../staged-run.ts';
-import { backupPathPrefix, parentDir, tempPathPrefix } from './absolute-path.ts';
-import { makeDirs } from './labels.ts';
+import { runWithExitCodes } from '../exit-codes.ts';
+import { backupPathPrefix, parentDir, tempPathPrefix } from './paths.ts';
+import { makeDirs } from './selinux.ts';
 import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
 import { writeStages } from './write-stages.ts';
 

@@ -1,11 +1,11 @@
 import { systemDirectory } from '../../compat/system-directory.ts';
-import { badInput } from '../../errors.ts';
-import { sh } from '../../sh.ts';
-import { systemDirectories } from '../../system-folders.ts';
+import { badInput } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
+import { systemDirectories } from '../../schema/system-directories.ts';
 import type { Resource } from '../contract.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../staged-run.ts';
-import { absolutePath, parentDir } from './absolute-path.ts';
-import { makeDirs, restoreLabel } from './labels.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { absolutePath, parentDir } from './paths.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 import { statFormat } from './looking.ts';
 import {
   chownAndChmod,
@@ -14,7 +14,7 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { type Absent, inspectPath, type Node, parsePathState, typeChange } from './path-state.ts';
+import { type Absent, inspectPath, type Node, parsePathState, typeChange } from './path-probe.ts';
 
 export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonly target: string };
 

@@ -1,5 +1,5 @@
 import type { Resource } from '../contract.ts';
-import { absolutePath } from './absolute-path.ts';
+import { absolutePath } from './paths.ts';
 import { applyEdit, type Edit, editChanges, type TextState, textProbe } from './text-edit.ts';
 import { mapLines } from './text-lines.ts';
 

@@ -1,4 +1,4 @@
-import { type Absent, type Link, type Node, parsePathState } from './path-state.ts';
+import { type Absent, type Link, type Node, parsePathState } from './path-probe.ts';
 
 /** sha256 and content: of a regular file, as far as the probe printed them */
 export type FileState = Absent | Link | (Node & { readonly sha256?: string; readonly content?: Buffer });

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { isSecret } from '../../secret.ts';
-import { type Script, sh } from '../../sh.ts';
+import { isSecret } from '../../core/secret.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { textOf } from '../text.ts';
-import { absolutePath } from './absolute-path.ts';
+import { absolutePath } from './paths.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership } from './atomic-write.ts';
 import { type FileState, parseFileState } from './file-state.ts';
 import {
@@ -13,7 +13,7 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { inspectPath, typeChange } from './path-state.ts';
+import { inspectPath, typeChange } from './path-probe.ts';
 
 export interface FileOptions extends OwnershipOptions {
   /** a Secret never comes back from the host and is never shown */

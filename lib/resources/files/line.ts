@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { badInput } from '../../errors.ts';
+import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import { absolutePath } from './absolute-path.ts';
+import { absolutePath } from './paths.ts';
 import { edited } from './edit.ts';
 import type { TextState } from './text-edit.ts';
 import { insertLines, joinLines, matcher, splitLines, type TextLine, toByteString } from './text-lines.ts';

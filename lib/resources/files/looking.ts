@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { batchable } from '../../joint.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { batchable } from '../../script/batch.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 
 /** Names of accounts may hold blanks (`domain users`), but no colon: passwd(5). */
 export const statFormat = '%f %u %g %U:%G';

@@ -1,5 +1,5 @@
-import { badInput } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 
 /** What a file or folder shall have. */

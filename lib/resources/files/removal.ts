@@ -1,4 +1,4 @@
-import { type Script, sh } from '../../sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /**
  * Defines, for a script that removes:

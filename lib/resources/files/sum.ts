@@ -1,4 +1,4 @@
-import { type Script, sh } from '../../sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /**
  * Defines `sum_of FILE`, which prints the sha256 of a large file, and fails when it cannot be read. openssl(1) uses what the

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { probeFailed, refused } from '../../errors.ts';
-import { sh } from '../../sh.ts';
+import { probeFailed, refused } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
 import type { Change, Probe, Writer } from '../contract.ts';
-import { parseOrThrow } from '../understood.ts';
+import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite } from './atomic-write.ts';
 import { formatMode } from './ownership.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type Node,
   parsePathState,
   typeChange,
-} from './path-state.ts';
+} from './path-probe.ts';
 import { joinLines, splitLines } from './text-lines.ts';
 
 export type TextState = Absent | Link | (Node & { readonly content?: Buffer });

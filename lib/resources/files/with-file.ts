@@ -1,4 +1,4 @@
-import { type Script, sh } from '../../sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { PriorChanges, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
 import type { FileState } from './file-state.ts';
 import { lookingAt } from './looking.ts';

@@ -1,6 +1,6 @@
-import type { Script } from '../../sh.ts';
-import type { ExitCodeErrors } from '../staged-run.ts';
-import { parentDir } from './absolute-path.ts';
+import type { Script } from '../../script/sh.ts';
+import type { ExitCodeErrors } from '../exit-codes.ts';
+import { parentDir } from './paths.ts';
 
 /** What the exit codes of a script that writes the file mean. */
 export function writeStages(path: string, validate?: Script): ExitCodeErrors {

@@ -1,6 +1,6 @@
 import { boolYaml11Tag, CORE_SCHEMA, defineScalarTag, intCoreTag, intYaml11Tag, loadAll, mergeTag } from 'js-yaml';
 import { z } from 'zod';
-import { badInput } from '../../errors.ts';
+import { badInput } from '../../core/errors.ts';
 
 // By js-yaml: `yaml`, which keeps lines and comments for what people edit, takes four times as long, and a manifest has thousands of lines.
 

@@ -1,4 +1,4 @@
-import { getOwn } from '../../own.ts';
+import { getOwn } from '../../core/objects.ts';
 import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
 import { sameQuantity } from './kube-quantity.ts';
 

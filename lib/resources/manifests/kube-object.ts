@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { badInput } from '../../errors.ts';
+import { badInput } from '../../core/errors.ts';
 import { manifestDocuments } from './documents.ts';
 
 /** What every Kubernetes object has (API conventions, "Objects"). */

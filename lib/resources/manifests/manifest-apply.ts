@@ -1,4 +1,4 @@
-import { sh } from '../../sh.ts';
+import { sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { describeObject, isBuiltIn, type KubeObject } from './kube-object.ts';
 

@@ -1,10 +1,10 @@
-import { badInput } from '../../errors.ts';
+import { badInput } from '../../core/errors.ts';
 import type { Change, Resource } from '../contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
 import { describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
 import { digestAnnotation, prepareForApply } from './kube-wish.ts';
 import { applyObjects } from './manifest-apply.ts';
-import { type ManifestState, manifestProbe } from './manifest-state.ts';
+import { type ManifestState, manifestProbe } from './manifest-probe.ts';
 
 export interface ManifestOptions {
   /** path on the host, such as /etc/kubernetes/admin.conf */

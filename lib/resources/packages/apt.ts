@@ -1,4 +1,4 @@
-import { lines, type Script, sh } from '../../sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin } from './package-version.ts';

@@ -1,8 +1,8 @@
-import { refused } from '../../errors.ts';
+import { refused } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
 import { precondition } from '../precondition.ts';
 import { packageNames } from './package-manager.ts';
-import { listInstalled, type PackageState, packageProbe } from './package-state.ts';
+import { listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 
 /**
  * None of these packages is installed; a host that has one is refused before anything on it is changed, also under

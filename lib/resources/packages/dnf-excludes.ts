@@ -1,4 +1,4 @@
-import { globMatcher } from '../../glob.ts';
+import { globMatcher } from '../../core/glob.ts';
 
 /** dnf.conf(5) is an INI file: `[main]`, then `excludepkgs = a, b c` (or its old name `exclude`), globs allowed. `s`, as lines may end in CRLF. */
 const option = /^\s*(?:excludepkgs|exclude)\s*[=:]\s*(.*)$/s;

@@ -1,4 +1,4 @@
-import { lines, type Script, sh } from '../../sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, Writer } from '../contract.ts';
 import { editFile } from '../files/text-edit.ts';
 import { withExcludes } from './dnf-excludes.ts';

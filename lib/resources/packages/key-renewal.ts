@@ -1,5 +1,5 @@
-import { type KonvergeError, refused } from '../../errors.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { type KonvergeError, refused } from '../../core/errors.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 import {
   describeExpiry,

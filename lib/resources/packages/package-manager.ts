@@ -1,5 +1,5 @@
-import { badInput, refused } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput, refused } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 export type PackageManager = 'apt' | 'dnf';
 

@@ -1,5 +1,5 @@
-import { badInput, refused } from '../../errors.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { badInput, refused } from '../../core/errors.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
 import { isRenewalDue } from './key-expiry.ts';
@@ -8,7 +8,7 @@ import { detectManager, type PackageManager, parseManager } from './package-mana
 import { configureRepository, reimportKey } from './repo-apply.ts';
 import { type RepoLayout, repoLayout } from './repo-definition.ts';
 import { checkKey, keyChange } from './repo-key.ts';
-import { repoConflictError } from './repo-rivals.ts';
+import { repoConflictError } from './repo-conflicts.ts';
 
 export type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 export type { RepositoryKey } from './repo-key.ts';

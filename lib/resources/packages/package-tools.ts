@@ -1,8 +1,8 @@
-import { type KonvergeError, timedOut } from '../../errors.ts';
-import { redact } from '../../secret.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { type KonvergeError, timedOut } from '../../core/errors.ts';
+import { redact } from '../../core/secret.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, WriteOptions, Writer } from '../contract.ts';
-import { toolFailed } from './tool-failed.ts';
+import { toolFailed } from './package-errors.ts';
 
 /** Seconds that one script waits in all for the package managers of others (unattended-upgrades, a colleague's dnf). */
 const patience = 600;

@@ -1,5 +1,5 @@
-import { badInput } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /**
  * True when an installed or offered `version` is what the operator means by `pin`: the whole of it, the whole without

@@ -1,4 +1,4 @@
-import { KonvergeError } from '../../errors.ts';
+import { KonvergeError } from '../../core/errors.ts';
 
 export interface PackageOptions {
   /** upstream's (`1.29.6`) or the whole version of the package (`1.29.6-1.1`); default: whatever is installed, else the newest */

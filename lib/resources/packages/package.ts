@@ -1,9 +1,9 @@
-import { type KonvergeError, refused } from '../../errors.ts';
+import { type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { aptHold, aptInstall, aptRemove } from './apt.ts';
 import { dnfHold, dnfInstall, dnfRemove } from './dnf.ts';
 import { packageNames } from './package-manager.ts';
-import { findPackage, type InstalledPackage, listInstalled, type PackageState, packageProbe } from './package-state.ts';
+import { findPackage, type InstalledPackage, listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
 import type { PackageOptions } from './package-wish.ts';
 

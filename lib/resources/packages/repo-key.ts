@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { badInput } from '../../errors.ts';
-import { isSha256 } from '../../fields.ts';
+import { badInput } from '../../core/errors.ts';
+import { isSha256 } from '../../schema/fields.ts';
 import type { Change } from '../contract.ts';
 import type { RepositoryKey } from '../needs.ts';
 

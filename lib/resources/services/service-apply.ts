@@ -1,8 +1,8 @@
-import { commandFailed } from '../../errors.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { commandFailed } from '../../core/errors.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import type { Owed } from './service-owed.ts';
-import { type ServiceState, startRecordDir } from './service-state.ts';
+import type { Owed } from './pending-restart.ts';
+import { type ServiceState, startRecordDir } from './service-probe.ts';
 import { unmask } from './unit.ts';
 
 export interface Digests {

@@ -1,8 +1,8 @@
-import { badInput, type KonvergeError, refused } from '../../errors.ts';
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { AnyResource, Change, PriorChanges, Resource } from '../contract.ts';
 import { applyService, type ServiceTodo } from './service-apply.ts';
-import { type Bases, basesOf, owed } from './service-owed.ts';
-import { type ServiceState, serviceProbe } from './service-state.ts';
+import { type Bases, basesOf, owed } from './pending-restart.ts';
+import { type ServiceState, serviceProbe } from './service-probe.ts';
 
 export interface ServiceOptions {
   /** started at boot; a unit that cannot be enabled (static, generated) counts as enabled */

@@ -1,5 +1,5 @@
-import { badInput, commandFailed, refused } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput, commandFailed, refused } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/file-state.ts';

@@ -1,5 +1,5 @@
-import { badInput } from '../../errors.ts';
-import { sh } from '../../sh.ts';
+import { badInput } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 

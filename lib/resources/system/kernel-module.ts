@@ -1,6 +1,6 @@
-import { badInput, commandFailed, type KonvergeError, refused } from '../../errors.ts';
-import { kernelModuleName } from '../../fields.ts';
-import { lines, type Script, sh } from '../../sh.ts';
+import { badInput, commandFailed, type KonvergeError, refused } from '../../core/errors.ts';
+import { kernelModuleName } from '../../schema/fields.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/file-state.ts';

@@ -1,5 +1,5 @@
-import { commandFailed } from '../../errors.ts';
-import { sh } from '../../sh.ts';
+import { commandFailed } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/text-edit.ts';
 import { mapLines } from '../files/text-lines.ts';

@@ -1,4 +1,4 @@
-import { badInput, type KonvergeError } from '../../errors.ts';
+import { badInput, type KonvergeError } from '../../core/errors.ts';
 
 /** One kernel parameter as it is wished: `net.ipv4.ip_forward` and the tokens of its value. */
 export interface SysctlSetting {

@@ -1,10 +1,10 @@
-import { badInput, type KonvergeError, refused } from '../../errors.ts';
-import { type Script, sh } from '../../sh.ts';
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/file-state.ts';
 import { applyFile, evidenceOf, probeWithFile } from '../files/with-file.ts';
-import { type SysctlOutcome, setSysctls, unsettableFile } from './sysctl-set.ts';
+import { type SysctlOutcome, setSysctls, unsettableFile } from './sysctl-apply.ts';
 import {
   formatSysctls,
   parseSysctls,

@@ -5,10 +5,10 @@ import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { writeEncrypted } from '../../../lib/index.ts';
 import { plannedContent, planRole } from '../../../lib/testing/index.ts';
-import { konvergeVersion } from '../../../lib/version.ts';
+import { konvergeVersion } from '../../../lib/core/package-version.ts';
 import { backupSchedule } from '../../../roles/backup-schedule/index.ts';
 import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
-import { tempDir } from '../../resources/harness.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 import { encryptedBackup, fixture, plainBackup, testIdentity } from './fixtures.ts';
 
 /** The first step of a restore, up to its first question to a host. */

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { makeBundle, openStore, verifyBundle } from '../../../lib/bundle/index.ts';
 import { planRole } from '../../../lib/testing/index.ts';
-import { konvergeVersion } from '../../../lib/version.ts';
-import { bundleVerify } from '../../../roles/bundle-whole/index.ts';
-import { probeOn, tempDir } from '../../resources/harness.ts';
+import { konvergeVersion } from '../../../lib/core/package-version.ts';
+import { bundleVerify } from '../../../roles/bundle-verify/index.ts';
+import { probeOn, tempDir } from '../../support/resource-harness.ts';
 import { fixture } from './fixtures.ts';
 
 async function oldBundle() {

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
-import { createEtcdHosts, serveEtcdRelease } from '../../roles/etcd/etcd-hosts.ts';
+import { createEtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
 import { encryptedBackup, testIdentity } from './fixtures.ts';
 
 const client = '/etc/kubernetes/etcd-client';

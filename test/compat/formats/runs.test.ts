@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { konvergeVersion } from '../../../lib/version.ts';
-import { installIn } from '../../installed.ts';
-import { tempDir } from '../../resources/harness.ts';
+import { konvergeVersion } from '../../../lib/core/package-version.ts';
+import { installIn } from '../../support/install-package.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 import { fixture, testIdentity } from './fixtures.ts';
 
 /** The project that the fixtures of 4f2525c were written in, with today's konverge. */
@@ -146,11 +146,11 @@ console.log(reveal(vars.password), reveal(vars.token));`,
 test('two installed builds of one version count as different code', async () => {
   const { folder, write, run } = await project();
   const installed = 'other/node_modules/konverge';
-  for (const file of ['lib/record/code-of.ts', 'lib/content-of.ts', 'package.json']) {
+  for (const file of ['lib/state/code-fingerprint.ts', 'lib/core/content-of.ts', 'package.json']) {
     cpSync(join(folder, 'node_modules/konverge', file), join(folder, installed, file));
   }
   expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);
-  write('demo.ts', `import { codeOf } from './${installed}/lib/record/code-of.ts'; console.log(codeOf('none', []));`);
+  write('demo.ts', `import { codeOf } from './${installed}/lib/state/code-fingerprint.ts'; console.log(codeOf('none', []));`);
   const [first, second] = ['one', 'two'].map((build) => {
     write(`${installed}/dist/built.cjs`, build);
     return run().output;

@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { waitForCrds, waitForRollout } from '../../../lib/kubernetes/index.ts';
 import { fakeHosts } from '../../../lib/testing/index.ts';
 import { calico } from '../../../roles/calico/index.ts';
-import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
-import { emptyManifestOutput } from '../../kubernetes/nothing-there.ts';
-import { stubCommands } from '../../kubernetes/stand-ins.ts';
-import { runOn, shells } from '../../resources/harness.ts';
-import { labManifest } from './lab-manifest.ts';
+import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { emptyManifestOutput } from '../../support/manifest-output.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
+import { runOn, shells } from '../../support/resource-harness.ts';
+import { labManifest } from '../../support/calico-manifest.ts';
 
 const text = labManifest.text;
 const given = {

@@ -3,11 +3,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { parseDocuments } from '../../../lib/kubernetes/index.ts';
-import { calico } from '../../../releases/sums/calico.ts';
-import { calicoTypha } from '../../../releases/sums/calico-typha.ts';
+import { calico } from '../../../releases/checksums/calico.ts';
+import { calicoTypha } from '../../../releases/checksums/calico-typha.ts';
 import { calicoObjects, type KubernetesObject, type ObjectSettings } from '../../../roles/calico/objects.ts';
-import { describeUpstream, readUpstream } from '../../upstream.ts';
-import { labManifest } from './lab-manifest.ts';
+import { describeUpstream, readUpstream } from '../../support/upstream.ts';
+import { labManifest } from '../../support/calico-manifest.ts';
 
 const settings: ObjectSettings = {
   version: labManifest.version,
@@ -133,7 +133,7 @@ for (const [name, sums] of [
   for (const version of ['3.28.0', '3.31.7', '3.32.1']) {
     describeUpstream(`Calico's ${name}.yaml ${version}`, () => {
       const read = () => readUpstream(`calico/${name}-${version}.yaml`);
-      test('has the checksum in releases/sums', () => {
+      test('has the checksum in releases/checksums', () => {
         expect(createHash('sha256').update(read()).digest('hex')).toBe(sums[version]);
       });
       manifestTests(version, name === 'calico-typha', read);

@@ -3,13 +3,13 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { WriteOptions } from '../../../lib/resources/contract.ts';
-import { isSecret, reveal, secret } from '../../../lib/secret.ts';
+import { isSecret, reveal, secret } from '../../../lib/core/secret.ts';
 import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { tempDir } from '../../resources/harness.ts';
-import { sources } from '../release.ts';
-import { parseToml } from '../toml.ts';
-import { containerdBinDir, startContainerd } from './real-containerd.ts';
+import { tempDir } from '../../support/resource-harness.ts';
+import { sources } from '../../support/release-archive.ts';
+import { parseToml } from '../../support/toml.ts';
+import { containerdBinDir, startContainerd } from '../../support/real-containerd.ts';
 
 beforeAll(() => void containerdBinDir(), 120_000);
 

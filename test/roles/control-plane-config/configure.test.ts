@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { buildInitConfig } from '../../../lib/kubernetes/index.ts';
 import { fakeHosts, type RunResult, type TestHosts } from '../../../lib/testing/index.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
-import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
-import { clusterInput, clusterSettings, controlPlanes } from '../../kubernetes/settings.ts';
+import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 
 const parts = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifest = (part: string, flags = ''): string =>

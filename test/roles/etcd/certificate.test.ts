@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { isSecret, type Resource } from '../../../lib/index.ts';
-import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../roles/etcd/authority.ts';
+import { caKeyProbe, decideCa, etcdCaProbe, generatedCa } from '../../../roles/etcd/ca.ts';
 import { signedCertificate } from '../../../roles/etcd/certificate.ts';
 import { signingProbe } from '../../../roles/etcd/certificate-scripts.ts';
-import { converge, runOn, type Shell, shells } from '../../resources/harness.ts';
-import { type Sandbox, sandbox } from '../../resources/sandbox.ts';
+import { converge, runOn, type Shell, shells } from '../../support/resource-harness.ts';
+import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 
 const files = { certFile: '/etc/etcd/pki/member.crt', keyFile: '/etc/etcd/pki/member.key', owner: 'root' };
 const sans = ['mn01', '10.0.0.1', 'localhost', '127.0.0.1'];

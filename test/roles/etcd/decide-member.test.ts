@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { EtcdMember } from '../../../lib/kubernetes/index.ts';
 import { canReachQuorum, decideMember, type MemberSituation } from '../../../roles/etcd/decide-member.ts';
 import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
-import type { MemberState } from '../../../roles/etcd/member-witness.ts';
+import type { MemberState } from '../../../roles/etcd/member-state.ts';
 
 const member = (n: number, more: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,

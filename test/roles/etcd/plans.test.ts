@@ -3,8 +3,8 @@ import type { Facts, OsFamily, Step } from '../../../lib/index.ts';
 import { host, type Plan, plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { sources as source } from '../release.ts';
-import { verifyUnits } from '../verify-units.ts';
+import { sources as source } from '../../support/release-archive.ts';
+import { verifyUnits } from '../../support/systemd-analyze.ts';
 
 const inventory = [
   ...['store01', 'store02', 'store03'].map((name, i) => host(name, `192.168.10.${51 + i}`, 'etcd')),

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { defineExternalEtcdctl, etcdStateProbe, findEtcdProblems } from '../../../lib/kubernetes/index.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
-import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/registry.ts';
-import { createEtcdHosts, type EtcdHosts, serveEtcdRelease } from './etcd-hosts.ts';
+import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';
+import { createEtcdHosts, type EtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
 
 const minutes = 60_000;
 const names = ['mn01', 'mn02', 'mn03'];

@@ -18,8 +18,8 @@ import { hostname } from '../../../roles/hostname/index.ts';
 import { selinux } from '../../../roles/selinux/index.ts';
 import { swap } from '../../../roles/swap/index.ts';
 import { sysctl } from '../../../roles/sysctl/index.ts';
-import { workerRoles } from '../../kubernetes/duties.ts';
-import { inventory } from './two-hosts.ts';
+import { workerRoles } from '../../support/node-roles.ts';
+import { inventory } from '../../support/two-hosts.ts';
 
 const rhel = { family: 'rhel' } as const;
 const nothingSeen = { changed: () => false };

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { noEndpointConflict } from '../../../roles/hostname/contradictions.ts';
 import { cloudInitOverride, nameNotOnLoopback } from '../../../roles/hostname/own-name.ts';
-import { sysctlEnvironmentProbe } from '../../../roles/sysctl/surroundings.ts';
-import { converge, runOn, shells } from '../../resources/harness.ts';
-import { sandbox } from '../../resources/sandbox.ts';
+import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
+import { converge, runOn, shells } from '../../support/resource-harness.ts';
+import { sandbox } from '../../support/sandbox.ts';
 
 describe.each(shells)('in %s', (shell) => {
   test.each([

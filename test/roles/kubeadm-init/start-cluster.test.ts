@@ -6,10 +6,10 @@ import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing
 import { decideInit, type Scene } from '../../../roles/kubeadm-init/decide-init.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { kubeadmInit as initResource } from '../../../roles/kubeadm-init/init-resource.ts';
-import { inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
-import { clusterInput, clusterSettings } from '../../kubernetes/settings.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
-import { noPriorChanges, runOn, shells } from '../../resources/harness.ts';
+import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 
 const bare: KubeadmState = {
   files: new Set(),

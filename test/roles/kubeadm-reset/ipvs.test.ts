@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
 import { servicesOfProxy } from '../../../roles/kubeadm-reset/ipvs.ts';
-import { runOn } from '../../resources/harness.ts';
+import { runOn } from '../../support/resource-harness.ts';
 
 /** As kube-proxy 1.32.3 and keepalived 2.2.7 left it on a kernel with IPVS; and what they would of IPv6, UDP, SCTP and marks. */
 const left = `5: kube-ipvs0    inet 172.16.0.1/32 scope global kube-ipvs0\\       valid_lft forever preferred_lft forever

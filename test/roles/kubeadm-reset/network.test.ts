@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { podNetworkGone } from '../../../roles/kubeadm-reset/network.ts';
-import { noPriorChanges, runOn, shells } from '../../resources/harness.ts';
+import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 
 const rules = `*filter
 :KUBE-FORWARD - [0:0]

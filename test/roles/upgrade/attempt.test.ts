@@ -2,10 +2,10 @@ import { utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { upgradeMarker } from '../../../lib/kubernetes/index.ts';
-import { sh } from '../../../lib/sh.ts';
+import { sh } from '../../../lib/script/sh.ts';
 import { attemptBegins } from '../../../roles/kubeadm-upgrade/attempt.ts';
-import { createFileTree, rebaseScript } from '../../kubernetes/stand-ins.ts';
-import { runOn, shells } from '../../resources/harness.ts';
+import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
+import { runOn, shells } from '../../support/resource-harness.ts';
 
 const manifest = 'etc/kubernetes/manifests/etcd.yaml';
 

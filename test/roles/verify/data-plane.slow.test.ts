@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Probe } from '../../../lib/index.ts';
 import { checkDataPlane } from '../../../roles/verify/index.ts';
-import { runOn, type Shell, shells } from '../../resources/harness.ts';
+import { runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { podNetwork } from './pod-network.ts';
 
 let network: Awaited<ReturnType<typeof podNetwork>>;

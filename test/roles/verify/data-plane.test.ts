@@ -3,7 +3,7 @@ import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
 import { planTests } from '../../../roles/verify/data-plane/plan.ts';
 import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
 import { checkDataPlane } from '../../../roles/verify/index.ts';
-import { statusWith } from '../../cluster/sight.ts';
+import { statusWith } from '../../cluster/status/snapshot.ts';
 
 const api = { address: '192.0.2.1', port: 6443 };
 const names = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);

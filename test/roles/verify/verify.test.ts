@@ -14,9 +14,9 @@ import {
 } from '../../../roles/verify/cluster-state.ts';
 import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
-import { caPem, inventory, kubeadmStateOutput } from '../../kubernetes/hosts.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../kubernetes/stand-ins.ts';
-import { runOn, shells } from '../../resources/harness.ts';
+import { caPem, inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+import { runOn, shells } from '../../support/resource-harness.ts';
 
 const given = {
   version: '1.29.6',

@@ -1,0 +1,25 @@
+import { knownMinors } from '../../releases/index.ts';
+
+const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
+
+/** A line for each minor version of Kubernetes that this release knows, newest first. */
+export function releasesTable(today: Date): string {
+  const rows = knownMinors()
+    .toReversed()
+    .map(([, { set, endOfLife }]) => [
+      set.kubernetes,
+      `${endOfLife}${Date.parse(endOfLife) < today.getTime() ? ' ended' : ''}`,
+      ...columns.map((name) => set[name]),
+    ]);
+  const table = [['kubernetes', 'supported until', ...columns], ...rows];
+  const widths = table[0]?.map((_, i) => Math.max(...table.map((row) => row[i]?.length ?? 0))) ?? [];
+  return table
+    .map(
+      (row) =>
+        `${row
+          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+          .join('  ')
+          .trimEnd()}\n`,
+    )
+    .join('');
+}

@@ -1,0 +1,31 @@
+import type { HostView } from '../../lib/index.ts';
+import { definePort, type Port, requiredPorts } from '../../lib/kubernetes/index.ts';
+import { bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
+import { isEtcdMember, isNode } from '../topology.ts';
+import { networkPlugin } from '../network/index.ts';
+import type { ClusterVars } from '../schema/index.ts';
+
+const defaultNodePorts = '30000-32767';
+
+/** `30000-32767`: where services are published, as the API server was told. */
+export const getNodePortRange = ({ kubeadm }: Pick<ClusterVars, 'kubeadm'>): string =>
+  kubeadm.apiServerExtraArgs['service-node-port-range'] ?? defaultNodePorts;
+
+/** Everything that the cluster listens on at this host: the one table for preflight, the firewall and the endpoint's port. */
+export function listHostPorts(host: HostView<ClusterVars>): readonly Port[] {
+  const { groups, vars } = host;
+  const cluster = requiredPorts({
+    controlPlane: groups.includes('controlPlane'),
+    node: isNode(host),
+    etcd: isEtcdMember({ groups, vars }),
+    apiPort: vars.cluster.apiPort,
+    balancer: { port: vars.cluster.endpoint.port, livenessPort: vars.haproxy.livenessPort },
+    nodePorts: getNodePortRange(vars),
+    network: networkPlugin(vars).ports(vars),
+  });
+  return [
+    ...cluster,
+    ...(vars.chrony.allow.length === 0 ? [] : [definePort('123/udp', 'chronyd', 'anyone')]),
+    ...(servesBundle(host) ? [definePort(`${bundlePort(host)}/tcp`, 'nginx', 'hosts')] : []),
+  ];
+}

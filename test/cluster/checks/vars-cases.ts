@@ -1,0 +1,242 @@
+import { parseOverrides } from '../../../lib/inventory/overrides.ts';
+import { appendedLine, appendVars, type InvalidCase, replaceVars } from './invalid-case.ts';
+
+export const varsCases: readonly InvalidCase[] = [
+  [
+    'Calico from a branch',
+    replaceVars("'3.28.0'", 'master'),
+    "group_vars/all.yaml:13:3  versions.calico: 'master' is no released version",
+    "fix: write text such as '3.31.7'",
+  ],
+  [
+    'a version with a v',
+    replaceVars("'1.29.6'", 'v1.29.6'),
+    "group_vars/all.yaml:8:3  versions.kubernetes: 'v1.29.6' begins with v",
+    "fix: write '1.29.6'",
+  ],
+  [
+    'a version without quotes',
+    replaceVars("'1.29.6'", '1.30'),
+    'group_vars/all.yaml:8:3  versions.kubernetes: is a number where text is wanted',
+    "fix: write text such as '1.34.11' (kubeadm, kubelet, kubectl and the control plane; chooses all others)",
+  ],
+  [
+    'a version nobody has a checksum of',
+    replaceVars('1.6.33', '1.6.34'),
+    'group_vars/all.yaml:9:3  versions.containerd: no sha256 is known for containerd-1.6.34',
+    'fix: write under checksums: containerd-1.6.34: { amd64: …, arm64: … }',
+  ],
+  [
+    'a manifest nobody has a checksum of',
+    replaceVars("'3.28.0'", "'3.28.99'"),
+    'group_vars/all.yaml:13:3  versions.calico: no sha256 is known for calico-typha-3.28.99',
+    'fix: write under checksums: calico-typha-3.28.99: …',
+  ],
+  [
+    'buildkit without checksums',
+    replaceVars('  runc:', "  buildkit: '0.99.0'\n  runc:", 'buildkit: { enabled: true }\n'),
+    'group_vars/all.yaml:10:3  versions.buildkit: no sha256 is known for buildkit-0.99.0',
+  ],
+  [
+    'one checksum for two architectures',
+    appendVars(`checksums: { runc-1.1.12: ${'a'.repeat(64)} }\n`),
+    `group_vars/all.yaml:${appendedLine}:14  checksums.runc-1.1.12: is another file on each architecture`,
+  ],
+  [
+    'two checksums for one manifest',
+    appendVars(`checksums:\n  calico-typha-3.28.0: { amd64: ${'a'.repeat(64)} }\n`),
+    `group_vars/all.yaml:${appendedLine + 1}:3  checksums.calico-typha-3.28.0: is one file for all architectures`,
+  ],
+  [
+    'a checksum of nothing',
+    appendVars('checksums: { runc-1.1.12: {} }\n'),
+    `group_vars/all.yaml:${appendedLine}:14  checksums.runc-1.1.12: names no architecture`,
+  ],
+  [
+    'a checksum that is none',
+    appendVars('checksums: { runc-1.1.12: { amd64: abc } }\n'),
+    `group_vars/all.yaml:${appendedLine}:29  checksums.runc-1.1.12.amd64: is no sha256: 64 hexadecimal digits in lower case`,
+  ],
+  [
+    'Kubernetes with an unknown pause image',
+    replaceVars("'1.29.6'", "'1.99.0'\n  nerdctl: '2.3.5'\n  buildkit: '0.31.2'\n  etcd: '3.6.14'"),
+    'group_vars/all.yaml:8:3  versions.kubernetes: the pause image of 1.99.0 is not known here',
+  ],
+  [
+    'more Typhas than hosts',
+    replaceVars('typhaReplicas: 3', 'typhaReplicas: 6'),
+    'group_vars/all.yaml:20:3  calico.typhaReplicas: 6 replicas need a host each, as they listen on port 5473 of it, and there are 5',
+  ],
+  [
+    'a mode that Calico does not know',
+    replaceVars('typhaReplicas: 3', 'mode: CrossSubne'),
+    "group_vars/all.yaml:20:3  calico.mode: 'CrossSubne' is not one of Always, CrossSubnet, Never",
+    "fix: did you mean 'CrossSubnet'?",
+  ],
+  [
+    'a sysctl with a full stop of another alphabet',
+    replaceVars('net.ipv4.ip_forward: 1', 'fs.inotify.max_user_watches: 524288   。'),
+    "group_vars/all.yaml:16:3  sysctl.fs.inotify.max_user_watches: '524288   。' holds '。'",
+    'fix: write a number, or words of plain ASCII',
+  ],
+  [
+    'a sysctl given twice',
+    replaceVars('net.ipv4.ip_forward: 1', 'vm.swappiness: 0\n  vm.swappiness: 1'),
+    'group_vars/all.yaml:17:3  sysctl.vm.swappiness: is given twice, first at group_vars/all.yaml:16:3; one of the two would be lost silently',
+    'fix: keep the one you mean',
+  ],
+  [
+    'a sysctl that is no number',
+    replaceVars('net.ipv4.ip_forward: 1', 'net.ipv4.ip_forward: true'),
+    'group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: is true or false where a number is wanted; or is true or false where text is wanted',
+  ],
+  [
+    'a sysctl without a value',
+    replaceVars('net.ipv4.ip_forward: 1', 'net.ipv4.ip_forward: " "'),
+    "group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: ' ' is empty or has blanks around it",
+  ],
+  [
+    'a sysctl with a key that is none',
+    replaceVars('net.ipv4.ip_forward: 1', 'net ipv4: 1'),
+    'group_vars/all.yaml:16:3  sysctl.net ipv4: is not the name of a kernel setting',
+    'fix: write text such as net.ipv4.ip_forward',
+  ],
+  [
+    'routing switched off',
+    replaceVars('net.ipv4.ip_forward: 1', 'net.ipv4.ip_forward: 0'),
+    'group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: pods reach nothing unless it is 1',
+    'fix: write 1',
+  ],
+  [
+    'the same under its other name',
+    replaceVars('net.ipv4.ip_forward: 1', 'net/ipv4/conf/all/forwarding: 0'),
+    'group_vars/all.yaml:16:3  sysctl.net/ipv4/conf/all/forwarding: pods reach nothing unless it is 1',
+  ],
+  [
+    'an API server that haproxy cannot ask',
+    appendVars("kubeadm: { apiServerExtraArgs: { anonymous-auth: 'false' } }\n"),
+    `group_vars/all.yaml:${appendedLine}:34  kubeadm.apiServerExtraArgs.anonymous-auth: haproxy asks /readyz without a name: it would take every API server for down`,
+  ],
+  [
+    'two who say how many connections are tracked',
+    {
+      files: {
+        'control-plane.yaml':
+          'sysctl: { net.netfilter.nf_conntrack_max: 1 }\nkubeadm: { kubeProxy: { conntrack: { maxPerCore: 9 } } }\n',
+      },
+    },
+    'group_vars/control-plane.yaml:1:11  sysctl.net.netfilter.nf_conntrack_max: kube-proxy would set another one: kubeadm.kubeProxy.conntrack.maxPerCore (mn01, mn02, mn03)',
+    'fix: leave one of the two out',
+  ],
+  [
+    'a cluster in two minds',
+    { files: { 'workers.yaml': 'cluster:\n  dnsDomain: other.local\n' } },
+    'group_vars/workers.yaml:2:3  cluster.dnsDomain: differs from the one of mn01, but a cluster has only one (wn01, wn02)',
+    'fix: set it in all.yaml alone',
+  ],
+  [
+    'a misspelt var',
+    replaceVars('podSubnet', 'podSubnets'),
+    'group_vars/all.yaml:3:3  cluster.podSubnets: no such var',
+    "fix: did you mean 'podSubnet'?",
+  ],
+  [
+    'a var in the wrong place',
+    appendVars('maxConnections: 5000\n'),
+    `group_vars/all.yaml:${appendedLine}:1  maxConnections: no such var`,
+    'fix: there is haproxy.maxConnections',
+  ],
+  [
+    'a mirror that is misspelt',
+    appendVars('mirror: aliyum\n'),
+    `group_vars/all.yaml:${appendedLine}:1  mirror: 'aliyum' is not one of upstream, aliyun; or 'aliyum' is not one of http://ADDRESS:5080; or is text where a map is wanted`,
+    "fix: did you mean 'aliyun'?",
+  ],
+  [
+    'a mirror that is not whole',
+    appendVars(
+      'mirror:\n  kubernetesPackages: http://m/k8s\n  imageRepository: m/k8s\n  calicoImages: m/calico\n  calicoManifests: http://m\n',
+    ),
+    `group_vars/all.yaml:${appendedLine}:1  mirror.releases: is missing`,
+  ],
+  [
+    'an authority without a certificate',
+    appendVars('authorities: company-ca.crt\n'),
+    `group_vars/all.yaml:${appendedLine}:1  authorities: holds no certificate`,
+    'fix: give the certificate itself, as PEM',
+  ],
+  [
+    'a proxy without a scheme',
+    appendVars('proxy: { http: proxy.test:3128 }\n'),
+    `group_vars/all.yaml:${appendedLine}:10  proxy.http: 'proxy.test:3128' is no http(s) URL`,
+  ],
+  [
+    'an image repository with a scheme',
+    appendVars(
+      'mirror:\n  kubernetesPackages: http://m/k8s\n  imageRepository: http://m/k8s\n  calicoImages: m/calico\n  releases: http://m\n  calicoManifests: http://m\n',
+    ),
+    `group_vars/all.yaml:${appendedLine + 2}:3  mirror.imageRepository: 'http://m/k8s' is no image repository`,
+  ],
+  [
+    'a mirror without a scheme',
+    appendVars('containerd:\n  registries:\n    docker.io: { mirrors: [mirror.example] }\n'),
+    `group_vars/all.yaml:${appendedLine + 2}:28  containerd.registries.docker.io.mirrors.0: 'mirror.example' is no http(s) URL`,
+  ],
+  [
+    'no time server',
+    replaceVars('{ pools: [ntp.aliyun.com] }', '{ allow: [192.168.10.0/24] }'),
+    'group_vars/all.yaml:14:1  chrony: names no time server',
+    'fix: give servers or pools: clocks that drift apart break tokens and certificates',
+  ],
+  [
+    'a time server that is none',
+    replaceVars('[ntp.aliyun.com]', '[ntp_aliyun_com]'),
+    "group_vars/all.yaml:14:19  chrony.pools.0: 'ntp_aliyun_com' is neither an IPv4 address nor a DNS name",
+  ],
+  [
+    'a time zone that is none',
+    appendVars('timezone: Asia/Shangai\n'),
+    `group_vars/all.yaml:${appendedLine}:1  timezone: 'Asia/Shangai' is no time zone`,
+    'fix: see: timedatectl list-timezones',
+  ],
+  [
+    'a time zone in other capitals',
+    appendVars('timezone: Asia/shanghai\n'),
+    `group_vars/all.yaml:${appendedLine}:1  timezone: 'Asia/shanghai' is no time zone`,
+    'fix: write Asia/Shanghai',
+  ],
+  [
+    'a DNS name in capitals',
+    replaceVars('  endpoint:', '  dnsDomain: Cluster.Local\n  endpoint:'),
+    "group_vars/all.yaml:5:3  cluster.dnsDomain: 'Cluster.Local' is no DNS name",
+  ],
+  [
+    'all preflight errors ignored',
+    appendVars('kubeadm: { ignorePreflightErrors: [All] }\n'),
+    `group_vars/all.yaml:${appendedLine}:12  kubeadm.ignorePreflightErrors: 'all' would hide what breaks the cluster later`,
+  ],
+  [
+    'yes for true',
+    appendVars('nerdctl:\n  enabled: yes\n'),
+    `group_vars/all.yaml:${appendedLine + 1}:3  nerdctl.enabled: is text where true or false is wanted`,
+    'fix: write true',
+  ],
+  [
+    'a number in quotes',
+    replaceVars('weight: -60', "weight: '-60'"),
+    'group_vars/all.yaml:18:3  keepalived.weight: is text where a number is wanted',
+    'fix: write it without quotes: -60',
+  ],
+  [
+    'a group file nobody has',
+    { files: { 'worker.yaml': 'firewall: rules\n' } },
+    'group_vars/worker.yaml  belongs to no group, so its vars would reach no host',
+    "fix: did you mean 'workers'? files of this inventory's groups: all.yaml, control-plane.yaml, workers.yaml",
+  ],
+  [
+    'a wrong value on the command line',
+    { overrides: await parseOverrides(['firewall=rulez']) },
+    "-e firewall  firewall: 'rulez' is not one of off, rules",
+    "fix: did you mean 'rules'?",
+  ],
+];

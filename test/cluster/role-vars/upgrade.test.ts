@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { parseOverrides } from '../../../lib/inventory/overrides.ts';
+import { isSecret } from '../../../lib/core/secret.ts';
+import { site } from '../../../playbooks/site.ts';
+import { upgrade } from '../../../playbooks/upgrade.ts';
+import { loadFixture } from '../../support/inventory.ts';
+import { inventories } from '../inventories.ts';
+
+const later = {
+  kubernetes: '1.30.14',
+  containerd: '1.7.34',
+  runc: '1.3.6',
+  cniPlugins: '1.5.1',
+  crictl: '1.30.1',
+  nerdctl: '1.7.7',
+  buildkit: '0.31.2',
+  calico: '3.29.7',
+  etcd: '3.5.27',
+};
+
+/** What each role of a playbook is told, all hosts together. */
+async function told(playbook: typeof site, versions: Readonly<Record<string, string>>) {
+  const external = inventories['external etcd'];
+  const overrides = [
+    ...Object.entries(versions).map(([name, version]) => `versions.${name}=${version}`),
+    'nerdctl.enabled=true',
+    'buildkit.enabled=true',
+    'backup.schedule=01:30',
+  ];
+  const loaded = await loadFixture({ ...external, overrides: await parseOverrides(overrides) });
+  const roles = new Map<string, string>();
+  for (const { hosts, steps } of playbook.build(createCluster(loaded, ['etcd']))) {
+    for (const step of steps) {
+      const vars = hosts.filter((host) => step.isFor(host)).map((host) => step.prepare(host, loaded.hosts).vars);
+      const text = JSON.stringify(vars, (_, value) => (isSecret(value) ? '***' : value));
+      roles.set(step.role, `${roles.get(step.role) ?? ''}${text}`);
+    }
+  }
+  return roles;
+}
+
+/** They only look, or begin what there is already; kubeadm-package, kubeadm-upgrade and kubelet-upgrade stand for them. */
+const otherwise = [
+  'preflight',
+  'package-repos',
+  'kube-packages',
+  'kubeadm-init',
+  'kubeadm-join',
+  'control-plane-config',
+];
+
+test('whoever follows the versions in site.ts does so in upgrade.ts, so that nothing is left to do', async () => {
+  const [before, after] = [await told(site, {}), await told(site, later)];
+  const following = [...before.keys()].filter((role) => before.get(role) !== after.get(role));
+  const upgraded = await told(upgrade, later);
+  expect(following.filter((role) => !upgraded.has(role) && !otherwise.includes(role))).toEqual([]);
+  expect(following).toEqual(expect.arrayContaining(['etcd', 'etcd-client', 'containerd', 'backup-schedule']));
+});

@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { vm } from '../lab/layout.ts';
+import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { inventory } from '../lab/variants/vm.ts';
+import { reboot } from './reboot.ts';
+
+/** What containers cannot show, in the virtual machine: modules, kernel settings, swap, a clock of its own, and a reboot. */
+
+const host = (...words: readonly string[]): SiteRun =>
+  site(
+    ...labInventory('vm'),
+    '--tags',
+    'preflight,hostname,package-repos,swap,sysctl,chrony,runc,containerd',
+    ...words,
+  );
+const run = (command: string): string => on(vm.name, command);
+const well = { code: 0, failures: [] };
+const { kernelModules, sysctl } = inventory.hosts[vm.name].vars;
+const minutesOff = (): number => (Number(run('date +%s')) - Date.now() / 1000) / 60;
+
+beforeAll(() => {
+  lab('vm', 'down');
+  lab('vm', 'up');
+});
+
+afterAll(() => void lab('vm', 'down'));
+
+it('a machine has swap in a file, on a partition and in memory, and a clock that is off', () => {
+  run(
+    'fallocate -l 64M /swapfile && chmod 600 /swapfile && mkswap /swapfile && echo "/swapfile none swap sw 0 0" >>/etc/fstab',
+  );
+  run('echo type=swap | sfdisk -q /dev/vdb && udevadm settle && mkswap /dev/vdb1');
+  run(
+    'echo "UUID=$(blkid -s UUID -o value /dev/vdb1) none swap sw 0 0" >>/etc/fstab && systemctl daemon-reload && swapon -a',
+  );
+  expect(run('tail -n +2 /proc/swaps').split('\n')).toHaveLength(3);
+  // A second maker of swap in memory, which finds its device taken for as long as the first one is on.
+  expect(run('systemctl is-enabled zramswap')).toBe('enabled');
+  run('date -s "+7 minutes"');
+  expect(minutesOff()).toBeCloseTo(7, 0);
+});
+
+it('site.ts leaves a host alone whose clock is off, and chrony sets it', async () => {
+  const refused = host();
+  expect(refused.failures).toMatchObject([{ error: { message: expect.stringMatching(/clock is .* ahead/) } }]);
+  expect(changed(refused)).toEqual([]);
+  expect(site(...labInventory('vm'), '--tags', 'chrony')).toMatchObject(well);
+  while (Math.abs(minutesOff()) > 0.1) await sleep(1000);
+});
+
+it('is prepared, and every kernel setting of the example can be set', () => {
+  const prepared = host();
+  expect(prepared).toMatchObject(well);
+  expect(prepared.stdout).not.toContain('not settable');
+});
+
+it('is after a reboot as it was prepared', async () => {
+  await reboot();
+  const names = Object.keys(sysctl);
+  const values = run(`sysctl -n ${names.join(' ')}`)
+    .split('\n')
+    .map((value) => value.replaceAll('\t', ' '));
+  expect(Object.fromEntries(names.map((name, i) => [name, values[i]]))).toEqual(
+    Object.fromEntries(names.map((name) => [name, String(sysctl[name])])),
+  );
+  expect(run(`cd /sys/module && ls -d ${kernelModules.join(' ')}`).split('\n')).toEqual(kernelModules.toSorted());
+  expect(run('tail -n +2 /proc/swaps')).toBe('');
+  expect(run('hostname')).toBe(vm.name);
+  expect(run('date +%Z')).toBe('CST');
+  expect(run('systemctl is-active chrony containerd')).toBe('active\nactive');
+  const again = host('--check');
+  expect(again).toMatchObject(well);
+  expect(changed(again)).toEqual([]);
+});

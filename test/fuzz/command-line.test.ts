@@ -1,0 +1,122 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { parseFlags, playbookFlags } from '../../lib/cli/flags.ts';
+import { runSecrets } from '../../lib/cli/secrets/run.ts';
+import { asKonvergeError } from '../../lib/core/errors.ts';
+import { globMatcher } from '../../lib/core/glob.ts';
+import { parseOverrides } from '../../lib/inventory/overrides.ts';
+import { toPlainValue } from '../../lib/inventory/tree.ts';
+import { formatFailure } from '../../lib/report/index.ts';
+import { secret } from '../../lib/core/secret.ts';
+import { selectHosts } from '../../lib/select/patterns.ts';
+import { closest } from '../../lib/core/suggest.ts';
+import { assertProperty, hostileText } from './property.ts';
+
+/** What an operator is told; '' when it was understood. @throws what is no refusal of ours */
+async function toldOf(work: () => unknown): Promise<string> {
+  try {
+    await work();
+    return '';
+  } catch (error) {
+    const known = asKonvergeError(error);
+    if (known.code !== 'BadInput') throw error;
+    return formatFailure(known);
+  }
+}
+
+const inherited = ['constructor', 'toString', '__proto__', 'hasOwnProperty', 'valueOf'];
+
+test.each(inherited)('--%s is an unknown option', (name) => {
+  expect(() => parseFlags([`--${name}`])).toThrow(`unknown option '--${name}'`);
+  expect(() => parseFlags([`--${name}=x`])).toThrow(`unknown option '--${name}'`);
+});
+
+test.each(inherited)('there is no command %s', async (name) => {
+  const context = {
+    root: '/',
+    env: {},
+    program: 'x',
+    say: () => undefined,
+    ask: undefined,
+    input: () => Promise.resolve(secret('')),
+  };
+  await expect(runSecrets([name], context)).rejects.toThrow(`there is no command '${name}'`);
+});
+
+const flag = fc.oneof(
+  fc.constantFrom(...Object.keys(playbookFlags).map((name) => `--${name}`), '-l', '-e', '-k', '--', '-'),
+  hostileText(3).map((text) => `--${text}`),
+  hostileText(4),
+);
+
+test('any command line is understood or refused', async () => {
+  await assertProperty([fc.array(flag, { maxLength: 6 })], async (args) => {
+    expect(await toldOf(() => parseFlags(args))).toMatch(/^$|^✖ /);
+  });
+});
+
+const world = {
+  hosts: ['wn1', 'wn2', 'a.b'],
+  groups: new Map([['workers', ['wn1', 'wn2']]]),
+  readFile: () => 'wn1\n[2-1]\n',
+};
+
+test.each([
+  ['wn[2-1]', "nothing matches 'wn[2-1]'"],
+  ['[', "nothing matches '['"],
+  ['wn[', "nothing matches 'wn['"],
+  ['~[2-1]', 'is not a regular expression'],
+  ['~(', 'is not a regular expression'],
+  ['constructor', "no host or group is named 'constructor'"],
+])('--limit %s is refused in words', (pattern, words) => {
+  expect(selectHosts(pattern, world).problems?.[0]?.message).toContain(words);
+});
+
+test('any --limit selects hosts of the inventory or is refused', async () => {
+  await assertProperty([hostileText(12)], (pattern) => {
+    const { hosts, problems } = selectHosts(pattern.replaceAll('~', ''), world);
+    expect(hosts?.every((host) => world.hosts.includes(host)) ?? (problems ?? []).length > 0).toBe(true);
+  });
+});
+
+test('a glob fits what it says, and takes no time', async () => {
+  const letters = fc.string({ unit: fc.constantFrom('a', 'b', '-', '.'), maxLength: 12 });
+  await assertProperty([letters, fc.nat(12), fc.nat(12)], (name, from, length) => {
+    expect(globMatcher(`${name.slice(0, from)}*${name.slice(from + length)}`)(name)).toBe(true);
+    expect(globMatcher(name.replaceAll(/[ab]/g, '[!.]').replaceAll('-', '?'))(name)).toBe(true);
+    expect(globMatcher(`${name}?`)(name)).toBe(false);
+  });
+  expect(globMatcher(`${'*a'.repeat(500)}b`)('a'.repeat(5000))).toBe(false);
+});
+
+test.each<readonly [string, unknown]>([
+  ['timezone=*x', { timezone: '*x' }],
+  ['timezone=&a [*a]', { timezone: '&a [*a]' }],
+  ['a=1.30', { a: '1.30' }],
+  ['a=9223372036854775807', { a: '9223372036854775807' }],
+  ['a=words #5', { a: 'words #5' }],
+  ['a=!tag x', { a: '!tag x' }],
+  ['a=[!env HOME]', { a: ['/home'] }],
+  ['constructor=1', { constructor: 1 }],
+])('-e %s', async (text, vars) => {
+  expect(toPlainValue(await parseOverrides([text], { HOME: '/home' }))).toEqual(vars);
+});
+
+test('a value of nothing but brackets is text', async () => {
+  const brackets = '['.repeat(50_000);
+  expect(toPlainValue(await parseOverrides([`a=${brackets}`]))).toEqual({ a: brackets });
+});
+
+test('any -e is a var or refused', async () => {
+  const path = fc.constantFrom('', 'a=', 'a.b=', '{', '"a.b".c=!env ', '{ a: ');
+  await assertProperty([path, hostileText(12)], async (before, text) => {
+    expect(await toldOf(() => parseOverrides([before + text], {}))).toMatch(/^$|^✖ /);
+  });
+});
+
+test('no name is too odd to look for one that is near', async () => {
+  await assertProperty([hostileText(), fc.array(hostileText(3))], (word, names) => {
+    expect([undefined, ...names]).toContain(closest(word, names));
+  });
+  expect(closest('a'.repeat(100_000), ['b'.repeat(100_000)])).toBeUndefined();
+});

@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { importCommand } from '../../lib/cli/import-kubespray.ts';
+import { varMappings } from '../../lib/ansible/kubespray/var-mappings.ts';
+import { callCommand } from '../support/loopback.ts';
+import { installIn } from '../support/install-package.ts';
+import { assertProperty, hostileText } from './property.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'konverge-foreign-'));
+installIn(folder);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const name = fc.constantFrom(
+  ...varMappings.map(({ from: theirs }) => theirs),
+  ...'ansible_host ansible_port ansible_user ansible_ssh_common_args ansible_become_pass ip constructor'.split(' '),
+);
+const value = fc.oneof(
+  fc.constantFrom(
+    '10.0.0.0/16',
+    'v1.29.6',
+    'true',
+    '{{ kube_version }}',
+    '{{ x | default("a") }}',
+    '!vault |\n  $ANSIBLE_VAULT;1.1',
+  ),
+  fc.jsonValue({ maxDepth: 3 }).map((each) => JSON.stringify(each)),
+  hostileText(4).map((text) => JSON.stringify(text)),
+  hostileText(2),
+);
+
+test('any vars of Kubespray are written down in our words, or refused in some', async () => {
+  const host = fc.tuple(name, hostileText(2));
+  await assertProperty(
+    [fc.array(fc.tuple(name, value), { maxLength: 12 }), fc.array(host, { maxLength: 3 })],
+    async (vars, ofHost) => {
+      const theirs = mkdtempSync(join(folder, 'theirs-'));
+      mkdirSync(join(theirs, 'group_vars'));
+      writeFileSync(join(theirs, 'group_vars/all.yml'), vars.map(([key, text]) => `${key}: ${text}\n`).join(''));
+      const words = ofHost.map(([key, text]) => `${key}=${text.replaceAll('\n', ' ')}`).join(' ');
+      writeFileSync(
+        join(theirs, 'inventory.ini'),
+        `n1 ip=10.0.0.1 ${words}\nn2 ansible_host=10.0.0.2\n[kube_control_plane]\nn1\n[etcd]\nn1\n[kube_node]\nn2\n`,
+      );
+      const { code, stderr } = await callCommand(
+        importCommand(['etcd']),
+        [theirs, '--into', join(theirs, 'ours')],
+        'import-kubespray.ts',
+      );
+      expect([code, stderr]).toEqual([expect.toSatisfy((each) => each === 0 || each === 3), expect.any(String)]);
+    },
+    30,
+  );
+});

@@ -1,0 +1,157 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { parseStates } from '../../lib/engine/results.ts';
+import { asKonvergeError } from '../../lib/core/errors.ts';
+import type { AnyResource, CommandResult } from '../../lib/resources/contract.ts';
+import { factsProbe } from '../../lib/resources/facts/probe.ts';
+import * as resources from '../../lib/resources/index.ts';
+import { noConflictingPackages } from '../../lib/resources/packages/conflicting.ts';
+import { sh } from '../../lib/script/sh.ts';
+import { assertProperty, hostileText } from './property.ts';
+
+const sha256 = '0'.repeat(64);
+const source = { urls: ['https://example.org/a.tar.gz'], sha256 };
+const key = { url: 'https://example.org/key' };
+const conf = resources.file('/etc/a.conf', { content: 'a\n' });
+const documents = [
+  { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'b' }, data: { constructor: 'c', a: '1' } },
+];
+
+const all: readonly AnyResource[] = [
+  conf,
+  resources.absent('/etc/a'),
+  resources.archive('/opt/a', { ...source, name: 'a-1.0', members: { a: 'a' } }),
+  resources.block('/etc/hosts', { name: 'a', content: 'b' }),
+  resources.blockAbsent('/etc/hosts', 'a'),
+  resources.edit('/etc/hosts', { name: 'a', each: (line) => line.trim() }),
+  resources.output('a', { run: sh`a`, unless: sh`b`, parse: String }),
+  noConflictingPackages(['a'], 'b'),
+  resources.command('a', { run: sh`a`, unless: sh`b` }),
+  resources.directory('/etc/a'),
+  resources.download('/opt/a', source),
+  resources.waitFor('a', { until: sh`a`, seconds: 1, fix: 'b' }),
+  resources.hostname('a'),
+  resources.image('docker.io/library/a:1'),
+  resources.kernelModule('overlay', { persist: 'a' }),
+  resources.line('/etc/a', { line: 'a', match: /^a/ }),
+  resources.manifest('a', { kubeconfig: '/etc/a', documents }),
+  resources.packageRepo('a', {
+    deb: { uri: 'https://example.org', suite: 'a', components: ['main'], key },
+    rpm: { baseurl: 'https://example.org', key },
+  }),
+  resources.pkg('a', { version: '1.2', hold: true }),
+  resources.pkgAbsent('a'),
+  resources.service('a.service', { enabled: true, running: true, restartOn: [conf] }),
+  resources.swapOff(),
+  resources.symlink('/etc/a', 'b'),
+  resources.sysctls('a.conf', { 'net.ipv4.ip_forward': 1 }),
+  resources.timezone('UTC'),
+  resources.unit('a.service', { content: '[Service]\n' }),
+  { kind: 'facts', id: '', probe: factsProbe, diff: () => [], apply: () => Promise.resolve() },
+];
+
+test('no resource is left out', () => {
+  const helpers = ['imageName', 'removal'];
+  const kinds = new Set([...all.map(({ kind }) => kind), ...helpers]);
+  expect(Object.keys(resources).filter((name) => !kinds.has(name))).toEqual([]);
+});
+
+/** What probes print, in any order and number. */
+const words = fc.constantFrom(
+  'absent',
+  'yes',
+  'no',
+  'apt',
+  'dnf',
+  'none',
+  'asked',
+  '0',
+  '1',
+  '-1',
+  '17',
+  '999999999999999999999',
+  'NaN',
+  '644 0 0',
+  'regular file',
+  'symbolic link',
+  'directory',
+  '\n#said 0\n\n#end\n',
+  '{"kind":"List","items":[{}]}',
+  '{"kind":',
+  'null',
+  '[]',
+  '#os',
+  '#uname',
+  'ID=debian',
+  'VERSION_ID="12"',
+  'a b x86_64',
+  '#addr',
+  '#route',
+  'a\thold\tinstalled\t1:1.2-3',
+  '# dnf.conf',
+  'excludepkgs=foo[',
+  'LoadState=loaded',
+  'ActiveState=active',
+  'UnitFileState=enabled',
+  'Type=notify',
+  '=',
+  sha256,
+  '\n',
+  '\n',
+  '\n',
+  '\t',
+  ' ',
+  '\0',
+);
+const answer = fc.oneof(
+  { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join(''))) },
+  { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join('\n'))) },
+  { weight: 2, arbitrary: hostileText(12).map((text) => Buffer.from(text)) },
+  { weight: 1, arbitrary: fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes)) },
+);
+
+const resultOf = (stdout: Buffer): CommandResult => ({ code: 0, stdout, stderr: Buffer.alloc(0), ms: 1 });
+
+/** `a state`, or the code of the failure. @throws what is no failure of ours */
+function outcomeOf(resource: AnyResource, out: Buffer): string {
+  try {
+    const [state] = parseStates([resource], [resultOf(out)]);
+    resource.diff(state, { changed: () => false });
+    return 'a state';
+  } catch (error) {
+    const { code } = asKonvergeError(error);
+    if (code === 'Unexpected') throw error;
+    return code;
+  }
+}
+
+test.each(all.map((resource) => [resource.kind, resource] as const))(
+  '%s: whatever a host answers is a state, or a failure with words of its own',
+  async (_, resource) => {
+    await assertProperty([answer], (out) => {
+      expect(outcomeOf(resource, out)).not.toBe('BadInput');
+    });
+  },
+);
+
+const manifest = resources.manifest('a', { kubeconfig: '/etc/a', documents });
+const live = { ...documents[0], data: { a: '1' } };
+
+test.each([
+  ['nothing', ''],
+  ['half a JSON', 'asked\n{"apiVersion":"v1","kind":"Secret","data":{"token":"aHVudGVyMg\n#said 0\n\n#end\n'],
+  ['words', 'asked\nWARNING: old client\n{}\n#said 0\n\n#end\n'],
+  ['JSON that is no object of Kubernetes', 'asked\n{"a":1}\n#said 0\n\n#end\n'],
+  ['an answer that was cut off', 'asked\n'],
+])('a cluster that answers %s: its state is not known, and none of it is repeated', (_, out) => {
+  const read = (): unknown => parseStates([manifest], [resultOf(Buffer.from(out))]);
+  expect(read).toThrow(expect.objectContaining({ code: 'ProbeFailed' }));
+  expect(read).not.toThrow(/hunter|aHVu/);
+});
+
+test('a key that all objects inherit is a key like any other', () => {
+  const out = Buffer.from(`asked\n${JSON.stringify(live)}\n#said 0\n\n#end\n`);
+  const [state] = parseStates([manifest], [resultOf(out)]);
+  const paths = manifest.diff(Object(state), { changed: () => false }).map(({ path, from, to }) => [path, from, to]);
+  expect(paths).toEqual([['ConfigMap b/a data.constructor', undefined, 'c']]);
+});

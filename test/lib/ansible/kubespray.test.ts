@@ -1,0 +1,171 @@
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it, vi } from 'vitest';
+import { inventory as own } from '../../../hosts.ts';
+import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
+import { playbookCommand } from '../../../lib/cli/main.ts';
+import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
+import { isSecret } from '../../../lib/core/secret.ts';
+import { site as book } from '../../../playbooks/site.ts';
+import { callCommand, execPlaybook } from '../../support/loopback.ts';
+import { root } from '../../architecture/imports.ts';
+import { installIn } from '../../support/install-package.ts';
+
+// A realistic Kubespray inventory of five hosts, as a whole. Nothing is contacted.
+
+const file = 'test/fixtures/kubespray/inventory.ini';
+const env = { KONVERGE_TEST_BECOME: 'open-sesame' };
+const folder = mkdtempSync(join(tmpdir(), 'konverge-kubespray-'));
+installIn(folder);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** site.ts in this process. */
+const site = (...args: readonly string[]) => callCommand(playbookCommand(book), args, 'site.ts');
+
+it('says of each host how it is reached', () => {
+  vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
+  const { hosts } = detectAnsibleInventory(join(root, file), own);
+  const shared = { user: 'ops', jump: 'jump@203.0.113.1' };
+  expect(hosts['node1']).toEqual({
+    address: '192.0.2.11',
+    ssh: { ...shared, host: '203.0.113.11' },
+    become: { method: 'sudo' },
+  });
+  expect(hosts['node4']).toMatchObject({
+    address: '192.0.2.14',
+    ssh: { ...shared, port: 2222, host: '203.0.113.14' },
+  });
+  expect(isSecret(hosts['node4']?.become?.password)).toBe(true);
+  expect(hosts['node5']?.ssh?.host).toBe('node5.example.internal');
+});
+
+it('is what --inventory reads: hosts in the order of their groups, and a word on all that is left out', async () => {
+  const { code, stdout, stderr } = await execPlaybook(
+    'site.ts',
+    ['-i', file, '--list-hosts', '--limit', 'rack1:kube_control_plane'],
+    env,
+  );
+  expect({ code, stdout }).toEqual({ code: 0, stdout: 'node2\nnode1\nnode3\nnode4\n' });
+  const dir = 'test/fixtures/kubespray';
+  expect(
+    stderr
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.trim()),
+  ).toEqual([
+    `${dir}/group_vars/all/all.yml:4:1  ansible_python_interpreter: has no meaning here, ignored`,
+    `${file}  these settings have another name here, and another value:`,
+    'kube_pods_subnet: 10.233.64.0/18 → cluster.podSubnet (here 10.244.0.0/16)',
+    'kube_service_addresses: 10.233.0.0/18 → cluster.serviceSubnet (here 172.16.0.0/16)',
+    'fix: say them in our words; npx konverge import-kubespray writes them down',
+    `${file}  no vars of konverge, ignored: bin_dir, etcd_member_name, kube_encrypt_token, loadbalancer_apiserver_port and 1 more`,
+    `${file}  etcd runs on every control plane (node2, node1, node3); the group etcd counts only with cluster.etcd: external`,
+    `${file}:5:1  control planes and workers at once, taken as control planes, which run pods only with kubeadm.taintControlPlanes: false: node3`,
+    `${file}:7:1  in none of controlPlane, workers, etcd, left out: bastion`,
+    `${file}:37:1  ansible_ssh_common_args: not needed, ignored: -o ControlPersist=60s`,
+  ]);
+}, 60_000);
+
+it.each([
+  ['node1', '192.0.2.11', '203.0.113.11', '22 +# default', '"sudo" +# inventory$'],
+  ['node4', '192.0.2.14', '203.0.113.14', '2222 +# inventory', '"sudo" +# inventory\\nbecome.password: "•••••"'],
+  ['node5', '192.0.2.15', 'node5.example.internal', '2222 +# inventory', '"sudo" +# inventory$'],
+])(
+  '--show-vars begins with how %s is reached',
+  async (name, address, host, port, become) => {
+    vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
+    const { stdout } = await site('-i', file, '--show-vars', name);
+    const way = [
+      `address: "${address}" +# inventory`,
+      `ssh.host: "${host}" +# inventory`,
+      `ssh.port: ${port}`,
+      'ssh.user: "ops" +# inventory',
+      'ssh.jump: "jump@203.0.113.1" +# inventory',
+      'ssh.hostKeys: "yes" +# default',
+      `become.method: ${become}`,
+    ];
+    expect(stdout).toMatch(new RegExp(`^${way.join('\n')}`, 'm'));
+  },
+  60_000,
+);
+
+it('gives vars that the schema knows, under those of -e', async () => {
+  const args = ['-i', file, '--show-vars', 'node5', '-e', 'sysctl."vm.max_map_count"=1'];
+  vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
+  const { code, stdout } = await site(...args);
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/^selinux: "enforcing" +# test\/fixtures\/kubespray\/host_vars\/node5:3:1$/m);
+  expect(stdout).toMatch(/^timezone: "Europe\/Berlin" +# .*all\.yml:8:1$/m);
+  expect(stdout).toMatch(/^sysctl\.vm\.max_map_count: 1 +# -e /m);
+  expect(stdout).toMatch(/^sysctl\.net\.core\.somaxconn: 32768 +# group_vars\/all\.yaml:/m);
+}, 60_000);
+
+it.each([
+  ['a title', '\u001b]0;owned\u0007'],
+  ['colours', '\u001b[31m'],
+  ['an empty screen', '\u001b[2J'],
+  ['a code of one byte', '\u009b1m'],
+  ['a bell', '\u0007'],
+  ['a backspace', '\b'],
+  ['DEL', '\u007f'],
+  ['another direction', '\u202e'],
+])(
+  'a note on an inventory shows no code that a terminal obeys: %s',
+  async (_, code) => {
+    const odd = join(folder, 'odd.ini');
+    const vars = `foo${code}bar=1\nansible_foo${code}bar=1\n`;
+    writeFileSync(odd, `[kube_control_plane]\nm1 ip=192.0.2.11\n[kube_node]\n[all:vars]\n${vars}`);
+    const { stderr } = await site('-i', odd, '--list-hosts', '-e', 'calico.variant=plain');
+    expect(stderr).toMatch(/ignored: foobar$/m);
+    expect(stderr).toMatch(/ansible_foobar: has no meaning here/);
+    expect(stderr).not.toMatch(/[^\P{Cc}\t\n]|\p{Bidi_Control}/u);
+  },
+  60_000,
+);
+
+it('with other names for its groups is read by the file that the error says to write', async () => {
+  const text = '[masters]\nm1 ip=192.0.2.11\n[nodes]\nn1 ip=192.0.2.12\n';
+  writeFileSync(join(folder, 'inventory.ini'), text);
+  const refused = await site('-i', join(folder, 'inventory.ini'), '--list-hosts');
+  expect(refused.code).toBe(3);
+  const said = /instead:\n([^]*\}\);)/.exec(refused.stderr)?.[1] ?? '';
+  const written = said
+    .replace("'./hosts.ts'", `'${join(folder, 'own.ts')}'`)
+    .replace("controlPlane: 'ITS_NAME', workers: 'ITS_NAME'", "controlPlane: 'masters', workers: 'nodes'");
+  expect(written).not.toContain('ITS_NAME');
+  copyFileSync(join(root, 'group_vars/all.yaml'), join(folder, 'all.yaml'));
+  writeFileSync(
+    join(folder, 'own.ts'),
+    `import { clusterVars } from 'konverge/cluster';
+import { groupVars } from 'konverge';
+export const inventory = { vars: groupVars('.', clusterVars) };\n`,
+  );
+  writeFileSync(join(folder, 'theirs.ts'), written);
+  const { code, stdout, stderr } = await site(
+    '-i',
+    join(folder, 'theirs.ts'),
+    '--list-hosts',
+    '-e',
+    'calico.variant=plain',
+  );
+  expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: 'm1\nn1\n', stderr: '' });
+}, 60_000);
+
+it('reaches a host with ansible_connection=local without SSH', async () => {
+  const text = '[kube_control_plane]\nhere ip=192.168.10.11 ansible_connection=local\n[kube_node]\n';
+  writeFileSync(join(folder, 'local.ini'), text);
+  vi.stubEnv('SSH_CONNECTION', undefined);
+  const args = [
+    '-i',
+    join(folder, 'local.ini'),
+    '-e',
+    'calico.typhaReplicas=1',
+    '-e',
+    '{ cluster: { nodeNetwork: 192.168.10.0/24, endpoint: { vip: 192.168.10.240 } } }',
+    '--',
+    'pwd; echo "${SSH_CONNECTION:-no ssh}"',
+  ];
+  const { code, stdout } = await callCommand(execCommand(['etcd']), args);
+  expect({ code, stdout }).toEqual({ code: 0, stdout: 'here | /\nhere | no ssh\n' });
+}, 60_000);

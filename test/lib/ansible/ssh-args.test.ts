@@ -1,0 +1,103 @@
+import { describe, expect, it } from 'vitest';
+import { reachOf } from '../../../lib/ansible/connection-vars.ts';
+import { parseProxyCommand, parseSshArgs } from '../../../lib/ansible/ssh-args.ts';
+import type { LocatedProblem } from '../../../lib/inventory/problems.ts';
+
+describe('what the flags of ssh say of a host', () => {
+  it.each([
+    ['-o ProxyJump=a,b', { ssh: { jump: 'a,b' } }],
+    ['-oProxyJump=a', { ssh: { jump: 'a' } }],
+    ['-J a -p 23 -l me -i key', { ssh: { jump: 'a', port: 23, user: 'me', identity: 'key' } }],
+    ['-J a -o ProxyJump=b -p 23 -p 24', { ssh: { jump: 'a', port: 23 } }],
+    ['-qCp 23', { ssh: { port: 23 }, ignored: ['-q', '-C'] }],
+    [
+      '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null',
+      { ssh: { hostKeys: 'accept-new' }, lax: ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null'] },
+    ],
+    [
+      '-o UserKnownHostsFile=~/known -o StrictHostKeyChecking=accept-new',
+      { ssh: { knownHosts: '~/known', hostKeys: 'accept-new' } },
+    ],
+    [
+      '-C -o ControlMaster=auto -o ConnectTimeout=5',
+      { ignored: ['-C', '-o ControlMaster=auto', '-o ConnectTimeout=5'] },
+    ],
+    ['-o HostKeyAlias=x -F other', { refused: ['-o HostKeyAlias=x', '-F other'] }],
+    ['-o "open', { refused: ['-o "open'] }],
+  ])('%s', (text, read) => {
+    expect(parseSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...read });
+  });
+});
+
+describe('the way of a ProxyCommand', () => {
+  it.each([
+    ['ssh -q -W %h:%p -p 23 -l me gate', { jump: 'me@gate:23' }],
+    [
+      'ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -W %h:%p -q me@192.0.2.254',
+      { jump: 'me@192.0.2.254', bastion: { hostKeys: 'accept-new' } },
+    ],
+    ['ssh -W %h:%p -q me@gate -i ~/.ssh/gate', { jump: 'me@gate', bastion: { identity: '~/.ssh/gate' } }],
+    ['ssh -A -W %h:%p gate', { jump: 'gate' }],
+    ['ssh -W [%h]:%p gate', { jump: 'gate' }],
+    ['ssh -qAW %h:%p gate', { jump: 'gate' }],
+    ['none', { jump: 'none' }],
+    ['exec /usr/bin/ssh -F /dev/null -W "%h:%p" gate', { jump: 'gate' }],
+    ['ssh -J first -W %h:%p gate', { jump: 'first,gate' }],
+    [`ssh -o ProxyCommand="ssh -W %h:%p first" -W %h:%p me@gate`, { jump: 'first,me@gate' }],
+    ['ssh -l me -W %h:%p other@gate', { jump: 'me@gate' }],
+  ])('%s', (command, ssh) => {
+    expect(parseProxyCommand(command)?.ssh).toEqual(ssh);
+    expect(parseSshArgs(`-o ProxyCommand='${command}'`)).toMatchObject({ ssh, refused: [] });
+  });
+
+  it.each([
+    'nc %h %p',
+    'ssh gate nc %h %p',
+    'ssh gate',
+    'ssh -W %h:%p',
+    'ssh -W other:22 gate',
+    'ssh -W %h:%p -F other gate',
+    'ssh -W %h:%p "gate',
+  ])('%s is another way, and refused', (command) => {
+    expect(parseProxyCommand(command)).toBeUndefined();
+  });
+
+  it('the password of sshpass is not repeated', () => {
+    const { refused } = parseSshArgs(`-o ProxyCommand="sshpass -p 's3 same' ssh -W %h:%p gate"`);
+    expect(refused).toEqual(['-o ProxyCommand=sshpass … ssh -W %h:%p gate']);
+  });
+});
+
+describe('of several that say the same the one counts that ssh reads first', () => {
+  const args = {
+    ansible_ssh_args: '-o ProxyJump=first -o Port=1',
+    ansible_ssh_common_args: `-o ProxyCommand='ssh -i k -W %h:%p second' -o Port=2 -l two`,
+    ansible_ssh_extra_args: '-o ProxyJump=third -l three',
+  };
+  const origin = { file: 'inventory' };
+
+  it.each([
+    [['ansible_ssh_args'], { jump: 'first', port: 1 }],
+    [['ansible_ssh_common_args'], { jump: 'second', bastion: { identity: 'k' }, port: 2, user: 'two' }],
+    [['ansible_ssh_extra_args'], { jump: 'third', user: 'three' }],
+    [['ansible_ssh_args', 'ansible_ssh_common_args'], { jump: 'first', port: 1, user: 'two' }],
+    [
+      ['ansible_ssh_common_args', 'ansible_ssh_extra_args'],
+      { jump: 'second', bastion: { identity: 'k' }, port: 2, user: 'two' },
+    ],
+    [['ansible_ssh_args', 'ansible_ssh_extra_args'], { jump: 'first', port: 1, user: 'three' }],
+  ])('%j', (names, ssh) => {
+    const given = Object.entries(args).filter(([name]) => names.includes(name));
+    const vars = new Map(given.map(([name, value]) => [name, { kind: 'leaf', origin, value } as const]));
+    expect(reachOf('x', vars, [], [])).toEqual({ address: 'x', ssh });
+  });
+
+  it('a note says what is not as lax as it was written', () => {
+    const notes: LocatedProblem[] = [];
+    const value = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
+    reachOf('x', new Map([['ansible_ssh_common_args', { kind: 'leaf', origin, value }]]), notes, []);
+    expect(notes.map(({ message }) => message)).toEqual([
+      'new host keys are accepted and remembered, a changed one is refused all the same: StrictHostKeyChecking=no UserKnownHostsFile=/dev/null',
+    ]);
+  });
+});

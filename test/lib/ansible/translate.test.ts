@@ -1,0 +1,172 @@
+import { describe, expect, it } from 'vitest';
+import { Document } from 'yaml';
+import { clusterVars } from '../../../cluster/schema/index.ts';
+import { varMappings } from '../../../lib/ansible/kubespray/var-mappings.ts';
+import { unsupportedVars } from '../../../lib/ansible/kubespray/unsupported-vars.ts';
+import { translate } from '../../../lib/ansible/kubespray/translate.ts';
+import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
+
+const of = (yaml: string) => {
+  const { tree } = parseVarsYaml(yaml, 'all.yml', { SECRET: 'open-sesame' }, { dialect: 'ansible' });
+  return translate(new Map(tree?.entries), clusterVars);
+};
+const words = (yaml: string): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(of(yaml).translated.map(({ ours, value }) => [ours.join('.'), value]));
+
+/** One line of Kubespray, and what it is here. */
+const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] = [
+  ['cluster_name: prod.lan', { 'cluster.dnsDomain': 'prod.lan' }],
+  ['cluster_name: a.lan\ndns_domain: b.lan', { 'cluster.dnsDomain': 'b.lan' }],
+  ['kube_pods_subnet: 10.233.64.0/18', { 'cluster.podSubnet': '10.233.64.0/18' }],
+  ['kube_service_addresses: 10.233.0.0/18', { 'cluster.serviceSubnet': '10.233.0.0/18' }],
+  ['kube_vip_address: 10.0.0.9', { 'cluster.endpoint.vip': '10.0.0.9' }],
+  [
+    'loadbalancer_apiserver: { address: 10.0.0.9, port: 8383 }',
+    { 'cluster.endpoint.vip': '10.0.0.9', 'cluster.endpoint.port': 8383 },
+  ],
+  ['loadbalancer_apiserver: { address: 10.0.0.9, port: 6443 }', { 'cluster.endpoint.vip': '10.0.0.9' }],
+  ['kube_apiserver_port: 6444', { 'cluster.apiPort': 6444 }],
+  ['apiserver_loadbalancer_domain_name: api.lan', { 'cluster.endpoint.name': 'api.lan' }],
+  ['supplementary_addresses_in_ssl_keys: [10.0.0.1, api.lan]', { 'cluster.certSANs': ['10.0.0.1', 'api.lan'] }],
+  ['etcd_deployment_type: host', { 'cluster.etcd': 'external' }],
+  ['etcd_deployment_type: kubeadm', { 'cluster.etcd': 'stacked' }],
+  ['kube_version: v1.30.4', { 'versions.kubernetes': '1.30.4' }],
+  ['containerd_version: 1.7.20', { 'versions.containerd': '1.7.20' }],
+  ['runc_version: v1.1.13', { 'versions.runc': '1.1.13' }],
+  ['cni_version: v1.4.0', { 'versions.cniPlugins': '1.4.0' }],
+  ['crictl_version: v1.30.0', { 'versions.crictl': '1.30.0' }],
+  ['nerdctl_version: 1.7.4', { 'versions.nerdctl': '1.7.4' }],
+  ['calico_version: v3.27.3', { 'versions.calico': '3.27.3' }],
+  ['etcd_version: v3.5.12', { 'versions.etcd': '3.5.12' }],
+  ['pod_infra_version: 3.10', { 'versions.pause': '3.10' }],
+  ['kube_network_plugin: calico', { 'network.plugin': 'calico' }],
+  ['kube_network_plugin: cilium', { 'network.plugin': 'none' }],
+  ['calico_ipip_mode: Never\ncalico_vxlan_mode: Always', { 'calico.encapsulation': 'vxlan', 'calico.mode': 'Always' }],
+  [
+    'calico_ipip_mode: CrossSubnet\ncalico_vxlan_mode: Never',
+    { 'calico.encapsulation': 'ipip', 'calico.mode': 'CrossSubnet' },
+  ],
+  ['calico_mtu: "1480"\ncalico_veth_mtu: 1440', { 'calico.mtu': 1440 }],
+  ['calico_ip_auto_method: interface=eth.*', { 'calico.autodetection': 'interface=eth.*' }],
+  ['typha_enabled: yes\ntypha_replicas: 2', { 'calico.variant': 'typha', 'calico.typhaReplicas': 2 }],
+  [
+    'containerd_registries_mirrors: [{ prefix: docker.io, mirrors: [{ host: "https://m.lan", capabilities: [pull], skip_verify: false }] }]',
+    { 'containerd.registries': { 'docker.io': { mirrors: ['https://m.lan'] } } },
+  ],
+  [
+    'containerd_registries_mirrors: [{ prefix: r.lan, server: "http://r.lan", mirrors: [{ host: "http://r.lan", skip_verify: true, override_path: true }] }]',
+    {
+      'containerd.registries': {
+        'r.lan': { mirrors: ['http://r.lan'], server: 'http://r.lan', overridePath: true, skipVerify: true },
+      },
+    },
+  ],
+  ['etcd_data_dir: /data/etcd', { 'etcd.dataDir': '/data/etcd' }],
+  [
+    'etcd_heartbeat_interval: "250"\netcd_election_timeout: "5000"',
+    { 'etcd.heartbeatInterval': 250, 'etcd.electionTimeout': 5000 },
+  ],
+  ['etcd_snapshot_count: 10000', { 'etcd.snapshotCount': 10_000 }],
+  ['etcd_quota_backend_bytes: "2147483648"', { 'etcd.quota': 2048 }],
+  ['etcd_quota_backend_bytes: 8G', { 'etcd.quota': 8192 }],
+  [
+    'kubelet_config_extra_args: { evictionSoft: { memory.available: 300Mi } }\nkubelet_max_pods: 200',
+    { 'kubeadm.kubelet': { evictionSoft: { 'memory.available': '300Mi' } }, 'kubeadm.kubelet.maxPods': 200 },
+  ],
+  [
+    'kubelet_shutdown_grace_period: 60s\nkubelet_shutdown_grace_period_critical_pods: 20s',
+    { 'kubeadm.kubelet.shutdownGracePeriod': '60s', 'kubeadm.kubelet.shutdownGracePeriodCriticalPods': '20s' },
+  ],
+  [
+    'kubelet_logfiles_max_nr: 5\nkubelet_logfiles_max_size: 10Mi',
+    { 'kubeadm.kubelet.containerLogMaxFiles': 5, 'kubeadm.kubelet.containerLogMaxSize': '10Mi' },
+  ],
+  ['kube_proxy_mode: ipvs', { 'kubeadm.kubeProxy.mode': 'ipvs' }],
+  [
+    'kube_kubeadm_apiserver_extra_args: { max-requests-inflight: 800 }',
+    { 'kubeadm.apiServerExtraArgs': { 'max-requests-inflight': '800' } },
+  ],
+  [
+    'kube_kubeadm_controller_extra_args: { v: 2 }\nkube_kubeadm_scheduler_extra_args: { v: 4 }',
+    { 'kubeadm.controllerManagerExtraArgs': { v: '2' }, 'kubeadm.schedulerExtraArgs': { v: '4' } },
+  ],
+  ['kubeadm_ignore_preflight_errors: [NumCPU]', { 'kubeadm.ignorePreflightErrors': ['NumCPU'] }],
+  ['additional_sysctl: [{ name: kernel.pid_max, value: 131072 }]', { sysctl: { 'kernel.pid_max': 131_072 } }],
+  [
+    'ntp_manage_config: true\nntp_servers: [0.pool.ntp.org iburst, time.lan]',
+    { 'chrony.servers': ['time.lan'], 'chrony.pools': ['0.pool.ntp.org'] },
+  ],
+  ['ntp_manage_config: false\nntp_servers: [time.lan]', {}],
+  ['ntp_timezone: Europe/Berlin', { timezone: 'Europe/Berlin' }],
+  ['preinstall_selinux_state: enforcing', { selinux: 'enforcing' }],
+  ['preinstall_selinux_state: disabled', {}],
+  ['kube_vip_interface: eth1', { 'keepalived.interface': 'eth1' }],
+];
+
+describe('settings of Kubespray in our words', () => {
+  it.each(table)('%s', (yaml, expected) => {
+    expect(words(yaml)).toEqual(expected);
+  });
+
+  it('every counterpart is in this table', () => {
+    const tried = table.flatMap(([, expected]) => Object.keys(expected));
+    expect(varMappings.map(({ to: ours }) => ours).filter((path) => !tried.includes(path))).toEqual([]);
+  });
+
+  it('the schema takes each of them', () => {
+    const wrong = table.flatMap(([yaml, expected]) => {
+      const document = new Document({});
+      for (const [path, value] of Object.entries(expected)) document.setIn(path.split('.'), document.createNode(value));
+      const { error } = clusterVars.partial().safeParse(document.toJS());
+      // A part of a map alone lacks the rest of it.
+      const issues = (error?.issues ?? []).filter(({ message }) => !/undefined|is missing|names no/.test(message));
+      return issues.map(({ message }) => `${yaml}: ${message}`);
+    });
+    expect(wrong).toEqual([]);
+  });
+});
+
+describe('expressions', () => {
+  it.each([
+    ['dns_domain: "{{ cluster_name }}"\ncluster_name: a.lan', { 'cluster.dnsDomain': 'a.lan' }],
+    ['kube_pods_subnet: "10.{{ n }}.0.0/16"\nn: 7', { 'cluster.podSubnet': '10.7.0.0/16' }],
+    ['supplementary_addresses_in_ssl_keys: ["{{ vip }}"]\nvip: 10.0.0.9', { 'cluster.certSANs': ['10.0.0.9'] }],
+    [
+      'loadbalancer_apiserver: "{{ lb }}"\nlb: { address: "{{ vip }}" }\nvip: 10.0.0.9',
+      { 'cluster.endpoint.vip': '10.0.0.9' },
+    ],
+    ['dns_domain: "{{ a }}"\na: "{{ dns_domain }}"', {}],
+    ['kube_version: "{{ v | default(1) }}"\nv: 1.30.4', {}],
+  ])('%s', (yaml, expected) => {
+    expect(words(yaml)).toEqual(expected);
+  });
+
+  it('what cannot be worked out, and what was hidden, is for the operator to say', () => {
+    const { left, translated } = of('kube_version: "{{ x | y }}"\ndns_domain: !env SECRET\n');
+    expect(translated).toEqual([]);
+    expect(left.map(({ theirs, text, instead }) => `${theirs}: ${text} ${instead}`)).toEqual([
+      'dns_domain: ••••• say yourself: cluster.dnsDomain',
+      'kube_version: {{ … }} say yourself: versions.kubernetes',
+    ]);
+  });
+});
+
+describe('what would be missed is named, what asks for nothing is not', () => {
+  it.each([
+    ['kube_network_plugin: cilium', ['kube_network_plugin: cilium']],
+    ['kube_network_plugin: calico\ncontainer_manager: containerd\nkube_network_node_prefix: 24', []],
+    ['container_manager: crio', ['container_manager: crio']],
+    ['http_proxy: http://me:pw-12345@proxy.lan:3128\nhttps_proxy: ""', ['http_proxy: http://•••••@proxy.lan:3128']],
+    ['metallb_enabled: true\ningress_nginx_enabled: false\nhelm_enabled: no', ['metallb_enabled: true']],
+    ['kubeadm_patches: { enabled: false, source_dir: x }\nnode_taints: []', []],
+    ['kubeadm_patches: { enabled: true }', ['kubeadm_patches: {"enabled":true}']],
+    ['upstream_dns_servers: [10.0.0.53]', ['upstream_dns_servers: ["10.0.0.53"]']],
+  ])('%s', (yaml, expected) => {
+    expect(of(yaml).left.map(({ theirs, text }) => `${theirs}: ${text}`)).toEqual(expected);
+  });
+
+  it('the rest by name', () => {
+    expect(of('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').rest).toEqual(['bin_dir']);
+    expect(unsupportedVars.length).toBeGreaterThan(30);
+  });
+});

@@ -1,0 +1,106 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type FakePackage, rpmRepository } from '../../support/package-fixtures.ts';
+import type { ServedFile } from '../../support/file-server.ts';
+import { createSigner, type Signer, stopGpgAgent } from '../../support/signing.ts';
+import { baseOs, kubernetes } from './rocky-system.ts';
+
+const run = promisify(execFile);
+
+/** Where a mirror of Rocky Linux has its repositories, and what signs them. */
+export interface RockyMirror {
+  readonly files: Record<string, ServedFile>;
+  readonly fingerprint: string;
+}
+
+const empty = ['AppStream', 'CRB', 'extras'].map((name) => `rocky/9/${name}/x86_64/os`);
+
+const comps = `<?xml version="1.0" encoding="UTF-8"?>
+<comps><group><id>core</id><name>Core</name><description/><default>false</default><uservisible>false</uservisible><packagelist>
+<packagereq type="mandatory">policy</packagereq><packagereq type="mandatory">rocky-release</packagereq><packagereq type="default">fonts</packagereq>
+</packagelist></group></comps>`;
+
+const modules = `---
+document: modulemd
+version: 2
+data:
+  name: web
+  stream: "3"
+  version: 1
+  context: c0ffee
+  arch: x86_64
+  summary: made for a test
+  description: made for a test
+  license: { module: [none] }
+  artifacts: { rpms: ["web-0:3.0-1.noarch"] }
+...
+`;
+
+const ofDistribution: readonly FakePackage[] = [
+  { name: 'policy', version: '1.0-1' },
+  { name: 'fonts', version: '1.0-1' },
+  { name: 'rocky-release', version: '9.7-1', provides: ['system-release(releasever) = 9'] },
+  { name: 'socat', version: '1.7-1' },
+  { name: 'socat', version: '1.8-1', depends: ['(socat-selinux if policy)'], head: ['Recommends: fonts'] },
+  { name: 'socat-selinux', version: '1.8-1' },
+  { name: 'web', version: '1.0-1' },
+  { name: 'web', version: '3.0-1', head: ['ModularityLabel: web:3:1:c0ffee'] },
+];
+
+const ofKubernetes: readonly FakePackage[] = [
+  { name: 'kubelet', version: '1.36.4-150500.1.1', depends: ['socat'], program: 'echo kubelet of "$1"' },
+  { name: 'kubelet', version: '1.36.5-150500.1.1' },
+];
+
+/** A small Rocky Linux and a repository as pkgs.k8s.io has it, made on the spot, by their paths on a server. */
+export async function createRockyMirror(): Promise<RockyMirror> {
+  const home = mkdtempSync(join(tmpdir(), 'kr-'));
+  try {
+    return await madeIn(home);
+  } finally {
+    await stopGpgAgent(home);
+    rmSync(home, { recursive: true });
+  }
+}
+
+async function madeIn(home: string): Promise<RockyMirror> {
+  const [ours, theirs] = [await createSigner(home, 'rocky'), await createSigner(home, 'obs')];
+  const own = await rpmRepository(join(home, 'rocky'), ofDistribution, ours);
+  writeFileSync(join(own, 'modules.yaml'), modules);
+  writeFileSync(join(own, 'comps.xml'), comps);
+  await run('modifyrepo_c', ['--mdtype=modules', join(own, 'modules.yaml'), join(own, 'repodata')]);
+  await run('modifyrepo_c', ['--mdtype=group', join(own, 'comps.xml'), join(own, 'repodata')]);
+  const nothing = await rpmRepository(join(home, 'nothing'), []);
+  for (const each of [own, nothing]) {
+    await ours.detachSign(join(each, 'repodata/repomd.xml'), join(each, 'repodata/repomd.xml.asc'));
+  }
+  const others = await rpmRepository(join(home, 'kubernetes'), ofKubernetes, theirs);
+  const fingerprint = await fingerprintOf(home, 'rocky');
+  const files = {
+    ...serveFolder(own, baseOs),
+    ...Object.assign({}, ...empty.map((path) => serveFolder(nothing, path))),
+    ...serveFolder(others, kubernetes),
+    '/rocky/RPM-GPG-KEY-Rocky-9': keyOf(ours),
+    [`/${kubernetes}/repodata/repomd.xml.key`]: keyOf(theirs),
+  };
+  return { files, fingerprint };
+}
+
+const keyOf = ({ armored }: Signer): ServedFile => ({ body: Buffer.from(armored) });
+
+async function fingerprintOf(home: string, name: string): Promise<string> {
+  const { stdout } = await run('gpg', ['--homedir', home, '--with-colons', '--list-keys', name]);
+  return /^fpr:+([0-9A-F]+):/m.exec(stdout)?.[1] ?? '';
+}
+
+/** The files below a folder, by the paths that they have on a server below `path`. */
+export const serveFolder = (folder: string, path: string): Record<string, ServedFile> =>
+  Object.fromEntries(
+    readdirSync(folder, { recursive: true })
+      .map(String)
+      .filter((name) => statSync(join(folder, name)).isFile())
+      .map((name) => [join('/', path, name), { body: readFileSync(join(folder, name)) }]),
+  );

@@ -1,0 +1,12 @@
+import type { System } from '../../../lib/bundle/packages.ts';
+import { parseSystem } from '../../../lib/bundle/systems.ts';
+
+export const baseOs = 'rocky/9/BaseOS/x86_64/os';
+export const kubernetes = 'kubernetes/v1.36/rpm';
+
+/** Rocky Linux 9 with another key than its own. */
+export function rockyWithKey(fingerprint: string): System {
+  const system = parseSystem('rocky9/amd64');
+  if (system?.family !== 'rhel') throw new Error('no such system');
+  return { ...system, key: { ...system.key, fingerprint } };
+}

@@ -1,0 +1,149 @@
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { suggestScriptFix } from '../../../lib/engine/script-fix.ts';
+import { asKonvergeError, commandFailed, type KonvergeError } from '../../../lib/core/errors.ts';
+import { board } from '../../../lib/report/live/tasks.ts';
+import { formatFailure, formatFailureLine } from '../../../lib/report/failure.ts';
+import { serializeEvent } from '../../../lib/report/json.ts';
+import { noPaint } from '../../../lib/report/paint.ts';
+import { formatRecap } from '../../../lib/report/recap.ts';
+import { findCause, selectRelevantLines, truncateMiddle } from '../../../lib/report/relevant-output.ts';
+import { command } from '../../../lib/resources/command.ts';
+import { secret } from '../../../lib/core/secret.ts';
+import { type Script, sh } from '../../../lib/script/sh.ts';
+import { converge } from '../../support/resource-harness.ts';
+
+/** The layout of kubeadm 1.34's preflight output. */
+const preflight = (...errors: readonly string[]): string =>
+  [
+    '[preflight] Running pre-flight checks',
+    'W1226 01:11:11.941228     688 checks.go:1046] [preflight] WARNING: failed to create new CRI runtime service',
+    '\t[WARNING Firewalld]: no supported init system detected, skipping checking for services',
+    '[preflight] Some fatal errors occurred:',
+    ...errors.map((error) => `\t[ERROR ${error}`),
+    'error: error execution phase preflight: preflight checks failed',
+  ].join('\n');
+const forwarding =
+  'FileContent--proc-sys-net-ipv4-ip_forward]: /proc/sys/net/ipv4/ip_forward contents are not set to 1';
+
+async function failureOf(run: Script, what: string): Promise<KonvergeError> {
+  const ended = await converge('dash', command('x', { run, what, unless: sh`false` })).catch(asKonvergeError);
+  if (ended instanceof Error) return ended;
+  throw new Error('the script should have failed');
+}
+
+describe('a failed script', () => {
+  const run = sh`: our own shell
+printf '%s\n' ${preflight(forwarding, 'Port-6443]: Port 6443 is in use').split('\n')} >&2
+exit 1`;
+
+  it('leads with the cause, and shows one line for the command, the errors and their fixes', async () => {
+    const text = formatFailure(await failureOf(run, 'kubeadm init'));
+    expect(text.replace(/[\d.]+ s\)/, '0.1 s)')).toMatchInlineSnapshot(`
+      "✖ command x: kubeadm init failed (exit 1, 0.1 s): /proc/sys/net/ipv4/ip_forward contents are not set to 1 (and 1 more error)
+        command: kubeadm init (script of 3 lines, see --verbose)
+        output:  [ERROR FileContent--proc-sys-net-ipv4-ip_forward]: /proc/sys/net/ipv4/ip_forward contents are not set to 1
+                 [ERROR Port-6443]: Port 6443 is in use
+                 (5 more lines, see --verbose)
+        fix:     run \`npx konverge site --tags sysctl\`; if net.ipv4.ip_forward is still not 1, set it to 1 under \`sysctl\` in group_vars
+                 stop the program that listens on port 6443; \`ss -ltnp 'sport = :6443'\` on the host names it"
+    `);
+  });
+
+  it('has the script and the whole output in --verbose and in JSON', async () => {
+    const error = await failureOf(run, 'kubeadm init');
+    const text = formatFailure(error, { verbose: true });
+    expect(text).toContain('\n  output:  [preflight] Running pre-flight checks\n');
+    expect(text).toMatch(/\n {2}fix: [^]*\n {2}script: {2}: our own shell\n/);
+    const { error: json } = JSON.parse(serializeEvent({ type: 'host-failed', host: 'a', at: 0, error }));
+    expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'fix', 'touched']);
+    expect(json.ran).toBe(run.text);
+  });
+
+  it('has its cause in the row of its host', async () => {
+    const rows = board();
+    rows.show({ type: 'host-failed', host: 'a', at: 0, error: await failureOf(run, 'kubeadm init') });
+    expect(rows.rows.get('a')?.line).toContain('ip_forward contents are not set to 1');
+  });
+
+  it('names the program that is missing', async () => {
+    const text = formatFailure(await failureOf(sh`no-such-program --version`, 'version check'));
+    expect(text).toContain('\n  command: no-such-program --version\n');
+    expect(text).toContain('\n  fix:     install no-such-program on the host');
+  });
+
+  it('is reported once for hosts on which it failed after different times', () => {
+    const failures = ['0.1', '2.3'].map((seconds, i) =>
+      commandFailed(`x failed (exit 1, ${seconds} s)`, { said: 'no', place: { host: `h${i}` } }),
+    );
+    const text = formatRecap(
+      { recap: [], failures, check: false, exitCode: 2, ms: 1 },
+      { verbose: false, paint: noPaint },
+    );
+    expect(text.match(/^✖.*/gm)).toEqual(['✖ h0, h1: x failed (exit 1, 0.1 s): no']);
+  });
+
+  it('shows no part of a secret where a line is cut or a word is quoted', () => {
+    secret(`${'canary'.repeat(60)}: tail-of-secret`);
+    const said = `sh: 1: ${'canary'.repeat(60)}: tail-of-secret: not found`;
+    const error = commandFailed('x failed (exit 127)', { said, ran: said, fix: suggestScriptFix(127, said) });
+    expect(formatFailure(error)).not.toMatch(/canary|tail-of/);
+  });
+});
+
+it.each([
+  ['Reading package lists...\nW: cannot lock\nE: Unable to locate package x', 'E: Unable to locate package x'],
+  ['crd/a applied\nError from server (Forbidden): no\ncrd/b applied', 'Error from server (Forbidden): no'],
+  ['starting\ncp: cannot stat x: No such file or directory', 'cp: cannot stat x: No such file or directory'],
+  ['error execution phase preflight:\n\t[ERROR Mem]: too little RAM', 'too little RAM'],
+  ['the only line.', 'the only line'],
+  ['one\ntwo', undefined],
+])('the cause in %j', (said, cause) => {
+  expect(findCause(said.split('\n'))).toBe(cause);
+  expect(formatFailureLine(commandFailed('x failed (exit 1)', { said }))).toBe(
+    `x failed (exit 1)${cause ? `: ${cause}` : ''}`,
+  );
+});
+
+it.each([
+  ['NumCPU', 'at least 2 CPUs'],
+  ['Mem', '1700 MB'],
+  ['Port-10250', "ss -ltnp 'sport = :10250'"],
+  ['FileExisting-conntrack', 'install conntrack on the host'],
+  ['DirAvailable--var-lib-etcd', 'npx konverge reset'],
+  ['FileContent--proc-sys-net-bridge-bridge-nf-call-iptables', 'net.bridge.bridge-nf-call-iptables to 1'],
+  ['ImagePull', 'image registry'],
+  ['NewCheck', 'add NewCheck to kubeadm.ignorePreflightErrors'],
+])('the preflight check %s has one fix, however often it fails', (check, fix) => {
+  const fixes = suggestScriptFix(1, preflight(`${check}]: a`, `${check}]: b`)).split('\n');
+  expect(fixes).toEqual([expect.stringContaining(fix)]);
+});
+
+it('an error in the middle of a long output is shown', () => {
+  const lines = Array.from({ length: 100 }, (_, i) => (i === 40 ? 'error: it broke' : `line ${i}`));
+  expect(selectRelevantLines(lines).slice(2, 6)).toEqual([
+    'line 2',
+    '(37 more lines, see --verbose)',
+    'error: it broke',
+    '(43 more lines, see --verbose)',
+  ]);
+});
+
+it('every line of an output is shown or counted, and what is shown is short', () => {
+  const line = fc.oneof(fc.string(), fc.constantFrom('error: x', '[ERROR A]: x', 'x'.repeat(2000)));
+  fc.assert(
+    fc.property(fc.array(line, { maxLength: 80, size: 'max' }), (lines) => {
+      const shown = selectRelevantLines(lines);
+      const omitted = shown.flatMap((each) => /^\((\d+) more lines?, see/.exec(each)?.[1] ?? []).map(Number);
+      expect(shown.length - omitted.length).toBeLessThanOrEqual(20);
+      expect(omitted.reduce((sum, n) => sum + n, shown.length - omitted.length)).toBe(lines.length);
+      expect(shown.filter((each) => each.length > 300)).toEqual([]);
+    }),
+    { seed: 1 },
+  );
+});
+
+it('a long line keeps both ends, and whole characters', () => {
+  expect(truncateMiddle(`pull ${'x'.repeat(100)} refused`, 21)).toBe('pull xxxx … x refused');
+  expect(truncateMiddle('😀'.repeat(20), 13)).toBe('😀😀 … 😀😀');
+});

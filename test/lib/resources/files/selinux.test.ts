@@ -1,0 +1,28 @@
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { directory } from '../../../../lib/resources/files/directory.ts';
+import { file } from '../../../../lib/resources/files/file.ts';
+import { symlink } from '../../../../lib/resources/files/symlink.ts';
+import { converge, shells, tempDir } from '../../../support/resource-harness.ts';
+
+/** SELinux itself is seen in the virtual machine of the lab; here a stand-in says that it is on. */
+
+it.each(
+  shells.flatMap((shell) => [
+    { shell, kind: 'file', make: (path: string) => file(path, { content: '' }) },
+    { shell, kind: 'directory', make: (path: string) => directory(path) },
+    { shell, kind: 'symlink', make: (path: string) => symlink(path, '/nowhere') },
+  ]),
+)('missing folders above a $kind get labels of their own, under $shell', async ({ shell, make }) => {
+  const folder = await tempDir();
+  const [bin, log, path] = [join(folder, 'bin'), join(folder, 'log'), join(folder, 'a/b/c')];
+  mkdirSync(bin);
+  const programs = { selinuxenabled: '', restorecon: '', mkdir: `echo "$@" >>${log}; PATH=/usr/bin:/bin mkdir "$@"` };
+  for (const [name, body] of Object.entries(programs)) {
+    writeFileSync(join(bin, name), `#!/bin/sh\n${body}\n`);
+    chmodSync(join(bin, name), 0o755);
+  }
+  await converge(shell, make(path), { path: [bin] });
+  expect(readFileSync(log, 'utf8').split('\n')[0]).toBe(`-pZ ${dirname(path)}`);
+});

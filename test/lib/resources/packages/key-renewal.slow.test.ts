@@ -1,0 +1,220 @@
+import { createHash } from 'node:crypto';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { pkg } from '../../../../lib/resources/packages/package.ts';
+import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
+import { sh } from '../../../../lib/script/sh.ts';
+import { fakeFacts, host, realHosts } from '../../../../lib/testing/index.ts';
+import { kubePackages } from '../../../../roles/kube-packages/index.ts';
+import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
+import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
+import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
+import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { stopGpgAgent } from '../../../support/signing.ts';
+
+// Real gpg, apt, dnf and rpm. One key in three versions, and a key with another fingerprint.
+let folder: string;
+let keys: Record<'expired' | 'expiring' | 'extended' | 'other', string>;
+let fingerprints: Record<'ours' | 'other', string>;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'kr-'));
+  const home = await mkdtemp(join(folder, 'g'));
+  const [ours, other] = [expiringKey(home, 'ours'), expiringKey(home, 'other', 'ed25519')];
+  keys = {
+    expired: ours.expiringIn(-2),
+    expiring: ours.expiringIn(3),
+    extended: ours.expiringIn(700),
+    other: other.expiringIn(700),
+  };
+  fingerprints = { ours: ours.fingerprint, other: other.fingerprint };
+  const packages = ['kubeadm', 'kubelet', 'kubectl'].map((name) => ({ name, version: '1.29.6-1.1' }));
+  const deb = await debRepository(folder, packages);
+  ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
+  const rpm = await rpmRepository(folder, packages.slice(0, 2), ours);
+  ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
+  await debRepository(join(folder, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);
+  await stopGpgAgent(home);
+}, 120_000);
+afterAll(() => rm(folder, { recursive: true }));
+
+const publish = (key: string) => writeFile(join(folder, 'Release.key'), key);
+const url = () => `file://${folder}/Release.key`;
+const options = (key: { url: string; sha256?: string } = { url: url() }) => ({
+  deb: { uri: `file://${folder}/deb/`, suite: '/', key },
+  rpm: { baseurl: `file://${folder}/rpm`, key },
+});
+const repo = () => packageRepo('kubernetes', { ...options(), rpm: { ...options().rpm, repoGpgcheck: true } });
+const keyPaths = { apt: '/etc/apt/keyrings/kubernetes.asc', dnf: '/etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes' };
+
+/** A host that was configured earlier and holds this key. It has no gpg-agent, which dnf would start and leave running. */
+async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<PackageSandbox> {
+  const box = await packageSandbox();
+  await box.inside(
+    manager === 'apt'
+      ? sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /usr/bin/gpg`
+      : sh`: >/var/lib/dpkg/status; rm -rf /etc/yum.repos.d /var/cache/dnf /usr/bin/gpg-agent; mkdir -p /etc/yum.repos.d /etc/dnf; echo '[main]' >/etc/dnf/dnf.conf`,
+  );
+  await publish(keys.expiring);
+  await converge('dash', repo(), box);
+  await box.inside(sh`printf %s ${key} >${keyPaths[manager]}`);
+  return box;
+}
+
+/** What `--check` reports. */
+async function check(box: PackageSandbox, resource = repo()) {
+  const state = await probeOn('dash', resource, box);
+  return resource.refuse?.(state) ?? resource.diff(state, noPriorChanges);
+}
+
+const renewed = { path: 'key', from: `expired on ${dateIn(-2)}`, to: `expires on ${dateIn(700)}` };
+
+describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => {
+  const installed = (box: PackageSandbox) => box.inside(sh`cat ${keyPaths[manager]}`);
+
+  test('an expired key is refused with the cause until it is extended, and is then renewed once', async () => {
+    const box = await hostWith(manager, keys.expired);
+    await publish(keys.other);
+    const refusal = {
+      code: 'Refused',
+      message: expect.stringContaining('has another fingerprint'),
+      details: {
+        said: `installed: ${fingerprints.ours}\noffered:   ${fingerprints.other}`,
+        fix: expect.stringContaining(`delete ${keyPaths[manager]}`),
+      },
+    };
+    expect(await check(box)).toMatchObject(refusal);
+    await expect(converge('dash', repo(), box)).rejects.toMatchObject(refusal);
+    await publish(keys.extended + keys.other);
+    await expect(converge('dash', repo(), box)).rejects.toMatchObject(refusal);
+    await publish(keys.expired);
+    await expect(converge('dash', repo(), box)).rejects.toMatchObject({
+      message: `repository kubernetes: its key ${fingerprints.ours} expired on ${dateIn(-2)}, and the copy at ${url()} has expired too`,
+      details: { fix: expect.stringContaining('kubernetesKeyUrl') },
+    });
+    await rm(join(folder, 'Release.key'));
+    expect(await check(box)).toMatchObject({
+      message: expect.stringContaining('did not return a key'),
+      details: { said: expect.stringContaining('curl: (37)') },
+    });
+
+    await publish(keys.extended);
+    expect(await check(box)).toEqual([renewed]);
+    expect(await installed(box)).toBe(keys.expired);
+    expect(await converge('dash', repo(), box)).toEqual([renewed]);
+    expect(await installed(box)).toBe(keys.extended);
+    expect(await converge('bash --posix', repo(), box)).toEqual([]);
+    // A valid key is not downloaded.
+    expect((await probeOn('dash', repo(), box)).expiry?.offered).toHaveLength(0);
+  });
+
+  test('a key that expires soon is no change and no failure until it is extended', async () => {
+    const box = await hostWith(manager, keys.expiring);
+    for (const published of [keys.expiring, keys.expired, '<html>log in</html>']) {
+      await publish(published);
+      expect(await converge('dash', repo(), box)).toEqual([]);
+    }
+    await publish(keys.extended);
+    expect(await converge('busybox sh', repo(), box)).toEqual([{ ...renewed, from: `expires on ${dateIn(3)}` }]);
+    expect(await check(box)).toEqual([]);
+  });
+});
+
+describe('apt', { timeout: 120_000 }, () => {
+  test('an expired key does not stop packages of other repositories from being installed first', async () => {
+    const box = await hostWith('apt', keys.expired);
+    await box.inside(sh`
+rm -r /var/lib/apt/lists/*
+echo ${`deb [trusted=yes] file://${folder}/distribution/deb ./`} >/etc/apt/sources.list`);
+    expect(await converge('dash', pkg('konverge-tool'), box)).toHaveLength(1);
+    await expect(box.inside(sh`apt-get update`)).rejects.toThrow(/EXPKEYSIG|Expired on/);
+  });
+
+  test('a new host is told that the published key has expired', async () => {
+    const box = await hostWith('apt', '');
+    await publish(keys.expired);
+    await expect(converge('dash', repo(), box)).rejects.toMatchObject({
+      message: 'repository kubernetes: its key has expired; nothing was configured',
+      details: { fix: expect.stringContaining('kubernetesKeyUrl') },
+    });
+  });
+
+  test('a pinned key is renewed by changing its sha256', async () => {
+    const box = await hostWith('apt', keys.expired);
+    const pinned = (key: string) =>
+      packageRepo('kubernetes', options({ url: url(), sha256: createHash('sha256').update(key).digest('hex') }));
+    await publish(keys.extended);
+    expect(await check(box, pinned(keys.expired))).toMatchObject({
+      details: { fix: expect.stringContaining('sha256') },
+    });
+    expect(await converge('dash', pinned(keys.extended), box)).toMatchObject([{ path: 'key' }]);
+  });
+
+  test('the kube-packages role renews the key from another URL', async () => {
+    const box = await hostWith('apt', keys.expired);
+    await box.inside(sh`
+dpkg --purge --force-all kubeadm kubelet kubectl
+cat >/usr/bin/systemctl <<'END'
+#!/bin/sh
+# Stub: kubelet.service exists and is enabled.
+printf 'Id=kubelet.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n'
+END`);
+    const node = { ...host('node', '127.0.0.1'), ssh: {}, become: { method: 'none' as const }, local: true };
+    const world = realHosts([node], async () => ({
+      host: node,
+      facts: fakeFacts(node),
+      session: sessionOn('dash', box),
+    }));
+    const newer = { url: `file://${folder}/newer.key` };
+    const run = (dry = false) =>
+      world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
+    await writeFile(join(folder, 'newer.key'), keys.other);
+    await expect(run()).rejects.toThrow('has another fingerprint');
+    await writeFile(join(folder, 'newer.key'), keys.extended);
+    const changed = ['node: packageRepo kubernetes', 'node: pkg kubeadm kubelet kubectl'];
+    expect((await run(true)).said()).toEqual(changed);
+    expect(await box.inside(sh`cat ${keyPaths.apt}`)).toBe(keys.expired);
+    expect((await run()).said()).toEqual(changed);
+    expect(await box.inside(sh`cat ${keyPaths.apt}`)).toBe(keys.extended);
+    expect((await run()).said()).toEqual([]);
+  });
+});
+
+describe('rpm', { timeout: 120_000 }, () => {
+  const importedExpiry = async (box: PackageSandbox) => {
+    const listing = await box.inside(sh`rpm -q gpg-pubkey --qf '%{DESCRIPTION}\n' | gpg --show-keys`);
+    return [...listing.matchAll(/expire[sd]: ([\d-]+)/g)].map(([, date]) => date);
+  };
+
+  test.each(['expired', 'extended'] as const)('its imported copy is renewed when the key file is %s', async (file) => {
+    const box = await hostWith('dnf', keys[file]);
+    await box.inside(sh`printf %s ${keys.expired} >/var/old.asc; rpm --import /var/old.asc`);
+    expect(await importedExpiry(box)).toEqual([dateIn(-2)]);
+    await publish(keys.extended);
+    const copy = { ...renewed, path: expect.stringMatching(/^rpm gpg-pubkey-/) };
+    const changes = file === 'expired' ? [renewed, copy] : [copy];
+    expect(await check(box)).toEqual(changes);
+    expect(await converge('dash', repo(), box)).toEqual(changes);
+    expect(await importedExpiry(box)).toEqual([dateIn(700)]);
+    expect(await check(box)).toEqual([]);
+    expect(await converge('dash', pkg('kubelet'), box)).toHaveLength(1);
+  });
+
+  test('its imported copy is renewed when the key file was missing', async () => {
+    const box = await hostWith('dnf', keys.expired);
+    await box.inside(sh`rpm --import ${keyPaths.dnf}; rm ${keyPaths.dnf}`);
+    await publish(keys.extended);
+    expect(await converge('dash', repo(), box)).toEqual([{ path: 'key', to: url() }]);
+    expect(await importedExpiry(box)).toEqual([dateIn(700)]);
+  });
+
+  test('before 4.18 it accepts expired keys, so one that was not extended is no failure', async () => {
+    const box = await hostWith('dnf', keys.expired);
+    await publish(keys.expired);
+    // Stub: only the version is that of Rocky Linux 9.
+    await box.inside(sh`printf '#!/bin/sh\necho RPM version 4.16.1.3\n' >/usr/sbin/rpm; chmod 755 /usr/sbin/rpm`);
+    expect(await check(box)).toEqual([]);
+  });
+});

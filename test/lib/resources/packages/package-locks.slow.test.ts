@@ -1,0 +1,75 @@
+import { describe, expect, test } from 'vitest';
+import { pkg } from '../../../../lib/resources/packages/package.ts';
+import { runTools } from '../../../../lib/resources/packages/package-tools.ts';
+import { type Script, sh } from '../../../../lib/script/sh.ts';
+import { converge, localWriter, type RunEnvironment } from '../../../support/resource-harness.ts';
+import { packageSandbox } from '../../../support/package-sandbox.ts';
+
+/** Created in the sandbox just before the lock is released. */
+const released = '/var/lib/lock-released';
+
+// Real locks of real programs: another process holds one as dpkg, apt, RPM and dnf do.
+const holder = `import fcntl, os, sys, time
+name, seconds = sys.argv[1], float(sys.argv[2])
+os.makedirs(os.path.dirname(name), exist_ok=True)
+file = open(name, 'w')
+if name.endswith('.pid'):
+    file.write(str(os.getpid())); file.flush()
+else:
+    fcntl.lockf(file, fcntl.LOCK_EX)
+print(os.getpid(), flush=True)
+time.sleep(seconds)
+open('${released}', 'w').close()
+if name.endswith('.pid'): os.remove(name)`;
+
+/** Whatever is run there begins while `file` is locked, for so many seconds more. */
+const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment): RunEnvironment => {
+  const script = '(python3 -c "$1" "$2" "$3" &) | { read -r pid; shift 3; "$@"; code=$?; kill "$pid"; exit $code; }';
+  return { wrap: [...wrap, 'sh', '-c', script, 'sh', holder, file, String(seconds)] };
+};
+
+const frontend = '/var/lib/dpkg/lock-frontend';
+
+describe('the locks of others', { timeout: 120_000 }, () => {
+  test('are waited for, by every program', async () => {
+    const box = await packageSandbox();
+    await box.inside(
+      sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /etc/yum.repos.d; printf '[main]\n' >/etc/dnf/dnf.conf`,
+    );
+    const cases: readonly (readonly [string, Script])[] = [
+      [frontend, sh`tool 'apt-mark hold' apt-mark hold bash || fail`],
+      ['/var/lib/dpkg/lock', sh`tool 'dpkg --configure -a' dpkg --configure -a || fail`],
+      [frontend, sh`tool 'dpkg --configure -a' dpkg --configure -a || fail`],
+      ['/var/lib/apt/lists/lock', sh`tool 'apt-get update' apt-get update || fail`],
+      [frontend, sh`tool 'apt-get install' apt-get install bash || fail`],
+      ['/var/cache/apt/archives/lock', sh`tool 'apt-get clean' apt-get clean || fail`],
+      ['/var/lib/rpm/.rpm.lock', sh`tool 'rpm --rebuilddb' rpm --rebuilddb || fail`],
+      ['/var/lib/dnf/rpmdb_lock.pid', sh`tool 'dnf clean' dnf clean all || fail`],
+    ];
+    for (const [file, script] of cases) {
+      // The command may finish only after the other process has released the lock.
+      const waited = sh`${script}; tool 'check that the lock was released' rm ${released} || fail`;
+      expect(await runTools(localWriter('dash', lockedFor(1, file, box)), waited, {})).toMatchObject({ code: 0 });
+    }
+  });
+
+  test('and a resource comes to its end for all that', async () => {
+    const box = await packageSandbox();
+    const wish = pkg('bash', { hold: true });
+    expect(await converge('dash', wish, lockedFor(5, frontend, box))).toHaveLength(1);
+  });
+
+  test('but not for ever: who holds it is named', async () => {
+    const box = await packageSandbox();
+    // Ten minutes that pass at once.
+    await box.inside(sh`printf '#!/bin/sh\n' >/usr/bin/sleep`);
+    const held = converge('dash', pkg('bash', { hold: true }), lockedFor(60, frontend, box));
+    await expect(held).rejects.toMatchObject({
+      code: 'TimedOut',
+      message: expect.stringMatching(
+        /^waited 10 minutes in vain to run apt-mark hold bash: process \d+ \(python3\) holds \/var\/lib\/dpkg\/lock-frontend$/,
+      ),
+      details: { fix: 'let that process end (or end it, when it hangs), then run again' },
+    });
+  });
+});

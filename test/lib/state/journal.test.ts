@@ -1,0 +1,83 @@
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { type CompletedRole, createJournal, type JournalHeader, readLastRun } from '../../../lib/state/journal.ts';
+import { requireResumableRun } from '../../../lib/state/resume.ts';
+import { formatHostProgress } from '../../../lib/state/progress.ts';
+
+let folder: string;
+beforeEach(() => {
+  folder = join(mkdtempSync(join(tmpdir(), 'konverge-journal-')), '.konverge/runs');
+});
+afterEach(() => rmSync(join(folder, '../..'), { recursive: true, force: true }));
+
+const header = (second: number, more: Partial<JournalHeader> = {}): JournalHeader => ({
+  v: 1,
+  type: 'run',
+  playbook: 'site',
+  inventory: '/i/hosts.ts',
+  selection: { tags: [], skipTags: [] },
+  at: new Date(second * 1000).toISOString(),
+  version: '1',
+  hosts: ['a'],
+  salt: 's',
+  ...more,
+});
+const done = (role: string): CompletedRole => ({ host: 'a', play: 'p', role, nth: 0, inputs: 'x' });
+const last = () => readLastRun(folder, 'site', '/i/hosts.ts');
+
+it('each role stands in it as soon as it is done', () => {
+  const journal = createJournal(folder, header(1), [done('first')]);
+  journal.add(done('second'));
+  expect(last()?.done.map(({ role }) => role)).toEqual(['first', 'second']);
+  expect(last()?.completed).toBeUndefined();
+  journal.end();
+  expect(last()?.completed).toMatch(/^20\d\d-/);
+});
+
+it('a torn last line, a line of another kind and a torn file count for nothing', () => {
+  createJournal(folder, header(1), [done('first')]);
+  const [name = ''] = readdirSync(folder);
+  appendFileSync(join(folder, name), '{"type":"later"}\n{"type":"role","host":"a","pl');
+  writeFileSync(join(folder, '3000.jsonl'), '{"v":1,"type":"ru');
+  expect(last()?.done.map(({ role }) => role)).toEqual(['first']);
+});
+
+it('the last run is that of this playbook on this inventory', () => {
+  createJournal(folder, header(1), [done('mine')]);
+  createJournal(folder, header(2, { playbook: 'verify' }), []);
+  createJournal(folder, header(3, { inventory: '/other/hosts.ts' }), []);
+  expect(last()?.done.map(({ role }) => role)).toEqual(['mine']);
+});
+
+it('the last 20 are kept', () => {
+  for (let second = 1; second <= 25; second++) createJournal(folder, header(second), []);
+  const kept = readdirSync(folder).toSorted();
+  expect(kept).toHaveLength(20);
+  expect(readFileSync(join(folder, kept[0] ?? ''), 'utf8')).toContain(new Date(6000).toISOString());
+});
+
+it('where hosts stand alike they share a line', () => {
+  const left = ['runc', 'verify'];
+  const leftOut: readonly string[] = [];
+  expect(
+    formatHostProgress([
+      { host: 'a', currentRole: 'runc', remaining: left, skipped: leftOut },
+      { host: 'b', currentRole: undefined, remaining: left, skipped: leftOut },
+      { host: 'c', currentRole: 'runc', remaining: left, skipped: leftOut },
+      { host: 'd', currentRole: undefined, remaining: [], skipped: leftOut },
+      { host: 'e', currentRole: undefined, remaining: ['verify'], skipped: ['runc'] },
+      { host: 'f', currentRole: undefined, remaining: [], skipped: ['runc'] },
+    ]),
+  ).toBe(
+    'a, c: in runc; left: runc, verify\nb: before runc; left: runc, verify\nd: done\ne: before verify; left: verify; left out: runc\nf: done; left out: runc\n',
+  );
+});
+
+it('what is over says when', () => {
+  const journal = createJournal(folder, header(1), []);
+  expect(requireResumableRun(last(), 'site').at).toBe(header(1).at);
+  journal.end();
+  expect(() => requireResumableRun(last(), 'site')).toThrow(`did all it was to do, at ${last()?.completed}`);
+});

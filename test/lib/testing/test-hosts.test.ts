@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { defineRole, type Resource, sh } from '../../../lib/index.ts';
+import { fakeHosts, host } from '../../../lib/testing/index.ts';
+
+const unit: Resource<string> = {
+  kind: 'thing',
+  id: 'a',
+  probe: { script: sh`echo state`, parse: String },
+  diff: () => [{ path: 'enabled', to: 'yes', dependsOn: 'unit x' }],
+  apply: async (writer) => void (await writer.run(sh`:`)),
+};
+const role = defineRole({ name: 'x', vars: z.strictObject({}), run: async ({ ensure }) => void (await ensure(unit)) });
+
+it.each([
+  { check: true, dependsOn: 'unit x' },
+  { check: false, dependsOn: undefined },
+])('what a change depends on is told before it is made, and not afterwards: %o', async ({ check, dependsOn }) => {
+  const made = fakeHosts({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
+  const { appliedChanges: deeds } = await made.run(role({}), 'a', { check });
+  expect(deeds.map(({ changes }) => changes[0]?.dependsOn)).toEqual([dependsOn]);
+});

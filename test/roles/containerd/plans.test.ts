@@ -1,0 +1,198 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { file } from '../../../lib/resources/files/file.ts';
+import { plannedContent, planRole, resourceTitles } from '../../../lib/testing/index.ts';
+import { configVersion, managedTableHeaders, parseDump, requiredSettings } from '../../../roles/containerd/config.ts';
+import { effectiveConfig } from '../../../roles/containerd/effective-config.ts';
+import { validateExtraToml } from '../../../roles/containerd/extra.ts';
+import { containerd } from '../../../roles/containerd/index.ts';
+import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
+import { sources } from '../../support/release-archive.ts';
+
+const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.k8s.io/pause:3.9' };
+const registries = {
+  'docker.io': { mirrors: ['https://one.example', 'https://two.example/v2/hub'], overridePath: true },
+  'mirror:5000': { mirrors: ['http://mirror:5000'], server: 'http://mirror:5000', skipVerify: true },
+  _default: { mirrors: ['https://all.example'] },
+};
+const dump = parseDump(readFileSync(new URL('../../fixtures/containerd/dump-1.6.20.toml', import.meta.url), 'utf8'));
+
+describe('containerd', () => {
+  it.each(['rhel', 'debian'] as const)('wishes for the same on %s', async (family) => {
+    expect(resourceTitles(await planRole(containerd({ ...vars, registries }), { family }))).toEqual([
+      'conflicts containerd containerd.io docker.io docker-ce',
+      'archive containerd',
+      'file /etc/containerd/certs.d/docker.io/hosts.toml',
+      'file /etc/containerd/certs.d/mirror:5000/hosts.toml',
+      'file /etc/containerd/certs.d/_default/hosts.toml',
+      'file /etc/containerd/config.toml',
+      'unit containerd.service',
+      'effective containerd config',
+      'service containerd.service',
+      'gate the CRI plugin of containerd is up',
+    ]);
+  });
+
+  it.each([
+    ['1.6.33', 2],
+    ['1.7.20', 2],
+    ['2.0.1', 3],
+  ] as const)('renders a config for %s with all that Kubernetes needs', async (version, layout) => {
+    const text = plannedContent(await planRole(containerd({ ...vars, version })), '/etc/containerd/config.toml');
+    expect(text).toMatchSnapshot(version);
+    const settings = parseDump(text);
+    for (const { table, key, value } of requiredSettings(layout, vars.sandboxImage)) {
+      expect(settings.get(`${table}|${key}`)).toBe(value);
+    }
+  });
+
+  it('puts the extra TOML last', async () => {
+    const plan = await planRole(
+      containerd({ ...vars, extra: '[debug]\n  level = "debug"\n', restrictOomScoreAdj: true }),
+    );
+    const text = plannedContent(plan, '/etc/containerd/config.toml');
+    expect(text).toMatch(/config_path = ".*"\n\n\[debug\]\n {2}level = "debug"\n$/);
+    expect(text).toContain('restrict_oom_score_adj = true');
+  });
+
+  it('writes the mirrors in order, and the true server of docker.io', async () => {
+    const plan = await planRole(containerd({ ...vars, registries }));
+    for (const name of Object.keys(registries)) {
+      expect(plannedContent(plan, `/etc/containerd/certs.d/${name}/hosts.toml`)).toMatchSnapshot(name);
+    }
+  });
+
+  it('takes the archive of the host’s architecture', async () => {
+    const {
+      resources: [, programs],
+    } = await planRole(containerd(vars), { facts: { arch: 'arm64' } });
+    expect(programs?.evidence?.digest).toBe(sources.arm64.sha256);
+    const only = containerd({ ...vars, source: { amd64: sources.amd64 } });
+    await expect(planRole(only, { facts: { arch: 'arm64' } })).rejects.toThrow('arm64');
+  });
+
+  it.each([
+    [{ version: '1.5.9' }, 'containerd 1.5.9 is not known to this role'],
+    [{ version: 'latest' }, 'is no released version'],
+    [{ sandboxImage: 'pause' }, 'is not an image with its tag'],
+    [{ extra: '[plugins."io.containerd.grpc.v1.cri".registry.mirrors]' }, 'registry.mirrors'],
+    [{ registries: { 'docker.io': { mirrors: ['https://x'], server: 'https://docker.io' } } }, 'registry-1.docker.io'],
+    [{ registries: { 'https://docker.io': { mirrors: ['https://x'] } } }, 'is not the name of a registry'],
+    [{ registries: { 'quay.io': { mirrors: ['https://x"y'] } } }, 'is no http(s) URL'],
+  ])('refuses %j before anything is contacted', async (wrong, message) => {
+    await expect(planRole(containerd({ ...vars, ...wrong }))).rejects.toThrow(message);
+  });
+
+  it('has a unit that lets containers outlive a restart', async () => {
+    const unit = plannedContent(await planRole(containerd(vars)), 'containerd.service');
+    expect(unit).toMatch(/^Delegate=yes$/m);
+    expect(unit).toMatch(/^KillMode=process$/m);
+    expect(unit).toMatch(/^LimitNOFILE=1048576$/m);
+  });
+
+  it.runIf(existsSync('/usr/bin/systemd-analyze'))('has a unit that systemd has nothing to say about', async () => {
+    const path = join(await tempDir(), 'containerd.service');
+    const unit = plannedContent(await planRole(containerd(vars)), 'containerd.service');
+    writeFileSync(path, unit.replace('/usr/local/bin/containerd', '/bin/true'));
+    const script = 'systemd-analyze verify "$1" 2>&1 | grep containerd.service || :';
+    expect(execFileSync('sh', ['-c', script, 'sh', path], { encoding: 'utf8' })).toBe('');
+  });
+});
+
+const cri = 'plugins."io.containerd.grpc.v1.cri"';
+const common = 'extra and config.toml have a table in common';
+
+describe('TOML of the operator', () => {
+  it.each([
+    ['mirrors with quotes', `[${cri}.registry."mirrors"."docker.io"]\nendpoint = ["x"]`, 'extra: registry.mirrors'],
+    ['mirrors in a table', `[${cri}]\nregistry = { mirrors = {} }`, 'extra: registry.mirrors'],
+    ['credentials', `[${cri}.registry.configs.x.auth]\nusername = "x"`, 'extra: registry.configs'],
+    ['a table that is there', `[${cri}.containerd]\nsnapshotter = "x"`, common],
+    ['the same with blanks', "[ plugins . 'io.containerd.grpc.v1.cri' ]\nsandbox_image = 'x'", common],
+    ['the same with escapes', '["plugins"."io.containerd.grpc.v1.\\u0063ri"]\nsandbox_image = "x"', common],
+    ['the same from above', '[plugins]\n"io.containerd.grpc.v1.cri".sandbox_image = "x"', common],
+    ['runc in one line', `[${cri}.containerd.runtimes]\nrunc = { runtime_type = "x" }`, common],
+    ['a socket elsewhere', '[grpc]\naddress = "/run/x.sock"', 'extra: grpc.address'],
+    ['plugins elsewhere', `[${cri}.cni]\nbin_dir = "/usr/lib/cni"`, 'extra: cni.bin_dir'],
+    ['a table given twice', '[debug]\n[debug]', 'extra is no TOML'],
+    ['no TOML', '[debug\n', 'extra is no TOML'],
+    ['a key without a table', 'oom_score = 1', "extra: 'oom_score = 1' would belong to the table before it"],
+    ['no CRI', 'disabled_plugins = ["cri"]', 'extra turns plugins off'],
+  ])('is refused: %s', (_, extra, said) => {
+    const [problem, ...more] = validateExtraToml(extra, 2);
+    expect(problem?.message).toContain(said);
+    expect(more).toEqual([]);
+  });
+
+  it.each([
+    [2, ''],
+    [2, '# a word\n\n  [debug]\n  level = "debug"'],
+    [2, `[${cri}.containerd.runtimes.kata]\nruntime_type = "io.containerd.kata.v2"`],
+    [2, '[plugins."io.containerd.internal.v1.opt"]\npath = "/opt/containerd"'],
+    [3, `[${cri}]\ndisable_tcp_service = true`],
+    [3, '[debug]\nnote = """\n[plugins]\n"""'],
+  ] as const)('is taken, layout %i: %s', (version, extra) => {
+    expect(validateExtraToml(extra, version)).toEqual([]);
+  });
+
+  it.each([['1.7.0', 2] as const, ['2.0.0', 3] as const])(
+    'is held against the tables that %s gets',
+    async (release, layout) => {
+      const text = plannedContent(
+        await planRole(containerd({ ...vars, version: release })),
+        '/etc/containerd/config.toml',
+      );
+      const headers = text.split('\n').filter((row) => row.startsWith('['));
+      expect(headers.map((row) => row.replaceAll("'", '"')).toSorted()).toEqual(
+        managedTableHeaders(layout).split('\n').toSorted(),
+      );
+    },
+  );
+});
+
+describe('the effective configuration', () => {
+  const wished = requiredSettings(2, 'registry.k8s.io/pause:3.9');
+  const check = effectiveConfig(
+    '/usr/local/bin/containerd',
+    file('/etc/containerd/config.toml', { content: '' }),
+    wished,
+  );
+
+  it('is right in what containerd 1.6.20 makes of our file', () => {
+    expect(check.refuse?.(dump)).toBeUndefined();
+  });
+
+  it('refuses a host whose own files say otherwise', () => {
+    const wrong = new Map(dump);
+    wrong.set('plugins."io.containerd.grpc.v1.cri"|sandbox_image', 'registry.k8s.io/pause:3.6');
+    wrong.set('|disabled_plugins', '["io.containerd.grpc.v1.cri"]');
+    wrong.delete(`${wished[2]?.table}|SystemdCgroup`);
+    expect(check.refuse?.(wrong)?.message).toMatch(
+      /: sandbox_image is registry.k8s.io\/pause:3.6, must be registry.k8s.io\/pause:3.9; SystemdCgroup is not set, must be true; disabled_plugins is \["io.containerd.grpc.v1.cri"\], must be without cri$/,
+    );
+  });
+
+  it.each(shells)('asks for it once our own file is there, under %s', async (shell) => {
+    const folder = await tempDir();
+    const program = join(folder, 'containerd');
+    writeFileSync(program, '#!/bin/sh\necho "SystemdCgroup = false"\n', { mode: 0o755 });
+    const config = file(join(folder, 'config.toml'), { content: 'ours' });
+    const resource = effectiveConfig(program, config, wished);
+    expect(await probeOn(shell, resource)).toBeUndefined();
+    writeFileSync(config.id, 'of the package');
+    expect(await probeOn(shell, resource)).toBeUndefined();
+    writeFileSync(config.id, 'ours');
+    await expect(converge(shell, resource)).rejects.toThrow('SystemdCgroup is not set, must be true');
+  });
+
+  it.each([
+    ['1.5.18', undefined],
+    ['1.6.0', 2],
+    ['2.1.3', 3],
+    ['3.0.0', undefined],
+  ])('of containerd %s has layout %s', (version, layout) => {
+    expect(configVersion(version)).toBe(layout);
+  });
+});

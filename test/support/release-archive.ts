@@ -1,0 +1,32 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Artifact } from '../../lib/index.ts';
+import { tempDir } from './resource-harness.ts';
+import { serve } from './file-server.ts';
+
+const at = (name: string, sha256: string) => ({ urls: [`https://mirror.example/${name}`], sha256 });
+
+/** Where a release would lie, for plans: nothing is fetched from there. */
+export const sources = { amd64: at('amd64', 'a'.repeat(64)), arm64: at('arm64', 'b'.repeat(64)) };
+
+export const shellStub = (script: string): string => `#!/bin/sh\n${script}\n`;
+
+/** A release archive of these files, as upstream would serve it: path in it → content. */
+export async function serveRelease(files: Readonly<Record<string, string>>): Promise<Artifact> {
+  const folder = await tempDir();
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, 'src', path)), { recursive: true });
+    writeFileSync(join(folder, 'src', path), content, { mode: 0o755 });
+  }
+  const tarball = join(folder, 'release.tar.gz');
+  execFileSync('tar', ['-czf', tarball, '-C', join(folder, 'src'), '.']);
+  return serveArtifact(readFileSync(tarball));
+}
+
+/** These bytes under a URL of this machine, for amd64 only. */
+export async function serveArtifact(body: Buffer): Promise<Artifact> {
+  const { url } = await serve({ '/file': { body } });
+  return { amd64: { urls: [`${url}/file`], sha256: createHash('sha256').update(body).digest('hex') } };
+}

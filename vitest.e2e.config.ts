@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/support/source-aliases.ts';
 import { InOrder } from './test/support/alphabetical-sequencer.ts';
+import { sourcesByName } from './test/support/source-aliases.ts';
 
 // Ring e: real hosts. One file after the other, in the order of their names: each begins where the one before ended.
 export default defineConfig({

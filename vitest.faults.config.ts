@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/support/source-aliases.ts';
 import { InOrder } from './test/support/alphabetical-sequencer.ts';
+import { sourcesByName } from './test/support/source-aliases.ts';
 
 // Drills on the lab's cluster as ring e leaves it: hosts stopped, wiped, killed under way, broken. Before them odd input, in
 // greater number than in ring a. Long; run by hand.

@@ -1,5 +1,5 @@
-import type { ClusterVars } from './schema/index.ts';
 import type { Artifact } from './artifacts/sources.ts';
+import type { ClusterVars } from './schema/index.ts';
 
 /** Whatever is downloaded for a cluster of these vars, on one host or another. */
 export function listArtifacts({ cluster, nerdctl, buildkit }: ClusterVars): readonly Artifact[] {

@@ -1,32 +1,22 @@
+// The public API of 'konverge/cluster': docs/reference/api.md.
+
+export * from '../lib/compat/exports/cluster.ts';
 export { bundleHosts } from './artifacts/bundle-host.ts';
 export { bundleSources } from './artifacts/bundle-sources.ts';
+export { releasesTable } from './artifacts/releases-table.ts';
+export { releaseSources } from './artifacts/sources.ts';
 export { checkCluster } from './checks/index.ts';
-export { isEtcdMember, isEtcdMember as hasMember, usesExternalEtcd, usesExternalEtcd as isExternal } from './topology.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
 export { isControlPlane, isWorker } from './nodes.ts';
-export { releasesTable } from './artifacts/releases-table.ts';
+export { type GroupLookup, roleVars } from './role-vars/index.ts';
 export {
   type ClusterVars,
   clusterVars,
   hasKubeletConfig,
-  hasKubeletConfig as saysOfKubelets,
   hasNetworkPlugin,
-  hasNetworkPlugin as hasNetwork,
   usesServerTlsBootstrap,
-  usesServerTlsBootstrap as certifiesKubelets,
 } from './schema/index.ts';
-export { type GroupLookup, type GroupLookup as GroupOf, roleVars, roleVars as settingsOf } from './role-vars/index.ts';
-export { releaseSources, releaseSources as filesOf } from './artifacts/sources.ts';
-export {
-  formatMetrics,
-  formatMetrics as metricsOf,
-  formatStatus,
-  formatStatus as statusText,
-  getStatus,
-  getStatus as statusOf,
-  type Status,
-  statusSchema,
-  statusSchema as statusShape,
-} from './status/index.ts';
+export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from './status/index.ts';
+export { isEtcdMember, usesExternalEtcd } from './topology.ts';

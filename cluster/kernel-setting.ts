@@ -1,4 +1,4 @@
-import { sysctlKey } from '../lib/index.ts';
+import { sysctlKey } from '../lib/internal.ts';
 import type { ClusterVars } from './schema/index.ts';
 
 export interface KernelSetting {

@@ -1,88 +1,53 @@
+// The public API of 'konverge': docs/reference/api.md. What only built-in roles need is in internal.ts.
+
 import './core/setup.ts';
 import './core/uncompiled.ts';
 
-/** For the vars of your own roles: zod's own hundred files would take as long to load as all the rest. */
+/** The zod that konverge uses. Importing zod separately would add its load time to every start. */
 export { z } from 'zod';
-export type { DebianArchives, Sources as BundleSources } from './bundle/index.ts';
-export { manifestKinds } from './bundle/manifest-kinds.ts';
-export {
-  addressAt,
-  type Cidr,
-  cidrContains,
-  cidrContains as contains,
-  cidrsOverlap,
-  cidrsOverlap as overlap,
-  formatAddress,
-  formatNetwork,
-  formatNetwork as networkOf,
-  isReservedAddress,
-  isReservedAddress as isReservedIn,
-  parseAddress,
-  parseCidr,
-} from './core/cidr.ts';
+export { fromAnsible } from './ansible/from-ansible.ts';
 export {
   type Drift,
   execOnHosts,
   importKubespray,
   initRepository,
   type ReadCommand,
-  type ReadCommand as Look,
   type ReadContext,
-  type ReadContext as Eyes,
   runBundleCommand,
-  runBundleCommand as bundles,
   runReadCommand,
-  runReadCommand as lookAtHosts,
   showFacts,
 } from './cli/commands.ts';
-export { main } from './cli/main.ts';
 export { withFlags } from './cli/custom-flags.ts';
+export { main } from './cli/main.ts';
 export { printMain } from './cli/print-main.ts';
 export { secretsMain } from './cli/secrets/main.ts';
+export * from './compat/exports/konverge.ts';
 export { badInput } from './compat/faults.ts';
-export { mountPoint } from './compat/mount-point.ts';
 export {
   asKonvergeError,
   type Diagnostic,
-  type Diagnostic as Fault,
   type ErrorDetails,
-  type ErrorDetails as Details,
   type ErrorLocation,
-  type ErrorLocation as Place,
-  isHostError,
-  isHostError as isOfTheHost,
   KonvergeError,
   refused,
 } from './core/errors.ts';
-export * as fields from './schema/fields.ts';
-export { fromAnsible } from './ansible/from-ansible.ts';
-export {
-  createCluster,
-  createCluster as clusterOf,
-  hostSet,
-  withoutLeavingHosts,
-  withoutLeavingHosts as staying,
-} from './inventory/cluster.ts';
+export { isSecret, redact, reveal, type Secret, secret } from './core/secret.ts';
+export { hostSet } from './inventory/cluster.ts';
 export { defineInventory, groupVars, type TypedHostEntry, type VarsPatch } from './inventory/define.ts';
-export { varsJsonSchema, varsJsonSchema as jsonSchemaOf } from './inventory/json-schema.ts';
 export { type LoadedInventory, type LoadOptions, loadInventory } from './inventory/load.ts';
-export { parseOverrides } from './inventory/overrides.ts';
 export { type SecretLimits, secretString } from './inventory/secret-schema.ts';
-export type { ShownVar } from './inventory/show-vars.ts';
-export type {
-  BecomeSettings,
-  HostEntry,
-  HostSet,
-  HostView,
-  Inventory,
-  InventoryDefinition,
-  Problem,
-  SshSettings,
-  VarsSource,
+export { type ShownVar } from './inventory/show-vars.ts';
+export {
+  type BecomeSettings,
+  type HostEntry,
+  type HostSet,
+  type HostView,
+  type Inventory,
+  type InventoryDefinition,
+  type Problem,
+  type SshSettings,
+  type VarsSource,
 } from './inventory/types.ts';
-export { batchable, batchable as kindOf, splitOutput, splitOutput as answersApart } from './script/batch.ts';
-export { memoize, memoize as lately } from './core/memoize.ts';
-export { scaledTimeout, scaledTimeout as patiently } from './script/timeout.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export { defineRole } from './play/define-role.ts';
 export {
@@ -95,27 +60,29 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
-export type { Context, HostFacts, HostHandle, HostHandle as Reach, Role, RoleDefinition, Step } from './play/role.ts';
-export { createPainter, createPainter as painter, type Paint } from './report/index.ts';
-export { table } from './report/table.ts';
-export type {
-  AnyResource,
-  Change,
-  CommandResult,
-  Outcome,
-  Outcomes,
-  PriorChanges,
-  PriorChanges as Seen,
-  Probe,
-  Resource,
-  RestartTrigger,
-  RestartTrigger as Evidence,
-  WriteOptions,
-  Writer,
+export {
+  type Context,
+  type HostFacts,
+  type HostHandle,
+  type Role,
+  type RoleDefinition,
+  type Step,
+} from './play/role.ts';
+export { createPainter, type Paint } from './report/index.ts';
+export {
+  type AnyResource,
+  type Change,
+  type CommandResult,
+  type Outcome,
+  type Outcomes,
+  type PriorChanges,
+  type Probe,
+  type Resource,
+  type RestartTrigger,
+  type WriteOptions,
+  type Writer,
 } from './resources/contract.ts';
-export type { Arch, Facts, NetworkInterface, OsFamily } from './resources/facts/facts.ts';
-export { oldestSupportedRelease, oldestSupportedRelease as oldestRelease } from './resources/facts/os.ts';
-export { pullImages } from './resources/image.ts';
+export { type Arch, type Facts, type NetworkInterface, type OsFamily } from './resources/facts/facts.ts';
 export {
   absent,
   archive,
@@ -128,7 +95,6 @@ export {
   file,
   hostname,
   image,
-  imageName,
   kernelModule,
   line,
   manifest,
@@ -144,30 +110,10 @@ export {
   timezone,
   unit,
   waitFor,
-  waitFor as gate,
 } from './resources/index.ts';
-export { manifestDocuments } from './resources/manifests/documents.ts';
 export { noConflictingPackages } from './resources/packages/conflicting.ts';
-export { findMismatchedVersion, findMismatchedVersion as otherVersion } from './resources/packages/package.ts';
-export {
-  aptConflictsScript,
-  aptConflictsScript as aptRivals,
-  dnfConflictsScript,
-  dnfConflictsScript as dnfRivals,
-  repoConflictError,
-  repoConflictError as rivalry,
-} from './resources/packages/repo-conflicts.ts';
-export { planned } from './resources/planned.ts';
 export { precondition } from './resources/precondition.ts';
-export { startedAfter } from './resources/services/service-probe.ts';
-export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
-export { isSecret, redact, reveal, type Secret, secret } from './core/secret.ts';
-export {
-  readEncrypted,
-  readEncrypted as readSealed,
-  writeEncrypted,
-  writeEncrypted as writeSealed,
-} from './secrets/index.ts';
-export { lines, type ProbeBatch, type ProbeBatch as Joint, quote, type Script, type ShellValue, sh } from './script/sh.ts';
-export { concurrentProbe, concurrentProbe as sideBySide } from './script/side-by-side.ts';
-export { closest, didYouMean } from './core/suggest.ts';
+export * as fields from './schema/fields.ts';
+export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';
+export { concurrentProbe } from './script/side-by-side.ts';
+export { scaledTimeout } from './script/timeout.ts';

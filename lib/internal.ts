@@ -1,4 +1,38 @@
 // What built-in roles need from lib beyond the public API. This module is not a package export.
 
-export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
+export type { Sources as BundleSources } from './bundle/index.ts';
+export { type DebianArchives } from './bundle/index.ts';
+export { manifestKinds } from './bundle/manifest-kinds.ts';
+export {
+  addressAt,
+  type Cidr,
+  cidrContains,
+  cidrsOverlap,
+  formatAddress,
+  formatNetwork,
+  isReservedAddress,
+  parseAddress,
+  parseCidr,
+} from './core/cidr.ts';
+export { isHostError } from './core/errors.ts';
+export { memoize } from './core/memoize.ts';
 export { konvergeVersion } from './core/package-version.ts';
+export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
+export { closest, didYouMean } from './core/suggest.ts';
+export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
+export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
+export { varsJsonSchema } from './inventory/json-schema.ts';
+export { parseOverrides } from './inventory/overrides.ts';
+export { table } from './report/table.ts';
+export { oldestSupportedRelease } from './resources/facts/os.ts';
+export { pullImages } from './resources/image.ts';
+export { imageName } from './resources/index.ts';
+export { manifestDocuments } from './resources/manifests/documents.ts';
+export { findMismatchedVersion } from './resources/packages/package.ts';
+export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';
+export { planned } from './resources/planned.ts';
+export { startedAfter } from './resources/services/service-probe.ts';
+export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
+export { batchable, splitOutput } from './script/batch.ts';
+export { type ProbeBatch } from './script/sh.ts';
+export { readEncrypted, writeEncrypted } from './secrets/index.ts';

@@ -1,6 +1,6 @@
 import { badInput, type HostSet, type HostView, hostSet } from '../../lib/index.ts';
-import { getBundleUrl } from './mirrors.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { getBundleUrl } from './mirrors.ts';
 
 type Host = HostView<ClusterVars>;
 

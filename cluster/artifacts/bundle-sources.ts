@@ -1,7 +1,8 @@
-import type { BundleSources, DebianArchives, HostView } from '../../lib/index.ts';
+import type { HostView } from '../../lib/index.ts';
+import type { BundleSources, DebianArchives } from '../../lib/internal.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import { defaultBundlePort } from './bundle-host.ts';
 import { getBundleUrl, type Mirror, namedMirrors, resolveMirror } from './mirrors.ts';
-import type { ClusterVars } from '../schema/index.ts';
 
 /** The folders of a bundle, and where a mirror has what is in them, if it has: docs/bundle.md. */
 const folders: Readonly<Record<string, (mirror: Mirror) => readonly (string | undefined)[]>> = {

@@ -1,9 +1,9 @@
 import { badInput, type Release } from '../../lib/index.ts';
 import { type Checksum, knownChecksum } from '../../releases/index.ts';
-import { resolveMirror } from './mirrors.ts';
 import type { Calico } from '../schema/calico.ts';
 import type { MirrorVars } from '../schema/mirror.ts';
 import type { Versions } from '../schema/versions.ts';
+import { resolveMirror } from './mirrors.ts';
 
 export interface SourceVars extends MirrorVars {
   readonly versions: Versions;

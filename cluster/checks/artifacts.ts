@@ -1,8 +1,8 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
+import { type Artifact, calicoManifestName, checksumKey, findChecksum } from '../artifacts/sources.ts';
 import { listArtifacts } from '../downloads.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { type Artifact, calicoManifestName, checksumKey, findChecksum } from '../artifacts/sources.ts';
 import type { ClusterCheck } from './cluster-host.ts';
 
 /** Whatever will be downloaded has a checksum to be held against. */

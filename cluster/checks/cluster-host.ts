@@ -1,4 +1,5 @@
-import { type HostView, type Problem, withoutLeavingHosts } from '../../lib/index.ts';
+import type { HostView, Problem } from '../../lib/index.ts';
+import { withoutLeavingHosts } from '../../lib/internal.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
 

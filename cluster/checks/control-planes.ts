@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { includesTcpPort } from '../../lib/kubernetes/index.ts';
+import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import { isWorker } from '../nodes.ts';
 import { getNodePortRange, listHostPorts } from '../role-vars/ports.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';

@@ -1,6 +1,7 @@
-import { type Problem, withoutLeavingHosts } from '../../lib/index.ts';
-import { isNode } from '../topology.ts';
+import type { Problem } from '../../lib/index.ts';
+import { withoutLeavingHosts } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { isNode } from '../topology.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf, forNow } from './cluster-host.ts';
 
 const at = ['cluster', 'etcd'];

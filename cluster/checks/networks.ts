@@ -1,12 +1,12 @@
+import type { Problem } from '../../lib/index.ts';
 import {
   type Cidr,
   cidrContains,
   cidrsOverlap,
   isReservedAddress,
-  type Problem,
   parseAddress,
   parseCidr,
-} from '../../lib/index.ts';
+} from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import type { ClusterCheck, ClusterHost } from './cluster-host.ts';
 

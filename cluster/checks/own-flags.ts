@@ -1,7 +1,7 @@
 import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
 import type { Problem } from '../../lib/index.ts';
-import { ownFlags } from './reserved-flags.ts';
 import type { ClusterCheck } from './cluster-host.ts';
+import { ownFlags } from './reserved-flags.ts';
 
 /** No flag and no field that is given freely overrules what the rest of the cluster was told. */
 export const freeFlags: ClusterCheck = (hosts) =>

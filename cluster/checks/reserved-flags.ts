@@ -1,4 +1,4 @@
-import { criSocket } from '../../lib/kubernetes/index.ts';
+import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 
 /** A flag or field that something here relies on: why it is no operator's to say, and what to do instead. */

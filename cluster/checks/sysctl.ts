@@ -1,8 +1,9 @@
-import { type Problem, sameSysctl } from '../../lib/index.ts';
-import { isNode } from '../topology.ts';
+import type { Problem } from '../../lib/index.ts';
+import { sameSysctl } from '../../lib/internal.ts';
 import { findSysctl } from '../kernel-setting.ts';
-import { getRequirements, kubeletSysctls } from '../role-vars/requirements.ts';
 import { conntrackMax } from '../role-vars/kubeadm.ts';
+import { getRequirements, kubeletSysctls } from '../role-vars/requirements.ts';
+import { isNode } from '../topology.ts';
 import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
 
 /** No sysctl of the operator's contradicts what a node requires. */

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { type Probe, type Secret, secret, sh } from '../../lib/index.ts';
-import { adminConf } from '../../lib/kubernetes/index.ts';
+import { adminConf } from '../../lib/kubernetes/internal.ts';
 
 /** The values are base64, as in a kubeconfig. */
 export interface Credentials {

@@ -1,16 +1,8 @@
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import {
-  badInput,
-  fields,
-  isHostError,
-  KonvergeError,
-  type ReadCommand,
-  type ReadContext,
-  refused,
-  sh,
-} from '../../lib/index.ts';
+import { badInput, fields, KonvergeError, type ReadCommand, type ReadContext, refused, sh } from '../../lib/index.ts';
+import { isHostError } from '../../lib/internal.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { adminCredentials, type Credentials, firstCertified } from './credentials.ts';

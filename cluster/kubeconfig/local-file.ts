@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { Readable } from 'node:stream';
-import { badInput, writeEncrypted } from '../../lib/index.ts';
+import { badInput } from '../../lib/index.ts';
+import { writeEncrypted } from '../../lib/internal.ts';
 
 export interface LocalFile {
   /** With symbolic links resolved, so that a link stays a link. */

@@ -1,6 +1,7 @@
 import type { HostView } from '../../lib/index.ts';
-import { calicoPorts, calicoWorkloads, calico as role } from '../../roles/calico/index.ts';
-import { listReleasePlugins } from '../../roles/cni-plugins/index.ts';
+import { calico as role } from '../../roles/calico/index.ts';
+import { calicoPorts, calicoWorkloads } from '../../roles/calico/network.ts';
+import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
 import { calicoManifest } from '../artifacts/sources.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';

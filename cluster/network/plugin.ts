@@ -1,10 +1,10 @@
 import type { z } from 'zod';
 import type { Step } from '../../lib/index.ts';
-import type { Port } from '../../lib/kubernetes/index.ts';
+import type { Port } from '../../lib/kubernetes/internal.ts';
+import type { SourceVars } from '../artifacts/sources.ts';
 import type { Calico } from '../schema/calico.ts';
 import type { cluster } from '../schema/cluster.ts';
 import type { manifest } from '../schema/manifest.ts';
-import type { SourceVars } from '../artifacts/sources.ts';
 
 /** The vars that a network plugin may build on: those of a cluster, but for which plugin it has. */
 export interface NetworkVars extends SourceVars {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { externalEtcd, usesExternalEtcd } from '../topology.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { externalEtcd, usesExternalEtcd } from '../topology.ts';
 
 type Vars = Pick<HostView<ClusterVars>, 'vars'>;
 

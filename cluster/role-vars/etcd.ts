@@ -1,7 +1,7 @@
 import type { HostView } from '../../lib/index.ts';
-import { etcdClientFiles } from '../topology.ts';
-import type { ClusterVars } from '../schema/index.ts';
 import { artifactSources } from '../artifacts/sources.ts';
+import type { ClusterVars } from '../schema/index.ts';
+import { etcdClientFiles } from '../topology.ts';
 import type { buildKubeadmVars } from './kubeadm.ts';
 
 type Host = HostView<ClusterVars>;

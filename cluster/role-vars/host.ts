@@ -1,13 +1,13 @@
 import type { HostView } from '../../lib/index.ts';
 import { bundledArchives, bundleFolder, bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
-import { listArtifacts } from '../downloads.ts';
-import { isNode } from '../topology.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
-import { buildProxyVars } from './proxy.ts';
-import { listHostPorts } from './ports.ts';
-import { buildKernelConfig, getRequirements } from './requirements.ts';
-import type { ClusterVars } from '../schema/index.ts';
 import { artifactSources, checksumKey } from '../artifacts/sources.ts';
+import { listArtifacts } from '../downloads.ts';
+import type { ClusterVars } from '../schema/index.ts';
+import { isNode } from '../topology.ts';
+import { listHostPorts } from './ports.ts';
+import { buildProxyVars } from './proxy.ts';
+import { buildKernelConfig, getRequirements } from './requirements.ts';
 
 type Host = HostView<ClusterVars>;
 

@@ -1,14 +1,14 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { externalEtcd, usesExternalEtcd } from '../topology.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { externalEtcd, usesExternalEtcd } from '../topology.ts';
 import { backupOf, backupScheduleOf, restoreOf } from './backup.ts';
-import { haproxyOf, keepalivedOf } from './load-balancer.ts';
 import { endpointOf } from './endpoint.ts';
 import { etcdSettings } from './etcd.ts';
 import { hostSettings } from './host.ts';
 import { buildKubeadmVars, kubeProxyFields } from './kubeadm.ts';
 import { kubeletSettings } from './kubelet.ts';
+import { haproxyOf, keepalivedOf } from './load-balancer.ts';
 import { networkReadyOf } from './network-ready.ts';
 import { runtimeSettings } from './runtime.ts';
 

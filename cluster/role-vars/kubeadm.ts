@@ -1,8 +1,8 @@
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { externalEtcd } from '../topology.ts';
-import { findSysctl } from '../kernel-setting.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
+import { findSysctl } from '../kernel-setting.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { externalEtcd } from '../topology.ts';
 import { endpointOf } from './endpoint.ts';
 
 export const conntrackMax = 'net.netfilter.nf_conntrack_max';

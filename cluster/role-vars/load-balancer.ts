@@ -1,6 +1,6 @@
 import type { HostSet, HostView } from '../../lib/index.ts';
-import { keepalivedPriority } from './priorities.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { keepalivedPriority } from './priorities.ts';
 
 type Vars = Pick<HostView<ClusterVars>, 'vars'>;
 

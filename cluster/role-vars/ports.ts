@@ -1,9 +1,9 @@
 import type { HostView } from '../../lib/index.ts';
-import { definePort, type Port, requiredPorts } from '../../lib/kubernetes/index.ts';
+import { definePort, type Port, requiredPorts } from '../../lib/kubernetes/internal.ts';
 import { bundlePort, servesBundle } from '../artifacts/bundle-host.ts';
-import { isEtcdMember, isNode } from '../topology.ts';
 import { networkPlugin } from '../network/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { isEtcdMember, isNode } from '../topology.ts';
 
 const defaultNodePorts = '30000-32767';
 

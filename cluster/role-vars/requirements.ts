@@ -1,8 +1,8 @@
 import type { HostView } from '../../lib/index.ts';
-import { isNode } from '../topology.ts';
 import { findSysctl } from '../kernel-setting.ts';
-import { getNodePortRange } from './ports.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { isNode } from '../topology.ts';
+import { getNodePortRange } from './ports.ts';
 
 type Host = HostView<ClusterVars>;
 

@@ -1,10 +1,10 @@
 import type { HostView } from '../../lib/index.ts';
-import { packageRepositories, pauseImage } from '../kubernetes.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
-import { buildProxyVars, digestOf } from './proxy.ts';
-import type { ClusterVars } from '../schema/index.ts';
 import { artifactSources } from '../artifacts/sources.ts';
+import { packageRepositories, pauseImage } from '../kubernetes.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import { endpointOf } from './endpoint.ts';
+import { buildProxyVars, digestOf } from './proxy.ts';
 
 type Host = HostView<ClusterVars>;
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
 import { fields } from '../../lib/index.ts';
-import { kubeadmSettings } from '../../lib/kubernetes/index.ts';
+import { kubeadmSettings } from '../../lib/kubernetes/internal.ts';
 import { backupSettings } from '../../roles/backup/index.ts';
 import { buildkitSettings } from '../../roles/buildkit/index.ts';
 import { chronySettings } from '../../roles/chrony/index.ts';
@@ -9,9 +9,11 @@ import { cniPluginsSettings } from '../../roles/cni-plugins/index.ts';
 import { containerdSettings } from '../../roles/containerd/index.ts';
 import { crictlSettings } from '../../roles/crictl/index.ts';
 import { etcdSettings } from '../../roles/etcd/index.ts';
-import { firewalldSettings, firewallMode } from '../../roles/firewalld/index.ts';
+import { firewalldSettings } from '../../roles/firewalld/index.ts';
+import { firewallMode } from '../../roles/firewalld/vars.ts';
 import { haproxySettings } from '../../roles/haproxy/index.ts';
-import { keepalivedPriority, keepalivedSettings } from '../../roles/keepalived/index.ts';
+import { keepalivedSettings } from '../../roles/keepalived/index.ts';
+import { keepalivedPriority } from '../../roles/keepalived/vars.ts';
 import { certificatesSettings } from '../../roles/kube-certificates/index.ts';
 import { kubeImagesSettings } from '../../roles/kube-images/index.ts';
 import { kubeconfigSettings } from '../../roles/kubeconfig/index.ts';
@@ -19,16 +21,17 @@ import { nerdctlSettings } from '../../roles/nerdctl/index.ts';
 import { drainSettings } from '../../roles/node-drained/index.ts';
 import { packagesSettings } from '../../roles/package-repos/index.ts';
 import { preflightSettings } from '../../roles/preflight/index.ts';
-import { selinuxMode } from '../../roles/selinux/index.ts';
-import { kernelModules, kernelSettings, networkManager } from '../../roles/sysctl/index.ts';
+import { selinuxMode } from '../../roles/selinux/vars.ts';
+import { kernelSettings } from '../../roles/sysctl/index.ts';
+import { kernelModules, networkManager } from '../../roles/sysctl/vars.ts';
 import { verifySettings } from '../../roles/verify/index.ts';
+import { statusSettings } from '../status/thresholds.ts';
 import { calico } from './calico.ts';
 import { cluster } from './cluster.ts';
 import { checksums, kubernetesKeyUrl, mirror } from './mirror.ts';
 import { network } from './network.ts';
 import { authorities, proxy } from './proxy.ts';
 import { versions } from './versions.ts';
-import { statusSettings } from '../status/thresholds.ts';
 
 /**
  * Every var there is: what is true of the cluster as a whole, and what each role lets an operator say. The YAML files of

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { packageMirror } from '../../roles/package-repos/index.ts';
+import { packageMirror } from '../../roles/package-repos/vars.ts';
 
 const { baseUrl, imagePrefix, sha256 } = fields;
 

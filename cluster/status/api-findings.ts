@@ -1,9 +1,9 @@
-import { podFindings } from '../../roles/verify/index.ts';
-import { isNode } from '../topology.ts';
+import { podFindings } from '../../roles/verify/cluster-state.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { type ApiState, type ClusterHost, type ClusterSnapshot, reached } from './snapshot.ts';
+import { isNode } from '../topology.ts';
 import { type Finding, say } from './schema.ts';
+import { type ApiState, type ClusterHost, type ClusterSnapshot, reached } from './snapshot.ts';
 
 /** What is wrong by the word of the API. */
 export function apiFindings(sight: ClusterSnapshot, vars: ClusterVars): readonly Finding[] {

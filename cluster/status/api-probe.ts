@@ -1,5 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 
 /** What the API knows beyond what verify asks. */
 export interface ApiDetails {

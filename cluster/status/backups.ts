@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isBackupOf } from '../../roles/backup/index.ts';
+import { isBackupOf } from '../../roles/backup/files.ts';
 
 export interface Backup {
   readonly file: string;

@@ -1,12 +1,12 @@
 import type { HostView } from '../../lib/index.ts';
-import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/index.ts';
-import { isEtcdMember } from '../topology.ts';
+import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/internal.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { isEtcdMember } from '../topology.ts';
 import { apiFindings } from './api-findings.ts';
 import { hostFindings } from './host-findings.ts';
-import { type ClusterSnapshot, reached } from './snapshot.ts';
 import { type Finding, say } from './schema.ts';
+import { type ClusterSnapshot, reached } from './snapshot.ts';
 
 const order = ['error', 'warning', 'note'];
 

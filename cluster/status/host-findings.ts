@@ -1,7 +1,7 @@
 import { isEtcdMember, isNode } from '../topology.ts';
 import type { HostStatus } from './host-probe.ts';
-import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './snapshot.ts';
 import { type Finding, say } from './schema.ts';
+import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './snapshot.ts';
 
 const nearDays = 7;
 const farOffMs = 1_000;

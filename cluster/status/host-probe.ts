@@ -1,6 +1,6 @@
 import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir } from '../../lib/kubernetes/index.ts';
-import { parseBackupTime } from '../../roles/backup/index.ts';
+import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir } from '../../lib/kubernetes/internal.ts';
+import { parseBackupTime } from '../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
 /** What one host says of itself, whatever the others do. */

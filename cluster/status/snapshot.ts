@@ -14,17 +14,13 @@ import {
   defineStackedEtcdctl,
   type EtcdState,
   etcdStateProbe,
-} from '../../lib/kubernetes/index.ts';
-import {
-  type ClusterState,
-  certificateExpiryProbe,
-  checkDataPlane,
-  clusterStateProbe,
-  type DataPlaneReport,
-  type Expiry,
-} from '../../roles/verify/index.ts';
-import { externalEtcd, isNode } from '../topology.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { certificateExpiryProbe, type Expiry } from '../../roles/verify/certificates.ts';
+import { type ClusterState, clusterStateProbe } from '../../roles/verify/cluster-state.ts';
+import { checkDataPlane } from '../../roles/verify/data-plane/check.ts';
+import type { DataPlaneReport } from '../../roles/verify/data-plane/diagnose.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { externalEtcd, isNode } from '../topology.ts';
 import { type ApiDetails, apiDetailsProbe } from './api-probe.ts';
 import { type Backup, newestBackup } from './backups.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';

@@ -1,10 +1,10 @@
 import type { ReadContext } from '../../lib/index.ts';
-import { findLeader, raftLag } from '../../lib/kubernetes/index.ts';
+import { findLeader, raftLag } from '../../lib/kubernetes/internal.ts';
 import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { findingsOf } from './findings.ts';
-import { type ClusterSnapshot, firstCertificate, reached, takeSnapshot } from './snapshot.ts';
 import type { Finding, Status } from './schema.ts';
+import { type ClusterSnapshot, firstCertificate, reached, takeSnapshot } from './snapshot.ts';
 
 /** The state of the cluster as `--json` prints it. Reads only. */
 export async function getStatus(

@@ -1,4 +1,5 @@
-import { type Paint, table } from '../../lib/index.ts';
+import type { Paint } from '../../lib/index.ts';
+import { table } from '../../lib/internal.ts';
 import type { Finding, Status } from './schema.ts';
 
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;

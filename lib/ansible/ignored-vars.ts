@@ -1,10 +1,10 @@
 import type { LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
 import { formatOrigin, type Origin, type VarPath } from '../inventory/tree.ts';
-import type { Vars } from './parsed-inventory.ts';
 import { reachNames } from './connection-vars.ts';
 import { meantBy } from './jinja.ts';
 import { type Left, shortText, type Translated, type Translation, translate } from './kubespray/translate.ts';
+import type { Vars } from './parsed-inventory.ts';
 
 /** Names that are some other tool's, though a var here is called the same. */
 const wayOut = 'konverge_ignore';

@@ -1,10 +1,18 @@
-import type { Environment } from '../secrets/index.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { envValue } from '../inventory/env-value.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
+import type { Environment } from '../secrets/index.ts';
 import { expandHosts } from './host-range.ts';
-import { addHost, groupIn, newOutline, type OutlineGroup, type ParsedInventory, tell, type Vars } from './parsed-inventory.ts';
+import {
+  addHost,
+  groupIn,
+  newOutline,
+  type OutlineGroup,
+  type ParsedInventory,
+  tell,
+  type Vars,
+} from './parsed-inventory.ts';
 import { parseIniValue, splitWords } from './python-syntax.ts';
 
 interface Section {

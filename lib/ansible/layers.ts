@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import type { Environment } from '../secrets/index.ts';
 import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
+import type { Environment } from '../secrets/index.ts';
 import type { Membership } from './membership.ts';
 import type { ParsedInventory, Vars } from './parsed-inventory.ts';
 import { strayVars } from './stray-vars.ts';

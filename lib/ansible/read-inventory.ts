@@ -1,16 +1,16 @@
 import { dirname } from 'node:path';
-import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import { pathFormatter } from '../inventory/locations.ts';
+import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin } from '../inventory/tree.ts';
 import type { HostEntry } from '../inventory/types.ts';
 import { assign } from './assign.ts';
+import { reachOf } from './connection-vars.ts';
 import { type GroupNames, namedGroups, recogniseGroups } from './groups.ts';
 import { readInventoryFile } from './inventory-file.ts';
 import { type Layers, layersOf } from './layers.ts';
 import { addMadeGroups } from './made-groups.ts';
 import { type Membership, resolveMembership } from './membership.ts';
 import type { ParsedInventory } from './parsed-inventory.ts';
-import { reachOf } from './connection-vars.ts';
 import { throughBastion } from './through-bastion.ts';
 
 /** Which group is which: as the operator says, or recognised by their names; `optional` may be missing. */

@@ -1,6 +1,6 @@
 import type { SshSettings } from '../inventory/types.ts';
-import { flagsOf, type SshFlag } from './ssh-flags.ts';
 import { splitWords } from './python-syntax.ts';
+import { flagsOf, type SshFlag } from './ssh-flags.ts';
 
 export interface SshArgs {
   readonly ssh: SshSettings;

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join, relative } from 'node:path';
-import type { Environment } from '../secrets/index.ts';
 import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
 import { parseVarsYaml } from '../inventory/yaml-tree.ts';
+import type { Environment } from '../secrets/index.ts';
 import { note, tell, type Vars } from './parsed-inventory.ts';
 
 export interface VarsFiles {

@@ -1,6 +1,6 @@
-import type { Environment } from '../secrets/index.ts';
 import type { MapTree, VarTree } from '../inventory/tree.ts';
 import { parseVarsYaml } from '../inventory/yaml-tree.ts';
+import type { Environment } from '../secrets/index.ts';
 import { addHosts } from './ini.ts';
 import { groupIn, newOutline, note, type ParsedInventory, tell, type Vars } from './parsed-inventory.ts';
 

@@ -5,6 +5,7 @@ import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { expiredKeyFix } from '../resources/packages/key-expiry.ts';
 import { sh } from '../script/sh.ts';
+import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
 import {
   type DebianArchive,
   parsePackageIndexes,
@@ -12,7 +13,6 @@ import {
   releaseFolder,
   sourcesText,
 } from './debian-index.ts';
-import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
 import { fetchLists } from './lists.ts';
 import { hasProgram, shell } from './local-shell.ts';
 import { placesOf } from './repositories.ts';

@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFile
 import { join } from 'node:path';
 import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
+import { hashFile } from './checksums.ts';
 import { imagePlace, parseImageManifest, parseSkopeoError } from './image-index.ts';
 import { hasProgram, shell } from './local-shell.ts';
-import { hashFile } from './checksums.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 import type { Store } from './store.ts';
 

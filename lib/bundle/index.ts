@@ -1,5 +1,5 @@
-export { type DebianArchives, detectDebianArchives } from './local-archives.ts';
 export { verifyBundle } from './checksums.ts';
+export { type DebianArchives, detectDebianArchives } from './local-archives.ts';
 export { makeBundle, type SystemNeeds } from './make.ts';
 export { startProgress } from './progress.ts';
 export type { Sources } from './sources.ts';

@@ -10,8 +10,8 @@ import {
 } from '../resources/packages/key-expiry.ts';
 import { readKeys } from '../resources/packages/openpgp.ts';
 import { sh } from '../script/sh.ts';
-import { shell } from './local-shell.ts';
 import { hashFile } from './checksums.ts';
+import { shell } from './local-shell.ts';
 import { type BundleFile, type Store, scratch } from './store.ts';
 
 /**

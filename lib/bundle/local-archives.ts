@@ -1,5 +1,5 @@
-import { sh } from '../script/sh.ts';
 import { trimTrailingSlashes } from '../core/paths.ts';
+import { sh } from '../script/sh.ts';
 import { shell } from './local-shell.ts';
 
 /** Who has Debian's own packages. */

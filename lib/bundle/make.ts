@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { Needs } from '../resources/needs.ts';
 import { bundleMetadataName } from '../core/stored-format.ts';
-import { gatheredIn } from './gathered.ts';
-import { fetchAll } from './context.ts';
-import { fetchImage } from './images.ts';
+import type { Needs } from '../resources/needs.ts';
 import { hashFile, writeLock } from './checksums.ts';
+import { fetchAll } from './context.ts';
+import { gatheredIn } from './gathered.ts';
+import { fetchImage } from './images.ts';
 import { writeMetadata } from './metadata.ts';
 import { packagesOf, type System } from './packages.ts';
 import { type Sources, wantedAt } from './sources.ts';

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryReadFile } from '../core/content-of.ts';
 import { badInput } from '../core/errors.ts';
-import { bundleMetadataName, checkFormatVersion, formatVersions } from '../core/stored-format.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { bundleMetadataName, checkFormatVersion, formatVersions } from '../core/stored-format.ts';
 
 /** Writes the versions of the format and of konverge to `file`. No timestamp: equal bundles have equal checksums. */
 export function writeMetadata(file: string): void {

@@ -1,5 +1,5 @@
-import { type DebianSystem, debianPackages } from './debian.ts';
 import type { Gathering, Here } from './context.ts';
+import { type DebianSystem, debianPackages } from './debian.ts';
 import { type RpmSystem, rpmPackages } from './rpm.ts';
 
 /** What a host runs on, as far as its packages are concerned. */

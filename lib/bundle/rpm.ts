@@ -1,11 +1,11 @@
 import { badInput, commandFailed } from '../core/errors.ts';
-import { isSha256 } from '../schema/fields.ts';
-import type { Arch } from '../resources/facts/facts.ts';
 import { unameMachines } from '../resources/facts/arch.ts';
+import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
+import { isSha256 } from '../schema/fields.ts';
 import { sh } from '../script/sh.ts';
-import { askDnf } from './dnf.ts';
 import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
+import { askDnf } from './dnf.ts';
 import { fetchLists } from './lists.ts';
 import { hasProgram } from './local-shell.ts';
 import { type Place, placesOf } from './repositories.ts';

@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { commandFailed } from '../core/errors.ts';
 import { fetchScript } from '../resources/files/fetch.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
-import { shell } from './local-shell.ts';
 import { hashFile, type Lock, lockName, parseChecksums } from './checksums.ts';
+import { shell } from './local-shell.ts';
 import { refuseNewerBundle } from './metadata.ts';
 
 /** A file of a bundle, and who may have it. */

@@ -1,5 +1,5 @@
-import type { Arch } from '../resources/facts/facts.ts';
 import { unameMachines } from '../resources/facts/arch.ts';
+import type { Arch } from '../resources/facts/facts.ts';
 import type { System } from './packages.ts';
 
 /** Every release that a bundle can be made for. */

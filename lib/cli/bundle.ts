@@ -10,15 +10,15 @@ import {
   systemNames,
   verifyBundle,
 } from '../bundle/index.ts';
-import { collectNeeds } from '../engine/needs.ts';
 import { badInput } from '../core/errors.ts';
+import { collectNeeds } from '../engine/needs.ts';
 import { createCluster, type HostView, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Playbook } from '../play/play.ts';
 import { formatCount } from '../report/format.ts';
 import { printToStderr } from '../report/index.ts';
 import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
-import { type Command, print, runAsProgram } from './program.ts';
 import { loadCliInventory, loadCliInventoryQuietly } from './inventory.ts';
+import { type Command, print, runAsProgram } from './program.ts';
 
 /** One screen: what an operator needs to type. */
 export const bundleHelp = `Usage: npx konverge bundle DIR --for SYSTEM/ARCH

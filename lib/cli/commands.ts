@@ -1,9 +1,9 @@
-import type { runBundleCommand as Bundles } from './bundle.ts';
-import type { importKubespray as Import } from './import-kubespray.ts';
-import type { initRepository as Init } from './init.ts';
 import type { execOnHosts as Exec } from './adhoc/exec.ts';
 import type { showFacts as Show } from './adhoc/facts.ts';
 import type { runReadCommand as LookAt } from './adhoc/read-command.ts';
+import type { runBundleCommand as Bundles } from './bundle.ts';
+import type { importKubespray as Import } from './import-kubespray.ts';
+import type { initRepository as Init } from './init.ts';
 
 export type { Drift } from './adhoc/drift.ts';
 export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.ts';
@@ -14,13 +14,15 @@ export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.
  * One command on the hosts that the command line selects. Nothing of it takes a host's lock. `optional`: groups that an
  * inventory need not have. Sets the exit code.
  */
-export const execOnHosts: typeof Exec = async (meta, options) => (await import('./adhoc/exec.ts')).execOnHosts(meta, options);
+export const execOnHosts: typeof Exec = async (meta, options) =>
+  (await import('./adhoc/exec.ts')).execOnHosts(meta, options);
 
 /**
  * Prints the facts of the hosts that the command line selects, in inventory order. `optional`: groups that an
  * inventory need not have. Sets the exit code.
  */
-export const showFacts: typeof Show = async (meta, options) => (await import('./adhoc/facts.ts')).showFacts(meta, options);
+export const showFacts: typeof Show = async (meta, options) =>
+  (await import('./adhoc/facts.ts')).showFacts(meta, options);
 
 /**
  * Says what an inventory of Kubespray is in our words, and writes it down with `--into`. `optional`: groups that an

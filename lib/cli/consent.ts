@@ -1,8 +1,8 @@
 import { badInput } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
-import { promptLine, type Terminal } from './prompts.ts';
-import type { Flags } from './flags.ts';
 import type { Confirmation, PlaybookWithFlags } from './custom-flags.ts';
+import type { Flags } from './flags.ts';
+import { promptLine, type Terminal } from './prompts.ts';
 
 /** The playbook's own question, where it has one. A check changes nothing, and need not ask. @throws BadInput */
 export async function confirmRun<V>(

@@ -1,7 +1,7 @@
 import { type ConnectOptions, findLockedKeys, type LockedKey } from '../connection/index.ts';
 import { badInput } from '../core/errors.ts';
-import type { Host } from '../inventory/types.ts';
 import { reveal, type Secret } from '../core/secret.ts';
+import type { Host } from '../inventory/types.ts';
 import { hasTerminal, promptSecret } from '../secrets/index.ts';
 import { refuseExampleHosts } from './example-hosts.ts';
 

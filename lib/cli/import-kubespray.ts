@@ -1,13 +1,13 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { badInput, KonvergeError } from '../core/errors.ts';
-import { survey } from '../ansible/read-inventory.ts';
-import { loadInventory } from '../inventory/index.ts';
-import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
-import { findInventory, importInventory } from './find-inventory.ts';
 import { reportText } from '../ansible/kubespray/report.ts';
 import { translations } from '../ansible/kubespray/translate-inventory.ts';
 import { writeInventory } from '../ansible/kubespray/write-inventory.ts';
+import { survey } from '../ansible/read-inventory.ts';
+import { badInput, KonvergeError } from '../core/errors.ts';
+import { loadInventory } from '../inventory/index.ts';
+import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
+import { findInventory, importInventory } from './find-inventory.ts';
 import { type Command, print, runAsProgram } from './program.ts';
 
 /** One screen: what an operator needs to type. */

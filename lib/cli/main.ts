@@ -1,25 +1,25 @@
 import { parse } from 'node:path';
+import { badInput } from '../core/errors.ts';
+import { closest } from '../core/suggest.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
-import { badInput } from '../core/errors.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Play, Playbook } from '../play/play.ts';
+import { formatCount } from '../report/format.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
 import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
 import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
 import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
-import { formatCount } from '../report/format.ts';
-import { closest } from '../core/suggest.ts';
 import { confirmRun } from './consent.ts';
+import type { PlaybookWithFlags } from './custom-flags.ts';
 import { findInventory } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
+import { loadCliInventory, resolveLimit } from './inventory.ts';
 import { formatListing } from './listing.ts';
-import type { PlaybookWithFlags } from './custom-flags.ts';
 import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
 import { runPlaybook } from './run-playbook.ts';
-import { loadCliInventory, resolveLimit } from './inventory.ts';
 import { formatVarsListing } from './vars-listing.ts';
 
 /** Runs the playbook when its file is the program; does nothing when the file is only imported. Sets the exit code. */

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import type { StepAnswer } from '../engine/schedule.ts';
 import { getOwn } from '../core/objects.ts';
+import type { StepAnswer } from '../engine/schedule.ts';
 
 /** What `--step` needs of a terminal. */
 export interface Terminal {

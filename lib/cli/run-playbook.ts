@@ -2,22 +2,22 @@ import { createHostPool, type HostPool, type HostPoolOptions } from '../engine/h
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
+import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { createEmitter, type Emit } from '../engine/say.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
-import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host, HostView } from '../inventory/types.ts';
-import { createJournalRecorder, type JournalRecorder, type ResumedRun } from '../state/journal-recorder.ts';
-import { applyPlan } from '../state/apply-plan.ts';
-import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.ts';
-import { buildResumeNotes } from '../state/resume.ts';
-import type { SelectionFlags } from '../state/selection.ts';
-import { formatHostProgress } from '../state/progress.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
+import { applyPlan } from '../state/apply-plan.ts';
+import { createJournalRecorder, type JournalRecorder, type ResumedRun } from '../state/journal-recorder.ts';
+import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.ts';
+import { formatHostProgress } from '../state/progress.ts';
+import { buildResumeNotes } from '../state/resume.ts';
+import type { SelectionFlags } from '../state/selection.ts';
 import { collectCredentials, type HostCredentials } from './credentials.ts';
-import { createStepPrompt } from './prompts.ts';
 import type { Flags } from './flags.ts';
+import { createStepPrompt } from './prompts.ts';
 import { formatResumeHint } from './resume-hint.ts';
 
 /** A playbook that is about to run: selected, prepared, nothing contacted yet. */

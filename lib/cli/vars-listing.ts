@@ -1,9 +1,9 @@
 import { listConnectionSettings } from '../connection/index.ts';
 import { asKonvergeError, badInput } from '../core/errors.ts';
-import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
-import type { Host } from '../inventory/types.ts';
 import { redact } from '../core/secret.ts';
 import { didYouMean } from '../core/suggest.ts';
+import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
+import type { Host } from '../inventory/types.ts';
 
 /** The text of --show-vars: how the host is reached, then every var of it, each with where it comes from; never a secret. */
 export async function formatVarsListing(name: string, inventory: LoadedInventory): Promise<string> {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Context } from '../index.ts';
-import { type ApiServer, waitForRollout } from '../kubernetes/index.ts';
+import { type ApiServer, waitForRollout } from '../kubernetes/internal.ts';
 import { deprecatedVar } from './deprecation.ts';
 
 const what = 'giving kubernetesVersion or timeout to role calico';

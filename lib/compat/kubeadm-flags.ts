@@ -1,6 +1,6 @@
 import type { ClusterVars } from '../../cluster/schema/index.ts';
 import { addressAt, parseCidr } from '../core/cidr.ts';
-import { atLeast } from '../kubernetes/index.ts';
+import { atLeast } from '../kubernetes/internal.ts';
 
 function ownValues({ cluster, etcd }: ClusterVars): Readonly<Record<string, string | undefined>> {
   const services = parseCidr(cluster.serviceSubnet);

@@ -1,7 +1,7 @@
 import { commandFailed } from '../core/errors.ts';
 import type { Change, Resource, Writer } from '../resources/contract.ts';
-import { absolutePath } from '../resources/files/paths.ts';
 import { atomicWrite } from '../resources/files/atomic-write.ts';
+import { absolutePath } from '../resources/files/paths.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { deprecated } from './deprecation.ts';
 import { type FstabEntry, withMount } from './fstab.ts';

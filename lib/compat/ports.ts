@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
-import { calicoPorts } from '../../roles/calico/index.ts';
-import { definePort, type Port, requiredPorts } from '../kubernetes/index.ts';
+import { calicoPorts } from '../../roles/calico/network.ts';
+import { definePort, type Port, requiredPorts } from '../kubernetes/internal.ts';
 import { deprecated, deprecatedVar } from './deprecation.ts';
 
 // The roles preflight and firewalld once derived their ports from these vars; now they take `ports`.

@@ -3,11 +3,11 @@ import { connectionLost, KonvergeError } from '../core/errors.ts';
 import type { BecomeSettings } from '../inventory/types.ts';
 import type { Script } from '../script/sh.ts';
 import { lockScript, parseLockResult } from './host-lock.ts';
-import type { Dialer, Transport } from './transport.ts';
 import { type BecomeContext, openShell } from './shell/become.ts';
 import { killScript, type Orphan, orphanStillRunningError, waitScript } from './shell/orphan.ts';
 import type { Shell } from './shell/shell.ts';
 import type { Limits } from './target.ts';
+import type { Dialer, Transport } from './transport.ts';
 
 /** What a session stands on; all that a new shell needs to stand where the old one stood. */
 export interface SessionConfig {

@@ -1,15 +1,15 @@
+import { abortable } from '../core/async.ts';
 import { connectionLost, interrupted, KonvergeError, timedOut } from '../core/errors.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import { abortable } from '../core/async.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
+import type { SessionConfig } from './active-shell.ts';
 import { runBatched } from './batch.ts';
 import { Reconnector } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload, type Upload } from './shell/upload.ts';
-import type { SessionConfig } from './active-shell.ts';
 
 const defaultTimeoutMs = 300_000;
 /** Bytes a millisecond that even a poor line carries: 50 kB/s. */

@@ -6,8 +6,8 @@ import { createSshDialer } from './ssh/transport.ts';
 import { type ConnectOptions, resolveLimits, type Target } from './target.ts';
 
 export type { RunOptions, Session } from './session.ts';
-export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
 export { type ConnectionSetting, listConnectionSettings } from './ssh/effective-settings.ts';
+export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**

@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import { sh } from '../script/sh.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import { type LocalChannel, spawnLocalShell } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';
 

@@ -2,8 +2,8 @@ import { ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { quote } from '../script/sh.ts';
-import type { Channel, Dialer, ExitStatus } from './transport.ts';
 import { createStreamWriter } from './shell/pipe-writer.ts';
+import type { Channel, Dialer, ExitStatus } from './transport.ts';
 
 /** The controller itself: the same shell, without SSH. */
 export const dialLocal: Dialer = () =>

@@ -1,7 +1,5 @@
-import { connectionLost, KonvergeError } from '../core/errors.ts';
 import { resolveWithin } from '../core/async.ts';
-import type { Transport } from './transport.ts';
-import type { Orphan } from './shell/orphan.ts';
+import { connectionLost, KonvergeError } from '../core/errors.ts';
 import {
   type ActiveShell,
   acquireHostLock,
@@ -12,6 +10,8 @@ import {
   resolveOrphan,
   type SessionConfig,
 } from './active-shell.ts';
+import type { Orphan } from './shell/orphan.ts';
+import type { Transport } from './transport.ts';
 
 /** Time for the lost shell to notice its end and let the lock go. */
 const lockWaitMs = 10_000;

@@ -1,5 +1,5 @@
-import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
 import type { Secret } from '../core/secret.ts';
+import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
 
 /** One host as the connection sees it. */
 export interface Target {

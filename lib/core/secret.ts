@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { visibleText } from './terminal.ts';
 import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
+import { visibleText } from './terminal.ts';
 
 const mask = '•••••';
 /** Shorter values would blank out innocent text all over the output. */

@@ -1,7 +1,7 @@
 import { isHostError } from '../core/errors.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { HostFacts } from '../play/role.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostPool } from './host-pool.ts';
 
 const gathered = new WeakMap<HostPool, Promise<readonly HostFacts[]>>();

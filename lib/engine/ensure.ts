@@ -3,8 +3,8 @@ import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/err
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, Outcome, PriorChanges } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import { parseStates, resourceTitle } from './results.ts';
 import type { EnsureContext } from './bench.ts';
+import { parseStates, resourceTitle } from './results.ts';
 import { writerFor } from './writer.ts';
 
 /**

@@ -1,12 +1,12 @@
 import pLimit, { type LimitFunction } from 'p-limit';
 import { type ConnectOptions, connect, connectLocal } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
+import { resolveWithin } from '../core/async.ts';
 import { asKonvergeError, type KonvergeError, refused } from '../core/errors.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
-import { resolveWithin } from '../core/async.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import { waitForHostLock } from './host-lock.ts';
 
 /** A host that we are connected to, with its lock held (unless `--check`) and its facts read. */

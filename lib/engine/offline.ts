@@ -1,14 +1,14 @@
 import { refuseLegacyApply } from '../compat/apply-signature.ts';
 import { asKonvergeError, badInput } from '../core/errors.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Outcome, Outcomes } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import { captureCaller } from './caller.ts';
-import { twinGuard } from './twins.ts';
 import { underWayIn } from './guards.ts';
+import { twinGuard } from './twins.ts';
 
 /** What a role would do first, on a host with these facts, as far as that can be told without the host. */
 export interface OfflineRun {

@@ -1,12 +1,12 @@
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
+import { isSameData } from '../core/same-data.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
-import { formatCount } from '../report/format.ts';
 import { formatFailure } from '../report/failure.ts';
-import { isSameData } from '../core/same-data.ts';
+import { formatCount } from '../report/format.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
 import { stepsFor } from './select-plays.ts';

@@ -1,9 +1,9 @@
 import pLimit, { type LimitFunction } from 'p-limit';
+import { abortable } from '../core/async.ts';
 import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
+import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
-import { abortable } from '../core/async.ts';
-import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { RunState } from './context.ts';
 import { lookAhead, type Now } from './prefetch/prefetch.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';

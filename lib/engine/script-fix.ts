@@ -1,5 +1,5 @@
-import { suggestFileSystemFix } from '../resources/suggest-fix.ts';
 import { redact } from '../core/secret.ts';
+import { suggestFileSystemFix } from '../resources/suggest-fix.ts';
 
 /** The fix for a failed script, chosen by its exit code and output. */
 export function suggestScriptFix(code: number, printed: string): string {

@@ -1,8 +1,8 @@
-import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
+import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 import type { EnsureContext } from './bench.ts';
+import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
 /** A Writer that asks the probes of `again` in the same round trip as each write. */
 export interface PiggybackWriter extends Writer {

@@ -1,9 +1,9 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import type { Diagnostic } from '../core/errors.ts';
-import { port } from '../schema/fields.ts';
 import { didYouMean } from '../core/suggest.ts';
-import type { LocatedProblem } from './problems.ts';
+import { port } from '../schema/fields.ts';
 import type { InventoryLocations } from './locations.ts';
+import type { LocatedProblem } from './problems.ts';
 import type { Origin } from './tree.ts';
 import type { InventoryDefinition } from './types.ts';
 

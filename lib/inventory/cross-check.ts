@@ -1,8 +1,8 @@
 import { missingFix } from '../compat/faults.ts';
 import { readFix } from '../compat/mend.ts';
 import type { LoadedHost } from './load-host.ts';
-import type { LocatedNote, LocatedProblem } from './problems.ts';
 import type { InventoryLocations } from './locations.ts';
+import type { LocatedNote, LocatedProblem } from './problems.ts';
 import { type Origin, originAt, treeAt } from './tree.ts';
 import type { InventoryDefinition, Problem } from './types.ts';
 

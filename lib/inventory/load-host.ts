@@ -1,9 +1,9 @@
 import { getOwn as ownOf } from '../core/objects.ts';
 import { isSameData } from '../core/same-data.ts';
 import { isSecret } from '../core/secret.ts';
+import type { InventoryLocations } from './locations.ts';
 import { preserveNumberLiterals } from './number-literals.ts';
 import type { LocatedProblem } from './problems.ts';
-import type { InventoryLocations } from './locations.ts';
 import { noSecret, schemaProblems, typedSecret } from './schema-problems.ts';
 import {
   isCommandLineLiteral,

@@ -1,8 +1,8 @@
 import type { ZodType } from 'zod';
 import type { OptionalFix } from '../compat/mend.ts';
 import type { Secret } from '../core/secret.ts';
-import type { LocatedNote } from './problems.ts';
 import type { InventoryLocations } from './locations.ts';
+import type { LocatedNote } from './problems.ts';
 import type { MapTree, VarPath } from './tree.ts';
 
 /** How a host is reached, where it differs from ssh_config(5) and the defaults. */

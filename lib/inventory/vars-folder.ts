@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Decryptor, Environment } from '../secrets/index.ts';
 import { didYouMean } from '../core/suggest.ts';
+import type { Decryptor, Environment } from '../secrets/index.ts';
 import type { LocatedProblem } from './problems.ts';
 import type { MapTree } from './tree.ts';
 import { readVarsFile } from './vars-file.ts';

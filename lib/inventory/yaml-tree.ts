@@ -1,7 +1,7 @@
 import type { Pair, Scalar, ScalarTag, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
-import type { Environment } from '../secrets/index.ts';
 import { parseYamlDocument } from '../core/yaml.ts';
+import type { Environment } from '../secrets/index.ts';
 import { envValue } from './env-value.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
 import type { MapTree, Origin, VarPath, VarTree } from './tree.ts';

@@ -1,16 +1,6 @@
 import { createHash } from 'node:crypto';
-import {
-  type AnyResource,
-  type Change,
-  type Context,
-  imageName,
-  manifest,
-  type Probe,
-  planned,
-  refused,
-  sh,
-} from '../index.ts';
-import { awaitBoth } from './query-hosts.ts';
+import { type AnyResource, type Change, type Context, manifest, type Probe, refused, sh } from '../index.ts';
+import { imageName, planned } from '../internal.ts';
 import {
   type ControlPlaneAccess,
   findHealthyControlPlane,
@@ -19,6 +9,7 @@ import {
 } from './control-planes.ts';
 import { parseDocumentsAsync, parseDocumentsCached } from './documents.ts';
 import { adminConf } from './paths.ts';
+import { awaitBoth } from './query-hosts.ts';
 import { waitForCrds } from './rollout.ts';
 
 interface KubernetesObject {

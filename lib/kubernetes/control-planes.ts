@@ -1,8 +1,8 @@
 import type { Context, Diagnostic, HostHandle, HostView } from '../index.ts';
-import { ifReachable, tryConnect } from './query-hosts.ts';
-import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './kubeadm/settings.ts';
+import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
 import type { ApiServer } from './kubectl.ts';
+import { ifReachable, tryConnect } from './query-hosts.ts';
 
 /** The settings that say where control planes are and how they are asked. */
 export type ControlPlaneAccess = Pick<ClusterSettings, 'controlPlaneGroup' | 'apiPort'> & {

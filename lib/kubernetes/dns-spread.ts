@@ -1,4 +1,5 @@
-import { type Change, planned, type Resource, sh } from '../index.ts';
+import { type Change, type Resource, sh } from '../index.ts';
+import { planned } from '../internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 

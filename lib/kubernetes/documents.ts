@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { manifestDocuments } from '../index.ts';
+import { manifestDocuments } from '../internal.ts';
 
 /** The documents of a manifest, as kubectl reads them; empty ones are left out. @throws BadInput when it is no YAML */
 export const parseDocuments = (text: string): readonly unknown[] => [...manifestDocuments(text)];

@@ -1,6 +1,6 @@
 import { command, type Resource, sh } from '../index.ts';
-import type { MembershipQuery } from './membership.ts';
 import { defineKubectl } from './kubectl.ts';
+import type { MembershipQuery } from './membership.ts';
 
 type Via = MembershipQuery['via'];
 

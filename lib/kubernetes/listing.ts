@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { batchable, lines, type ProbeBatch, type Resource, type Script, sh, splitOutput } from '../index.ts';
+import { lines, type Resource, type Script, sh } from '../index.ts';
+import { batchable, type ProbeBatch, splitOutput } from '../internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** What a question wants to know of all objects of some kinds. */

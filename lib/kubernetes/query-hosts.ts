@@ -1,4 +1,5 @@
-import { type Context, type HostHandle, type HostView, isHostError } from '../index.ts';
+import type { Context, HostHandle, HostView } from '../index.ts';
+import { isHostError } from '../internal.ts';
 
 /** What one of several hosts said. */
 export interface HostQueryResult<T> {

@@ -1,7 +1,7 @@
 import { type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
-import type { MembershipQuery } from './membership.ts';
 import { etcdPeerUrl } from './etcd/members.ts';
 import { type ApiServer, checkApiReady, defineKubectl } from './kubectl.ts';
+import type { MembershipQuery } from './membership.ts';
 import { nodeTemplate } from './nodes.ts';
 import { kubeletConf } from './paths.ts';
 

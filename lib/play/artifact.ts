@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { refused } from '../core/errors.ts';
-import { baseUrl, sha256 } from '../schema/fields.ts';
 import type { Facts } from '../resources/facts/facts.ts';
+import { baseUrl, sha256 } from '../schema/fields.ts';
 
 /** Not a role: how the roles that install release files are told where these come from. */
 

@@ -1,9 +1,9 @@
 import type { input as Input, output as Output, ZodType } from 'zod';
 import type { Refusal } from '../compat/faults.ts';
+import type { Secret } from '../core/secret.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { AnyResource, Outcomes, Probe } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
-import type { Secret } from '../core/secret.ts';
 
 /** Reaches one host: all that a role can do to it. */
 export interface HostHandle {

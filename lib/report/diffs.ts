@@ -1,7 +1,7 @@
-import { groupByText, unifiedDiff } from './unified-diff.ts';
 import type { RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
+import { groupByText, unifiedDiff } from './unified-diff.ts';
 
 type Event<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
 

@@ -1,8 +1,8 @@
 import { findDependency, summarizeChanges } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
-import { formatCount, formatDuration } from './format.ts';
 import type { RunEvent } from './events.ts';
 import { formatFailureLine } from './failure.ts';
+import { formatCount, formatDuration } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 

@@ -1,10 +1,10 @@
-import { serializeEvent } from './json.ts';
-import { createOutputWriter, type OutputStream } from './output.ts';
-import { createPainter } from './paint.ts';
-import type { ExecView } from './exec-events.ts';
 import { foldedView } from './exec/folded.ts';
 import { linesView } from './exec/lines.ts';
 import { summaryView } from './exec/summary.ts';
+import type { ExecView } from './exec-events.ts';
+import { serializeEvent } from './json.ts';
+import { createOutputWriter, type OutputStream } from './output.ts';
+import { createPainter } from './paint.ts';
 
 export interface ExecViewOptions {
   readonly json: boolean;

@@ -1,6 +1,6 @@
-import { printableJson } from '../core/terminal.ts';
 import { KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
+import { printableJson } from '../core/terminal.ts';
 import { eventSchemaVersion, type RunEvent, type View } from './events.ts';
 import type { ExecEvent } from './exec-events.ts';
 import type { OutputWriter } from './output.ts';

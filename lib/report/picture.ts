@@ -1,9 +1,9 @@
-import { board } from './live/tasks.ts';
 import type { RunEvent } from './events.ts';
 import { renderFrame } from './live/frame.ts';
+import { createScreen } from './live/screen.ts';
+import { board } from './live/tasks.ts';
 import type { OutputStream, OutputWriter } from './output.ts';
 import type { Paint } from './paint.ts';
-import { createScreen } from './live/screen.ts';
 
 /** A run on a terminal: rows that are redrawn, and text above them that stays. */
 export interface Picture {

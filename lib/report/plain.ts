@@ -1,6 +1,6 @@
 import { ending } from './ending.ts';
-import type { View } from './events.ts';
 import { createLineFormatter } from './event-lines.ts';
+import type { View } from './events.ts';
 import type { OutputWriter } from './output.ts';
 import type { Paint } from './paint.ts';
 

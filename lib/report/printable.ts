@@ -1,5 +1,5 @@
-import { stripControlCodes } from '../core/terminal.ts';
 import { redact } from '../core/secret.ts';
+import { stripControlCodes } from '../core/terminal.ts';
 
 /** Text from elsewhere as it may be shown: it cannot move the cursor, colour, hide or reveal anything. Newlines are kept. */
 export function printable(text: string): string {

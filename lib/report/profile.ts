@@ -1,5 +1,5 @@
-import { formatDuration } from './format.ts';
 import type { RunEvent } from './events.ts';
+import { formatDuration } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { table } from './table.ts';

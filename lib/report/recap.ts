@@ -1,7 +1,7 @@
 import type { KonvergeError } from '../core/errors.ts';
-import { formatCount, formatDuration } from './format.ts';
 import type { Recap } from './events.ts';
 import { formatFailure } from './failure.ts';
+import { formatCount, formatDuration } from './format.ts';
 import { collapseHostRanges } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';

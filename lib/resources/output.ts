@@ -2,8 +2,8 @@ import { commandFailed, type ErrorDetails, type KonvergeError } from '../core/er
 import { secret as hide } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { Resource } from './contract.ts';
-import { type ConditionState, conditionProbe } from './question.ts';
 import { parseOrThrow } from './parse.ts';
+import { type ConditionState, conditionProbe } from './question.ts';
 
 export interface OutputOptions<Out> {
   readonly run: Script;

@@ -1,9 +1,9 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { timedOut } from '../core/errors.ts';
-import { scaledTimeout } from '../script/timeout.ts';
 import { redact } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { concurrentProbe } from '../script/side-by-side.ts';
+import { scaledTimeout } from '../script/timeout.ts';
 import type { Resource } from './contract.ts';
 import { type ConditionState, conditionProbe } from './question.ts';
 

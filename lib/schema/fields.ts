@@ -1,10 +1,10 @@
 import { isIPv6 } from 'node:net';
 import { z } from 'zod';
 import { formatNetwork, parseAddress, parseCidr } from '../core/cidr.ts';
+import { trimTrailingSlashes } from '../core/paths.ts';
 import { checkDedicatedDirectory } from './system-directories.ts';
 import { pattern, text } from './texts.ts';
 import { isTimeZone, suggestTimeZone } from './time-zones.ts';
-import { trimTrailingSlashes } from '../core/paths.ts';
 
 export { pattern } from './texts.ts';
 

@@ -1,5 +1,5 @@
 export { isAgeFile } from './age.ts';
-export { hasTerminal, promptSecret } from './prompt.ts';
-export type { Environment } from './identity.ts';
 export { createDecryptor, type Decryptor, type DecryptResult } from './decryptor.ts';
 export { readEncrypted, writeEncrypted } from './encrypted-file.ts';
+export type { Environment } from './identity.ts';
+export { hasTerminal, promptSecret } from './prompt.ts';

@@ -1,6 +1,6 @@
+import { konvergeVersion } from '../core/package-version.ts';
 import type { HostStep } from '../engine/prepare.ts';
 import type { HostView } from '../inventory/types.ts';
-import { konvergeVersion } from '../core/package-version.ts';
 import { fingerprint } from './fingerprint.ts';
 
 /** What all roles of a run have in common. */

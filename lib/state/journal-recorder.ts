@@ -1,15 +1,15 @@
-import type { PreparedPlay } from '../engine/prepare.ts';
 import { asKonvergeError } from '../core/errors.ts';
+import { konvergeVersion } from '../core/package-version.ts';
+import { formatVersions } from '../core/stored-format.ts';
+import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
-import { formatVersions } from '../core/stored-format.ts';
-import { konvergeVersion } from '../core/package-version.ts';
 import { newSalt } from './fingerprint.ts';
 import { inputsWith, type Surroundings } from './inputs.ts';
 import { type CompletedRole, createJournal, type Journal, journalDirectory, type PastRun } from './journal.ts';
+import { type HostProgress, standings } from './progress.ts';
 import { numbered, type RemainingWork } from './resume.ts';
 import type { SelectionFlags } from './selection.ts';
-import { type HostProgress, standings } from './progress.ts';
 
 export interface KeeperOptions extends Surroundings {
   readonly playbook: string;

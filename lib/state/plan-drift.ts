@@ -1,6 +1,6 @@
-import type { ResourceChange } from '../engine/context.ts';
 import { type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
+import type { ResourceChange } from '../engine/context.ts';
 import type { Plan, PlannedChange } from './plan-file.ts';
 
 type Expected = Pick<Plan, 'changes' | 'konverge'>;

@@ -1,13 +1,13 @@
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { printableJson } from '../core/terminal.ts';
 import { badInput } from '../core/errors.ts';
-import type { HostView } from '../inventory/types.ts';
 import { getOwn } from '../core/objects.ts';
-import type { RunEvent } from '../report/events.ts';
-import { checkFormatVersion, describeVersionChange, formatVersions } from '../core/stored-format.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { checkFormatVersion, describeVersionChange, formatVersions } from '../core/stored-format.ts';
+import { printableJson } from '../core/terminal.ts';
+import type { HostView } from '../inventory/types.ts';
+import type { RunEvent } from '../report/events.ts';
 import { fingerprint, newSalt } from './fingerprint.ts';
 import { type SelectionFlags, selectionSchema } from './selection.ts';
 

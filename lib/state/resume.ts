@@ -1,7 +1,7 @@
-import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
 import { badInput } from '../core/errors.ts';
-import { describeVersionChange } from '../core/stored-format.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { describeVersionChange } from '../core/stored-format.ts';
+import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
 import { inputsWith, type Surroundings } from './inputs.ts';
 import type { CompletedRole, PastRun } from './journal.ts';
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
-import type { Play } from '../play/play.ts';
 import { didYouMean } from '../core/suggest.ts';
+import type { Play } from '../play/play.ts';
 
 /** What of a playbook is to run, as it was typed; kept in plans and journals. */
 export const selectionSchema = z.object({

@@ -1,6 +1,6 @@
 import type { Session } from '../connection/session.ts';
-import type { ConnectedHost } from '../engine/host-pool.ts';
 import { unreachable } from '../core/errors.ts';
+import type { ConnectedHost } from '../engine/host-pool.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';

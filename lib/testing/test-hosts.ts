@@ -1,17 +1,17 @@
+import type { KonvergeError } from '../core/errors.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
 import type { Emit } from '../engine/say.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
-import type { KonvergeError } from '../core/errors.ts';
 import { hostSet } from '../inventory/cluster.ts';
 import type { HostView } from '../inventory/types.ts';
 import { play } from '../play/play.ts';
 import type { Step } from '../play/role.ts';
 import { believing } from './assume-applied.ts';
+import { type FakeResponses, openFakeHost } from './fake-session.ts';
 import { requireHost } from './hosts.ts';
 import { ledger, type RunResult } from './recorder.ts';
-import { type FakeResponses, openFakeHost } from './fake-session.ts';
 
 export interface RunOptions {
   readonly check?: boolean;

@@ -1,3 +1,4 @@
+import type { Checksum, Sums } from '../sums.ts';
 import { buildkit } from './buildkit.ts';
 import { calico } from './calico.ts';
 import { calicoTypha } from './calico-typha.ts';
@@ -7,7 +8,6 @@ import { crictl } from './crictl.ts';
 import { etcd } from './etcd.ts';
 import { nerdctl } from './nerdctl.ts';
 import { runc } from './runc.ts';
-import type { Checksum, Sums } from '../sums.ts';
 
 export const sums: Readonly<Record<string, Sums>> = {
   buildkit,

@@ -1,6 +1,6 @@
 import { absent, defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
-import { hostApiServer } from '../../lib/kubernetes/index.ts';
-import { archiveName, archiveScript } from '../backup/index.ts';
+import { hostApiServer } from '../../lib/kubernetes/internal.ts';
+import { archiveName, archiveScript } from '../backup/archive-script.ts';
 import { backupScheduleVars } from './vars.ts';
 
 const program = '/usr/local/sbin/konverge-backup';

@@ -1,7 +1,7 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
 import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
-import type { ApiServer } from '../../lib/kubernetes/index.ts';
-import { defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/index.ts';
+import type { ApiServer } from '../../lib/kubernetes/internal.ts';
+import { defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/internal.ts';
 import type { BackupVars } from './vars.ts';
 
 /** In the folder that the script works in. */

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { type Resource, refused, removal, sh, type Writer, writeEncrypted } from '../../lib/index.ts';
-import type { ApiServer } from '../../lib/kubernetes/index.ts';
+import { type Resource, refused, removal, sh, type Writer } from '../../lib/index.ts';
+import { writeEncrypted } from '../../lib/internal.ts';
+import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 import { archiveFile, archiveScript, workFolder } from './archive-script.ts';
 import { backupName, makeFolder, pruneBackups } from './files.ts';
 import type { BackupVars } from './vars.ts';

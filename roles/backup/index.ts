@@ -5,7 +5,7 @@ import {
   findHealthyControlPlane,
   findInitCandidate,
   hostApiServer,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { newBackup } from './backup-resource.ts';
 import { type BackupVars, backupVars } from './vars.ts';
 
@@ -36,11 +36,19 @@ async function run(context: Context, vars: BackupVars): Promise<void> {
   for (const name of out.pruned) context.note(`${name} is deleted: there are ${vars.keep} newer ones`);
 }
 
+// Exported by earlier releases.
 export {
+  /** @deprecated Internal. */
   archiveName,
+  /** @deprecated Internal. */
   archiveScript,
-  verifySnapshotChecksum,
+  /** @deprecated Internal. */
   verifySnapshotChecksum as sumHolds,
 } from './archive-script.ts';
-export { isBackupOf, parseBackupTime, parseBackupTime as backupTime } from './files.ts';
+export {
+  /** @deprecated Internal. */
+  isBackupOf,
+  /** @deprecated Internal. */
+  parseBackupTime as backupTime,
+} from './files.ts';
 export { backupSettings, backupVars } from './vars.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/index.ts';
+import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
 
 /** What an operator may say. */
 export const backupSettings = z.strictObject({

@@ -9,7 +9,11 @@ export const bundleVerify = defineRole({
   run: async ({ ensure }, { folder }) => void (await ensure(intactBundle(folder))),
 });
 
-export { bundleVerifyVars, bundleVerifyVars as bundleWholeVars } from './vars.ts';
-
+// Exported by earlier releases.
+export {
+  bundleVerifyVars,
+  /** @deprecated Use `bundleVerifyVars`. */
+  bundleVerifyVars as bundleWholeVars,
+} from './vars.ts';
 /** @deprecated Use `bundleVerify`. */
 export { bundleVerify as bundleWhole };

@@ -29,5 +29,11 @@ export const calico = defineRole({
   run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) }),
 });
 
-export { calicoPorts, calicoWorkloads } from './network.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  calicoPorts,
+  /** @deprecated Internal. */
+  calicoWorkloads,
+} from './network.ts';
 export { calicoSettings, calicoVars } from './vars.ts';

@@ -1,6 +1,6 @@
 import { waitIfLegacy } from '../../lib/compat/calico.ts';
 import { type Context, download } from '../../lib/index.ts';
-import { applyClusterManifest, hostApiServer, markerDir } from '../../lib/kubernetes/index.ts';
+import { applyClusterManifest, hostApiServer, markerDir } from '../../lib/kubernetes/internal.ts';
 import { calicoWorkloads } from './network.ts';
 import { calicoObjects } from './objects.ts';
 import { ipPoolsProbe } from './pools.ts';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { definePort, type Port } from '../../lib/kubernetes/index.ts';
+import { definePort, type Port } from '../../lib/kubernetes/internal.ts';
 import type { calicoSettings } from './vars.ts';
 
 /** What Calico needs of a host: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */

@@ -1,5 +1,5 @@
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 
 /** CIDRs of Calico’s IP pools; calico-node makes the first one when it starts and finds none. */
 export function ipPoolsProbe(api: ApiServer): Probe<readonly string[]> {

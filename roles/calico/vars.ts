@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { legacyCalicoVars } from '../../lib/compat/calico.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 export const defaultTyphaReplicas = 3;
 

@@ -18,4 +18,10 @@ export const cniPlugins = defineRole({
   },
 });
 
-export { cniPluginsSettings, cniPluginsVars, listReleasePlugins, listReleasePlugins as pluginsOf } from './vars.ts';
+// Exported by earlier releases.
+export {
+  cniPluginsSettings,
+  cniPluginsVars,
+  /** @deprecated Internal. */
+  listReleasePlugins as pluginsOf,
+} from './vars.ts';

@@ -1,4 +1,5 @@
-import { type AnyResource, memoize, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { type AnyResource, precondition, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { memoize } from '../../lib/internal.ts';
 import { parseDump, type Setting } from './config.ts';
 
 const settingsIn = memoize(parseDump);

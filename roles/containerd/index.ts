@@ -8,10 +8,10 @@ import {
   service,
   sh,
   sourceFor,
-  startedAfter,
   unit,
   waitFor,
 } from '../../lib/index.ts';
+import { startedAfter } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
 import { configVersion, registryFolder, requiredSettings } from './config.ts';
 import { effectiveConfig } from './effective-config.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
-import { parseDocuments } from '../../lib/kubernetes/index.ts';
+import { parseDocuments } from '../../lib/kubernetes/internal.ts';
 
 /** A ClusterConfiguration of kubeadm, in any version of its API. @see https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4/ */
 type Fields = Readonly<Record<string, unknown>>;

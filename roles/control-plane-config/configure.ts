@@ -13,13 +13,13 @@ import {
   type StaticPod,
   waitForApiServer,
   waitForEtcdMember,
-} from '../../lib/kubernetes/index.ts';
-import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
 import { certificateFor, missingNames } from './certificate.ts';
-import { type Look, lookAt } from './state.ts';
+import { clusterConfigurationIn, otherIdentity, withSettings } from './cluster-configuration.ts';
 import { podAsWished } from './pod-as-wished.ts';
 import { podChanges } from './pods.ts';
-import { clusterConfigurationIn, otherIdentity, withSettings } from './cluster-configuration.ts';
+import { type Look, lookAt } from './state.ts';
 import type { ControlPlaneConfigVars } from './vars.ts';
 
 export async function configureControlPlane(context: Context, vars: ControlPlaneConfigVars): Promise<void> {

@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { configureControlPlane } from './configure.ts';
 import { controlPlaneConfigVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { type Resource, type Script, sh } from '../../lib/index.ts';
-import { replaceStaticPod, type StaticPod, staticPodManifestPath } from '../../lib/kubernetes/index.ts';
+import { replaceStaticPod, type StaticPod, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
 import { asItBegan, podChanges } from './pods.ts';
 
 /** The pod runs as `wished` says, and `well` exits 0; else it runs as before, and this fails with what it said. */

@@ -1,7 +1,8 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { type Change, memoize } from '../../lib/index.ts';
-import { parseDocuments } from '../../lib/kubernetes/index.ts';
+import type { Change } from '../../lib/index.ts';
+import { memoize } from '../../lib/internal.ts';
+import { parseDocuments } from '../../lib/kubernetes/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({

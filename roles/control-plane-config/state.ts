@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { type Probe, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl, type StaticPod, staticPodManifestPath } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl, type StaticPod, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 

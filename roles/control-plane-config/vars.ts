@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 export const controlPlaneConfigVars = z.strictObject(clusterShape);
 

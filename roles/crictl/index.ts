@@ -1,5 +1,5 @@
 import { archive, defineRole, file, sourceFor } from '../../lib/index.ts';
-import { criSocket } from '../../lib/kubernetes/index.ts';
+import { criSocket } from '../../lib/kubernetes/internal.ts';
 import { crictlVars } from './vars.ts';
 
 /** Afterwards crictl is installed and asks the one runtime there is, instead of trying a list of old sockets. */

@@ -7,18 +7,16 @@ import {
   file,
   type HostHandle,
   pkg,
-  planned,
   refused,
   sourceFor,
 } from '../../lib/index.ts';
-import { ifReachable } from '../../lib/kubernetes/index.ts';
-import {
-  etcdCaProbe,
-  etcdKubeletDropInAbsent,
-  probeEtcdPeers,
-  signedCertificate,
-  signingProbe,
-} from '../etcd/index.ts';
+import { planned } from '../../lib/internal.ts';
+import { ifReachable } from '../../lib/kubernetes/internal.ts';
+import { etcdCaProbe } from '../etcd/ca.ts';
+import { signedCertificate } from '../etcd/certificate.ts';
+import { signingProbe } from '../etcd/certificate-scripts.ts';
+import { etcdKubeletDropInAbsent } from '../etcd/install.ts';
+import { probeEtcdPeers } from '../etcd/peers.ts';
 import { type EtcdClientVars, etcdClientVars } from './vars.ts';
 
 /**

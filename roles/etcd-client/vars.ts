@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { artifact, fields } from '../../lib/index.ts';
-import { certificateDays, renewBelow } from '../etcd/index.ts';
+import { certificateDays, renewBelow } from '../etcd/vars.ts';
 
 const { absolutePath } = fields;
 

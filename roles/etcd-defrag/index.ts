@@ -9,9 +9,10 @@ import {
   transferLeadership,
   waitForApiServer,
   waitForEtcdMember,
-} from '../../lib/kubernetes/index.ts';
-import { etcdHosts, localEtcdctl } from '../etcd/index.ts';
-import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { localEtcdctl } from '../etcd/member-state.ts';
+import { etcdHosts } from '../etcd/peers.ts';
+import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
 import { defragmentedMember, noSpaceAlarmCleared } from './resources.ts';
 import { hasNoSpaceAlarm } from './space.ts';
 import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';

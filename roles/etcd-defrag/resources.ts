@@ -1,5 +1,5 @@
 import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
-import { type EtcdState, etcdStateProbe, type MemberStatus } from '../../lib/kubernetes/index.ts';
+import { type EtcdState, etcdStateProbe, type MemberStatus } from '../../lib/kubernetes/internal.ts';
 import { formatUsage, hasNoSpaceAlarm, needsDefrag } from './space.ts';
 
 /** A large file takes minutes, in which the member answers nobody. */

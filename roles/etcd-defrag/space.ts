@@ -1,4 +1,4 @@
-import type { EtcdState, MemberStatus } from '../../lib/kubernetes/index.ts';
+import type { EtcdState, MemberStatus } from '../../lib/kubernetes/internal.ts';
 
 const MiB = 2 ** 20;
 

@@ -1,4 +1,4 @@
-import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/index.ts';
+import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/internal.ts';
 import type { MemberState } from './member-state.ts';
 
 /** All that is known before something is done about one etcd host. */

@@ -1,4 +1,5 @@
-import { type AnyResource, type Context, file, planned, refused } from '../../lib/index.ts';
+import { type AnyResource, type Context, file, refused } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
 import { type CaState, caKeyProbe, decideCa, etcdCaProbe, generatedCa } from './ca.ts';
 import { signedCertificate } from './certificate.ts';
 import { signingProbe } from './certificate-scripts.ts';

@@ -1,10 +1,10 @@
 import { type Context, defineRole } from '../../lib/index.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { etcdCaProbe } from './ca.ts';
 import { reservedEtcdFlags } from './flags.ts';
+import { ensureCertificates } from './host-certificates.ts';
 import { etcdInstallation } from './install.ts';
 import { memberStateProbe } from './member-state.ts';
-import { ensureCertificates } from './host-certificates.ts';
 import { etcdHosts, probeEtcdPeers } from './peers.ts';
 import { runMember } from './run-member.ts';
 import { type EtcdVars, etcdVars } from './vars.ts';
@@ -63,11 +63,42 @@ function founderBefore(
   return check && first?.name !== host.name ? first?.name : undefined;
 }
 
-export { etcdCaProbe, etcdCaProbe as authorityState } from './ca.ts';
-export { signedCertificate, signedCertificate as certificate } from './certificate.ts';
-export { signingProbe, signingProbe as signed } from './certificate-scripts.ts';
-export { etcdKubeletDropInAbsent, etcdKubeletDropInAbsent as kubeletFreed } from './install.ts';
-export { localEtcdctl, localEtcdctl as ownEtcdctl } from './member-state.ts';
-export { account as etcdAccount } from './paths.ts';
-export { etcdHosts, probeEtcdPeers, probeEtcdPeers as askPeers } from './peers.ts';
-export { certificateDays, etcdSettings, etcdVars, renewBelow } from './vars.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  etcdCaProbe as authorityState,
+} from './ca.ts';
+export {
+  /** @deprecated Internal. */
+  signedCertificate as certificate,
+} from './certificate.ts';
+export {
+  /** @deprecated Internal. */
+  signingProbe as signed,
+} from './certificate-scripts.ts';
+export {
+  /** @deprecated Internal. */
+  etcdKubeletDropInAbsent as kubeletFreed,
+} from './install.ts';
+export {
+  /** @deprecated Internal. */
+  localEtcdctl as ownEtcdctl,
+} from './member-state.ts';
+export {
+  /** @deprecated Internal. */
+  account as etcdAccount,
+} from './paths.ts';
+export {
+  /** @deprecated Internal. */
+  etcdHosts,
+  /** @deprecated Internal. */
+  probeEtcdPeers as askPeers,
+} from './peers.ts';
+export {
+  /** @deprecated Internal. */
+  certificateDays,
+  etcdSettings,
+  etcdVars,
+  /** @deprecated Internal. */
+  renewBelow,
+} from './vars.ts';

@@ -11,7 +11,7 @@ import {
   sourceFor,
   unit,
 } from '../../lib/index.ts';
-import { atLeast } from '../../lib/kubernetes/index.ts';
+import { atLeast } from '../../lib/kubernetes/internal.ts';
 import { memberFlags } from './flags.ts';
 import { noOtherEtcd } from './member-state.ts';
 import { account, initialEnv, pkiFolder } from './paths.ts';

@@ -7,7 +7,7 @@ import {
   etcdManifest,
   parseEtcdJson,
   parseMembers,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { clientUrl } from './flags.ts';
 import { caFiles, memberFiles, memberMarker } from './paths.ts';
 

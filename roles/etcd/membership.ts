@@ -1,5 +1,5 @@
 import { command, type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { etcdPeerUrl } from '../../lib/kubernetes/index.ts';
+import { etcdPeerUrl } from '../../lib/kubernetes/internal.ts';
 import { localEtcdctl } from './member-state.ts';
 
 /**

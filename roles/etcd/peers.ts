@@ -1,5 +1,5 @@
 import type { Context, HostHandle, HostView, Probe } from '../../lib/index.ts';
-import { listOtherHosts, queryHosts } from '../../lib/kubernetes/index.ts';
+import { listOtherHosts, queryHosts } from '../../lib/kubernetes/internal.ts';
 
 export interface Peer<State> {
   readonly name: string;

@@ -1,4 +1,5 @@
-import { type AnyResource, absent, type Context, file, planned, refused, service } from '../../lib/index.ts';
+import { type AnyResource, absent, type Context, file, refused, service } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
 import {
   checkMemberRemoval,
   type EtcdMember,
@@ -6,7 +7,7 @@ import {
   findEtcdMember,
   removeEtcdMember,
   transferLeadership,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { canReachQuorum, decideMember, type MemberDecision, type MemberStep } from './decide-member.ts';
 import { initialEnvironment } from './flags.ts';
 import { localEtcdctl, type MemberState } from './member-state.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { artifact, fields } from '../../lib/index.ts';
-import { defaultEtcdDataDir } from '../../lib/kubernetes/index.ts';
+import { defaultEtcdDataDir } from '../../lib/kubernetes/internal.ts';
 
 export const certificateDays = z
   .int()

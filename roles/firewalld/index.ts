@@ -58,4 +58,10 @@ export const firewalld = defineRole({
   },
 });
 
-export { firewalldSettings, firewalldVars, firewallMode } from './vars.ts';
+// Exported by earlier releases.
+export {
+  firewalldSettings,
+  firewalldVars,
+  /** @deprecated Internal. */
+  firewallMode,
+} from './vars.ts';

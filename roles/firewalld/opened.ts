@@ -1,5 +1,5 @@
 import { type AnyResource, file } from '../../lib/index.ts';
-import type { Port } from '../../lib/kubernetes/index.ts';
+import type { Port } from '../../lib/kubernetes/internal.ts';
 
 /** A service of firewalld's that is all of these ports and IP protocols, firewalld.service(5). */
 export function opened(name: string, ports: readonly Port[]): AnyResource {

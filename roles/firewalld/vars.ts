@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { legacyFirewalldVars } from '../../lib/compat/ports.ts';
 import { fields } from '../../lib/index.ts';
-import { portSchema } from '../../lib/kubernetes/index.ts';
+import { portSchema } from '../../lib/kubernetes/internal.ts';
 
 export const firewallMode = z
   .enum(['off', 'rules'])

@@ -8,7 +8,7 @@ import {
   listControlPlanes,
   transferLeadership,
   tryConnect,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { backendDrained, backendRestored } from './backend-state.ts';
 
 /**

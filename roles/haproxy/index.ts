@@ -51,10 +51,11 @@ const connectAny = command('SELinux boolean haproxy_connect_any', {
   run: sh`setsebool -P haproxy_connect_any on`,
 });
 
+// Exported by earlier releases.
 export {
-  returnToService,
+  /** @deprecated Internal. */
   returnToService as backInService,
-  takeOutOfService,
+  /** @deprecated Internal. */
   takeOutOfService as outOfService,
 } from './everywhere.ts';
 export { haproxySettings, haproxyVars } from './vars.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 const { port, seconds } = fields;
 

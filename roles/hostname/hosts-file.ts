@@ -1,4 +1,4 @@
-import { memoize } from '../../lib/index.ts';
+import { memoize } from '../../lib/internal.ts';
 
 /** A name and the address that our block in /etc/hosts gives for it. */
 export interface Entry {

@@ -1,4 +1,5 @@
-import { badInput, block, defineRole, hostname as hostnameResource, memoize } from '../../lib/index.ts';
+import { badInput, block, defineRole, hostname as hostnameResource } from '../../lib/index.ts';
+import { memoize } from '../../lib/internal.ts';
 import { noEndpointConflict } from './contradictions.ts';
 import { conflictMatcher, type Entry, isLoopbackName } from './hosts-file.ts';
 import { cloudInitOverride, nameNotOnLoopback } from './own-name.ts';

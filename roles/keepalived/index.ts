@@ -1,7 +1,7 @@
 import { defineRole, file, pkg, refused, service, sh } from '../../lib/index.ts';
-import { findVipInterface } from './vip-interface.ts';
 import { refuse } from './refuse.ts';
 import { keepalivedVars } from './vars.ts';
+import { findVipInterface } from './vip-interface.ts';
 
 /** Afterwards exactly one of the members holds the virtual address, and another takes it when its haproxy dies. */
 export const keepalived = defineRole({
@@ -47,5 +47,14 @@ const checkScript = {
   rhel: '/usr/libexec/keepalived/check-haproxy.sh',
 } as const;
 
-export { findVipInterface, findVipInterface as placeOf } from './vip-interface.ts';
-export { keepalivedPriority, keepalivedSettings, keepalivedVars } from './vars.ts';
+export {
+  /** @deprecated Internal. */
+  keepalivedPriority,
+  keepalivedSettings,
+  keepalivedVars,
+} from './vars.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  findVipInterface as placeOf,
+} from './vip-interface.ts';

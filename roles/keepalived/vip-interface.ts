@@ -1,4 +1,5 @@
-import { cidrContains, type Facts, parseAddress, parseCidr } from '../../lib/index.ts';
+import type { Facts } from '../../lib/index.ts';
+import { cidrContains, parseAddress, parseCidr } from '../../lib/internal.ts';
 
 /** Where the virtual address goes on a host, or why it cannot. */
 export type VipInterface =

@@ -1,4 +1,4 @@
-import { type ClusterSettings, etcdTopology, type StaticPod } from '../../lib/kubernetes/index.ts';
+import { type ClusterSettings, etcdTopology, type StaticPod } from '../../lib/kubernetes/internal.ts';
 
 const folder = '/etc/kubernetes';
 const pki = `${folder}/pki`;

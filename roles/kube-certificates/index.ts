@@ -7,11 +7,11 @@ import {
   hostApiServer,
   waitForApiServer,
   waitForEtcdMember,
-} from '../../lib/kubernetes/index.ts';
-import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
 import { quorumProbe } from './quorum.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renew.ts';
-import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
 import { certificatesInUse, consumerProbe, reasonToRestart } from './restart.ts';
 import { type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 

@@ -1,6 +1,6 @@
 import { isMap, parseDocument } from 'yaml';
 import { type Change, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
-import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../../lib/kubernetes/index.ts';
+import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
 import type { Consumer } from './catalog.ts';
 
 /** What one component runs with. */

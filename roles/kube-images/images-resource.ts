@@ -1,4 +1,5 @@
-import { imageName, KonvergeError, pullImages, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { KonvergeError, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { imageName, pullImages } from '../../lib/internal.ts';
 
 export interface KubeImagesSpec {
   readonly version: string;

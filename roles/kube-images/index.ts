@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { buildInitConfig, listControlPlanes } from '../../lib/kubernetes/index.ts';
+import { buildInitConfig, listControlPlanes } from '../../lib/kubernetes/internal.ts';
 import { kubeImagesPresent } from './images-resource.ts';
 import { kubeImagesVars } from './vars.ts';
 

@@ -19,5 +19,9 @@ export const kubePackages = defineRole({
   },
 });
 
-export { nodePackages } from './node-packages.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  nodePackages,
+} from './node-packages.ts';
 export { kubePackagesVars } from './vars.ts';

@@ -1,4 +1,5 @@
-import { findMismatchedVersion, type KonvergeError, lines, pkg, type Resource, refused, sh } from '../../lib/index.ts';
+import { type KonvergeError, lines, pkg, type Resource, refused, sh } from '../../lib/index.ts';
+import { findMismatchedVersion } from '../../lib/internal.ts';
 import type { KubePackagesVars } from './vars.ts';
 
 const names = ['kubeadm', 'kubelet', 'kubectl'];

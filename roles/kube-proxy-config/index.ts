@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/index.ts';
+import { findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/internal.ts';
 import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 import { kubeProxyConfigVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { concurrentProbe, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { type ApiServer, defineKubectl, mergeConfigFields } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl, mergeConfigFields } from '../../lib/kubernetes/internal.ts';
 
 /** On the ConfigMap once we have changed it, and on the pods that were started since. */
 const note = 'konverge/changed';

@@ -4,7 +4,7 @@ import {
   hasOnlyCaFiles,
   isHealthyControlPlane,
   type KubeadmState,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 
 /** All that is known before a cluster may be started. */
 export interface Scene {

@@ -1,5 +1,5 @@
 import { type Context, type Probe, refused, sh } from '../../lib/index.ts';
-import { defineExternalEtcdctl, type ExternalEtcd, etcdctlPath } from '../../lib/kubernetes/index.ts';
+import { defineExternalEtcdctl, type ExternalEtcd, etcdctlPath } from '../../lib/kubernetes/internal.ts';
 import type { KubeadmInitVars } from './vars.ts';
 
 /** Whether the external etcd holds a cluster; undefined = this host cannot ask yet. Fails (ProbeFailed) when etcd is silent. */

@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup, listControlPlanes } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup, listControlPlanes } from '../../lib/kubernetes/internal.ts';
 import { startCluster } from './start-cluster.ts';
 import { kubeadmInitVars } from './vars.ts';
 

@@ -12,7 +12,7 @@ import {
   markerDir,
   stackedEtcdDataDir,
   validateKubeadmConfig,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 
 /**
  * A cluster runs on this host: its API server is ready and kubeadm has stored its configuration there. `resume` goes

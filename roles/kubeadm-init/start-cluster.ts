@@ -16,10 +16,10 @@ import {
   waitForApiServer,
   waitForEndpointOpen,
   waitForEndpointReady,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
-import { kubeadmInit } from './init-resource.ts';
 import { askRegistry } from './external-etcd.ts';
+import { kubeadmInit } from './init-resource.ts';
 import type { KubeadmInitVars } from './vars.ts';
 
 /** One control plane’s turn: it starts the cluster, takes up an init that died on it, or sees that there is nothing to do. */

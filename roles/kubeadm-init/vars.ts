@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape, kubeadmSettings } from '../../lib/kubernetes/index.ts';
+import { clusterShape, kubeadmSettings } from '../../lib/kubernetes/internal.ts';
 
 export const kubeadmInitVars = z.strictObject({
   ...clusterShape,

@@ -8,7 +8,7 @@ import {
   healthyControlPlanes,
   membershipProbe,
   tryConnect,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import type { KubeadmJoinVars } from './vars.ts';
 
 /** The control plane that speaks for the cluster, and what it says of the host. */

@@ -1,15 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import {
-  type Change,
-  output,
-  planned,
-  type Resource,
-  reveal,
-  type Secret,
-  secret,
-  sh,
-  type Writer,
-} from '../../lib/index.ts';
+import { type Change, output, type Resource, reveal, type Secret, secret, sh, type Writer } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
 import {
   type ApiServer,
   adminConf,
@@ -17,7 +8,7 @@ import {
   type ClusterSettings,
   defineKubectl,
   type Machine,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 
 /** A text with secrets in it, opened only on its way to a host’s stdin. */
 export type HiddenText = Secret<{ readonly text: string }>;

@@ -12,5 +12,11 @@ export const kubeadmJoin = defineRole({
   run: joinCluster,
 });
 
-export { bootstrapToken, revokeJoinCredentials, revokeJoinCredentials as joinDataRevoked } from './credentials.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  bootstrapToken,
+  /** @deprecated Internal. */
+  revokeJoinCredentials as joinDataRevoked,
+} from './credentials.ts';
 export { kubeadmJoinVars } from './vars.ts';

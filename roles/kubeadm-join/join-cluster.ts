@@ -15,7 +15,7 @@ import {
   waitForApiServer,
   waitForEtcdMember,
   waitForNodeRegistered,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { askCluster, type ClusterSide } from './cluster-side.ts';
 import { etcdLogOf, takeStep } from './steps.ts';
 import type { KubeadmJoinVars } from './vars.ts';

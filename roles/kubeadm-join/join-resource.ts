@@ -1,4 +1,5 @@
-import { type Change, planned, type Resource, reveal, type Script, sh } from '../../lib/index.ts';
+import { type Change, type Resource, reveal, type Script, sh } from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
 import {
   type ClusterSettings,
   classifyKubeadmFiles,
@@ -11,7 +12,7 @@ import {
   type Machine,
   stackedEtcdDataDir,
   validateKubeadmConfig,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import type { HiddenText } from './credentials.ts';
 
 /** The host has everything that kubeadm gives to a member of this role. `config` undefined: it exists only in a real run. */

@@ -1,5 +1,5 @@
 import { asKonvergeError, reveal, type Secret, secret } from '../../lib/index.ts';
-import { buildJoinConfig, caCertHash, controlPlaneTarget, listControlPlanes } from '../../lib/kubernetes/index.ts';
+import { buildJoinConfig, caCertHash, controlPlaneTarget, listControlPlanes } from '../../lib/kubernetes/internal.ts';
 import {
   bootstrapToken,
   certificateKey,

@@ -1,5 +1,5 @@
 import type { Context } from '../../lib/index.ts';
-import type { HostRole } from '../../lib/kubernetes/index.ts';
+import type { HostRole } from '../../lib/kubernetes/internal.ts';
 import type { ClusterSide } from './cluster-side.ts';
 import type { KubeadmJoinVars } from './vars.ts';
 

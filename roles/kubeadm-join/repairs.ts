@@ -1,5 +1,5 @@
 import { command, type Resource, scaledTimeout, sh } from '../../lib/index.ts';
-import { type ApiServer, type ClusterSettings, defineKubectl, kubeletConf } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, type ClusterSettings, defineKubectl, kubeletConf } from '../../lib/kubernetes/internal.ts';
 
 /** The kubelet runs, and its Node is there: it registers a Node that was deleted when it starts. */
 export function kubeletRestarted(name: string): Resource<unknown> {

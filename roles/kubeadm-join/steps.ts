@@ -13,7 +13,7 @@ import {
   uncordonedNode,
   waitForEtcdMember,
   waitForNodeNotReady,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { join } from './join-step.ts';
 import type { Journey } from './journey.ts';
 import { kubeletRestarted, nodeMarked } from './repairs.ts';

@@ -5,7 +5,7 @@ import {
   findEtcdMember,
   type NodeSummary,
   type RemovalCheck,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 
 /** What is known of a host that leaves. */
 export interface LeaveWitnesses {

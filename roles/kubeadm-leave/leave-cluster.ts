@@ -11,7 +11,7 @@ import {
   membershipProbe,
   readKubeadmState,
   resetPrecondition,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { decideLeave } from './decide-leave.ts';
 import { type Farewell, takeStep } from './steps.ts';
 import type { KubeadmLeaveVars, LeavingHost } from './vars.ts';

@@ -13,8 +13,8 @@ import {
   transferLeadership,
   waitForEndpointReady,
   waitForEtcdMember,
-} from '../../lib/kubernetes/index.ts';
-import { resetNode } from '../kubeadm-reset/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { resetNode } from '../kubeadm-reset/put-back.ts';
 import type { LeaveStep } from './decide-leave.ts';
 import type { KubeadmLeaveVars } from './vars.ts';
 

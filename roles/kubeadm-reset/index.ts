@@ -1,5 +1,5 @@
 import { defineRole, refused } from '../../lib/index.ts';
-import { readKubeadmState } from '../../lib/kubernetes/index.ts';
+import { readKubeadmState } from '../../lib/kubernetes/internal.ts';
 import { resetNode } from './put-back.ts';
 import { kubeadmResetVars } from './vars.ts';
 
@@ -21,5 +21,9 @@ export const kubeadmReset = defineRole({
   },
 });
 
-export { resetNode, resetNode as putBack } from './put-back.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  resetNode as putBack,
+} from './put-back.ts';
 export { kubeadmResetVars } from './vars.ts';

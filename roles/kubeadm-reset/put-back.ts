@@ -1,5 +1,11 @@
 import { absent, type HostHandle, service } from '../../lib/index.ts';
-import { type ClusterSettings, getHostRole, hostApiServer, markerDir, resetHost } from '../../lib/kubernetes/index.ts';
+import {
+  type ClusterSettings,
+  getHostRole,
+  hostApiServer,
+  markerDir,
+  resetHost,
+} from '../../lib/kubernetes/internal.ts';
 import { podNetworkGone } from './network.ts';
 
 const off = { enabled: false, running: false } as const;

@@ -1,5 +1,5 @@
 import { type Script, sh } from '../../lib/index.ts';
-import { etcdManifest, markerDir, upgradeMarker } from '../../lib/kubernetes/index.ts';
+import { etcdManifest, markerDir, upgradeMarker } from '../../lib/kubernetes/internal.ts';
 
 /**
  * Notes that an upgrade to this version is under way (`upgradeMark`), and sets `$with_etcd`, for kubeadm's --etcd-upgrade. That is

@@ -1,5 +1,10 @@
 import { command, type Resource, sh } from '../../lib/index.ts';
-import { type ClusterSettings, controlPlaneManifests, etcdManifest, etcdTopology } from '../../lib/kubernetes/index.ts';
+import {
+  type ClusterSettings,
+  controlPlaneManifests,
+  etcdManifest,
+  etcdTopology,
+} from '../../lib/kubernetes/internal.ts';
 
 /**
  * Every static pod of the control plane has its manifest. kubeadm moves the old one away before it puts the new one there; when

@@ -11,7 +11,7 @@ import {
   printCrashLogs,
   type UpgradeStep,
   upgradeMarker,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { attemptBegins } from './attempt.ts';
 
 /** kubeadm’s own waits for etcd and four pods add up to twenty minutes; to end it earlier would cut a way back in half. */

@@ -8,8 +8,8 @@ import {
   hostApiServer,
   waitForApiServer,
   waitForEtcdMember,
-} from '../../lib/kubernetes/index.ts';
-import { returnToService, takeOutOfService } from '../haproxy/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
 import { manifestsInPlace } from './manifests.ts';
 import { addonsUpgraded, controlPlaneUpgraded } from './resources.ts';
 import type { KubeadmUpgradeVars } from './vars.ts';

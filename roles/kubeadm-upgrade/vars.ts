@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 export const kubeadmUpgradeVars = z.strictObject({
   step: z.enum(['resume', 'upgrade']).describe('one play each, in this order'),

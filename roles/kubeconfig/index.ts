@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/index.ts';
+import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { userKubeconfig } from './user-kubeconfig.ts';
 import { kubeconfigVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { command, type Resource, type Script, sh } from '../../lib/index.ts';
-import { adminConf } from '../../lib/kubernetes/index.ts';
+import { adminConf } from '../../lib/kubernetes/internal.ts';
 
 /**
  * The user's ~/.kube/config has the content of this host's admin.conf, is the user's own and nobody else can read it.

@@ -10,7 +10,7 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
-import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/index.ts';
+import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 
 export interface KubeletClient {
   /** by the host's own clock */

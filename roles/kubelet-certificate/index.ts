@@ -1,6 +1,6 @@
 import { type Context, defineRole, pkg, refused } from '../../lib/index.ts';
-import { controlPlaneTarget, findHealthyControlPlane, formatEndpoint } from '../../lib/kubernetes/index.ts';
-import { bootstrapToken, revokeJoinCredentials } from '../kubeadm-join/index.ts';
+import { controlPlaneTarget, findHealthyControlPlane, formatEndpoint } from '../../lib/kubernetes/internal.ts';
+import { bootstrapToken, revokeJoinCredentials } from '../kubeadm-join/credentials.ts';
 import { isLockedOut, kubeletBootstrapped, kubeletClientProbe } from './bootstrap.ts';
 import { hasCaKeyProbe, locallySignedCertificate } from './sign-locally.ts';
 import { type KubeletCertificateVars, kubeletCertificateVars } from './vars.ts';

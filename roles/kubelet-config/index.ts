@@ -8,7 +8,7 @@ import {
   hostApiServer,
   mergeConfigFields,
   kubeletConfig as path,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { withFlags } from './flags.ts';
 import { kubeletConfigVars } from './vars.ts';
 

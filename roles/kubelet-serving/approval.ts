@@ -1,5 +1,5 @@
 import { type Change, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { type ApiServer, caFile, defineKubectl } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, caFile, defineKubectl } from '../../lib/kubernetes/internal.ts';
 
 interface NodeAddress {
   readonly name: string;

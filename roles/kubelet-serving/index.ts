@@ -1,5 +1,5 @@
 import { defineRole, pkg } from '../../lib/index.ts';
-import { findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/index.ts';
+import { findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { servingCertificatesApproved, unexpectedRequestsProbe } from './approval.ts';
 import { kubeletServingVars } from './vars.ts';
 

@@ -7,9 +7,9 @@ import {
   minorOf,
   uncordonedNode,
   waitForApiServer,
-} from '../../lib/kubernetes/index.ts';
-import { returnToService, takeOutOfService } from '../haproxy/index.ts';
-import { nodePackages } from '../kube-packages/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { nodePackages } from '../kube-packages/node-packages.ts';
 import { kubeletConfigured, kubeletRuns, kubeletTookOver, nodeCarriesItsPods } from './kubelet.ts';
 import { type KubeletUpgradeVars, kubeletUpgradeVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { type ApiServer, checkKubeletHealth, defineKubectl, nodeTemplate } from '../../lib/kubernetes/index.ts';
+import { type ApiServer, checkKubeletHealth, defineKubectl, nodeTemplate } from '../../lib/kubernetes/internal.ts';
 import type { KubeletUpgradeVars } from './vars.ts';
 
 type Settings = Pick<KubeletUpgradeVars, 'version' | 'ignorePreflightErrors'>;

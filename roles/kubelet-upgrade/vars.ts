@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 import { kubePackagesVars } from '../kube-packages/index.ts';
 
 export const kubeletUpgradeVars = z.strictObject({

@@ -1,4 +1,5 @@
-import { command, defineRole, file, manifestKinds, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
+import { command, defineRole, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
+import { manifestKinds } from '../../lib/internal.ts';
 import { mirrorVars } from './vars.ts';
 
 const config = '/etc/nginx/konverge-mirror.conf';

@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto';
 import { defineRole, download, file } from '../../lib/index.ts';
-import { applyClusterManifest, type ClusterManifest, markerDir, parseDocuments } from '../../lib/kubernetes/index.ts';
+import {
+  applyClusterManifest,
+  type ClusterManifest,
+  markerDir,
+  parseDocuments,
+} from '../../lib/kubernetes/internal.ts';
 import { objectsIn } from './objects.ts';
 import { type NetworkManifestVars, networkManifestVars } from './vars.ts';
 

@@ -7,7 +7,7 @@ import {
   plannedDnsSpread,
   waitForNodesReady,
   waitForRollout,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { networkReadyVars } from './vars.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { type Context, defineRole, refused } from '../../lib/index.ts';
-import { drainedNode, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/index.ts';
+import { drainedNode, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { nodePrograms, reasonsToDrain } from './reasons.ts';
 import { type NodeDrainedVars, nodeDrainedVars } from './vars.ts';
 

@@ -1,5 +1,5 @@
 import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import { kubeletConf, nodeTemplate, parseNode } from '../../lib/kubernetes/index.ts';
+import { kubeletConf, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
 import { runcPath } from '../runc/index.ts';
 
 /** What a node runs, and has to run; '' = not there. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
-import { clusterShape } from '../../lib/kubernetes/index.ts';
+import { clusterShape } from '../../lib/kubernetes/internal.ts';
 
 export const drainSettings = z.strictObject({
   seconds: fields.seconds.default(600).describe('how long PodDisruptionBudgets and slow pods are waited for'),

@@ -1,12 +1,5 @@
-import {
-  type AnyResource,
-  aptConflictsScript,
-  type Context,
-  defineRole,
-  dnfConflictsScript,
-  file,
-  pkg,
-} from '../../lib/index.ts';
+import { type AnyResource, type Context, defineRole, file, pkg } from '../../lib/index.ts';
+import { aptConflictsScript, dnfConflictsScript } from '../../lib/internal.ts';
 import { isEnabled, managedRepoFile, parseComponents } from './repo-file.ts';
 import { type PackageReposVars, packageReposVars } from './vars.ts';
 
@@ -89,4 +82,10 @@ function ofDebian({ facts, note, template }: Context, vars: PackageReposVars): r
   ];
 }
 
-export { packageMirror, packageReposVars, packagesSettings } from './vars.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  packageMirror,
+  packageReposVars,
+  packagesSettings,
+} from './vars.ts';

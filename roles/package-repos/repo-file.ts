@@ -1,4 +1,5 @@
-import { file, lines, type Resource, repoConflictError, type Script, sh } from '../../lib/index.ts';
+import { file, lines, type Resource, type Script, sh } from '../../lib/index.ts';
+import { repoConflictError } from '../../lib/internal.ts';
 
 type FileProbe = ReturnType<typeof file> extends Resource<infer State> ? State : never;
 

@@ -6,10 +6,10 @@ import { machineComplaints } from './machine.ts';
 import { networkComplaints } from './network.ts';
 import { nodeComplaints, versionComplaints } from './node.ts';
 import { portComplaints } from './ports.ts';
+import { preflightProbe } from './probe.ts';
 import { proxyComplaints } from './proxy.ts';
 import { preflightVars } from './vars.ts';
 import { vipComplaints } from './virtual-address.ts';
-import { preflightProbe } from './probe.ts';
 
 /** Changes nothing. Refuses a host that would harm a cluster or fail in it, with everything that is wrong at once. */
 export const preflight = defineRole({
@@ -44,5 +44,11 @@ export const preflight = defineRole({
   },
 });
 
-export { type Complaint, refuse } from './complaint.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  type Complaint,
+  /** @deprecated Internal. */
+  refuse,
+} from './complaint.ts';
 export { preflightSettings, preflightVars } from './vars.ts';

@@ -1,8 +1,9 @@
 import type { z } from 'zod';
-import { type Facts, oldestSupportedRelease } from '../../lib/index.ts';
+import type { Facts } from '../../lib/index.ts';
+import { oldestSupportedRelease } from '../../lib/internal.ts';
 import type { Complaint } from './complaint.ts';
-import type { preflightVars } from './vars.ts';
 import type { PreflightState } from './probe.ts';
+import type { preflightVars } from './vars.ts';
 
 export type PreflightVars = z.output<typeof preflightVars>;
 

@@ -1,5 +1,6 @@
-import { cidrContains, cidrsOverlap, type Facts, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
-import { findVipInterface } from '../keepalived/index.ts';
+import type { Facts, HostView } from '../../lib/index.ts';
+import { cidrContains, cidrsOverlap, parseAddress, parseCidr } from '../../lib/internal.ts';
+import { findVipInterface } from '../keepalived/vip-interface.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
 import type { PreflightState } from './probe.ts';

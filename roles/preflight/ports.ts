@@ -1,4 +1,4 @@
-import { includesTcpPort } from '../../lib/kubernetes/index.ts';
+import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
 import type { Listener } from './probe.ts';

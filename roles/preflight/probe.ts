@@ -1,5 +1,5 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
-import { defaultEtcdDataDir, kubeletClientFile } from '../../lib/kubernetes/index.ts';
+import { defaultEtcdDataDir, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 
 /** A socket that something listens on. */
 export interface Listener {

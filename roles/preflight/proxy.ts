@@ -1,4 +1,5 @@
-import { cidrContains, type HostView, parseAddress, parseCidr } from '../../lib/index.ts';
+import type { HostView } from '../../lib/index.ts';
+import { cidrContains, parseAddress, parseCidr } from '../../lib/internal.ts';
 import type { Complaint } from './complaint.ts';
 import type { PreflightVars } from './machine.ts';
 import type { PreflightState } from './probe.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { legacyPreflightVars } from '../../lib/compat/ports.ts';
 import { fields } from '../../lib/index.ts';
-import { portSchema } from '../../lib/kubernetes/index.ts';
+import { portSchema } from '../../lib/kubernetes/internal.ts';
 
 const minimum = (cpus: number, memory: number, disk: number) =>
   z

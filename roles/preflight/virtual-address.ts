@@ -1,5 +1,5 @@
 import { type Context, type Facts, lines, type Probe, sh } from '../../lib/index.ts';
-import { hasAddressProbe } from '../verify/index.ts';
+import { hasAddressProbe } from '../verify/host-checks.ts';
 import type { Complaint } from './complaint.ts';
 import { addressesOf } from './network.ts';
 import { ping } from './probe.ts';

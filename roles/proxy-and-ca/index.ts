@@ -15,7 +15,11 @@ export const proxyAndCa = defineRole({
   },
 });
 
-export { proxyAndCaVars, proxyAndCaVars as wayOutVars } from './vars.ts';
-
+// Exported by earlier releases.
+export {
+  proxyAndCaVars,
+  /** @deprecated Use `proxyAndCaVars`. */
+  proxyAndCaVars as wayOutVars,
+} from './vars.ts';
 /** @deprecated Use `proxyAndCa`. */
 export { proxyAndCa as wayOut };

@@ -1,7 +1,7 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { badInput, readEncrypted } from '../../lib/index.ts';
-import { checkFormatVersion } from '../../lib/internal.ts';
+import { badInput } from '../../lib/index.ts';
+import { checkFormatVersion, readEncrypted } from '../../lib/internal.ts';
 
 const blockSize = 512;
 

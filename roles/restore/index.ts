@@ -1,5 +1,10 @@
 import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
-import { defineKubectl, findHealthyControlPlane, hostApiServer, waitForApiServer } from '../../lib/kubernetes/index.ts';
+import {
+  defineKubectl,
+  findHealthyControlPlane,
+  hostApiServer,
+  waitForApiServer,
+} from '../../lib/kubernetes/internal.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { readRestoreId, recordRestore, restoreMarker } from './marker.ts';
 import { previousDataFolder, stagedSnapshot } from './stage.ts';
@@ -66,5 +71,10 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   },
 };
 
-export { resolveBackupFile, resolveBackupFile as backupAt } from './backup-at.ts';
+// Exported by earlier releases.
+export {
+  resolveBackupFile,
+  /** @deprecated Use `resolveBackupFile`. */
+  resolveBackupFile as backupAt,
+} from './backup-at.ts';
 export { restoreVars } from './vars.ts';

@@ -1,5 +1,5 @@
 import { type Context, file, type Probe, refused, sh } from '../../lib/index.ts';
-import { ifReachable, markerDir, tryConnect } from '../../lib/kubernetes/index.ts';
+import { ifReachable, markerDir, tryConnect } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** There while a restore has begun and not ended: its id, and the sha256 of the backup. */

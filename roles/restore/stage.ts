@@ -1,19 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  type Change,
-  type HostView,
-  type Resource,
-  readEncrypted,
-  removal,
-  type Script,
-  sh,
-  writeEncrypted,
-} from '../../lib/index.ts';
-import { caFile, etcdManifest, etcdPeerUrl, installEtcdTools } from '../../lib/kubernetes/index.ts';
-import { verifySnapshotChecksum } from '../backup/index.ts';
-import { etcdAccount } from '../etcd/index.ts';
+import { type Change, type HostView, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
+import { caFile, etcdManifest, etcdPeerUrl, installEtcdTools } from '../../lib/kubernetes/internal.ts';
+import { verifySnapshotChecksum } from '../backup/archive-script.ts';
+import { account as etcdAccount } from '../etcd/paths.ts';
 import { parkedFolder } from './stop.ts';
 import type { RestoreVars } from './vars.ts';
 

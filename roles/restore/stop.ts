@@ -1,5 +1,5 @@
 import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { controlPlaneManifests, markerDir } from '../../lib/kubernetes/index.ts';
+import { controlPlaneManifests, markerDir } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Where the manifests of the control plane are while nothing of it is to run. */

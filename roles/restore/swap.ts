@@ -1,6 +1,6 @@
 import { command, type HostView, type Resource, removal, sh, waitFor } from '../../lib/index.ts';
-import { defineEtcdTools, etcdClientOptions } from '../../lib/kubernetes/index.ts';
-import { localEtcdctl } from '../etcd/index.ts';
+import { defineEtcdTools, etcdClientOptions } from '../../lib/kubernetes/internal.ts';
+import { localEtcdctl } from '../etcd/member-state.ts';
 import { previousDataFolder, stagedFolder } from './stage.ts';
 import type { RestoreVars } from './vars.ts';
 

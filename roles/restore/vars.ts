@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape, defaultEtcdDataDir } from '../../lib/kubernetes/index.ts';
+import { clusterShape, defaultEtcdDataDir } from '../../lib/kubernetes/internal.ts';
 
 export const restoreVars = z.strictObject({
   step: z.enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish']).describe('one play each, in this order'),

@@ -24,4 +24,9 @@ export const selinux = defineRole({
   },
 });
 
-export { selinuxMode, selinuxVars } from './vars.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  selinuxMode,
+  selinuxVars,
+} from './vars.ts';

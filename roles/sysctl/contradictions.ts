@@ -1,4 +1,5 @@
-import { type Diagnostic, sysctlKey } from '../../lib/index.ts';
+import type { Diagnostic } from '../../lib/index.ts';
+import { sysctlKey } from '../../lib/internal.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sysctls that contradict each other. */

@@ -39,4 +39,12 @@ const unmanagedDevices = `[keyfile]
 unmanaged-devices+=interface-name:cali*;interface-name:tunl*;interface-name:vxlan.calico;interface-name:vxlan-v6.calico;interface-name:wireguard.cali;interface-name:wg-v6.cali;interface-name:kube-ipvs0;interface-name:nodelocaldns
 `;
 
-export { kernelModules, kernelSettings, networkManager, sysctlVars } from './vars.ts';
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */
+  kernelModules,
+  kernelSettings,
+  /** @deprecated Internal. */
+  networkManager,
+  sysctlVars,
+} from './vars.ts';

@@ -1,4 +1,4 @@
-import { sysctlKey } from '../../lib/index.ts';
+import { sysctlKey } from '../../lib/internal.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sysctls that exist only while a module is loaded, by prefix. */

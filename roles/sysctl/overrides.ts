@@ -1,4 +1,5 @@
-import { type Probe, sameSysctl, sh, sysctlKey } from '../../lib/index.ts';
+import { type Probe, sh } from '../../lib/index.ts';
+import { sameSysctl, sysctlKey } from '../../lib/internal.ts';
 
 export interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;

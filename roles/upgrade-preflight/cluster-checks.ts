@@ -9,8 +9,8 @@ import {
   type EtcdState,
   type Machine,
   skewHindrances,
-} from '../../lib/kubernetes/index.ts';
-import type { Complaint } from '../preflight/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import type { Complaint } from '../preflight/complaint.ts';
 import { droppedFlags } from './removed-flags.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 

@@ -1,6 +1,6 @@
 import { type Probe, sh } from '../../lib/index.ts';
-import { atLeast, kubeletClientFile } from '../../lib/kubernetes/index.ts';
-import type { Complaint } from '../preflight/index.ts';
+import { atLeast, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
+import type { Complaint } from '../preflight/complaint.ts';
 import { droppedFlags } from './removed-flags.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 

@@ -13,8 +13,8 @@ import {
   hostApiServer,
   listControlPlanes,
   stackedEtcdDataDir,
-} from '../../lib/kubernetes/index.ts';
-import { type Complaint, refuse } from '../preflight/index.ts';
+} from '../../lib/kubernetes/internal.ts';
+import { type Complaint, refuse } from '../preflight/complaint.ts';
 import { apiComplaints, clusterComplaints, deprecatedApis, storeComplaints } from './cluster-checks.ts';
 import { hostComplaints, hostSide } from './host-checks.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';

@@ -1,4 +1,4 @@
-import { atLeast } from '../../lib/kubernetes/index.ts';
+import { atLeast } from '../../lib/kubernetes/internal.ts';
 
 type Minor = `1.${number}`;
 

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { memoize, type Probe, sh } from '../../lib/index.ts';
+import { type Probe, sh } from '../../lib/index.ts';
+import { memoize } from '../../lib/internal.ts';
 
 export interface Expiry {
   readonly path: string;

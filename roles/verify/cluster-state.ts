@@ -9,7 +9,7 @@ import {
   parseNode,
   readRows,
   withSharedListing,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 
 /** One pod of kube-system. */
 export interface PodView {

@@ -6,7 +6,7 @@ import {
   defineKubectl,
   formatEndpoint,
   kubeletConf,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
 import type { VerifyVars } from './vars.ts';
 

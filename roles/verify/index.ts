@@ -9,15 +9,33 @@ import { verifyCluster } from './verify-cluster.ts';
  */
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 
-export { certificateExpiryProbe, certificateExpiryProbe as expiries, type Expiry } from './certificates.ts';
+// Exported by earlier releases.
 export {
+  /** @deprecated Internal. */
+  certificateExpiryProbe as expiries,
+  /** @deprecated Internal. */
+  type Expiry,
+} from './certificates.ts';
+export {
+  /** @deprecated Internal. */
   type ClusterState,
-  clusterStateProbe,
+  /** @deprecated Internal. */
   clusterStateProbe as clusterState,
+  /** @deprecated Internal. */
   type PodView,
+  /** @deprecated Internal. */
   podFindings,
 } from './cluster-state.ts';
-export { checkDataPlane } from './data-plane/check.ts';
-export type { DataPlaneReport } from './data-plane/diagnose.ts';
-export { hasAddressProbe, hasAddressProbe as holds } from './host-checks.ts';
+export {
+  /** @deprecated Internal. */
+  checkDataPlane,
+} from './data-plane/check.ts';
+export {
+  /** @deprecated Internal. */
+  type DataPlaneReport,
+} from './data-plane/diagnose.ts';
+export {
+  /** @deprecated Internal. */
+  hasAddressProbe as holds,
+} from './host-checks.ts';
 export { verifySettings, verifyVars } from './vars.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/index.ts';
+import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
 
 export const verifySettings = z.strictObject({
   seconds: z.int().min(0).default(300).describe('how long the cluster may take to become as it should be'),

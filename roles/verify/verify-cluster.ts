@@ -22,7 +22,7 @@ import {
   hostApiServer,
   listControlPlanes,
   queryHosts,
-} from '../../lib/kubernetes/index.ts';
+} from '../../lib/kubernetes/internal.ts';
 import { certificateExpiryProbe, firstToExpire } from './certificates.ts';
 import {
   beforeNetwork,

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { varMappings } from '../../lib/ansible/kubespray/var-mappings.ts';
 import { unsupportedVars } from '../../lib/ansible/kubespray/unsupported-vars.ts';
+import { varMappings } from '../../lib/ansible/kubespray/var-mappings.ts';
 import { root } from '../../test/architecture/imports.ts';
 
 export const page = join(root, 'docs/from-kubespray.md');

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isVague, offence } from './layers.ts';
-import { houses, importsOf, root, sources, specifiers } from './imports.ts';
 import { roleNames } from '../../scripts/generate/role-readmes.ts';
+import { houses, importsOf, root, sources, specifiers } from './imports.ts';
+import { isVague, offence } from './layers.ts';
 
 const files = [...sources(houses), ...['hosts.ts'].filter((file) => existsSync(join(root, file)))];
 

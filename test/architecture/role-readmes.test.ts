@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { readmeOf, roleNames, withTable } from '../../scripts/generate/role-readmes.ts';
 import { tempDir } from '../support/resource-harness.ts';
 import { root } from './imports.ts';
-import { readmeOf, roleNames, withTable } from '../../scripts/generate/role-readmes.ts';
 
 it.each(roleNames())('%s has a README whose table says what its schema says', async (role) => {
   const { path, text, wished } = await readmeOf(role);

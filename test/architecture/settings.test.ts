@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { type ZodType, z } from 'zod';
 import { buildCalicoVars } from '../../cluster/network/calico.ts';
 import { buildNetworkManifestVars } from '../../cluster/network/manifest.ts';
-import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
 import { roleVars } from '../../cluster/role-vars/index.ts';
+import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
+import { roleNames, schemaOf } from '../../scripts/generate/role-readmes.ts';
 import { inventories } from '../cluster/inventories.ts';
 import { loadFixture } from '../support/inventory.ts';
-import { roleNames, schemaOf } from '../../scripts/generate/role-readmes.ts';
 
 const camelCase = (role: string): string => role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 

@@ -1,13 +1,14 @@
 import { expect, test, vi } from 'vitest';
+import { expandHosts } from '../../lib/ansible/host-range.ts';
+import { parseIniInventory } from '../../lib/ansible/ini.ts';
+import { parseIniValue } from '../../lib/ansible/python-syntax.ts';
+import { parseSshArgs } from '../../lib/ansible/ssh-args.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
 import { parseJump } from '../../lib/connection/ssh/host.ts';
 import { isEncrypted } from '../../lib/connection/ssh/key-file.ts';
-import { parseStates } from '../../lib/engine/results.ts';
 import { globMatcher } from '../../lib/core/glob.ts';
-import { expandHosts } from '../../lib/ansible/host-range.ts';
-import { parseIniInventory } from '../../lib/ansible/ini.ts';
-import { parseSshArgs } from '../../lib/ansible/ssh-args.ts';
-import { parseIniValue } from '../../lib/ansible/python-syntax.ts';
+import { redact, secret } from '../../lib/core/secret.ts';
+import { parseStates } from '../../lib/engine/results.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
 import { parseVarsYaml } from '../../lib/inventory/yaml-tree.ts';
 import { escapeMarkup } from '../../lib/report/escape.ts';
@@ -19,7 +20,6 @@ import { manifest } from '../../lib/resources/index.ts';
 import { parseDnfExcludes } from '../../lib/resources/packages/dnf-excludes.ts';
 import { meetsPin } from '../../lib/resources/packages/package-version.ts';
 import { listPrefix } from '../../lib/resources/packages/repo-definition.ts';
-import { redact, secret } from '../../lib/core/secret.ts';
 import { selectHosts } from '../../lib/select/patterns.ts';
 
 // It is the processor's time that is measured; the clock's is longer where others work on the same one.

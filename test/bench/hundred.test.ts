@@ -6,9 +6,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { sh } from '../../lib/script/sh.ts';
+import { root } from '../architecture/imports.ts';
 import { createLoopbackInventory } from '../support/loopback.ts';
 import { prepareMachine, type Sshd, startSshd } from '../support/sshd.ts';
-import { root } from '../architecture/imports.ts';
 
 let sshd: Sshd;
 let inventory: ReturnType<typeof createLoopbackInventory>;

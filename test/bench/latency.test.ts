@@ -4,10 +4,10 @@ import { connect } from '../../lib/connection/index.ts';
 import { createView } from '../../lib/report/index.ts';
 import { pkg } from '../../lib/resources/packages/package.ts';
 import { sh } from '../../lib/script/sh.ts';
-import { prepareMachine, startSshd } from '../support/sshd.ts';
-import { hostRecap } from '../support/sample-events.ts';
 import { fakeStream } from '../support/fake-stream.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
+import { hostRecap } from '../support/sample-events.ts';
+import { prepareMachine, startSshd } from '../support/sshd.ts';
 import { watchLoop } from './hundred/loop-watch.ts';
 
 test('an SSH session runs 300 commands without the 40 ms that Nagle’s algorithm would add to each', async () => {

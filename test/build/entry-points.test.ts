@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { root } from '../architecture/imports.ts';
 import { roleNames } from '../../scripts/generate/role-readmes.ts';
+import { root } from '../architecture/imports.ts';
 import { installIn } from '../support/install-package.ts';
 
 const program = (text: string): readonly string[] => ['--import', 'tsx', '--input-type=module', '--eval', text];

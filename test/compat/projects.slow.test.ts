@@ -26,7 +26,7 @@ test('the projects compile, apart from the older arguments of apply', { timeout:
   writeFileSync(join(folder, 'tsconfig.json'), readFileSync(join(root, 'starter/tsconfig.json')));
   const tsc = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-p', '.'], { cwd: folder, encoding: 'utf8' });
   expect(tsc.stdout.trim().split('\n')).toEqual([
-    expect.stringMatching(/^4f2525c\/guides\/resource\/resources\/group\.ts.*'gid' does not exist on type 'Seen'/),
+    expect.stringMatching(/^4f2525c\/guides\/resource\/resources\/group\.ts.*'gid' does not exist on type/),
   ]);
 });
 

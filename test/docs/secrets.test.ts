@@ -3,8 +3,8 @@ import { appendFileSync, cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { inventory } from '../../hosts.ts';
-import { loadInventory } from '../../lib/inventory/load.ts';
 import { isSecret, reveal } from '../../lib/core/secret.ts';
+import { loadInventory } from '../../lib/inventory/load.ts';
 import { root } from '../architecture/imports.ts';
 import { page, repository } from './pages.ts';
 

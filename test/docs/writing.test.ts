@@ -6,8 +6,8 @@ import type { z } from 'zod';
 import type { Role } from '../../lib/index.ts';
 import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { converge, shells } from '../support/resource-harness.ts';
-import { sandbox } from '../support/sandbox.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';
+import { sandbox } from '../support/sandbox.ts';
 import { consoleOf, filesOf, page, repository, runIn, typeProblems } from './pages.ts';
 
 // Each script mounts its machine anew: seconds, and more where others work on the same processors.

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
 import { arm, vm } from '../lab/layout.ts';
 import { versionsOf } from '../lab/releases.ts';
-import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
 
 /** Two virtual machines of different processors in one inventory: each is given the programs of its own. No Kubernetes: the lab has none for arm64. */
 

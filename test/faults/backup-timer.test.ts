@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { groups } from '../lab/layout.ts';
 import { on, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { groups } from '../lab/layout.ts';
 
 // Backups that control planes make by themselves: by the timer, so many as are to be kept, and told when one fails.
 

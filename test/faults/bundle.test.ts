@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
 import { bundle, cacheDir, hostNames, mirror, mirrorContainer, network } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
 import { podman } from '../lab/podman.ts';
-import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
 
 // A site without internet: a bundle is made, carried in, served by a worker, and a cluster comes out of it. The lab's mirror is upstream.
 

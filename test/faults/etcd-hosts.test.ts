@@ -1,11 +1,11 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { at, type HostName, hostNames, hosts, kubernetes, pauseImage } from '../lab/layout.ts';
-import { versionsOf } from '../lab/releases.ts';
 import { allAt, asked, beginAsking, versions } from '../e2e/bystanders.ts';
 import { destroyed } from '../e2e/destroyed.ts';
 import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { at, type HostName, hostNames, hosts, kubernetes, pauseImage } from '../lab/layout.ts';
+import { versionsOf } from '../lab/releases.ts';
 import { parts } from '../lab/variants/etcd-hosts.ts';
 
 /** The life of a cluster whose etcd is on hosts of its own: made, upgraded together with it, lost and restored, its certificates renewed. */

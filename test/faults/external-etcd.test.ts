@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 import { changed, lab, labInventory, on, site } from '../e2e/site.ts';
+import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 
 /** The external topology, from bare hosts; afterwards the lab has its ordinary cluster again. */
 

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import { changed, lab, on, site } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { groups, type HostName, network } from '../lab/layout.ts';
-import { changed, lab, on, site } from '../e2e/site.ts';
 
 const holder = (): HostName | undefined =>
   groups.controlPlane.find((name) => on(name, 'ip -o addr').includes(` ${network.vip}/`));

@@ -1,5 +1,5 @@
-import type { HostName } from '../lab/layout.ts';
 import { on } from '../e2e/site.ts';
+import type { HostName } from '../lab/layout.ts';
 
 /** It comes before the real one in PATH. */
 const instead = '/usr/local/sbin/kubeadm';

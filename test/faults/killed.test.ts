@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { hostNames } from '../lab/layout.ts';
 import { killedIn } from '../e2e/killed.ts';
 import { changed, lab, on, playNames, site } from '../e2e/site.ts';
+import { hostNames } from '../lab/layout.ts';
 import { compareSnapshots, type Snapshot, takeSnapshot } from '../lab/snapshot.ts';
 
 /** What is the same after every complete installation: not times, not what a cluster makes anew each time. */

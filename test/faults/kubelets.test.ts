@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
-import { hostNames, hosts } from '../lab/layout.ts';
 import { kubectl } from '../e2e/leaving.ts';
 import { changed, on, playbook, site } from '../e2e/site.ts';
+import { hostNames, hosts } from '../lab/layout.ts';
 
 /** Kubelets of a cluster that stands get other settings, and certificates that the cluster has signed. */
 

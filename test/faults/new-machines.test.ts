@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { sshArguments } from '../lab/identity.ts';
-import { groups, hostNames } from '../lab/layout.ts';
 import { kubectl, nodes } from '../e2e/leaving.ts';
 import { changed, lab, on, playbook, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { sshArguments } from '../lab/identity.ts';
+import { groups, hostNames } from '../lab/layout.ts';
 
 /** Every machine of the cluster is gone. A backup makes new ones into that cluster, as docs/backup.md says. */
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
+import { lab, site } from '../e2e/site.ts';
 import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { versionsOf } from '../lab/releases.ts';
-import { lab, site } from '../e2e/site.ts';
 
 /** Rebuilds the lab's cluster with the previous minor version of Kubernetes and the older containerd. */
 export function installOlderSet(): void {

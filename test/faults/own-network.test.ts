@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../architecture/imports.ts';
+import { lab, on, site } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { calicoManifestUrl, hostNames, mirror } from '../lab/layout.ts';
-import { lab, on, site } from '../e2e/site.ts';
 
 // A cluster from a folder of its own, where the packed konverge is installed, with a network plugin that konverge does not know.
 

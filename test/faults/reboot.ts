@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { vm } from '../lab/layout.ts';
 import { lab, on } from '../e2e/site.ts';
+import { vm } from '../lab/layout.ts';
 
 /** Afterwards the virtual machine has booted anew. */
 export async function reboot(): Promise<void> {

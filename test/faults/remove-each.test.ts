@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 import { kubectl, members, nodes, remove, until } from '../e2e/leaving.ts';
 import { changed, lab, on, site } from '../e2e/site.ts';
+import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 
 /** Each control plane leaves, running and switched off, and comes back under its name: three times over. */
 

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
 import { asked, beginAsking } from '../e2e/bystanders.ts';
 import { kubectl, members, nodes, remove, removeKilled, until, whileLeaving } from '../e2e/leaving.ts';
 import { changed, lab, labInventory, on, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
 
 const without = (name: HostName): readonly string[] => hostNames.filter((each) => each !== name);
 const well = { code: 0, failures: [] };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { groups, type HostName, hosts } from '../lab/layout.ts';
 import { asked, beginAsking } from '../e2e/bystanders.ts';
 import { changed, on, playbook, site } from '../e2e/site.ts';
+import { groups, type HostName, hosts } from '../lab/layout.ts';
 
 const renew = (...words: readonly string[]) => playbook('playbooks/renew.ts', ...words);
 

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { until } from '../e2e/leaving.ts';
+import { changed, lab, labInventory, on, playbook, type SiteRun, site } from '../e2e/site.ts';
 import { build } from '../lab/artefact.ts';
 import { kubernetes as programs } from '../lab/artefacts.ts';
 import { kubernetes, pauseImage, vm, vmNetwork } from '../lab/layout.ts';
-import { until } from '../e2e/leaving.ts';
-import { changed, lab, labInventory, on, playbook, type SiteRun, site } from '../e2e/site.ts';
 import { serveServices, services } from './services-api.ts';
 
 /**

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { groups, type HostName, pauseImage } from '../lab/layout.ts';
 import { destroyed } from '../e2e/destroyed.ts';
 import { killedAtEachStep } from '../e2e/killed.ts';
 import { members, nodes, remove, whileLeaving } from '../e2e/leaving.ts';
 import { beginScheduler, endScheduler, podWithPort, schedulerRuns } from '../e2e/other-scheduler.ts';
 import { changed, inventoryFile, lab, on, playbook, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { groups, type HostName, pauseImage } from '../lab/layout.ts';
 
 /** The data of all three members are gone. A backup brings the cluster back, also when its restore is killed on the way. */
 

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { type HostName, hostNames, hosts } from '../lab/layout.ts';
 import { on } from '../e2e/site.ts';
+import { type HostName, hostNames, hosts } from '../lab/layout.ts';
 
 /** TCP ports of the lab's hosts, tried by curl: from one of them, and from this machine in the name of a stranger. */
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { vm } from '../lab/layout.ts';
 import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { vm } from '../lab/layout.ts';
 
 /** Debian's own policy, enforced, in the virtual machine: what konverge installs there runs, and has the labels of that policy. */
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { groups, hosts } from '../lab/layout.ts';
 import { asked, beginAsking } from '../e2e/bystanders.ts';
 import { kubectl } from '../e2e/leaving.ts';
 import { changed, on, site } from '../e2e/site.ts';
+import { groups, hosts } from '../lab/layout.ts';
 
 /** What vars say of control planes reaches a cluster that stands, and one that says nonsense harms nobody. */
 

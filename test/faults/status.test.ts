@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
-import { groups } from '../lab/layout.ts';
 import { changed, lab, on, site } from '../e2e/site.ts';
 import { statusNow } from '../e2e/status.ts';
+import { groups } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 
 /** What status.ts says of a cluster that is not well, and that it ends as it should. */

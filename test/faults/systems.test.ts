@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { changed, lab, labInventory, on, playbook, type SiteRun, site, told } from '../e2e/site.ts';
+import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 import { oneOfEachRole, untruths } from './rounds.ts';
 

@@ -1,8 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
-import { at, groups, hostNames, kubernetes } from '../lab/layout.ts';
 import { allAt, versions } from '../e2e/bystanders.ts';
 import { killedAtEachStep } from '../e2e/killed.ts';
 import { changed, lab, on, playbook, site } from '../e2e/site.ts';
+import { at, groups, hostNames, kubernetes } from '../lab/layout.ts';
 import { deathsOfKubeadm, killKubeadm } from './killed-kubeadm.ts';
 import { installOlderSet } from './older-set.ts';
 

@@ -1,9 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { allAt, versions } from '../e2e/bystanders.ts';
 import { cutOffInUpgrade, killKubeadmInUpgrade } from '../e2e/cut-off.ts';
 import { members, remove, whileLeaving } from '../e2e/leaving.ts';
 import { lab, playbook, site } from '../e2e/site.ts';
+import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { installOlderSet } from './older-set.ts';
 
 /** A control plane dies in the middle of its upgrade, for good. */

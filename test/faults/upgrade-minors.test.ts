@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { allAt, asked, beginAsking, beginWorkload, served, versions } from '../e2e/bystanders.ts';
 import { changed, lab, playbook, site } from '../e2e/site.ts';
+import { at, hostNames, kubernetes } from '../lab/layout.ts';
 
 /** A cluster that begins with the oldest Kubernetes of the mirror and goes through one minor version after the other. */
 

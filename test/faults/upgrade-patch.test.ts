@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { allAt, asked, beginAsking, beginWorkload, served, versions } from '../e2e/bystanders.ts';
 import { changed, lab, on, playbook, site } from '../e2e/site.ts';
+import { at, hostNames, kubernetes } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 
 /** The cluster comes to the next patch while it is used. */

@@ -1,9 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
-import { at, groups, hostNames, kubernetes } from '../lab/layout.ts';
 import { allAt, versions } from '../e2e/bystanders.ts';
 import { cutOffInUpgrade } from '../e2e/cut-off.ts';
 import { killedAfter } from '../e2e/killed.ts';
 import { changed, lab, on, playbook, site } from '../e2e/site.ts';
+import { at, groups, hostNames, kubernetes } from '../lab/layout.ts';
 import { installOlderSet } from './older-set.ts';
 
 const toNext = at(kubernetes.own);

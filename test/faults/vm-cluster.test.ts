@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { calicoManifestUrl, mirror, vm } from '../lab/layout.ts';
 import { until } from '../e2e/leaving.ts';
 import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
+import { calicoManifestUrl, mirror, vm } from '../lab/layout.ts';
 import { reboot } from './reboot.ts';
 
 /** A cluster of one in the virtual machine, on a kernel of its own: services by IPVS; and a reboot, after which nobody helps. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { vm } from '../lab/layout.ts';
 import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { vm } from '../lab/layout.ts';
 import { inventory } from '../lab/variants/vm.ts';
 import { reboot } from './reboot.ts';
 

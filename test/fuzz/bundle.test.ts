@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { formatChecksums, parseChecksums } from '../../lib/bundle/checksums.ts';
 import { parsePackageIndexes, parsePrintedUris } from '../../lib/bundle/debian-index.ts';
 import { parseImageManifest, parseSkopeoError } from '../../lib/bundle/image-index.ts';
-import { formatChecksums, parseChecksums } from '../../lib/bundle/checksums.ts';
 import { manifestKinds } from '../../lib/bundle/manifest-kinds.ts';
 import { parseRepomd } from '../../lib/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';

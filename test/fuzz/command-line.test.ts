@@ -4,12 +4,12 @@ import { parseFlags, playbookFlags } from '../../lib/cli/flags.ts';
 import { runSecrets } from '../../lib/cli/secrets/run.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { globMatcher } from '../../lib/core/glob.ts';
+import { secret } from '../../lib/core/secret.ts';
+import { closest } from '../../lib/core/suggest.ts';
 import { parseOverrides } from '../../lib/inventory/overrides.ts';
 import { toPlainValue } from '../../lib/inventory/tree.ts';
 import { formatFailure } from '../../lib/report/index.ts';
-import { secret } from '../../lib/core/secret.ts';
 import { selectHosts } from '../../lib/select/patterns.ts';
-import { closest } from '../../lib/core/suggest.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 /** What an operator is told; '' when it was understood. @throws what is no refusal of ours */

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { importCommand } from '../../lib/cli/import-kubespray.ts';
 import { varMappings } from '../../lib/ansible/kubespray/var-mappings.ts';
-import { callCommand } from '../support/loopback.ts';
+import { importCommand } from '../../lib/cli/import-kubespray.ts';
 import { installIn } from '../support/install-package.ts';
+import { callCommand } from '../support/loopback.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-foreign-'));

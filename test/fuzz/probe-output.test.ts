@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseStates } from '../../lib/engine/results.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
+import { parseStates } from '../../lib/engine/results.ts';
 import type { AnyResource, CommandResult } from '../../lib/resources/contract.ts';
 import { factsProbe } from '../../lib/resources/facts/probe.ts';
 import * as resources from '../../lib/resources/index.ts';

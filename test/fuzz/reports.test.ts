@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../lib/core/errors.ts';
+import { clearKnownSecrets, secret } from '../../lib/core/secret.ts';
 import { escapeMarkup } from '../../lib/report/escape.ts';
 import type { RunEvent } from '../../lib/report/events.ts';
 import { createHtmlDocument } from '../../lib/report/html/page.ts';
@@ -10,9 +11,8 @@ import { serializeEvent } from '../../lib/report/json.ts';
 import { createJunitDocument } from '../../lib/report/junit.ts';
 import { oneLine, printable } from '../../lib/report/printable.ts';
 import { displayWidth, truncateToWidth } from '../../lib/report/width.ts';
-import { clearKnownSecrets, secret } from '../../lib/core/secret.ts';
-import { hostRecap, resourceEvent } from '../support/sample-events.ts';
 import { fakeStream } from '../support/fake-stream.ts';
+import { hostRecap, resourceEvent } from '../support/sample-events.ts';
 import { assertProperty, hostileText } from './property.ts';
 
 /** Control characters but tab and newline, and signs that turn the writing direction. */

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpath
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { root } from '../architecture/imports.ts';
 import { textOf } from '../docs/markdown.ts';
 import { filesOf } from '../docs/pages.ts';
-import { root } from '../architecture/imports.ts';
 import { documented, expectedError, kubesprayFiles, offline } from './documented.ts';
 import { cloneInto, copyProject, manifest, shell, succeed, userEnv, writeFiles } from './project.ts';
 

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import type { Ended } from '../docs/pages.ts';
 import { root } from '../architecture/imports.ts';
+import type { Ended } from '../docs/pages.ts';
 
 export const manifest = z
   .object({ version: z.string(), files: z.array(z.string()) })

@@ -9,12 +9,12 @@ import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
-import { haproxy } from '../../roles/haproxy/index.ts';
 import { adminPaths, backendDrained, backendRestored } from '../../roles/haproxy/backend-state.ts';
+import { haproxy } from '../../roles/haproxy/index.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { converge, runOn, tempDir } from '../support/resource-harness.ts';
-import { sandbox } from '../support/sandbox.ts';
 import { writeFiles } from '../support/role-machine.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const path = '/etc/haproxy/haproxy.cfg';
 const backends = inventory.slice(0, 3).map(({ name, address }) => ({ name, address }));

@@ -3,11 +3,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { redact, secret, sh } from '../../lib/index.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
-import { findVipInterface, keepalived } from '../../roles/keepalived/index.ts';
+import { keepalived } from '../../roles/keepalived/index.ts';
+import { findVipInterface } from '../../roles/keepalived/vip-interface.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
-import { sandbox } from '../support/sandbox.ts';
 import { writeFiles } from '../support/role-machine.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const members = inventory.slice(0, 3).map(({ name, address }, i) => ({ name, address, priority: 100 - i }));
 const vars = {

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { fakeHosts } from '../../lib/testing/index.ts';
+import { listCertificates, listConsumers } from '../../roles/kube-certificates/catalog.ts';
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
 import { certificatesProbe, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
-import { listCertificates, listConsumers } from '../../roles/kube-certificates/catalog.ts';
 import { annotation, reasonToRestart, withAnnotation } from '../../roles/kube-certificates/restart.ts';
-import { inventory } from '../support/kubernetes-hosts.ts';
 import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
+import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells, tempDir } from '../support/resource-harness.ts';
 
 const openssl = (...words: readonly string[]): string =>

@@ -5,8 +5,8 @@ import { fakeHosts } from '../../lib/testing/index.ts';
 import { kubeconfig } from '../../roles/kubeconfig/index.ts';
 import { userKubeconfig } from '../../roles/kubeconfig/user-kubeconfig.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 import { noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
 const secretLine = 'client-key-data: c2VjcmV0IGtleQ==\n';
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../lib/index.ts';
 import { locallySignedCertificate } from '../../roles/kubelet-certificate/sign-locally.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
 const authority = sh`openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -subj /CN=kubernetes -days 30 2>/dev/null`;
 const conf = 'users:\n- user:\n    client-certificate-data: b2xk\n    client-key-data: b2xk\n';

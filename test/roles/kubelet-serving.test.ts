@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { servingCertificatesApproved, unexpectedRequestsProbe } from '../../roles/kubelet-serving/approval.ts';
-import { stubCommands } from '../support/stub-commands.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
+import { stubCommands } from '../support/stub-commands.ts';
 
 const nodes = [
   { name: 'mn01', address: '10.0.0.11' },

@@ -3,8 +3,8 @@ import { sh } from '../../lib/script/sh.ts';
 import { findResource, type Plan, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { packageRepos } from '../../roles/package-repos/index.ts';
 import { noPriorChanges, runOn } from '../support/resource-harness.ts';
-import { sandbox } from '../support/sandbox.ts';
 import { writeFiles } from '../support/role-machine.ts';
+import { sandbox } from '../support/sandbox.ts';
 
 const rocky = 'https://mirrors.aliyun.com/rockylinux';
 const debian = 'https://mirrors.aliyun.com/debian';

@@ -7,8 +7,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { proxyAndCa } from '../../roles/proxy-and-ca/index.ts';
 import { runOn, tempDir } from '../support/resource-harness.ts';
-import { type Sandbox, sandbox } from '../support/sandbox.ts';
 import { applyRole } from '../support/role-machine.ts';
+import { type Sandbox, sandbox } from '../support/sandbox.ts';
 
 type Vars = Parameters<typeof proxyAndCa>[0];
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type ClusterSettings, clusterShape } from '../../lib/kubernetes/index.ts';
+import { type ClusterSettings, clusterShape } from '../../lib/kubernetes/internal.ts';
 
 const schema = z.strictObject(clusterShape);
 

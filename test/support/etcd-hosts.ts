@@ -10,9 +10,9 @@ import { type HostView, type Script, type Step, sh } from '../../lib/index.ts';
 import type { Host } from '../../lib/inventory/types.ts';
 import { fakeFacts, type RunOptions, realHosts } from '../../lib/testing/index.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
+import { serve } from './file-server.ts';
 import { runOn, sessionOn } from './resource-harness.ts';
 import { sandbox } from './sandbox.ts';
-import { serve } from './file-server.ts';
 
 /**
  * Hosts on which the role runs for real, through the engine: real etcd and openssl, each host with an /etc, /var/lib and /usr/local

@@ -7,8 +7,8 @@ import type { Readable } from 'node:stream';
 import type { Command } from '../../lib/cli/program.ts';
 import type { SshSettings } from '../../lib/index.ts';
 import { root } from '../architecture/imports.ts';
-import { installIn } from './install-package.ts';
 import { type CommandOutput, runInProcess } from './in-process.ts';
+import { installIn } from './install-package.ts';
 
 /** A host of a test's inventory: a name for a port of this machine. */
 export interface LoopbackHost extends Pick<SshSettings, 'port' | 'user' | 'identity' | 'knownHosts'> {

@@ -1,4 +1,4 @@
-import type { NodeRoles } from '../../lib/kubernetes/index.ts';
+import type { NodeRoles } from '../../lib/kubernetes/internal.ts';
 
 /** A plain worker without a network. */
 export const workerRoles: NodeRoles = {

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Artifact } from '../../lib/index.ts';
-import { tempDir } from './resource-harness.ts';
 import { serve } from './file-server.ts';
+import { tempDir } from './resource-harness.ts';
 
 const at = (name: string, sha256: string) => ({ urls: [`https://mirror.example/${name}`], sha256 });
 

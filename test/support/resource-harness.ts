@@ -5,9 +5,10 @@ import { onTestFinished } from 'vitest';
 import { spawnLocalCommand } from '../../lib/connection/local-transport.ts';
 import type { Session } from '../../lib/connection/session.ts';
 import { createShell, type Shell as Starter } from '../../lib/connection/shell/shell.ts';
+import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
+import { isSecret, reveal } from '../../lib/core/secret.ts';
 import type { EnsureContext } from '../../lib/engine/bench.ts';
 import { ensureAll } from '../../lib/engine/ensure.ts';
-import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
 import type {
   AnyResource,
   Change,
@@ -16,7 +17,6 @@ import type {
   Resource,
   Writer,
 } from '../../lib/resources/contract.ts';
-import { isSecret, reveal } from '../../lib/core/secret.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 
 /** Every shell that a target's `/bin/sh` may be. */

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { tempDir } from './resource-harness.ts';
 import { shellStub } from './release-archive.ts';
+import { tempDir } from './resource-harness.ts';
 
 const targets = '/lib/systemd/system';
 

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { playbookCommand } from '../../lib/cli/main.ts';
-import { findPids, kill, prepareMachine, type Sshd, startSshd } from './sshd.ts';
 import { root } from '../architecture/imports.ts';
-import { installIn } from './install-package.ts';
 import { type CommandOutput, runInProcess } from './in-process.ts';
+import { installIn } from './install-package.ts';
+import { findPids, kill, prepareMachine, type Sshd, startSshd } from './sshd.ts';
 import { threePlaybook } from './three-playbook.ts';
 
 /** Three hosts of this machine (an sshd each, with a lock of its own) and a playbook for them, run as a program. */

@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repository } from '../docs/pages.ts';
 import { root } from '../architecture/imports.ts';
+import { repository } from '../docs/pages.ts';
 
 /** A repository of an operator's own whose one role, `vault`, does with secrets what roles do with them. */
 export interface VaultProject {

@@ -3,12 +3,12 @@ import { z } from 'zod';
 import { checkCluster } from '../../cluster/checks/index.ts';
 import { clusterVars } from '../../cluster/schema/index.ts';
 import type { inventory } from '../../hosts.ts';
+import type { Secret } from '../../lib/core/secret.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import type { LoadedInventory } from '../../lib/inventory/load.ts';
 import { secretString } from '../../lib/inventory/secret-schema.ts';
 import { type GroupsOf, playbook, type VarsOf } from '../../lib/play/play.ts';
-import type { Secret } from '../../lib/core/secret.ts';
 
 const vars = groupVars('group_vars', z.strictObject({ level: z.string(), pass: secretString().optional() }));
 

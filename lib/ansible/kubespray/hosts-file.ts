@@ -1,8 +1,8 @@
-import type { Survey } from '../read-inventory.ts';
-import type { Translated } from './translate.ts';
+import { isSecret } from '../../core/secret.ts';
 import { formatOrigin, type Origin } from '../../inventory/tree.ts';
 import type { HostEntry } from '../../inventory/types.ts';
-import { isSecret } from '../../core/secret.ts';
+import type { Survey } from '../read-inventory.ts';
+import type { Translated } from './translate.ts';
 
 /** Not in the text itself, so that nobody takes it for an import of this file's. */
 const door = 'konverge/cluster';

@@ -1,8 +1,8 @@
+import { formatOrigin } from '../../inventory/tree.ts';
 import { leftLine, restOf } from '../ignored-vars.ts';
 import type { Survey } from '../read-inventory.ts';
-import { shortText, type Translation } from './translate.ts';
-import { formatOrigin } from '../../inventory/tree.ts';
 import { hasPassword } from './hosts-file.ts';
+import { shortText, type Translation } from './translate.ts';
 
 /** What was found, for a person: the settings in our words, what has no counterpart, and the names of all the rest. */
 export function reportText({ file, hosts }: Survey, words: ReadonlyMap<string, Translation>): string {

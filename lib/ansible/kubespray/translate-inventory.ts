@@ -1,8 +1,8 @@
 import { formatNetwork, parseAddress, parseCidr } from '../../core/cidr.ts';
+import { isSensitive, type LeafTree, toPlainValue } from '../../inventory/tree.ts';
 import { keptVars } from '../ignored-vars.ts';
 import type { Survey } from '../read-inventory.ts';
 import { type Translated, type Translation, translate } from './translate.ts';
-import { isSensitive, type LeafTree, toPlainValue } from '../../inventory/tree.ts';
 
 /** What Kubespray takes where the inventory says nothing, and konverge has no default or another one. */
 const standards: readonly (readonly [string, unknown])[] = [

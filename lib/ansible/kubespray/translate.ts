@@ -1,9 +1,9 @@
 import { keysAt } from '../../inventory/schema-paths.ts';
 import { isSensitive, type Origin, type VarPath } from '../../inventory/tree.ts';
-import { varMappings } from './var-mappings.ts';
-import { asksFor, unsupportedVars } from './unsupported-vars.ts';
-import type { Vars } from '../parsed-inventory.ts';
 import { type Meant, meantBy } from '../jinja.ts';
+import type { Vars } from '../parsed-inventory.ts';
+import { asksFor, unsupportedVars } from './unsupported-vars.ts';
+import { varMappings } from './var-mappings.ts';
 
 interface Told {
   readonly theirs: string;

@@ -1,6 +1,6 @@
 import { type Document, isMap, isScalar, parseDocument } from 'yaml';
-import type { Translated } from './translate.ts';
 import type { VarPath } from '../../inventory/tree.ts';
+import type { Translated } from './translate.ts';
 
 /**
  * A vars file with these settings in it, each with a word on where it comes from; all else that it says stays, but for what

@@ -1,11 +1,11 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../../core/errors.ts';
-import type { Survey } from '../read-inventory.ts';
-import type { Translation } from './translate.ts';
 import { groupFileName } from '../../inventory/vars-folder.ts';
+import type { Survey } from '../read-inventory.ts';
 import { hostsText } from './hosts-file.ts';
 import { place } from './placement.ts';
+import type { Translation } from './translate.ts';
 import { impliedBy } from './translate-inventory.ts';
 import { withSettings } from './vars-text.ts';
 

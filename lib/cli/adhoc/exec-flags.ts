@@ -1,7 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { PasswordFlags } from '../credentials.ts';
 import { type FlagSpecs, parseArguments } from '../arguments.ts';
+import type { PasswordFlags } from '../credentials.ts';
 import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
 
 /** What the command line of exec.ts asked for. */

@@ -1,17 +1,17 @@
 import pLimit from 'p-limit';
+import { asKonvergeError, badInput, isUnreachable, type KonvergeError } from '../../core/errors.ts';
+import { redact } from '../../core/secret.ts';
 import { printableJson } from '../../core/terminal.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
-import { asKonvergeError, badInput, isUnreachable, type KonvergeError } from '../../core/errors.ts';
 import type { Host } from '../../inventory/types.ts';
 import { formatFacts } from '../../report/facts.ts';
 import { createPainter, formatFailure } from '../../report/index.ts';
 import type { Facts } from '../../resources/facts/facts.ts';
-import { redact } from '../../core/secret.ts';
-import { collectCredentials, type HostCredentials } from '../credentials.ts';
 import { parseArguments } from '../arguments.ts';
+import { collectCredentials, type HostCredentials } from '../credentials.ts';
 import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
-import { type Command, print, runAsProgram } from '../program.ts';
 import { loadCliInventory } from '../inventory.ts';
+import { type Command, print, runAsProgram } from '../program.ts';
 import { selectedHosts } from './selected-hosts.ts';
 
 /** One screen: what an operator needs to type. */

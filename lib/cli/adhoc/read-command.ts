@@ -1,16 +1,16 @@
 import pLimit from 'p-limit';
 import type { z } from 'zod';
-import { runProbe } from '../../engine/results.ts';
+import { redact } from '../../core/secret.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
+import { runProbe } from '../../engine/results.ts';
 import type { HostView, Inventory } from '../../inventory/types.ts';
 import type { Probe } from '../../resources/contract.ts';
-import { redact } from '../../core/secret.ts';
-import { collectCredentials } from '../credentials.ts';
 import { parseArguments } from '../arguments.ts';
-import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
+import { collectCredentials } from '../credentials.ts';
 import { ownLines, parseCustomFlags, toFlagSpecs } from '../custom-flags.ts';
-import { type Command, formatInvocation, print, runAsProgram } from '../program.ts';
+import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
 import { loadCliInventory } from '../inventory.ts';
+import { type Command, formatInvocation, print, runAsProgram } from '../program.ts';
 import { type Drift, measureDrift } from './drift.ts';
 import { selectedHosts } from './selected-hosts.ts';
 

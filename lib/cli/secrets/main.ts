@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { asKonvergeError } from '../../core/errors.ts';
-import { createPainter, formatFailure, printToStderr } from '../../report/index.ts';
 import { composedSecret } from '../../core/secret.ts';
+import { createPainter, formatFailure, printToStderr } from '../../report/index.ts';
 import { hasTerminal, promptSecret } from '../../secrets/index.ts';
 import { findEntryFile, formatInvocation, projectSearchRoot } from '../program.ts';
 

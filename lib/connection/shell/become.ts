@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { connectionLost, KonvergeError, unreachable } from '../../core/errors.ts';
-import type { BecomeSettings } from '../../inventory/types.ts';
 import { redact, reveal } from '../../core/secret.ts';
+import type { BecomeSettings } from '../../inventory/types.ts';
 import type { Channel, Transport } from '../transport.ts';
 import { buildBootCommand, type Escalation, readyPattern, startLine } from './boot.ts';
 import { createShell, type Shell } from './shell.ts';

@@ -1,5 +1,5 @@
-import { timeoutMultiplierVariable } from '../../script/timeout.ts';
 import { quote } from '../../script/sh.ts';
+import { timeoutMultiplierVariable } from '../../script/timeout.ts';
 
 const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 

@@ -1,6 +1,6 @@
 import { commandFailed, connectionLost, type KonvergeError } from '../../core/errors.ts';
-import type { CommandResult } from '../../resources/contract.ts';
 import { redact } from '../../core/secret.ts';
+import type { CommandResult } from '../../resources/contract.ts';
 import type { StreamName } from '../session.ts';
 import { splitAtMarkers, splitLines } from './splitter.ts';
 

@@ -1,11 +1,11 @@
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { badInput } from '../../core/errors.ts';
 import { isNullKnownHosts, parseProxyCommand } from '../../ansible/ssh-args.ts';
-import type { SshSettings } from '../../inventory/types.ts';
+import { badInput } from '../../core/errors.ts';
 import { getOwn } from '../../core/objects.ts';
 import type { Secret } from '../../core/secret.ts';
+import type { SshSettings } from '../../inventory/types.ts';
 import { runProgram } from '../local-program.ts';
 
 /** How one machine (a host or a bastion) is reached, all questions answered. */

@@ -1,8 +1,8 @@
 import type { ClientChannel } from 'ssh2';
 import { connectionLost } from '../../core/errors.ts';
-import type { Channel, Dialer, ExitStatus, Transport } from '../transport.ts';
 import { createStreamWriter } from '../shell/pipe-writer.ts';
 import { type ConnectOptions, defaultConnectTimeoutMs, defaultKeepalive, type Target } from '../target.ts';
+import type { Channel, Dialer, ExitStatus, Transport } from '../transport.ts';
 import { logInWithRetry, openRoute } from './bastion.ts';
 import type { SshClient } from './client.ts';
 import { resolveSshHost } from './host.ts';

@@ -1,15 +1,15 @@
+import { yieldToEventLoop } from '../../core/event-loop.ts';
 import type { HostView } from '../../inventory/types.ts';
 import type { Context, HostHandle } from '../../play/role.ts';
 import { templatesOf } from '../../play/template.ts';
 import type { AnyResource, CommandResult, Outcome, Outcomes } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
-import { yieldToEventLoop } from '../../core/event-loop.ts';
 import { factsOfAll } from '../all-facts.ts';
-import { parseProbeResult } from '../results.ts';
 import type { RunState } from '../context.ts';
 import { isAsked } from '../ensure.ts';
 import type { ConnectedHost } from '../host-pool.ts';
 import type { HostStep, PreparedPlay } from '../prepare.ts';
+import { parseProbeResult } from '../results.ts';
 
 interface Question {
   readonly to: ConnectedHost;

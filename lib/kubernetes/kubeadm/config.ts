@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { memoize } from '../../index.ts';
+import { memoize } from '../../internal.ts';
 import { atLeast } from '../version.ts';
 import type { ConfigApi, InitInput, JoinInput, KubeadmDocument } from './config-input.ts';
 import { v1beta3 } from './config-v1beta3.ts';

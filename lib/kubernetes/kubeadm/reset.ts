@@ -11,8 +11,8 @@ import {
   resetMarker,
   upgradeMarker,
 } from '../paths.ts';
-import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
 import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './mounts.ts';
+import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
 
 export interface ResetTarget {
   readonly name: string;

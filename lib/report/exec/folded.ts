@@ -1,7 +1,7 @@
-import { groupByText } from '../unified-diff.ts';
+import type { ExecEvent, ExecView } from '../exec-events.ts';
 import type { OutputWriter } from '../output.ts';
 import type { Paint } from '../paint.ts';
-import type { ExecEvent, ExecView } from '../exec-events.ts';
+import { groupByText } from '../unified-diff.ts';
 import { markedLine } from './lines.ts';
 
 type Line = Extract<ExecEvent, { type: 'exec-line' }>;

@@ -1,8 +1,8 @@
+import type { ExecView } from '../exec-events.ts';
 import type { OutputWriter } from '../output.ts';
 import type { Paint } from '../paint.ts';
 import { printableLine } from '../printable.ts';
 import { displayWidth, padEnd } from '../width.ts';
-import type { ExecView } from '../exec-events.ts';
 
 /** `host | line` for what the command prints, `host ! line` for its stderr, as it comes. */
 export function linesView(outlet: OutputWriter, paint: Paint): ExecView {

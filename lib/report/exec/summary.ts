@@ -1,10 +1,10 @@
 import type { KonvergeError } from '../../core/errors.ts';
-import { groupByText } from '../unified-diff.ts';
-import { formatCount, formatDuration } from '../format.ts';
+import type { ExecEvent, ExecView } from '../exec-events.ts';
 import { formatFailure } from '../failure.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import type { OutputWriter } from '../output.ts';
 import type { Paint } from '../paint.ts';
-import type { ExecEvent, ExecView } from '../exec-events.ts';
+import { groupByText } from '../unified-diff.ts';
 
 /** At the end: every failure in full, how it ended on each host where that is not 0 everywhere, one sentence. */
 export function summaryView(

@@ -1,8 +1,8 @@
 import type { KonvergeError } from '../../core/errors.ts';
 import { formatChanges } from '../changes.ts';
-import { groupByText } from '../unified-diff.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import type { Recap, RunEvent } from '../events.ts';
+import { groupByText } from '../unified-diff.ts';
 
 type Event<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
 

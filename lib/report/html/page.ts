@@ -1,5 +1,5 @@
-import { formatCount, formatDuration } from '../format.ts';
 import type { ReportDocument } from '../file-view.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import { html, type Markup } from './markup.ts';
 import { createModelBuilder, type Model } from './model.ts';
 import { changes, failures, hosts, notes, roles, slowest } from './sections.ts';

@@ -1,5 +1,5 @@
-import { formatCount, formatDuration } from '../format.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
+import { formatCount, formatDuration } from '../format.ts';
 import { printable } from '../printable.ts';
 import { html, type Markup } from './markup.ts';
 import type { ChangeGroup, Model } from './model.ts';

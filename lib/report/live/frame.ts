@@ -1,7 +1,7 @@
-import { type Board, type HostState, isLost, type Row } from './tasks.ts';
 import { formatCount, formatElapsed } from '../format.ts';
 import type { Paint, Style } from '../paint.ts';
 import { displayWidth, fitSegments, padEnd, padStart, type Segment } from '../width.ts';
+import { type Board, type HostState, isLost, type Row } from './tasks.ts';
 
 export interface FrameSize {
   readonly columns: number;

@@ -1,6 +1,6 @@
 import { ending } from '../ending.ts';
-import type { View } from '../events.ts';
 import { createLineFormatter } from '../event-lines.ts';
+import type { View } from '../events.ts';
 import type { OutputStream, OutputWriter } from '../output.ts';
 import { picture } from '../picture.ts';
 import type { TextOptions } from '../plain.ts';

@@ -2,8 +2,8 @@ import { refused } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { parseSections } from '../sections.ts';
-import type { Arch, Facts } from './facts.ts';
 import { unameMachines } from './arch.ts';
+import type { Arch, Facts } from './facts.ts';
 import { parseNetwork } from './network.ts';
 import { detectOs } from './os.ts';
 

@@ -2,8 +2,8 @@ import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { absolutePath } from './paths.ts';
 import { describeType, inspectPath, type PathState, parsePathState } from './path-probe.ts';
+import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
 
 export interface AbsentOptions {

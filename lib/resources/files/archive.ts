@@ -2,12 +2,12 @@ import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { absolutePath } from './paths.ts';
 import { type ArchiveState, archiveChanges, archiveProbe, parseArchive, statIdentities } from './archive-state.ts';
 import { checkSource, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
-import { makeDirs, restoreLabel } from './selinux.ts';
 import { chownAndChmod } from './ownership.ts';
+import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 
 export interface ArchiveOptions extends Source {
   /** unique on the host; also the name of the receipt: letters, digits and `._+-` */

@@ -3,9 +3,9 @@ import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
+import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
 import { backupPathPrefix, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs } from './selinux.ts';
-import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
 import { writeStages } from './write-stages.ts';
 
 export type Content = string | Buffer | Secret<string>;

@@ -1,11 +1,9 @@
 import { systemDirectory } from '../../compat/system-directory.ts';
 import { badInput } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
+import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { absolutePath, parentDir } from './paths.ts';
-import { makeDirs, restoreLabel } from './selinux.ts';
 import { statFormat } from './looking.ts';
 import {
   chownAndChmod,
@@ -15,6 +13,8 @@ import {
   resolveOwnership,
 } from './ownership.ts';
 import { type Absent, inspectPath, type Node, parsePathState, typeChange } from './path-probe.ts';
+import { absolutePath, parentDir } from './paths.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 
 export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonly target: string };
 

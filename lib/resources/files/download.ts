@@ -1,13 +1,13 @@
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { setOwnership } from './atomic-write.ts';
 import { checkSource, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
 import { type FileState, parseFileState } from './file-state.ts';
-import { makeDirs, restoreLabel } from './selinux.ts';
 import { chownAndChmod, formatOwnership, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { inspectPath, typeChange } from './path-probe.ts';
+import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
+import { makeDirs, restoreLabel } from './selinux.ts';
 import { defineSumOf } from './sum.ts';
 
 export interface DownloadOptions extends Source {

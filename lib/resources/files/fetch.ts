@@ -1,8 +1,8 @@
 import { badInput } from '../../core/errors.ts';
 import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { Source } from '../needs.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
+import type { Source } from '../needs.ts';
 import { defineSumOf } from './sum.ts';
 
 export type { Source } from '../needs.ts';

@@ -3,7 +3,6 @@ import { isSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { textOf } from '../text.ts';
-import { absolutePath } from './paths.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership } from './atomic-write.ts';
 import { type FileState, parseFileState } from './file-state.ts';
 import {
@@ -14,6 +13,7 @@ import {
   resolveOwnership,
 } from './ownership.ts';
 import { inspectPath, typeChange } from './path-probe.ts';
+import { absolutePath } from './paths.ts';
 
 export interface FileOptions extends OwnershipOptions {
   /** a Secret never comes back from the host and is never shown */

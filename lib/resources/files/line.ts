@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import { absolutePath } from './paths.ts';
 import { edited } from './edit.ts';
+import { absolutePath } from './paths.ts';
 import type { TextState } from './text-edit.ts';
 import { insertLines, joinLines, matcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 

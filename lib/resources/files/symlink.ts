@@ -3,9 +3,9 @@ import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
 import { absolutePath, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs } from './selinux.ts';
-import { inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
 
 /**
  * A symbolic link to `target` (which need not exist), put in place by a rename. A regular file at the path is replaced,

@@ -1,7 +1,7 @@
 import { probeFailed } from '../../core/errors.ts';
 import { batchable } from '../../script/batch.ts';
-import { scaledTimeout } from '../../script/timeout.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { scaledTimeout } from '../../script/timeout.ts';
 import type { Probe } from '../contract.ts';
 import { isBuiltIn, type KubeObject, parseKubeObjects } from './kube-object.ts';
 

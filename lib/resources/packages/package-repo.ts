@@ -6,9 +6,9 @@ import { isRenewalDue } from './key-expiry.ts';
 import { type ExpiryState, expiryMark, expiryScript, parseExpiry, planRenewal, type Renewal } from './key-renewal.ts';
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { configureRepository, reimportKey } from './repo-apply.ts';
+import { repoConflictError } from './repo-conflicts.ts';
 import { type RepoLayout, repoLayout } from './repo-definition.ts';
 import { checkKey, keyChange } from './repo-key.ts';
-import { repoConflictError } from './repo-conflicts.ts';
 
 export type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 export type { RepositoryKey } from './repo-key.ts';

@@ -1,14 +1,14 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import { makeDirs } from '../files/selinux.ts';
-import { removal } from '../files/removal.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { removal } from '../files/removal.ts';
+import { makeDirs } from '../files/selinux.ts';
 import { defineRefresh } from './apt.ts';
 import { expiredKeyFix } from './key-expiry.ts';
+import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { runTools, toolsOf } from './package-tools.ts';
 import type { RepoLayout } from './repo-definition.ts';
 import { keyText, type RepositoryKey } from './repo-key.ts';
-import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 
 /**
  * The repository is first read from a definition of its own in a folder of ours; only when that and the signature are good

@@ -1,6 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
-import { type Script, sh } from '../../script/sh.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
+import { type Script, sh } from '../../script/sh.ts';
 
 /** A list of apt's that is to stand among others. */
 export interface AptList {

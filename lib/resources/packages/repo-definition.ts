@@ -1,10 +1,10 @@
 import { badInput } from '../../core/errors.ts';
-import { type Script, sh } from '../../script/sh.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { AptRepository, DnfRepository, PackageRepoOptions } from '../needs.ts';
 import type { PackageManager } from './package-manager.ts';
-import type { RepositoryKey } from './repo-key.ts';
 import { aptConflictsScript, dnfConflictsScript } from './repo-conflicts.ts';
+import type { RepositoryKey } from './repo-key.ts';
 
 /** Where one package manager keeps what belongs to one repository. */
 export interface RepoLayout {

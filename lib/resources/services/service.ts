@@ -1,7 +1,7 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { AnyResource, Change, PriorChanges, Resource } from '../contract.ts';
-import { applyService, type ServiceTodo } from './service-apply.ts';
 import { type Bases, basesOf, owed } from './pending-restart.ts';
+import { applyService, type ServiceTodo } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
 
 export interface ServiceOptions {

@@ -1,9 +1,9 @@
 import { badInput } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
 import { suggestTimeZone } from '../../schema/time-zones.ts';
+import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
-import { atomicWrite } from '../files/atomic-write.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { atomicWrite } from '../files/atomic-write.ts';
 
 export interface TimezoneState {
   /** what /etc/localtime leads to, below zoneinfo/: `Asia/Shanghai`; empty = no link, or elsewhere */

@@ -1,5 +1,6 @@
-import { asKonvergeError, isHostError, type Probe } from '../../../lib/index.ts';
-import type { ApiServer } from '../../../lib/kubernetes/index.ts';
+import { asKonvergeError, type Probe } from '../../../lib/index.ts';
+import { isHostError } from '../../../lib/internal.ts';
+import type { ApiServer } from '../../../lib/kubernetes/internal.ts';
 import { type DataPlaneReport, diagnose } from './diagnose.ts';
 import { planTests } from './plan.ts';
 import { dataPlaneProbe } from './probe.ts';

@@ -1,5 +1,5 @@
 import { type Probe, sh } from '../../../lib/index.ts';
-import { type ApiServer, defineKubectl, jsonpathRows, kubeletConfig } from '../../../lib/kubernetes/index.ts';
+import { type ApiServer, defineKubectl, jsonpathRows, kubeletConfig } from '../../../lib/kubernetes/internal.ts';
 
 export interface NetworkNode {
   readonly name: string;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { resolveMirror } from '../../../cluster/artifacts/mirrors.ts';
+import { type Artifact, artifactSources, calicoManifest, releaseSources } from '../../../cluster/artifacts/sources.ts';
 import { checkCluster } from '../../../cluster/checks/index.ts';
 import { packageRepositories, pauseImage } from '../../../cluster/kubernetes.ts';
-import { resolveMirror } from '../../../cluster/artifacts/mirrors.ts';
+import { endpointOf } from '../../../cluster/role-vars/endpoint.ts';
 import { keepalivedPriority } from '../../../cluster/role-vars/priorities.ts';
 import type { ClusterVars } from '../../../cluster/schema/index.ts';
-import { endpointOf } from '../../../cluster/role-vars/endpoint.ts';
-import { type Artifact, artifactSources, calicoManifest, releaseSources } from '../../../cluster/artifacts/sources.ts';
 import type { Release } from '../../../lib/index.ts';
 import { sums } from '../../../releases/checksums/index.ts';
 import { loadFixture, thrownMessage } from '../../support/inventory.ts';

@@ -12,10 +12,10 @@ import { playbookCommand } from '../../../lib/cli/main.ts';
 import { defineRole, hostSet, play, playbook, refused } from '../../../lib/index.ts';
 import { kubeconfig } from '../../../playbooks/kubeconfig.ts';
 import { site } from '../../../playbooks/site.ts';
-import { prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
+import { runInProcess } from '../../support/in-process.ts';
 import { installIn } from '../../support/install-package.ts';
 import { baseVars } from '../../support/inventory.ts';
-import { runInProcess } from '../../support/in-process.ts';
+import { prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { isSecret } from '../../../lib/core/secret.ts';
+import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { inventories } from '../inventories.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { isSecret } from '../../../lib/core/secret.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
-import { isSecret } from '../../../lib/core/secret.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
 import { loadFixture } from '../../support/inventory.ts';

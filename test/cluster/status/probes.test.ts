@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { apiDetailsProbe } from '../../../cluster/status/api-probe.ts';
 import { hostStatusProbe } from '../../../cluster/status/host-probe.ts';
-import { stubCommands } from '../../support/stub-commands.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 
 const question = { vip: '127.0.0.1', endpoint: 'https://api:8443', api: 'https://10.0.0.11:6443', livenessPort: 8404 };
 

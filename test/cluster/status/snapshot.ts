@@ -5,7 +5,7 @@ import type { ApiState, ClusterSnapshot, ProbeOutcome } from '../../../cluster/s
 import { buildStatus } from '../../../cluster/status/status.ts';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
-import type { EtcdState } from '../../../lib/kubernetes/index.ts';
+import type { EtcdState } from '../../../lib/kubernetes/internal.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
 export const at = new Date('2026-12-19T12:00:00Z');

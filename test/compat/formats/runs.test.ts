@@ -150,7 +150,10 @@ test('two installed builds of one version count as different code', async () => 
     cpSync(join(folder, 'node_modules/konverge', file), join(folder, installed, file));
   }
   expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);
-  write('demo.ts', `import { codeOf } from './${installed}/lib/state/code-fingerprint.ts'; console.log(codeOf('none', []));`);
+  write(
+    'demo.ts',
+    `import { codeOf } from './${installed}/lib/state/code-fingerprint.ts'; console.log(codeOf('none', []));`,
+  );
   const [first, second] = ['one', 'two'].map((build) => {
     write(`${installed}/dist/built.cjs`, build);
     return run().output;

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { detectAnsibleInventory, fromAnsible } from '../../../lib/ansible/from-ansible.ts';
+import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { root } from '../../architecture/imports.ts';
 import { createInventoryFolder, rejectionMessage, thrownMessage } from '../../support/inventory.ts';
 

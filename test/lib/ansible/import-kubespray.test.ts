@@ -5,8 +5,8 @@ import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { importCommand } from '../../../lib/cli/import-kubespray.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { site } from '../../../playbooks/site.ts';
-import { callCommand } from '../../support/loopback.ts';
 import { installIn } from '../../support/install-package.ts';
+import { callCommand } from '../../support/loopback.ts';
 
 // Inventories of Kubespray, written down as ours. Nothing is contacted.
 

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
+import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
-import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { createInventoryFolder, rejectionMessage } from '../../support/inventory.ts';
 
 // Where an Ansible inventory speaks our language: !env, and vars with the names of ours.

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
 import { inventory as own } from '../../../hosts.ts';
+import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
-import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { isSecret } from '../../../lib/core/secret.ts';
 import { site as book } from '../../../playbooks/site.ts';
-import { callCommand, execPlaybook } from '../../support/loopback.ts';
 import { root } from '../../architecture/imports.ts';
 import { installIn } from '../../support/install-package.ts';
+import { callCommand, execPlaybook } from '../../support/loopback.ts';
 
 // A realistic Kubespray inventory of five hosts, as a whole. Nothing is contacted.
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { Document } from 'yaml';
 import { clusterVars } from '../../../cluster/schema/index.ts';
-import { varMappings } from '../../../lib/ansible/kubespray/var-mappings.ts';
-import { unsupportedVars } from '../../../lib/ansible/kubespray/unsupported-vars.ts';
 import { translate } from '../../../lib/ansible/kubespray/translate.ts';
+import { unsupportedVars } from '../../../lib/ansible/kubespray/unsupported-vars.ts';
+import { varMappings } from '../../../lib/ansible/kubespray/var-mappings.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 
 const of = (yaml: string) => {

@@ -8,8 +8,8 @@ import { openStore } from '../../../lib/bundle/store.ts';
 import { pkg } from '../../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../../lib/resources/packages/package-repo.ts';
 import { dateIn, expiringKey } from '../../support/expiring-key.ts';
-import { tempDir } from '../../support/resource-harness.ts';
 import { debRepository } from '../../support/package-fixtures.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../support/signing.ts';
 
 // Real gpg and apt.

@@ -6,9 +6,9 @@ import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 import { parseChecksums, verifyBundle } from '../../../lib/bundle/checksums.ts';
-import { tempDir } from '../../support/resource-harness.ts';
-import { debRepository } from '../../support/package-fixtures.ts';
 import { type ServedFile, serve } from '../../support/file-server.ts';
+import { debRepository } from '../../support/package-fixtures.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 import { createSigner, stopGpgAgent } from '../../support/signing.ts';
 import { startRegistry } from './registry.ts';
 import { createRockyMirror } from './rocky-mirror.ts';
@@ -44,7 +44,9 @@ async function program(): Promise<string> {
   const outfile = join(await tempDir(), 'small.mjs');
   const entryPoints = [join(import.meta.dirname, 'make-small-bundle.ts')];
   // The bundled code finds package.json relative to its source.
-  const define = { 'import.meta.url': JSON.stringify(new URL('../../../lib/core/package-version.ts', import.meta.url)) };
+  const define = {
+    'import.meta.url': JSON.stringify(new URL('../../../lib/core/package-version.ts', import.meta.url)),
+  };
   await build({ entryPoints, outfile, define, bundle: true, platform: 'node', format: 'esm' });
   return outfile;
 }

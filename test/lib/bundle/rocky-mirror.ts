@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type FakePackage, rpmRepository } from '../../support/package-fixtures.ts';
 import type { ServedFile } from '../../support/file-server.ts';
+import { type FakePackage, rpmRepository } from '../../support/package-fixtures.ts';
 import { createSigner, type Signer, stopGpgAgent } from '../../support/signing.ts';
 import { baseOs, kubernetes } from './rocky-system.ts';
 

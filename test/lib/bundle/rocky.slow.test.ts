@@ -11,10 +11,10 @@ import { packageRepo } from '../../../lib/resources/packages/package-repo.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { planRole } from '../../../lib/testing/index.ts';
 import { packageRepos } from '../../../roles/package-repos/index.ts';
-import { converge, tempDir } from '../../support/resource-harness.ts';
+import { type ServedFile, serve } from '../../support/file-server.ts';
 import { rpmRepository } from '../../support/package-fixtures.ts';
 import { packageSandbox } from '../../support/package-sandbox.ts';
-import { type ServedFile, serve } from '../../support/file-server.ts';
+import { converge, tempDir } from '../../support/resource-harness.ts';
 import { createRockyMirror, type RockyMirror, serveFolder } from './rocky-mirror.ts';
 import { baseOs, kubernetes, rockyWithKey } from './rocky-system.ts';
 

@@ -3,16 +3,16 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { fetchImage } from '../../../lib/bundle/images.ts';
 import { hashFile, writeLock } from '../../../lib/bundle/checksums.ts';
+import { fetchImage } from '../../../lib/bundle/images.ts';
 import { openStore } from '../../../lib/bundle/store.ts';
 import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { bundleVerify } from '../../../roles/bundle-verify/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { mirror } from '../../../roles/mirror/index.ts';
-import { probeOn, tempDir } from '../../support/resource-harness.ts';
 import { containerdBinDir, startContainerd } from '../../support/real-containerd.ts';
 import { sources } from '../../support/release-archive.ts';
+import { probeOn, tempDir } from '../../support/resource-harness.ts';
 import { freePort, startRegistry, waitForUrl } from './registry.ts';
 
 const run = promisify(execFile);

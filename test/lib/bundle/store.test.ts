@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { verifyBundle, writeLock } from '../../../lib/bundle/checksums.ts';
 import { openStore, type Store } from '../../../lib/bundle/store.ts';
-import { tempDir } from '../../support/resource-harness.ts';
 import { type FileServer, type ServedFile, serve } from '../../support/file-server.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 
 const body = Buffer.from('konverge '.repeat(20_000));
 const sha256 = createHash('sha256').update(body).digest('hex');

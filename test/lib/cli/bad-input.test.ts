@@ -6,8 +6,8 @@ import { site as book } from '../../../playbooks/site.ts';
 import { appendedLine, appendVars, type InvalidCase } from '../../cluster/checks/invalid-case.ts';
 import { networkCases } from '../../cluster/checks/network-cases.ts';
 import { varsCases } from '../../cluster/checks/vars-cases.ts';
-import type { InventoryFixture } from '../../support/inventory.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
+import type { InventoryFixture } from '../../support/inventory.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
 // site.ts with an inventory in which everything is right but one thing. Its hosts are all one port of this

@@ -16,8 +16,8 @@ import { print } from '../../../lib/cli/program.ts';
 import { runSecrets } from '../../../lib/cli/secrets/run.ts';
 import { mirrors } from '../../../playbooks/mirror.ts';
 import { site } from '../../../playbooks/site.ts';
-import { textOf } from '../../docs/markdown.ts';
 import { root } from '../../architecture/imports.ts';
+import { textOf } from '../../docs/markdown.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 

@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { collectCredentials, type Prompter } from '../../../lib/cli/credentials.ts';
-import type { Host } from '../../../lib/inventory/types.ts';
 import { reveal, type Secret, secret } from '../../../lib/core/secret.ts';
+import type { Host } from '../../../lib/inventory/types.ts';
+import { spawnInTerminal } from '../../support/pseudo-terminal.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { createVaultProject, type VaultProject } from '../../support/vault-project.ts';
-import { spawnInTerminal } from '../../support/pseudo-terminal.ts';
 
 const host = (name: string, more: Partial<Pick<Host, 'ssh' | 'become'>> = {}): Host => ({
   name,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { spawnInTerminal, type Terminal } from '../../support/pseudo-terminal.ts';
-import { listFiles, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 import { startedRoles } from '../../support/run-control.ts';
+import { listFiles, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

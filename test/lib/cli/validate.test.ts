@@ -15,8 +15,8 @@ import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
 import { proof } from '../../../playbooks/verify.ts';
 import { read, root, sources } from '../../architecture/imports.ts';
-import { fiveHosts } from '../../support/inventory.ts';
 import { runInProcess } from '../../support/in-process.ts';
+import { fiveHosts } from '../../support/inventory.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
 let door: RejectingServer;

@@ -5,8 +5,8 @@ import { z } from 'zod';
 import { requireConfirmation } from '../../../lib/cli/consent.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { command, defineRole, play, playbook, sh, withFlags } from '../../../lib/index.ts';
-import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
+import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
 const emptied = defineRole({
   name: 'emptied',

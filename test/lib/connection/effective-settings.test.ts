@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { listConnectionSettings } from '../../../lib/connection/index.ts';
-import type { BecomeSettings, SshSettings } from '../../../lib/inventory/types.ts';
 import { secret } from '../../../lib/core/secret.ts';
+import type { BecomeSettings, SshSettings } from '../../../lib/inventory/types.ts';
 
 // How a host is reached, as --show-vars shows it.
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { connect, findLockedKeys, type Target } from '../../../lib/connection/index.ts';
-import type { SshSettings } from '../../../lib/inventory/types.ts';
 import { secret } from '../../../lib/core/secret.ts';
+import type { SshSettings } from '../../../lib/inventory/types.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { keygen, kill, prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
 

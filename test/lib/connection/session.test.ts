@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect, type Session } from '../../../lib/connection/index.ts';
-import { scaledTimeout } from '../../../lib/script/timeout.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { quote, sh } from '../../../lib/script/sh.ts';
+import { scaledTimeout } from '../../../lib/script/timeout.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 

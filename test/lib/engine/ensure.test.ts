@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { interrupted, KonvergeError, refused } from '../../../lib/core/errors.ts';
 import type { EnsureContext } from '../../../lib/engine/bench.ts';
 import { ensureAll } from '../../../lib/engine/ensure.ts';
-import { interrupted, KonvergeError, refused } from '../../../lib/core/errors.ts';
 import { command } from '../../../lib/resources/command.ts';
 import type { AnyResource, Resource } from '../../../lib/resources/contract.ts';
 import { precondition } from '../../../lib/resources/precondition.ts';

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { hostname } from 'node:os';
 import { expect, it, vi } from 'vitest';
 import type { Session } from '../../../lib/connection/session.ts';
-import { waitForHostLock } from '../../../lib/engine/host-lock.ts';
 import { refused } from '../../../lib/core/errors.ts';
+import { waitForHostLock } from '../../../lib/engine/host-lock.ts';
 
 const dead = spawnSync('true').pid;
 const since = 'since 2026-01-01T00:00:00.000Z';

@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { createHostPool, maxConcurrentConnects } from '../../../lib/engine/host-pool.ts';
 import type { Host } from '../../../lib/inventory/types.ts';
-import { prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
 import { tempDir } from '../../support/resource-harness.ts';
+import { prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
 
 const hostAt = (sshd: Sshd, name: string, at: number): Host => ({
   name,

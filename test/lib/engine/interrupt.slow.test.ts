@@ -1,6 +1,4 @@
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { findPids } from '../../support/sshd.ts';
-import { listFiles, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 import {
   pressCtrlC,
   resumeNotes,
@@ -10,6 +8,8 @@ import {
   waitForSlowRole,
   wakeUntilDone,
 } from '../../support/run-control.ts';
+import { findPids } from '../../support/sshd.ts';
+import { listFiles, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { handleInterrupts } from '../../../lib/engine/interrupt.ts';
 import { abortable } from '../../../lib/core/async.ts';
+import { handleInterrupts } from '../../../lib/engine/interrupt.ts';
 import { shellSession } from '../../support/shell-session.ts';
 
 afterEach(() => vi.restoreAllMocks());

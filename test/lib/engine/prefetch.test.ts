@@ -5,12 +5,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { z } from 'zod';
 import { connectLocal } from '../../../lib/connection/index.ts';
 import type { Session } from '../../../lib/connection/session.ts';
+import { refused } from '../../../lib/core/errors.ts';
+import { assumedFacts } from '../../../lib/engine/offline.ts';
 import { createProbeCache, type ProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
-import { assumedFacts } from '../../../lib/engine/offline.ts';
 import { createEmitter } from '../../../lib/engine/say.ts';
 import { runPlays } from '../../../lib/engine/schedule.ts';
-import { refused } from '../../../lib/core/errors.ts';
 import type { Host, HostSet, HostView } from '../../../lib/inventory/types.ts';
 import { defineRole } from '../../../lib/play/define-role.ts';
 import { type Play, play } from '../../../lib/play/play.ts';

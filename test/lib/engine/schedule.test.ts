@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { refused } from '../../../lib/core/errors.ts';
 import { createProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
 import { runPlays } from '../../../lib/engine/schedule.ts';
-import { refused } from '../../../lib/core/errors.ts';
 import { hostSet } from '../../../lib/inventory/cluster.ts';
 import { defineRole } from '../../../lib/play/define-role.ts';
 import { type PlayOptions, play } from '../../../lib/play/play.ts';
-import { requireHost } from '../../../lib/testing/hosts.ts';
 import { openFakeHost } from '../../../lib/testing/fake-session.ts';
+import { requireHost } from '../../../lib/testing/hosts.ts';
 
 const hosts = ['m1', 'm2', 'm3', 'w1', 'w2'].map((name, i) => ({
   name,

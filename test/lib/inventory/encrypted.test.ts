@@ -2,11 +2,11 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { defineInventory, groupVars } from '../../../lib/inventory/define.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { formatOrigin, originAt, toPlainValue } from '../../../lib/inventory/tree.ts';
-import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { ageBlock, createTestIdentity, type Identity } from '../../support/age-identities.ts';
 import { createInventoryFolder, loadFromFolder, rejectionMessage } from '../../support/inventory.ts';
 

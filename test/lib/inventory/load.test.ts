@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { KonvergeError } from '../../../lib/core/errors.ts';
+import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { defineInventory, groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
-import { isSecret, reveal } from '../../../lib/core/secret.ts';
 import { createInventoryFolder, loadFromFolder, rejectionMessage } from '../../support/inventory.ts';
 
 const schema = z.strictObject({

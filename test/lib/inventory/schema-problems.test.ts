@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { network, version } from '../../../lib/schema/fields.ts';
-import { schemaProblems } from '../../../lib/inventory/schema-problems.ts';
 import { descriptionAt, findKeyPaths, keysAt } from '../../../lib/inventory/schema-paths.ts';
+import { schemaProblems } from '../../../lib/inventory/schema-problems.ts';
 import { toPlainValue } from '../../../lib/inventory/tree.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
+import { network, version } from '../../../lib/schema/fields.ts';
 
 const inner = z.strictObject({ deep: z.boolean(), other: z.string().optional() });
 const schema = z.strictObject({

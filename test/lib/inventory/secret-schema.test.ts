@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { isSecret, reveal, secret } from '../../../lib/core/secret.ts';
+import { secretString } from '../../../lib/inventory/secret-schema.ts';
 
 const schema = z.strictObject({ pass: secretString({ min: 3, max: 8 }) });
 const messages = (pass: unknown) =>

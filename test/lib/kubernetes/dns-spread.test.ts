@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { dnsSpread } from '../../../lib/kubernetes/index.ts';
+import { dnsSpread } from '../../../lib/kubernetes/internal.ts';
 import { converge, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { matchesSelector } from '../../../lib/kubernetes/drain/budgets.ts';
-import { drainedNode, uncordonedNode } from '../../../lib/kubernetes/index.ts';
+import { drainedNode, uncordonedNode } from '../../../lib/kubernetes/internal.ts';
 import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
-import { transferLeadership } from '../../../lib/kubernetes/index.ts';
+import { transferLeadership } from '../../../lib/kubernetes/internal.ts';
 import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 
 interface Etcd {

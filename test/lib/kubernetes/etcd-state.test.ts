@@ -6,9 +6,9 @@ import {
   findEtcdProblems,
   findLeader,
   raftLag,
-} from '../../../lib/kubernetes/index.ts';
-import { runOn, shells } from '../../support/resource-harness.ts';
+} from '../../../lib/kubernetes/internal.ts';
 import { controlPlanes } from '../../support/cluster-settings.ts';
+import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 // Ids beyond 2^53, as etcd has them.

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
-import { defineKubectl, waitForCrds } from '../../../lib/kubernetes/index.ts';
+import { defineKubectl, waitForCrds } from '../../../lib/kubernetes/internal.ts';
 import { sh } from '../../../lib/script/sh.ts';
-import { runOn } from '../../support/resource-harness.ts';
 import { packageSandbox } from '../../support/package-sandbox.ts';
+import { runOn } from '../../support/resource-harness.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'peek-'));
 const at = (name: string): string => join(folder, name);

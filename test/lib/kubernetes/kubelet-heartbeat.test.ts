@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { kubeletHeartbeatProbe } from '../../../lib/kubernetes/index.ts';
+import { kubeletHeartbeatProbe } from '../../../lib/kubernetes/internal.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

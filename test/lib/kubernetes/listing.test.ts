@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { runBatched } from '../../../lib/connection/batch.ts';
 import { type Script, sh } from '../../../lib/index.ts';
-import { readRows, waitForNodesReady, waitForRollout, withSharedListing } from '../../../lib/kubernetes/index.ts';
+import { readRows, waitForNodesReady, waitForRollout, withSharedListing } from '../../../lib/kubernetes/internal.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { includesTcpPort, type NodeRoles, type Port, requiredPorts } from '../../../lib/kubernetes/index.ts';
-import { calicoPorts } from '../../../roles/calico/index.ts';
+import { includesTcpPort, type NodeRoles, type Port, requiredPorts } from '../../../lib/kubernetes/internal.ts';
+import { calicoPorts } from '../../../roles/calico/network.ts';
 import { workerRoles } from '../../support/node-roles.ts';
 
 const worker = '10250/tcp';

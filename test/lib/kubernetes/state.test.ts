@@ -2,22 +2,22 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Writer } from '../../../lib/index.ts';
-import { membershipProbe } from '../../../lib/kubernetes/membership.ts';
 import { type EndpointState, endpointStateProbe } from '../../../lib/kubernetes/endpoint.ts';
 import { defineStackedEtcdctl } from '../../../lib/kubernetes/etcd/etcdctl.ts';
-import { waitForEtcdMember, waitForNodeRegistered } from '../../../lib/kubernetes/waits.ts';
+import { resetHost } from '../../../lib/kubernetes/kubeadm/reset.ts';
 import {
   classifyKubeadmFiles,
   hasOnlyCaFiles,
   type KubeadmState,
   kubeadmStateProbe,
 } from '../../../lib/kubernetes/kubeadm-state.ts';
-import { resetHost } from '../../../lib/kubernetes/kubeadm/reset.ts';
+import { membershipProbe } from '../../../lib/kubernetes/membership.ts';
 import { nodesTemplate, parseNode } from '../../../lib/kubernetes/nodes.ts';
+import { waitForEtcdMember, waitForNodeRegistered } from '../../../lib/kubernetes/waits.ts';
 import { quote } from '../../../lib/script/sh.ts';
-import { noPriorChanges, runOn, type Shell, shells } from '../../support/resource-harness.ts';
-import { caPem, inventory } from '../../support/kubernetes-hosts.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
+import { caPem, inventory } from '../../support/kubernetes-hosts.ts';
+import { noPriorChanges, runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
 const api = { address: '10.0.0.22', port: 6443 };

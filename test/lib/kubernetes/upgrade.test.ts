@@ -5,7 +5,7 @@ import {
   decideUpgradeStep,
   needsAddonUpgrade,
   skewHindrances,
-} from '../../../lib/kubernetes/index.ts';
+} from '../../../lib/kubernetes/internal.ts';
 
 interface Runs {
   /** version that kubeadm has stored */

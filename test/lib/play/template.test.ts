@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
 import { isSecret, reveal, secret } from '../../../lib/core/secret.ts';
+import { renderSecretTemplate, renderTemplate } from '../../../lib/play/template.ts';
 
 const dir = join(import.meta.dirname, '../../fixtures/role');
 const render = (data: object): string => renderTemplate(dir, 'plain.ejs', { list: [], ...data });

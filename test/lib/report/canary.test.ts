@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../../lib/core/errors.ts';
+import { secret } from '../../../lib/core/secret.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
 import { createView } from '../../../lib/report/index.ts';
-import { secret } from '../../../lib/core/secret.ts';
-import { hostRecap, resourceEvent } from '../../support/sample-events.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
+import { hostRecap, resourceEvent } from '../../support/sample-events.ts';
 
 const canary = 'c4n4ry-7f3a"quoted"';
 

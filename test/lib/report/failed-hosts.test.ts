@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { createRecapCounter } from '../../../lib/engine/recap.ts';
 import { commandFailed, connectionLost, KonvergeError, unreachable } from '../../../lib/core/errors.ts';
-import { board } from '../../../lib/report/live/tasks.ts';
+import { createRecapCounter } from '../../../lib/engine/recap.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
+import { board } from '../../../lib/report/live/tasks.ts';
 
 const noSudo = new KonvergeError('BecomeFailed', 'a: sudo wants a password', { place: { host: 'a' } });
 

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed } from '../../../lib/core/errors.ts';
+import { secret } from '../../../lib/core/secret.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
 import { createHtmlView, createJunitView } from '../../../lib/report/files.ts';
 import { html } from '../../../lib/report/html/markup.ts';
 import { createModelBuilder } from '../../../lib/report/html/model.ts';
 import { createHtmlDocument } from '../../../lib/report/html/page.ts';
-import { secret } from '../../../lib/core/secret.ts';
 import { hostRecap, resourceEvent, sampleRun } from '../../support/sample-events.ts';
 import { siteRun } from './site-sample.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { secret } from '../../../lib/core/secret.ts';
 import { createView } from '../../../lib/report/index.ts';
 import { serializeEvent } from '../../../lib/report/json.ts';
-import { secret } from '../../../lib/core/secret.ts';
-import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
+import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
 
 test('one event a line, whatever the terminal, nothing else', async () => {
   const stdout = fakeStream({ isTTY: true });

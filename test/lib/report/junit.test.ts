@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../../lib/core/errors.ts';
+import { secret } from '../../../lib/core/secret.ts';
 import { escapeMarkup } from '../../../lib/report/escape.ts';
 import { createFileView } from '../../../lib/report/file-view.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
-import { secret } from '../../../lib/core/secret.ts';
 import { resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
 test('a suite a host, a case a resource', () => {

@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { board } from '../../../lib/report/live/tasks.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
-import { renderFrame } from '../../../lib/report/live/frame.ts';
 import { createView } from '../../../lib/report/index.ts';
-import { noPaint } from '../../../lib/report/paint.ts';
+import { renderFrame } from '../../../lib/report/live/frame.ts';
 import { createScreen } from '../../../lib/report/live/screen.ts';
-import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
+import { board } from '../../../lib/report/live/tasks.ts';
+import { noPaint } from '../../../lib/report/paint.ts';
 import { fakeStream, renderTerminal } from '../../support/fake-stream.ts';
+import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
 
 const flags = { json: false, plain: false, verbose: false, diff: false, check: false, env: {} };
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -3,8 +3,8 @@ import { commandFailed } from '../../../lib/core/errors.ts';
 import { formatResourceDiffs } from '../../../lib/report/diffs.ts';
 import type { RunEvent } from '../../../lib/report/events.ts';
 import { combineViews, createView } from '../../../lib/report/index.ts';
-import { confChange, hostRecap, resourceEvent, sampleRun } from '../../support/sample-events.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
+import { confChange, hostRecap, resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
 const flags = { json: false, plain: true, verbose: false, diff: false, check: false, env: {} };
 

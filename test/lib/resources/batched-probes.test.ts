@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { secret } from '../../../lib/core/secret.ts';
 import type { AnyResource } from '../../../lib/resources/contract.ts';
 import { absent } from '../../../lib/resources/files/absent.ts';
 import { download } from '../../../lib/resources/files/download.ts';
@@ -10,7 +11,6 @@ import { manifest } from '../../../lib/resources/manifests/manifest.ts';
 import { pkg, pkgAbsent } from '../../../lib/resources/packages/package.ts';
 import { service } from '../../../lib/resources/services/service.ts';
 import { sysctls } from '../../../lib/resources/system/sysctls.ts';
-import { secret } from '../../../lib/core/secret.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { probeOn, type RunEnvironment, runOn, type Shell, shells, tempDir } from '../../support/resource-harness.ts';
 import { withSystemd } from './systemd.ts';

@@ -2,12 +2,20 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { asKonvergeError, refused } from '../../../lib/core/errors.ts';
+import { isSecret, redact, secret } from '../../../lib/core/secret.ts';
 import { command } from '../../../lib/resources/command.ts';
 import type { WriteOptions, Writer } from '../../../lib/resources/contract.ts';
 import { output } from '../../../lib/resources/output.ts';
-import { isSecret, redact, secret } from '../../../lib/core/secret.ts';
 import { sh } from '../../../lib/script/sh.ts';
-import { changedOnly, converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
+import {
+  changedOnly,
+  converge,
+  localWriter,
+  noPriorChanges,
+  probeOn,
+  shells,
+  tempDir,
+} from '../../support/resource-harness.ts';
 
 describe.each(shells)('command, under %s', (shell) => {
   it('runs what is needed to make `unless` true', async () => {

@@ -1,6 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { secret } from '../../../lib/core/secret.ts';
 import { command } from '../../../lib/resources/command.ts';
 import type { AnyResource } from '../../../lib/resources/contract.ts';
 import { absent } from '../../../lib/resources/files/absent.ts';
@@ -11,9 +12,8 @@ import { download } from '../../../lib/resources/files/download.ts';
 import { file } from '../../../lib/resources/files/file.ts';
 import { line } from '../../../lib/resources/files/line.ts';
 import { symlink } from '../../../lib/resources/files/symlink.ts';
-import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { output } from '../../../lib/resources/output.ts';
-import { secret } from '../../../lib/core/secret.ts';
+import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { noPriorChanges, probeOn, runOn, shells, tempDir } from '../../support/resource-harness.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { suggestFix } from '../../../lib/resources/suggest-fix.ts';
-import { runWithExitCodes } from '../../../lib/resources/exit-codes.ts';
 import { secret } from '../../../lib/core/secret.ts';
+import { runWithExitCodes } from '../../../lib/resources/exit-codes.ts';
+import { suggestFix } from '../../../lib/resources/suggest-fix.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { localWriter } from '../../support/resource-harness.ts';
 

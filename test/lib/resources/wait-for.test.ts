@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { timeoutMultiplierVariable } from '../../../lib/script/timeout.ts';
 import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { sh } from '../../../lib/script/sh.ts';
+import { timeoutMultiplierVariable } from '../../../lib/script/timeout.ts';
 import { converge, noPriorChanges, shells, tempDir } from '../../support/resource-harness.ts';
 
 describe.each(shells)('gate, under %s', (shell) => {

@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { ageBlock, createTestIdentity, type Identity } from '../../support/age-identities.ts';
-import { createVaultProject, type VaultProject } from '../../support/vault-project.ts';
 import { spawnInTerminal } from '../../support/pseudo-terminal.ts';
+import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
+import { createVaultProject, type VaultProject } from '../../support/vault-project.ts';
 import { type Canary, canariesIn, filesBelow, isPrivate, openFiles, watch } from './leak-monitor.ts';
 
 /** With all that shells, JSON, URLs and HTML spell in their own way. */

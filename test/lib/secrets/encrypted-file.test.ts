@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { readEncrypted, writeEncrypted } from '../../../lib/secrets/index.ts';
-import { tempDir } from '../../support/resource-harness.ts';
 import { createTestIdentity } from '../../support/age-identities.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 
 // Files as large as a backup, which nobody holds in memory as a whole.
 

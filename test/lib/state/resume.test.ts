@@ -1,8 +1,8 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { addSpareHost, listFiles, read, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 import { resumeNotes, startedRoles } from '../../support/run-control.ts';
+import { addSpareHost, listFiles, read, startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

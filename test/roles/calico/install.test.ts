@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { waitForCrds, waitForRollout } from '../../../lib/kubernetes/index.ts';
+import { waitForCrds, waitForRollout } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts } from '../../../lib/testing/index.ts';
 import { calico } from '../../../roles/calico/index.ts';
+import { labManifest } from '../../support/calico-manifest.ts';
 import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { emptyManifestOutput } from '../../support/manifest-output.ts';
-import { stubCommands } from '../../support/stub-commands.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
-import { labManifest } from '../../support/calico-manifest.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 
 const text = labManifest.text;
 const given = {

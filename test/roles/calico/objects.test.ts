@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { parseDocuments } from '../../../lib/kubernetes/index.ts';
+import { parseDocuments } from '../../../lib/kubernetes/internal.ts';
 import { calico } from '../../../releases/checksums/calico.ts';
 import { calicoTypha } from '../../../releases/checksums/calico-typha.ts';
 import { calicoObjects, type KubernetesObject, type ObjectSettings } from '../../../roles/calico/objects.ts';
-import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
+import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 
 const settings: ObjectSettings = {
   version: labManifest.version,

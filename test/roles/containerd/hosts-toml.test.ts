@@ -2,14 +2,14 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { WriteOptions } from '../../../lib/resources/contract.ts';
 import { isSecret, reveal, secret } from '../../../lib/core/secret.ts';
+import type { WriteOptions } from '../../../lib/resources/contract.ts';
 import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { tempDir } from '../../support/resource-harness.ts';
-import { sources } from '../../support/release-archive.ts';
-import { parseToml } from '../../support/toml.ts';
 import { containerdBinDir, startContainerd } from '../../support/real-containerd.ts';
+import { sources } from '../../support/release-archive.ts';
+import { tempDir } from '../../support/resource-harness.ts';
+import { parseToml } from '../../support/toml.ts';
 
 beforeAll(() => void containerdBinDir(), 120_000);
 

@@ -8,8 +8,8 @@ import { configVersion, managedTableHeaders, parseDump, requiredSettings } from 
 import { effectiveConfig } from '../../../roles/containerd/effective-config.ts';
 import { validateExtraToml } from '../../../roles/containerd/extra.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 import { sources } from '../../support/release-archive.ts';
+import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 
 const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.k8s.io/pause:3.9' };
 const registries = {

@@ -6,10 +6,10 @@ import { plannedContent, planRole } from '../../../lib/testing/index.ts';
 import { requiredSettings } from '../../../roles/containerd/config.ts';
 import { effectiveConfig as effective } from '../../../roles/containerd/effective-config.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
-import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
-import { serveRelease, shellStub, sources } from '../../support/release-archive.ts';
-import { parseToml } from '../../support/toml.ts';
 import { containerdBinDir, dumpContainerdConfig, startContainerd } from '../../support/real-containerd.ts';
+import { serveRelease, shellStub, sources } from '../../support/release-archive.ts';
+import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
+import { parseToml } from '../../support/toml.ts';
 
 // Each script mounts its machine anew: seconds, and more where others work on the same processors.
 vi.setConfig({ testTimeout: 60_000 });

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { buildInitConfig } from '../../../lib/kubernetes/index.ts';
+import { buildInitConfig } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type RunResult, type TestHosts } from '../../../lib/testing/index.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
+import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 
 const parts = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifest = (part: string, flags = ''): string =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { EtcdMember } from '../../../lib/kubernetes/index.ts';
+import type { EtcdMember } from '../../../lib/kubernetes/internal.ts';
 import { canReachQuorum, decideMember, type MemberSituation } from '../../../roles/etcd/decide-member.ts';
 import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
 import type { MemberState } from '../../../roles/etcd/member-state.ts';

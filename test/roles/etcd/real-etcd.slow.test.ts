@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defineExternalEtcdctl, etcdStateProbe, findEtcdProblems } from '../../../lib/kubernetes/index.ts';
+import { defineExternalEtcdctl, etcdStateProbe, findEtcdProblems } from '../../../lib/kubernetes/internal.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';

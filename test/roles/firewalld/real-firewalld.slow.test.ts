@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Script, sh } from '../../../lib/index.ts';
-import { definePort } from '../../../lib/kubernetes/index.ts';
+import { definePort } from '../../../lib/kubernetes/internal.ts';
 import { anyonesService, openToAnyone } from '../../../roles/firewalld/open-to-anyone.ts';
 import { opened } from '../../../roles/firewalld/opened.ts';
 import { hostsService, policies } from '../../../roles/firewalld/rules.ts';

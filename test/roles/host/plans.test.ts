@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Step } from '../../../lib/index.ts';
-import { requiredPorts } from '../../../lib/kubernetes/index.ts';
+import { requiredPorts } from '../../../lib/kubernetes/internal.ts';
 import {
   fakeHosts,
   findResource,

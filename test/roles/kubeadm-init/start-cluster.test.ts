@@ -1,15 +1,15 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { secret, type Writer } from '../../../lib/index.ts';
-import type { KubeadmState } from '../../../lib/kubernetes/index.ts';
+import type { KubeadmState } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { decideInit, type Scene } from '../../../roles/kubeadm-init/decide-init.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { kubeadmInit as initResource } from '../../../roles/kubeadm-init/init-resource.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
 const bare: KubeadmState = {
   files: new Set(),

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
 import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { kubeadmJoin } from '../../../roles/kubeadm-join/index.ts';
-import { inventory, kubeadmStateOutput, membershipOutput } from '../../support/kubernetes-hosts.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+import { inventory, kubeadmStateOutput, membershipOutput } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
 const token = 'canary.secretsecret0000';
 const isCluster = (script: string): boolean => script.includes('@@ ');

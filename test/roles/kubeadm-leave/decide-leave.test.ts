@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/index.ts';
+import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/internal.ts';
 import { decideLeave, type LeaveWitnesses } from '../../../roles/kubeadm-leave/decide-leave.ts';
 
 const node: NodeSummary = {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { kubeadmLeave } from '../../../roles/kubeadm-leave/index.ts';
-import { inventory, kubeadmStateOutput, membershipOutput } from '../../support/kubernetes-hosts.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
+import { inventory, kubeadmStateOutput, membershipOutput } from '../../support/kubernetes-hosts.ts';
 
 const mn03 = { name: 'mn03', address: '10.0.0.33', groups: ['controlPlane'] };
 

@@ -7,8 +7,8 @@ import { backupSchedule, scheduledBackupDir } from '../../../roles/backup-schedu
 import { etcd } from '../../../roles/etcd/index.ts';
 import { etcdClient } from '../../../roles/etcd-client/index.ts';
 import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
-import { tempDir } from '../../support/resource-harness.ts';
 import { createEtcdHosts, serveEtcdRelease } from '../../support/etcd-hosts.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 
 const minutes = 60_000;
 const names = ['mn01', 'mn02', 'mn03'];

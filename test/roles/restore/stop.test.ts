@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { controlPlaneStopped } from '../../../roles/restore/stop.ts';
 import { restoreVars } from '../../../roles/restore/vars.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
 const vars = restoreVars.parse({
   step: 'stop',

@@ -7,10 +7,10 @@ import { containerd } from '../../../roles/containerd/index.ts';
 import { crictl } from '../../../roles/crictl/index.ts';
 import { nerdctl } from '../../../roles/nerdctl/index.ts';
 import { runc, runcPath } from '../../../roles/runc/index.ts';
-import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
 import { serveArtifact, serveRelease, shellStub, sources } from '../../support/release-archive.ts';
-import { parseToml } from '../../support/toml.ts';
+import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
 import { verifyUnits } from '../../support/systemd-analyze.ts';
+import { parseToml } from '../../support/toml.ts';
 
 // Each script mounts its machine anew: seconds, and more where others work on the same processors.
 vi.setConfig({ testTimeout: 60_000 });

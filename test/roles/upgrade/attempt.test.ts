@@ -1,11 +1,11 @@
 import { utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { upgradeMarker } from '../../../lib/kubernetes/index.ts';
+import { upgradeMarker } from '../../../lib/kubernetes/internal.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { attemptBegins } from '../../../roles/kubeadm-upgrade/attempt.ts';
-import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 
 const manifest = 'etc/kubernetes/manifests/etcd.yaml';
 

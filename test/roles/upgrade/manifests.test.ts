@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { manifestsInPlace } from '../../../roles/kubeadm-upgrade/manifests.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
-import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 import { localWriter, noPriorChanges, runOn, type Shell, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifests = 'etc/kubernetes/manifests';

@@ -6,10 +6,10 @@ import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { nodePrograms, reasonsToDrain } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
-import { inventory } from '../../support/kubernetes-hosts.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
-import { stubCommands } from '../../support/stub-commands.ts';
+import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 import { allAt, clusterOf, next, old, planes, type Versions } from './fake-cluster.ts';
 
 const upgraded = (on: string, start: Versions, check = false): Promise<RunResult> =>

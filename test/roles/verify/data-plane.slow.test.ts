@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Probe } from '../../../lib/index.ts';
-import { checkDataPlane } from '../../../roles/verify/index.ts';
+import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import { runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { podNetwork } from './pod-network.ts';
 

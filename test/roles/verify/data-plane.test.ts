@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { checkDataPlane } from '../../../roles/verify/data-plane/check.ts';
 import { diagnose } from '../../../roles/verify/data-plane/diagnose.ts';
 import { planTests } from '../../../roles/verify/data-plane/plan.ts';
 import { topologyProbe } from '../../../roles/verify/data-plane/topology.ts';
-import { checkDataPlane } from '../../../roles/verify/index.ts';
 import { statusWith } from '../../cluster/status/snapshot.ts';
 
 const api = { address: '192.0.2.1', port: 6443 };

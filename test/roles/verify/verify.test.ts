@@ -15,8 +15,8 @@ import {
 import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from '../../../roles/verify/host-checks.ts';
 import { verify, verifyVars } from '../../../roles/verify/index.ts';
 import { caPem, inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
 const given = {
   version: '1.29.6',

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { execCommand } from '../../../../lib/cli/adhoc/exec.ts';
 import { factsCommand } from '../../../../lib/cli/adhoc/facts.ts';
-import { password, prepareMachine, type Sshd, startSshd, users } from '../../../support/sshd.ts';
 import { root } from '../../../architecture/imports.ts';
-import { spawnInTerminal, type Terminal } from '../../../support/pseudo-terminal.ts';
 import { callCommand, createLoopbackInventory } from '../../../support/loopback.ts';
+import { spawnInTerminal, type Terminal } from '../../../support/pseudo-terminal.ts';
+import { password, prepareMachine, type Sshd, startSshd, users } from '../../../support/sshd.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { execCommand } from '../../../../lib/cli/adhoc/exec.ts';
-import { freePort, isRunning, prepareMachine, type Sshd, startSshd, users } from '../../../support/sshd.ts';
 import { callCommand, createLoopbackInventory, execPlaybook, spawnPlaybook } from '../../../support/loopback.ts';
+import { freePort, isRunning, prepareMachine, type Sshd, startSshd, users } from '../../../support/sshd.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { factsCommand } from '../../../../lib/cli/adhoc/facts.ts';
-import { freePort, prepareMachine, type Sshd, startSshd } from '../../../support/sshd.ts';
 import { callCommand, createLoopbackInventory, execPlaybook } from '../../../support/loopback.ts';
+import { freePort, prepareMachine, type Sshd, startSshd } from '../../../support/sshd.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

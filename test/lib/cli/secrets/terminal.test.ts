@@ -5,10 +5,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
 import { decrypt } from '../../../../lib/secrets/age.ts';
 import { findAgeValues } from '../../../../lib/secrets/vars-text.ts';
-import { descendants } from '../../../support/sshd.ts';
 import { root } from '../../../architecture/imports.ts';
 import { createTestIdentity } from '../../../support/age-identities.ts';
 import { spawnInTerminal } from '../../../support/pseudo-terminal.ts';
+import { descendants } from '../../../support/sshd.ts';
 
 const tsx = join(root, 'node_modules/tsx/dist/loader.mjs');
 const command = [process.execPath, '--import', tsx, join(root, 'playbooks/secrets.ts')];

@@ -15,8 +15,8 @@ import {
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type ArchiveDirs, archive, archiveIn } from '../../../../lib/resources/files/archive.ts';
-import { converge, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
 import { type FileServer, serve } from '../../../support/file-server.ts';
+import { converge, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
 
 interface Bench extends FileServer {
   readonly places: ArchiveDirs;

@@ -14,8 +14,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { download } from '../../../../lib/resources/files/download.ts';
-import { converge, probeOn, type RunEnvironment, type Shell, tempDir } from '../../../support/resource-harness.ts';
 import { serve } from '../../../support/file-server.ts';
+import { converge, probeOn, type RunEnvironment, type Shell, tempDir } from '../../../support/resource-harness.ts';
 
 const body = Buffer.alloc(200_000, 'konverge ');
 const sha256 = createHash('sha256').update(body).digest('hex');

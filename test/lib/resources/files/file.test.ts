@@ -12,10 +12,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { secret } from '../../../../lib/core/secret.ts';
 import type { Writer } from '../../../../lib/resources/contract.ts';
 import { atomicWrite } from '../../../../lib/resources/files/atomic-write.ts';
 import { file } from '../../../../lib/resources/files/file.ts';
-import { secret } from '../../../../lib/core/secret.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
 

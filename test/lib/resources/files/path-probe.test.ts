@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { absolutePath, baseName, parentDir } from '../../../../lib/resources/files/paths.ts';
 import { inspectPath, parsePathState } from '../../../../lib/resources/files/path-probe.ts';
+import { absolutePath, baseName, parentDir } from '../../../../lib/resources/files/paths.ts';
 import { runOn, shells } from '../../../support/resource-harness.ts';
 
 const of = { uid: '0', gid: '0', owner: 'root', group: 'root' };

@@ -13,12 +13,12 @@ import { file } from '../../../../lib/resources/files/file.ts';
 import { line } from '../../../../lib/resources/files/line.ts';
 import { symlink } from '../../../../lib/resources/files/symlink.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { runOn, tempDir } from '../../../support/resource-harness.ts';
-import { oddStates } from './path-states.ts';
-import { sandbox } from '../../../support/sandbox.ts';
 import { serve } from '../../../support/file-server.ts';
-import { tenAtLeast } from './convergence.ts';
+import { runOn, tempDir } from '../../../support/resource-harness.ts';
+import { sandbox } from '../../../support/sandbox.ts';
 import { type Case, type Kind, outcomeOf } from './apply-twice.ts';
+import { tenAtLeast } from './convergence.ts';
+import { oddStates } from './path-states.ts';
 
 const others = 'first\n\nsecond\n';
 const body = Buffer.from('wished\n');

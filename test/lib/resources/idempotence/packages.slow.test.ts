@@ -7,8 +7,8 @@ import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts'
 import { type Script, sh } from '../../../../lib/script/sh.ts';
 import { debRepository } from '../../../support/package-fixtures.ts';
 import { packageSandbox } from '../../../support/package-sandbox.ts';
-import { settles } from './convergence.ts';
 import { createSigner, stopGpgAgent } from '../../../support/signing.ts';
+import { settles } from './convergence.ts';
 
 // Real apt and dpkg on hosts in odd states.
 let folder: string;

@@ -9,13 +9,13 @@ import { timezone } from '../../../../lib/resources/system/timezone.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { planRole } from '../../../../lib/testing/index.ts';
 import { hostname as hostnameRole } from '../../../../roles/hostname/index.ts';
-import { inventory } from '../../../support/two-hosts.ts';
 import { fakeSystemd } from '../../../support/fake-systemctl.ts';
 import { runOn } from '../../../support/resource-harness.ts';
-import { oddStates } from './path-states.ts';
 import { sandbox } from '../../../support/sandbox.ts';
-import { tenAtLeast } from './convergence.ts';
+import { inventory } from '../../../support/two-hosts.ts';
 import { type Kind, outcomeOf } from './apply-twice.ts';
+import { tenAtLeast } from './convergence.ts';
+import { oddStates } from './path-states.ts';
 
 // Some hundred scripts one after the other: seconds, and minutes where others work on the same processors.
 vi.setConfig({ testTimeout: 300_000 });

@@ -5,7 +5,15 @@ import { compareObjects } from '../../../../lib/resources/manifests/kube-compare
 import { isRecord, type KubeObject, parseKubeObjects } from '../../../../lib/resources/manifests/kube-object.ts';
 import { prepareForApply } from '../../../../lib/resources/manifests/kube-wish.ts';
 import { manifest } from '../../../../lib/resources/manifests/manifest.ts';
-import { converge, localWriter, noPriorChanges, probeOn, type RunEnvironment, shells, tempDir } from '../../../support/resource-harness.ts';
+import {
+  converge,
+  localWriter,
+  noPriorChanges,
+  probeOn,
+  type RunEnvironment,
+  shells,
+  tempDir,
+} from '../../../support/resource-harness.ts';
 
 const fixtures = join(import.meta.dirname, '../../../fixtures/kube');
 const wishes = await readFile(join(fixtures, 'wishes.yaml'), 'utf8');

@@ -9,9 +9,9 @@ import { sh } from '../../../../lib/script/sh.ts';
 import { fakeFacts, host, realHosts } from '../../../../lib/testing/index.ts';
 import { kubePackages } from '../../../../roles/kube-packages/index.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
-import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../../support/signing.ts';
 
 // Real gpg, apt, dnf and rpm. One key in three versions, and a key with another fingerprint.

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pkg, pkgAbsent } from '../../../../lib/resources/packages/package.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { converge, probeOn, shells } from '../../../support/resource-harness.ts';
 import { rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { converge, probeOn, shells } from '../../../support/resource-harness.ts';
 
 // Real dnf and rpm, in a layer over this machine, with a repository of packages made here.
 let folder: string;

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { pkg } from '../../../../lib/resources/packages/package.ts';
 import { runTools } from '../../../../lib/resources/packages/package-tools.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
-import { converge, localWriter, type RunEnvironment } from '../../../support/resource-harness.ts';
 import { packageSandbox } from '../../../support/package-sandbox.ts';
+import { converge, localWriter, type RunEnvironment } from '../../../support/resource-harness.ts';
 
 /** Created in the sandbox just before the lock is released. */
 const released = '/var/lib/lock-released';

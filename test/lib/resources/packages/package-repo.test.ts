@@ -7,9 +7,9 @@ import { pkg } from '../../../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
 import { listPrefix } from '../../../../lib/resources/packages/repo-definition.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { converge, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { converge, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 import { createSigner, type Signer, stopGpgAgent } from '../../../support/signing.ts';
 
 // Real apt, dnf and gpg: signed repositories made here, read by a layer over this machine.

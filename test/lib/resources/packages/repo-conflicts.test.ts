@@ -3,8 +3,8 @@ import type { KonvergeError } from '../../../../lib/core/errors.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
 import { aptConflictsScript } from '../../../../lib/resources/packages/repo-conflicts.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
-import { probeOn } from '../../../support/resource-harness.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { probeOn } from '../../../support/resource-harness.ts';
 
 // Real apt reads its lists; nothing is fetched.
 const uri = 'https://pkgs.example.org/core:/stable:/v1.29/deb/';

@@ -7,7 +7,15 @@ import { type ServiceOptions, service } from '../../../../lib/resources/services
 import { parseServiceState, type ServiceState } from '../../../../lib/resources/services/service-probe.ts';
 import { unit as unitFile } from '../../../../lib/resources/services/unit.ts';
 import { fakeSystemd } from '../../../support/fake-systemctl.ts';
-import { changedOnly, converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
+import {
+  changedOnly,
+  converge,
+  localWriter,
+  noPriorChanges,
+  probeOn,
+  shells,
+  tempDir,
+} from '../../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../../support/sandbox.ts';
 
 const state = (is: Partial<ServiceState>): ServiceState => ({

@@ -1,0 +1,368 @@
+// Names that a release exported from 'konverge/kubernetes' and that have since been renamed or made internal.
+
+export {
+  /** @deprecated Internal. */
+  caCertHash,
+} from '../../kubernetes/ca-hash.ts';
+export {
+  /** @deprecated Internal. */
+  applyClusterManifest as applyFromOne,
+  /** @deprecated Internal. */
+  type ClusterManifest,
+} from '../../kubernetes/cluster-manifest.ts';
+export {
+  /** @deprecated Internal. */
+  mergeConfigFields as withFields,
+} from '../../kubernetes/component-config.ts';
+export {
+  /** @deprecated Internal. */
+  configMapEntry as configMapHas,
+} from '../../kubernetes/config-map.ts';
+export {
+  /** @deprecated Use `ControlPlaneAccess`. */
+  type ControlPlaneAccess as Whereabouts,
+  /** @deprecated Internal. */
+  checkHostInGroup as onlyIn,
+  /** @deprecated Internal. */
+  controlPlaneTarget as viaOf,
+  /** @deprecated Use `findHealthyControlPlane`. */
+  findHealthyControlPlane as healthyControlPlane,
+  /** @deprecated Internal. */
+  findInitCandidate as initCandidate,
+  /** @deprecated Internal. */
+  getHostRole as roleOf,
+  /** @deprecated Internal. */
+  healthyControlPlanes,
+  /** @deprecated Use `hostApiServer`. */
+  hostApiServer as apiOf,
+  /** @deprecated Internal. */
+  isHealthyControlPlane as isHealthy,
+  /** @deprecated Internal. */
+  listControlPlanes as controlPlanesOf,
+  /** @deprecated Internal. */
+  readKubeadmState as witnessOf,
+} from '../../kubernetes/control-planes.ts';
+export {
+  /** @deprecated Internal. */
+  decideJoin as decide,
+  /** @deprecated Internal. */
+  findEtcdMember as memberOf,
+  /** @deprecated Internal. */
+  type JoinDecision as Decision,
+  /** @deprecated Internal. */
+  type JoinState as Witnesses,
+  /** @deprecated Internal. */
+  type JoinStep,
+} from '../../kubernetes/decide-join.ts';
+export {
+  /** @deprecated Internal. */
+  dnsSpread,
+  /** @deprecated Internal. */
+  plannedDnsSpread as dnsSpreadLater,
+} from '../../kubernetes/dns-spread.ts';
+export {
+  /** @deprecated Internal. */
+  parseDocuments as documentsOf,
+} from '../../kubernetes/documents.ts';
+export {
+  /** @deprecated Internal. */
+  type Cordon,
+  /** @deprecated Internal. */
+  uncordonedNode as cordonReturned,
+} from '../../kubernetes/drain/cordon.ts';
+export {
+  /** @deprecated Internal. */
+  type DrainOptions,
+  /** @deprecated Internal. */
+  drainedNode as drained,
+  /** @deprecated Internal. */
+  drainPrecondition as drainable,
+  /** @deprecated Internal. */
+  drainPreviewProbe as drainOutlook,
+} from '../../kubernetes/drain/drain.ts';
+export {
+  /** @deprecated Internal. */
+  type EndpointState,
+  /** @deprecated Internal. */
+  endpointStateProbe as endpointState,
+  /** @deprecated Internal. */
+  waitForEndpointOpen as endpointOpen,
+  /** @deprecated Internal. */
+  waitForEndpointReady as endpointReady,
+} from '../../kubernetes/endpoint.ts';
+export {
+  /** @deprecated Internal. */
+  etcdClientOptions as etcdAccess,
+} from '../../kubernetes/etcd/access.ts';
+export {
+  /** @deprecated Internal. */
+  defineExternalEtcdctl as clientEtcdctl,
+  /** @deprecated Internal. */
+  defineStackedEtcdctl as podEtcdctl,
+  /** @deprecated Internal. */
+  etcdctlPath,
+} from '../../kubernetes/etcd/etcdctl.ts';
+export {
+  /** @deprecated Internal. */
+  transferLeadership as ledByAnother,
+} from '../../kubernetes/etcd/hand-over.ts';
+export {
+  /** @deprecated Internal. */
+  promoteEtcdMember as memberPromoted,
+  /** @deprecated Internal. */
+  removeEtcdMember as memberRemoved,
+} from '../../kubernetes/etcd/member-changes.ts';
+export {
+  /** @deprecated Internal. */
+  checkMemberRemoval as removal,
+  /** @deprecated Internal. */
+  describeMember as nameOf,
+  /** @deprecated Internal. */
+  type EtcdMember,
+  /** @deprecated Internal. */
+  etcdPeerUrl as peerUrlOf,
+  /** @deprecated Internal. */
+  parseEtcdJson as parseBigJson,
+  /** @deprecated Internal. */
+  parseMembers,
+  /** @deprecated Internal. */
+  quorumSize as quorumOf,
+  /** @deprecated Internal. */
+  type RemovalCheck as RemovalSum,
+} from '../../kubernetes/etcd/members.ts';
+export {
+  /** @deprecated Internal. */
+  defineEtcdTools as etcdPrograms,
+  /** @deprecated Internal. */
+  installEtcdTools as withEtcdPrograms,
+} from '../../kubernetes/etcd/programs.ts';
+export {
+  /** @deprecated Internal. */
+  type EtcdState as EtcdView,
+  /** @deprecated Internal. */
+  etcdStateProbe as etcdView,
+  /** @deprecated Internal. */
+  findEtcdProblems as etcdFindings,
+  /** @deprecated Internal. */
+  findLeader as leaderOf,
+  /** @deprecated Internal. */
+  raftLag as lagOf,
+} from '../../kubernetes/etcd/state.ts';
+export {
+  /** @deprecated Internal. */
+  type MemberStatus,
+} from '../../kubernetes/etcd/status.ts';
+export {
+  /** @deprecated Internal. */
+  deleteNode as nodeForgotten,
+} from '../../kubernetes/forget.ts';
+export {
+  /** @deprecated Internal. */
+  buildInitConfig as initConfig,
+  /** @deprecated Internal. */
+  buildJoinConfig as joinConfig,
+} from '../../kubernetes/kubeadm/config.ts';
+export {
+  /** @deprecated Internal. */
+  type Machine,
+} from '../../kubernetes/kubeadm/config-input.ts';
+export {
+  /** @deprecated Internal. */
+  resetHost,
+  /** @deprecated Internal. */
+  resetPrecondition as resettable,
+} from '../../kubernetes/kubeadm/reset.ts';
+export {
+  /** @deprecated Internal. */
+  type ClusterSettings,
+  /** @deprecated Internal. */
+  clusterShape,
+  /** @deprecated Internal. */
+  type ExternalEtcd,
+  /** @deprecated Internal. */
+  etcdTopology as topologyOf,
+  /** @deprecated Internal. */
+  externalEtcdSchema,
+  /** @deprecated Internal. */
+  formatEndpoint as endpointOf,
+  /** @deprecated Internal. */
+  kubeadmSettings,
+  /** @deprecated Internal. */
+  stackedEtcdDataDir as memberDataOf,
+  /** @deprecated Internal. */
+  type Taint,
+  /** @deprecated Internal. */
+  type Topology,
+} from '../../kubernetes/kubeadm/settings.ts';
+export {
+  /** @deprecated Internal. */
+  validateKubeadmConfig as validated,
+} from '../../kubernetes/kubeadm/validated.ts';
+export {
+  /** @deprecated Internal. */
+  classifyKubeadmFiles as fileState,
+  /** @deprecated Internal. */
+  type HostRole,
+  /** @deprecated Internal. */
+  hasOnlyCaFiles as onlyAuthority,
+  /** @deprecated Internal. */
+  type KubeadmState as HostWitness,
+  /** @deprecated Internal. */
+  kubeadmStateProbe as hostWitness,
+} from '../../kubernetes/kubeadm-state.ts';
+export {
+  /** @deprecated Internal. */
+  checkKubeletHealth as kubeletWell,
+  /** @deprecated Internal. */
+  defineCurlAsKubelet as definePeek,
+} from '../../kubernetes/kubectl.ts';
+export {
+  /** @deprecated Internal. */
+  jsonpathRows as rowsOf,
+  /** @deprecated Internal. */
+  readRows,
+  /** @deprecated Internal. */
+  withSharedListing as sharing,
+} from '../../kubernetes/listing.ts';
+export {
+  /** @deprecated Internal. */
+  type ClusterMembership as ClusterWitness,
+  /** @deprecated Internal. */
+  membershipProbe as clusterWitness,
+} from '../../kubernetes/membership.ts';
+export {
+  /** @deprecated Internal. */
+  type NodeSummary as NodeView,
+  /** @deprecated Internal. */
+  nodeRows,
+  /** @deprecated Internal. */
+  nodesTemplate,
+  /** @deprecated Internal. */
+  nodeTemplate,
+  /** @deprecated Internal. */
+  parseNode,
+} from '../../kubernetes/nodes.ts';
+export {
+  /** @deprecated Internal. */
+  bootstrapConf,
+  /** @deprecated Internal. */
+  caFile,
+  /** @deprecated Internal. */
+  controlPlaneManifests,
+  /** @deprecated Internal. */
+  criSocket,
+  /** @deprecated Internal. */
+  defaultEtcdDataDir as etcdData,
+  /** @deprecated Internal. */
+  etcdManifest,
+  /** @deprecated Internal. */
+  initMarker as initMark,
+  /** @deprecated Internal. */
+  kubeletClientFile,
+  /** @deprecated Internal. */
+  kubeletConf,
+  /** @deprecated Internal. */
+  kubeletConfig,
+  /** @deprecated Internal. */
+  markerDir as ownFolder,
+  /** @deprecated Internal. */
+  upgradeMarker as upgradeMark,
+} from '../../kubernetes/paths.ts';
+export {
+  /** @deprecated Internal. */
+  definePort as port,
+  /** @deprecated Internal. */
+  includesTcpPort as isPort,
+  /** @deprecated Internal. */
+  type NodeRoles as Duties,
+  /** @deprecated Internal. */
+  type Port,
+  /** @deprecated Internal. */
+  portSchema,
+  /** @deprecated Internal. */
+  requiredPorts as portsOf,
+} from '../../kubernetes/ports.ts';
+export {
+  /** @deprecated Internal. */
+  awaitBoth as both,
+  /** @deprecated Internal. */
+  type HostQueryResult as Answer,
+  /** @deprecated Internal. */
+  ifReachable,
+  /** @deprecated Internal. */
+  listOtherHosts as othersOf,
+  /** @deprecated Internal. */
+  queryHosts as askHosts,
+  /** @deprecated Internal. */
+  tryConnect as reachOf,
+} from '../../kubernetes/query-hosts.ts';
+export {
+  /** @deprecated Internal. */
+  kubeletHeartbeatProbe as kubeletReports,
+} from '../../kubernetes/reports.ts';
+export {
+  /** @deprecated Use `waitForCrds`. */
+  waitForCrds as definitionsServed,
+  /** @deprecated Use `waitForNodesReady`. */
+  waitForNodesReady as nodesReady,
+  /** @deprecated Use `waitForRollout`. */
+  waitForRollout as rolledOut,
+} from '../../kubernetes/rollout.ts';
+export {
+  /** @deprecated Internal. */
+  controlPlaneComponents as controlPlaneParts,
+  /** @deprecated Internal. */
+  printCrashLogs as lastWords,
+  /** @deprecated Internal. */
+  printStaticPodPid as processOf,
+  /** @deprecated Internal. */
+  replaceStaticPod as replaced,
+  /** @deprecated Internal. */
+  type StaticPod,
+  /** @deprecated Internal. */
+  staticPodManifestPath as manifestOf,
+} from '../../kubernetes/static-pod.ts';
+export {
+  /** @deprecated Internal. */
+  decideUpgradeStep as upgradeStep,
+  /** @deprecated Internal. */
+  needsAddonUpgrade as addonsLag,
+  /** @deprecated Internal. */
+  type UpgradeStep,
+} from '../../kubernetes/upgrade/decide-upgrade.ts';
+export {
+  /** @deprecated Internal. */
+  compareReleases,
+  /** @deprecated Internal. */
+  type Hindrance,
+  /** @deprecated Internal. */
+  skewHindrances,
+} from '../../kubernetes/upgrade/skew.ts';
+export {
+  /** @deprecated Internal. */
+  type ClusterVersions as RunningCluster,
+  /** @deprecated Internal. */
+  type ControlPlanePod as Component,
+  /** @deprecated Internal. */
+  clusterVersionsProbe as runningCluster,
+  /** @deprecated Internal. */
+  configuredVersion as recordedVersion,
+  /** @deprecated Internal. */
+  parseImageVersion as imageVersion,
+} from '../../kubernetes/upgrade/versions.ts';
+export {
+  /** @deprecated Internal. */
+  atLeast,
+  /** @deprecated Internal. */
+  minorOf,
+} from '../../kubernetes/version.ts';
+export {
+  /** @deprecated Internal. */
+  waitForApiServer as apiReady,
+  /** @deprecated Internal. */
+  waitForEtcdMember as etcdSettled,
+  /** @deprecated Internal. */
+  waitForNodeNotReady as nodeNotReady,
+  /** @deprecated Internal. */
+  waitForNodeRegistered as nodeRegistered,
+} from '../../kubernetes/waits.ts';

@@ -1,4 +1,4 @@
-import type { Context, Diagnostic, HostHandle, HostView } from '../index.ts';
+import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../index.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
 import type { ApiServer } from './kubectl.ts';
@@ -79,4 +79,18 @@ export function getHostRole(host: HostView, { controlPlaneGroup }: ControlPlaneA
 /** How a control plane is asked, in the terms of scripts. */
 export function controlPlaneTarget(reach: HostHandle, vars: ControlPlaneAccess): { readonly name: string } & ApiServer {
   return { name: reach.host.name, ...hostApiServer(reach.host, vars) };
+}
+
+export const noControlPlane = 'no control-plane node with a ready API server is reachable';
+
+/** Like `findHealthyControlPlane`. @throws Refused with `fix` if there is none */
+export async function requireControlPlane(
+  context: Context,
+  vars: ControlPlaneAccess,
+  fix: string,
+  avoid?: string,
+): Promise<HostHandle> {
+  const controlPlane = await findHealthyControlPlane(context, vars, avoid);
+  if (controlPlane === undefined) throw refused(noControlPlane, { fix });
+  return controlPlane;
 }

@@ -15,7 +15,9 @@ export {
   hostApiServer,
   isHealthyControlPlane,
   listControlPlanes,
+  noControlPlane,
   readKubeadmState,
+  requireControlPlane,
 } from './control-planes.ts';
 export { decideJoin, findEtcdMember, type JoinDecision, type JoinState, type JoinStep } from './decide-join.ts';
 export { dnsSpread, plannedDnsSpread } from './dns-spread.ts';

@@ -2,9 +2,9 @@ import { defineInventory, groupVars } from 'konverge';
 import { checkCluster, clusterVars } from 'konverge/cluster';
 
 /**
- * The machines and what they are. `address` is the one inside the cluster's network; how a host is reached, where that
- * differs, goes to `ssh: { host, port, user, jump, identity }`, what is true of one host alone to `vars`.
- * 192.0.2.x is nobody's: until these are addresses of yours, nothing is contacted.
+ * The hosts and their groups. `address` is the host's address in the cluster network. If SSH reaches a host another
+ * way, add `ssh: { host, port, user, jump, identity }`. Host-specific settings go into `vars`.
+ * 192.0.2.x are example addresses: konverge contacts no host until you replace them.
  */
 export const inventory = defineInventory({
   vars: groupVars('group_vars', clusterVars, checkCluster),
@@ -18,7 +18,7 @@ export const inventory = defineInventory({
   groups: {
     controlPlane: ['k8s-mn01', 'k8s-mn02', 'k8s-mn03'],
     workers: ['k8s-wn01', 'k8s-wn02'],
-    // With cluster.etcd: external, the 1, 3 or 5 hosts that etcd runs on: machines of their own, or some of those above.
+    // With `cluster.etcd: external`, list 1, 3 or 5 etcd hosts, either dedicated or from the groups above.
     // etcd: ['k8s-etcd01', 'k8s-etcd02', 'k8s-etcd03'],
   },
 });

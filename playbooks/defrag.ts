@@ -4,26 +4,26 @@ import { roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcdDefrag, haproxy } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-const carefully = { serial: 1, anyErrorsFatal: true } as const;
+const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** etcd's files are hardly larger than its data, and one that was full takes writes again; see docs/defrag.md. */
+/** Reclaims unused space in the etcd database and clears a NOSPACE alarm. See docs/defrag.md. */
 export const defrag = playbook<typeof inventory, 'etcd'>(
   'defrag',
   ({ group }) => {
-    const to = roleVars(group);
-    const members = etcdDefrag.for(to.etcdDefrag);
+    const vars = roleVars(group);
+    const defragment = etcdDefrag.for(vars.etcdDefrag);
     return [
-      play('An API server can be taken out of service', group('controlPlane'), [haproxy.for(to.haproxy)]),
+      play('Update haproxy configuration', group('controlPlane'), [haproxy.for(vars.haproxy)]),
       play(
-        'etcd on control planes',
+        'Defragment stacked etcd',
         group('controlPlane'),
-        [members.when((host) => !usesExternalEtcd(host))],
-        carefully,
+        [defragment.when((host) => !usesExternalEtcd(host))],
+        oneAtATime,
       ),
-      play('etcd by itself', group('etcd'), [members.when(usesExternalEtcd)], carefully),
+      play('Defragment external etcd', group('etcd'), [defragment.when(usesExternalEtcd)], oneAtATime),
     ];
   },
-  { optional: ['etcd'], description: 'Defragment etcd, one member at a time, and clear its space alarm.' },
+  { optional: ['etcd'], description: 'Defragment etcd, one member at a time, and clear a NOSPACE alarm.' },
 );
 
 await main(import.meta, defrag);

@@ -4,20 +4,23 @@ import { bundleHosts, roleVars } from 'konverge/cluster';
 import { bundleVerify, mirror, packageRepos } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** A host has a bundle, and all others can install from it: docs/bundle.md. */
-export const mirrors = playbook<typeof inventory, 'etcd'>(
+/** Serves an offline bundle from one host, so that the others can install from it. See docs/bundle.md. */
+export const mirrorPlaybook = playbook<typeof inventory, 'etcd'>(
   'mirror',
   ({ all, group }) => {
-    const to = roleVars(group);
+    const vars = roleVars(group);
     return [
-      play('A host serves the bundle', bundleHosts(all), [
-        bundleVerify.for(to.bundleWhole),
-        packageRepos.for(to.packageRepos),
-        mirror.for(to.mirror),
+      play('Set up the bundle mirror', bundleHosts(all), [
+        bundleVerify.for(vars.bundleWhole),
+        packageRepos.for(vars.packageRepos),
+        mirror.for(vars.mirror),
       ]),
     ];
   },
   { optional: ['etcd'], description: 'Set up a host that serves an offline bundle to the others.' },
 );
 
-await main(import.meta, mirrors);
+/** @deprecated Use `mirrorPlaybook`. */
+export const mirrors = mirrorPlaybook;
+
+await main(import.meta, mirrorPlaybook);

@@ -10,44 +10,50 @@ const flags = z.strictObject({
     .int()
     .positive()
     .default(300)
-    .describe('seconds for the pods of a host to go')
+    .describe('seconds to wait for a node to drain (default 300)')
     .meta({ examples: [600] }),
-  'delete-alone': z.boolean().default(false).describe('also pods that nothing makes anew'),
+  'delete-unmanaged-pods': z.boolean().optional().describe('also delete pods that have no controller'),
+  /** @deprecated Use `delete-unmanaged-pods`. */
+  'delete-alone': z.boolean().optional().describe('deprecated alias of --delete-unmanaged-pods'),
 });
 
-/** Hosts with `state: 'leaving'` are out of the cluster, and as before Kubernetes: docs/remove.md. */
-export const remove = (given: z.output<typeof flags>) =>
+/** Removes the hosts with `state: 'leaving'` from the cluster and resets them. See docs/remove.md. */
+export const remove = (options: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'remove',
     ({ all, group, leaving }) => {
-      const to = roleVars(group);
-      const who = { leaving: leavingHosts(leaving), drainSeconds: given.wait, deleteAlone: given['delete-alone'] };
+      const vars = roleVars(group);
+      const deleteAlone = options['delete-unmanaged-pods'] === true || options['delete-alone'] === true;
+      const removal = { leaving: leavingHosts(leaving), drainSeconds: options.wait, deleteAlone };
       return [
-        play('No request is sent to those who leave', group('controlPlane'), [haproxy.for(to.haproxy)]),
-        // The VIP must not do without a host that goes on claiming it.
+        play('Remove leaving nodes from haproxy', group('controlPlane'), [haproxy.for(vars.haproxy)]),
+        // A failure is fatal: a host that still claims the VIP must stay in its peers' keepalived configuration.
         play(
-          'They are out of the cluster',
+          'Drain and remove nodes',
           group('controlPlane'),
-          [kubeadmLeave.for((host) => ({ ...to.kubeadmLeave(host), ...who }))],
+          [kubeadmLeave.for((host) => ({ ...vars.kubeadmLeave(host), ...removal }))],
           { anyErrorsFatal: true },
         ),
-        play('The VIP does without them', group('controlPlane'), [keepalived.for(to.keepalived)]),
-        play('Nobody knows their names any more', all, [hostname.for(to.hostname)]),
+        play('Remove leaving nodes from keepalived', group('controlPlane'), [keepalived.for(vars.keepalived)]),
+        play('Delete removed nodes from /etc/hosts', all, [hostname.for(vars.hostname)]),
       ];
     },
     { optional: ['etcd'] },
   );
 
-export const removing = withFlags({
+export const removeCommand = withFlags({
   description: `DESTROYS DATA: remove the hosts marked state: 'leaving'.
 Drains them, takes them out of the cluster and deletes their Kubernetes data.
 Asks for confirmation; --check shows what would be deleted.`,
   flags,
   book: remove,
-  consent: (_hosts, _given, leaving) => {
+  consent: (_hosts, _options, leaving) => {
     const names = leaving.map(({ name }) => name).join(',');
-    return { name: names, what: `${names} leaves the cluster, and what Kubernetes keeps there is deleted` };
+    return { name: names, what: `this removes ${names} from the cluster and deletes the Kubernetes data there` };
   },
 });
 
-await main(import.meta, removing);
+/** @deprecated Use `removeCommand`. */
+export const removing = removeCommand;
+
+await main(import.meta, removeCommand);

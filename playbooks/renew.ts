@@ -6,37 +6,39 @@ import type { inventory } from '../hosts.ts';
 
 type Host = HostView<ClusterVars>;
 
-/** An etcd that runs by itself renews below 90 days by itself, whenever site.ts comes by. */
-const daysOf = ({ vars }: Host): number => Math.max(90, vars.certificates.days);
-const carefully = { serial: 1, anyErrorsFatal: true } as const;
+/** `site` already renews external etcd certificates that expire within 90 days, so the threshold is never lower. */
+const renewalThreshold = ({ vars }: Host): number => Math.max(90, vars.certificates.days);
+const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** Every certificate of the cluster is good for a year again, and is the one that is shown; see docs/renew.md. */
+/** Renews the cluster's certificates for a year and restarts the components that use them. See docs/renew.md. */
 export const renew = playbook<typeof inventory, 'etcd'>(
   'renew',
   ({ group }) => {
-    const to = roleVars(group);
-    const etcdOf = (host: Host) => ({ ...to.etcd(host), renewBelow: daysOf(host) });
-    const etcdClientOf = (host: Host) => ({ ...to.etcdClient(host), renewBelow: daysOf(host) });
+    const vars = roleVars(group);
+    const etcdVars = (host: Host) => ({ ...vars.etcd(host), renewBelow: renewalThreshold(host) });
+    const etcdClientVars = (host: Host) => ({ ...vars.etcdClient(host), renewBelow: renewalThreshold(host) });
     const certificates = (step: 'renew' | 'take-up') =>
-      kubeCertificates.for((host: Host) => ({ ...to.kubeCertificates(host), step }));
+      kubeCertificates.for((host: Host) => ({ ...vars.kubeCertificates(host), step }));
     return [
-      play('An API server can be taken out of service', group('controlPlane'), [haproxy.for(to.haproxy)]),
-      // They start everything else.
-      play('Kubelets of control planes are let in', group('controlPlane'), [
-        kubeletCertificate.for(to.kubeletCertificate),
+      play('Update haproxy configuration', group('controlPlane'), [haproxy.for(vars.haproxy)]),
+      // These kubelets come first because they run the control-plane pods.
+      play('Renew control-plane kubelet certificates', group('controlPlane'), [
+        kubeletCertificate.for(vars.kubeletCertificate),
       ]),
-      play('etcd runs by itself', group('etcd'), [etcd.for(etcdOf).when(usesExternalEtcd)], carefully),
-      play('API servers may speak to it', group('controlPlane'), [etcdClient.for(etcdClientOf).when(usesExternalEtcd)]),
-      // On all of them, or the first would wait in vain for members of etcd whose certificates have expired.
-      play('Control planes have new certificates', group('controlPlane'), [certificates('renew')], {
+      play('Renew external etcd certificates', group('etcd'), [etcd.for(etcdVars).when(usesExternalEtcd)], oneAtATime),
+      play('Renew etcd client certificates', group('controlPlane'), [
+        etcdClient.for(etcdClientVars).when(usesExternalEtcd),
+      ]),
+      // Renew on all nodes before any restart, or the first would wait for etcd peers with expired certificates.
+      play('Renew control-plane certificates', group('controlPlane'), [certificates('renew')], {
         anyErrorsFatal: true,
       }),
-      play('Control planes run with them', group('controlPlane'), [certificates('take-up')], carefully),
-      play('Its administrators can speak to it', group('controlPlane'), [kubeconfig.for(to.kubeconfig)]),
-      play('Kubelets are let in', group('workers'), [kubeletCertificate.for(to.kubeletCertificate)]),
+      play('Restart control-plane components', group('controlPlane'), [certificates('take-up')], oneAtATime),
+      play('Update admin kubeconfig', group('controlPlane'), [kubeconfig.for(vars.kubeconfig)]),
+      play('Renew worker kubelet certificates', group('workers'), [kubeletCertificate.for(vars.kubeletCertificate)]),
     ];
   },
-  { optional: ['etcd'], description: "Renew the cluster's certificates, one control plane at a time." },
+  { optional: ['etcd'], description: "Renew the cluster's certificates, one control-plane node at a time." },
 );
 
 await main(import.meta, renew);

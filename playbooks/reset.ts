@@ -5,40 +5,43 @@ import { kubeadmReset } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
 const flags = z.strictObject({
-  'whole-cluster': z.boolean().default(false).describe('give up the cluster with all that is in it'),
+  'whole-cluster': z.boolean().default(false).describe('destroy the whole cluster, including the etcd data'),
 });
 
-/** Hosts are as before Kubernetes: docs/remove.md. */
-export const reset = (given: z.output<typeof flags>) =>
+/** Removes Kubernetes and its data from the selected hosts. See docs/remove.md. */
+export const reset = (options: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'reset',
     ({ group, leaving }) => {
-      const to = roleVars(group);
+      const vars = roleVars(group);
       const hosts = hostSet([...group('controlPlane', 'workers').hosts, ...leaving.hosts]);
       return [
-        play('Hosts are as before Kubernetes', hosts, [
-          kubeadmReset.for((host) => ({ ...to.kubeadmReset(host), givenUp: given['whole-cluster'] })),
+        play('Remove Kubernetes from hosts', hosts, [
+          kubeadmReset.for((host) => ({ ...vars.kubeadmReset(host), givenUp: options['whole-cluster'] })),
         ]),
       ];
     },
     { optional: ['etcd'] },
   );
 
-export const resetting = withFlags({
+export const resetCommand = withFlags({
   description: `DESTROYS DATA: delete Kubernetes and its data from hosts.
 With --whole-cluster that includes etcd, and so everything the cluster stores.
 Asks for confirmation; --check shows what would be deleted.`,
   flags,
   book: reset,
-  consent: (hosts, given) => {
-    const [first, ...more] = hosts;
-    const name = more.length === 0 && first !== undefined ? first.name : (first?.vars.cluster.name ?? 'reset');
-    const on = `${hosts.length} ${hosts.length === 1 ? 'host' : 'hosts'}`;
-    const what = given['whole-cluster']
-      ? `the cluster is given up: all that it holds is deleted on ${on}`
-      : `what Kubernetes left is deleted on ${on}`;
+  consent: (hosts, options) => {
+    const [first, ...others] = hosts;
+    const name = others.length === 0 && first !== undefined ? first.name : (first?.vars.cluster.name ?? 'reset');
+    const hostCount = `${hosts.length} ${hosts.length === 1 ? 'host' : 'hosts'}`;
+    const what = options['whole-cluster']
+      ? `this destroys the cluster and deletes all its data on ${hostCount}`
+      : `this deletes the Kubernetes data on ${hostCount}`;
     return { name, what };
   },
 });
 
-await main(import.meta, resetting);
+/** @deprecated Use `resetCommand`. */
+export const resetting = resetCommand;
+
+await main(import.meta, resetCommand);

@@ -4,48 +4,55 @@ import { isEtcdMember, roleVars } from 'konverge/cluster';
 import { resolveBackupFile, restore, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** etcd has the data of a backup again, on all its members: docs/backup.md. `id`: of this restore, should it begin now. */
-export const restored = (file: string, id: string) =>
+/** Restores a backup on all etcd members. `id` identifies the restore unless one is resumed. See docs/backup.md. */
+export const restorePlaybook = (file: string, id: string) =>
   playbook<typeof inventory, 'etcd'>(
     'restore',
     ({ all, group }) => {
       const backup = resolveBackupFile(file);
-      const to = roleVars(group);
+      const vars = roleVars(group);
       const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish') =>
-        restore.for((host: (typeof all.hosts)[number]) => ({ ...to.restore(host), ...backup, id, step: name }));
+        restore.for((host: (typeof all.hosts)[number]) => ({ ...vars.restore(host), ...backup, id, step: name }));
       const controlPlanes = group('controlPlane');
       const nodes = group('controlPlane', 'workers');
       const members = hostSet(all.hosts.filter(isEtcdMember));
-      const both = hostSet(all.hosts.filter((host) => isEtcdMember(host) || host.groups.includes('controlPlane')));
-      const together = { anyErrorsFatal: true };
+      const etcdAndControlPlane = hostSet(
+        all.hosts.filter((host) => isEtcdMember(host) || host.groups.includes('controlPlane')),
+      );
+      const fatal = { anyErrorsFatal: true };
       return [
-        play('The data of the backup lie beside those of now', both, [step('stage')], together),
-        play('Nobody serves the old data', both, [step('stop')], together),
-        play('etcd has the data of the backup', members, [step('swap')], together),
-        play('API servers serve them', controlPlanes, [step('serve')], together),
-        play('Every kubelet looks at them', nodes, [step('refresh')]),
-        play('So does everybody else', both, [step('finish')]),
-        play('It is what it should be', nodes, [verify.for(to.verify)]),
+        play('Stage and verify the etcd snapshot', etcdAndControlPlane, [step('stage')], fatal),
+        play('Stop etcd and the control plane', etcdAndControlPlane, [step('stop')], fatal),
+        play('Restore etcd from the snapshot', members, [step('swap')], fatal),
+        play('Start the control plane', controlPlanes, [step('serve')], fatal),
+        play('Restart kubelets', nodes, [step('refresh')]),
+        play('Restart kube-system pods', etcdAndControlPlane, [step('finish')]),
+        play('Verify the cluster', nodes, [verify.for(vars.verify)]),
       ];
     },
     { optional: ['etcd'] },
   );
 
-export const restoring = withFlags({
+export const restoreCommand = withFlags({
   description: `DESTROYS DATA: replace the contents of etcd with a backup.
 Everything stored since the backup is lost, and the API is down for minutes.
 Asks for confirmation; --check shows what would change.`,
   flags: z.strictObject({
     from: z
       .string()
-      .describe('the backup that is put back')
+      .describe('backup file to restore')
       .meta({ examples: ['backups/lab-2026-12-19T183012Z.tgz'] }),
   }),
-  book: ({ from }) => restored(from, new Date().toISOString().replaceAll(/[:.]/g, '')),
+  book: ({ from }) => restorePlaybook(from, new Date().toISOString().replaceAll(/[:.]/g, '')),
   consent: ([first], { from }) => ({
     name: first?.vars.cluster.name ?? '',
-    what: `the cluster goes back to ${from}: what it has stored since then is lost, and it has no API for minutes`,
+    what: `this rolls the cluster back to ${from}; newer data is lost and the API is down for minutes`,
   }),
 });
 
-await main(import.meta, restoring);
+/** @deprecated Use `restorePlaybook`. */
+export const restored = restorePlaybook;
+/** @deprecated Use `restoreCommand`. */
+export const restoring = restoreCommand;
+
+await main(import.meta, restoreCommand);

@@ -46,86 +46,99 @@ import {
 } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** From bare machines to a verified, highly available cluster; on a cluster that stands, nothing. */
+/** Builds and verifies a highly available cluster. Changes nothing on a cluster that is already up to date. */
 export const site = playbook<typeof inventory, 'etcd'>(
   'site',
   ({ all, group }) => {
-    const to = roleVars(group);
+    const vars = roleVars(group);
     const nodes = group('controlPlane', 'workers');
-    // The plugins after the packages: kubernetes-cni, which they require, puts its own files in the same place.
+    // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
     const kubernetes = [
-      kubePackages.for(to.kubePackages),
-      cniPlugins.for(to.cniPlugins),
-      kubeImages.for(to.kubeImages),
+      kubePackages.for(vars.kubePackages),
+      cniPlugins.for(vars.cniPlugins),
+      kubeImages.for(vars.kubeImages),
     ];
     return [
-      play('Every host is fit for it', all, [preflight.for(to.preflight)]),
+      play('Run preflight checks', all, [preflight.for(vars.preflight)]),
 
-      play('Every host is prepared', all, [
-        hostname.for(to.hostname),
-        proxyAndCa.for(to.wayOut),
-        packageRepos.for(to.packageRepos),
-        firewalld.for(to.firewalld),
-        selinux.for(to.selinux),
+      play('Configure the operating system', all, [
+        hostname.for(vars.hostname),
+        proxyAndCa.for(vars.wayOut),
+        packageRepos.for(vars.packageRepos),
+        firewalld.for(vars.firewalld),
+        selinux.for(vars.selinux),
         swap({}),
-        sysctl.for(to.sysctl),
-        chrony.for(to.chrony),
+        sysctl.for(vars.sysctl),
+        chrony.for(vars.chrony),
       ]),
 
-      // Nobody where etcd is stacked. One at a time, as it takes one new member at a time.
-      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(usesExternalEtcd)], { serial: 1 }),
-      play('API servers may speak to it', group('controlPlane'), [
-        etcdClient.for(to.etcdClient).when(usesExternalEtcd),
+      // Selects no hosts with stacked etcd. Serial, because etcd accepts one new member at a time.
+      play('Set up external etcd', group('etcd'), [etcd.for(vars.etcd).when(usesExternalEtcd)], { serial: 1 }),
+      play('Install etcd client certificates', group('controlPlane'), [
+        etcdClient.for(vars.etcdClient).when(usesExternalEtcd),
       ]),
 
-      play('Every host runs containers', nodes, [
-        runc.for(to.runc),
-        containerd.for(to.containerd),
-        crictl.for(to.crictl),
-        nerdctl.for(to.nerdctl),
-        buildkit.for(to.buildkit),
+      play('Install the container runtime', nodes, [
+        runc.for(vars.runc),
+        containerd.for(vars.containerd),
+        crictl.for(vars.crictl),
+        nerdctl.for(vars.nerdctl),
+        buildkit.for(vars.buildkit),
       ]),
 
-      // Who holds it is settled during the next play.
-      play('The API server has one address', group('controlPlane'), [
-        haproxy.for(to.haproxy),
-        keepalived.for(to.keepalived),
+      // The keepalived election completes during the next play.
+      play('Set up the API server load balancer', group('controlPlane'), [
+        haproxy.for(vars.haproxy),
+        keepalived.for(vars.keepalived),
       ]),
 
-      play('Control planes have the programs and images of Kubernetes', group('controlPlane'), kubernetes),
+      play('Install Kubernetes on control-plane nodes', group('controlPlane'), kubernetes),
 
-      // Workers need them only to join: they come while the first control plane starts.
+      // Workers need the packages only to join, so they install them while the first control-plane node starts.
       play(
-        'The cluster exists',
+        'Initialize the cluster and install Kubernetes on workers',
         nodes,
-        [kubeadmInit.for(to.kubeadmInit).when(isControlPlane), ...kubernetes.map((role) => role.when(isWorker))],
+        [kubeadmInit.for(vars.kubeadmInit).when(isControlPlane), ...kubernetes.map((role) => role.when(isWorker))],
         { oneByOne: group('controlPlane') },
       ),
-      // One first: a field that a kubelet does not know must not stop them all. Who joins later gets them when he does.
-      play('Kubelets are set as today', nodes, [kubeletConfig.for(to.kubeletConfig).when(hasKubeletConfig)], {
+      // Start with one node, so that an unsupported field cannot stop every kubelet.
+      // Nodes that join later receive these settings when they join.
+      play('Update kubelet configuration', nodes, [kubeletConfig.for(vars.kubeletConfig).when(hasKubeletConfig)], {
         serial: [1, '100%'],
         anyErrorsFatal: true,
       }),
-      // It starts on each host that joins.
-      play('It gets its network', group('controlPlane'), [kubeProxyConfig.for(to.kubeProxyConfig), ...networkSteps]),
-      // etcd takes one new member at a time, and each must vote before the next comes.
-      play('Every host is in it', nodes, [kubeadmJoin.for(to.kubeadmJoin)], { oneByOne: group('controlPlane') }),
-      // Whose new flags do not work gets the old ones back, and nobody else gets them.
-      play('Control planes are set as today', group('controlPlane'), [controlPlaneConfig.for(to.controlPlaneConfig)], {
-        serial: 1,
-        anyErrorsFatal: true,
+      // Applied before the join, so that the network starts on each node as it joins.
+      play('Configure kube-proxy and the network plugin', group('controlPlane'), [
+        kubeProxyConfig.for(vars.kubeProxyConfig),
+        ...networkSteps,
+      ]),
+      // etcd accepts one new member at a time, and each must become a voting member before the next joins.
+      play('Join nodes to the cluster', nodes, [kubeadmJoin.for(vars.kubeadmJoin)], {
+        oneByOne: group('controlPlane'),
       }),
+      // If the new flags fail on a node, that node is rolled back and the rollout stops.
+      play(
+        'Update control-plane configuration',
+        group('controlPlane'),
+        [controlPlaneConfig.for(vars.controlPlaneConfig)],
+        {
+          serial: 1,
+          anyErrorsFatal: true,
+        },
+      ),
 
-      play('Kubelets show who they are', group('controlPlane'), [
-        kubeletServing.for(to.kubeletServing).when(usesServerTlsBootstrap),
+      play('Approve kubelet serving certificates', group('controlPlane'), [
+        kubeletServing.for(vars.kubeletServing).when(usesServerTlsBootstrap),
       ]),
-      play('Its administrators can speak to it', group('controlPlane'), [
-        kubeconfig.for(to.kubeconfig),
-        backupSchedule.for(to.backupSchedule),
+      play('Install admin kubeconfig and backup timer', group('controlPlane'), [
+        kubeconfig.for(vars.kubeconfig),
+        backupSchedule.for(vars.backupSchedule),
       ]),
-      play('Pods have a network', group('controlPlane'), [networkReady.for(to.networkReady).when(hasNetworkPlugin)]),
+      play('Wait for the pod network', group('controlPlane'), [
+        networkReady.for(vars.networkReady).when(hasNetworkPlugin),
+      ]),
 
-      play('It is what it should be', nodes, [verify.for(to.verify)]),
+      play('Verify the cluster', nodes, [verify.for(vars.verify)]),
     ];
   },
   { optional: ['etcd'], description: 'Build the cluster, or bring it to the desired state.', epilogue: kubeconfigHint },

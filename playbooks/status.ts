@@ -3,26 +3,29 @@ import { createPainter, type ReadCommand, type ReadContext, runReadCommand, z } 
 import { type ClusterVars, formatMetrics, formatStatus, getStatus } from 'konverge/cluster';
 
 const flags = z.strictObject({
-  drift: z.boolean().default(false).describe('also count what npx konverge site --check would change'),
-  prom: z.boolean().default(false).describe('as text for Prometheus'),
+  drift: z.boolean().default(false).describe('also count the changes that site --check reports'),
+  prom: z.boolean().default(false).describe('print metrics in the Prometheus text format'),
 });
 
-/** How the cluster is. Reads only, and works while hosts or the API are down: docs/status.md. */
-export const statusLook = {
-  about: 'How the cluster is, in one table. Reads only; what does not answer is told too.',
+/** Reports the cluster's health. Read-only, and works while hosts or the API are down. See docs/status.md. */
+export const statusCommand = {
+  about: 'Show the cluster health, including unreachable hosts. Changes nothing.',
   flags,
   optional: ['etcd'],
-  exitCodes: `  0 all is well   2 something is wrong   3 bad input, nothing was contacted
-  4 a host did not answer   5 warnings alone`,
-  async look(eyes: ReadContext<ClusterVars>, { drift, prom }: z.output<typeof flags>) {
-    const status = await getStatus(eyes, { drift });
+  exitCodes: `  0 healthy   2 errors found   3 invalid input, no host was contacted
+  4 a host was unreachable   5 warnings only`,
+  async look(context: ReadContext<ClusterVars>, { drift, prom }: z.output<typeof flags>) {
+    const status = await getStatus(context, { drift });
     const text = prom
       ? formatMetrics(status)
-      : eyes.json
+      : context.json
         ? JSON.stringify(status)
         : formatStatus(status, createPainter(process.stdout));
     return { text, exitCode: status.exitCode };
   },
 } satisfies ReadCommand<typeof flags, ClusterVars>;
 
-await runReadCommand(import.meta, statusLook);
+/** @deprecated Use `statusCommand`. */
+export const statusLook = statusCommand;
+
+await runReadCommand(import.meta, statusCommand);

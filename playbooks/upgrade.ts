@@ -25,60 +25,65 @@ import {
 } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-const carefully = { serial: 1, anyErrorsFatal: true } as const;
+const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** A cluster that stands gets the versions that the vars name; see docs/upgrade.md. */
+/** Upgrades an existing cluster to the versions in the vars. See docs/upgrade.md. */
 export const upgrade = playbook<typeof inventory, 'etcd'>(
   'upgrade',
   ({ group, folder }) => {
-    const to = roleVars(group, folder);
-    const backupOf = (host: HostView<ClusterVars>) => ({ ...to.backup(host), before: host.vars.versions.kubernetes });
+    const vars = roleVars(group, folder);
+    const backupVars = (host: HostView<ClusterVars>) => ({
+      ...vars.backup(host),
+      before: host.vars.versions.kubernetes,
+    });
     const controlPlane = (step: 'resume' | 'upgrade') =>
-      kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...to.kubeadmUpgrade(host), step }));
+      kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...vars.kubeadmUpgrade(host), step }));
     const nodes = group('controlPlane', 'workers');
-    // The kubelet last: it gives the node back. Until then its pods are elsewhere.
-    const upgradedNode = [
-      nodeDrained.for(to.nodeDrained),
-      runc.for(to.runc),
-      containerd.for(to.containerd),
-      crictl.for(to.crictl),
-      nerdctl.for(to.nerdctl),
-      buildkit.for(to.buildkit),
-      kubeletUpgrade.for(to.kubeletUpgrade),
-      cniPlugins.for(to.cniPlugins),
+    // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
+    const nodeUpgrade = [
+      nodeDrained.for(vars.nodeDrained),
+      runc.for(vars.runc),
+      containerd.for(vars.containerd),
+      crictl.for(vars.crictl),
+      nerdctl.for(vars.nerdctl),
+      buildkit.for(vars.buildkit),
+      kubeletUpgrade.for(vars.kubeletUpgrade),
+      cniPlugins.for(vars.cniPlugins),
     ];
     return [
-      play('What broke off runs again', group('controlPlane'), [controlPlane('resume')], { anyErrorsFatal: true }),
-      play('The cluster can be upgraded', nodes, [upgradePreflight.for(to.upgradePreflight)], { anyErrorsFatal: true }),
-      play('There is a way back', group('controlPlane'), [backup.for(backupOf)], { anyErrorsFatal: true }),
+      play('Resume an interrupted upgrade', group('controlPlane'), [controlPlane('resume')], { anyErrorsFatal: true }),
+      play('Run upgrade preflight checks', nodes, [upgradePreflight.for(vars.upgradePreflight)], {
+        anyErrorsFatal: true,
+      }),
+      play('Back up etcd and PKI', group('controlPlane'), [backup.for(backupVars)], { anyErrorsFatal: true }),
 
       play(
-        'Every host has what the upgrade needs',
+        'Install kubeadm and pull images',
         nodes,
-        [kubeadmPackage.for(to.kubeadmPackage), kubeImages.for(to.kubeImages)],
+        [kubeadmPackage.for(vars.kubeadmPackage), kubeImages.for(vars.kubeImages)],
         { anyErrorsFatal: true },
       ),
-      play('An API server can be taken out of service', group('controlPlane'), [haproxy.for(to.haproxy)]),
+      play('Update haproxy configuration', group('controlPlane'), [haproxy.for(vars.haproxy)]),
 
-      // kubeadm upgrades a stacked one itself.
-      play('etcd runs by itself', group('etcd'), [etcd.for(to.etcd).when(usesExternalEtcd)], carefully),
-      play('API servers may speak to it', group('controlPlane'), [
-        etcdClient.for(to.etcdClient).when(usesExternalEtcd),
+      // Stacked etcd is upgraded by kubeadm.
+      play('Upgrade external etcd', group('etcd'), [etcd.for(vars.etcd).when(usesExternalEtcd)], oneAtATime),
+      play('Install etcd client certificates', group('controlPlane'), [
+        etcdClient.for(vars.etcdClient).when(usesExternalEtcd),
       ]),
-      play('Control planes', group('controlPlane'), [controlPlane('upgrade')], carefully),
-      // Only now: a kubelet must not be newer than any API server that it may be led to.
-      play('Nodes of control planes', group('controlPlane'), upgradedNode, carefully),
-      play('Workers', group('workers'), upgradedNode, { serial: '10%', anyErrorsFatal: true }),
+      play('Upgrade control-plane components', group('controlPlane'), [controlPlane('upgrade')], oneAtATime),
+      // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.
+      play('Upgrade control-plane nodes', group('controlPlane'), nodeUpgrade, oneAtATime),
+      play('Upgrade worker nodes', group('workers'), nodeUpgrade, { serial: '10%', anyErrorsFatal: true }),
 
-      play('Its administrators can speak to it', group('controlPlane'), [
-        kubeconfig.for(to.kubeconfig),
-        backupSchedule.for(to.backupSchedule),
+      play('Install admin kubeconfig and backup timer', group('controlPlane'), [
+        kubeconfig.for(vars.kubeconfig),
+        backupSchedule.for(vars.backupSchedule),
       ]),
-      play('Pods have a network', group('controlPlane'), [
+      play('Upgrade the network plugin', group('controlPlane'), [
         ...networkSteps,
-        networkReady.for(to.networkReady).when(hasNetworkPlugin),
+        networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
-      play('It is what it should be', nodes, [verify.for(to.verify)]),
+      play('Verify the cluster', nodes, [verify.for(vars.verify)]),
     ];
   },
   { optional: ['etcd'], description: 'Upgrade the cluster to the versions in the vars, draining nodes.' },

@@ -4,13 +4,14 @@ import { roleVars } from 'konverge/cluster';
 import { verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** Is the cluster what it should be? Reads only. */
-export const proof = playbook<typeof inventory, 'etcd'>(
+/** Checks the cluster's health without changing anything. */
+export const verifyPlaybook = playbook<typeof inventory, 'etcd'>(
   'verify',
-  ({ group }) => [
-    play('It is what it should be', group('controlPlane', 'workers'), [verify.for(roleVars(group).verify)]),
-  ],
+  ({ group }) => [play('Verify the cluster', group('controlPlane', 'workers'), [verify.for(roleVars(group).verify)])],
   { optional: ['etcd'], description: 'Check that the cluster works and matches the inventory.' },
 );
 
-await main(import.meta, proof);
+/** @deprecated Use `verifyPlaybook`. */
+export const proof = verifyPlaybook;
+
+await main(import.meta, verifyPlaybook);

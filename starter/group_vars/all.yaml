@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=../node_modules/konverge/group_vars/schema.json
 #
-# What is true of every host. All the rest has defaults: node_modules/konverge/docs/vars.md
+# Settings for all hosts. Everything else has a default; see node_modules/konverge/docs/vars.md
 
 cluster:
   nodeNetwork: 192.0.2.0/24 # the network of your machines
   podSubnet: 10.244.0.0/16 # these two are used inside the cluster only,
-  serviceSubnet: 10.96.0.0/16 # and must be free in your networks
+  serviceSubnet: 10.96.0.0/16 # and must not overlap your networks
   endpoint:
-    vip: 192.0.2.10 # a free address in nodeNetwork: the API server's
+    vip: 192.0.2.10 # an unused address in nodeNetwork for the API server
 
-# Chooses the versions of everything else. In quotes.
+# The Kubernetes version selects all other component versions. Keep the quotes.
 versions:
   kubernetes: "1.36.4"
 

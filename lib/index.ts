@@ -1,7 +1,6 @@
 // The public API of 'konverge': docs/reference/api.md. What only built-in roles need is in internal.ts.
 
 import './core/setup.ts';
-import './core/uncompiled.ts';
 
 /** The zod that konverge uses. Importing zod separately would add its load time to every start. */
 export { z } from 'zod';
@@ -115,5 +114,5 @@ export { noConflictingPackages } from './resources/packages/conflicting.ts';
 export { precondition } from './resources/precondition.ts';
 export * as fields from './schema/fields.ts';
 export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';
-export { concurrentProbe } from './script/side-by-side.ts';
+export { concurrentProbe } from './script/batch.ts';
 export { scaledTimeout } from './script/timeout.ts';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryReadFile } from '../core/content-of.ts';
+import { tryReadFile } from '../core/paths.ts';
 import { badInput } from '../core/errors.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { bundleMetadataName, checkFormatVersion, formatVersions } from '../core/stored-format.ts';

@@ -4,7 +4,7 @@ import type { Context, HostHandle } from '../play/role.ts';
 import { templatesOf } from '../play/template.ts';
 import type { AnyResource, Change, Outcome, Outcomes } from '../resources/contract.ts';
 import { factsOfAll } from './all-facts.ts';
-import type { EnsureContext } from './bench.ts';
+import type { EnsureContext } from './ensure.ts';
 import { type Caller, captureCaller } from './caller.ts';
 import { ensureAll } from './ensure.ts';
 import { type UnderWay, underWayIn } from './guards.ts';
@@ -12,7 +12,7 @@ import type { ConnectedHost, HostPool } from './host-pool.ts';
 import type { ProbeCache } from './prefetch/probe-cache.ts';
 import { askingAnew, type Inquiry } from './prefetch/probe-source.ts';
 import { parseProbeResult } from './results.ts';
-import type { Emit } from './say.ts';
+import type { Emit } from './emit.ts';
 import { twinGuard } from './twins.ts';
 
 /** One resource that a role wants to change. */

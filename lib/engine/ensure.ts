@@ -1,12 +1,30 @@
+import type { Session } from '../connection/session.ts';
 import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-signature.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
-import type { AnyResource, Change, Outcome, PriorChanges } from '../resources/contract.ts';
+import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import type { EnsureContext } from './bench.ts';
 import { parseStates, resourceTitle } from './results.ts';
 import { writerFor } from './writer.ts';
 
+/** What one `ensure` needs to know about the host it works on. */
+export interface EnsureContext {
+  readonly session: Session;
+  readonly check: boolean;
+  /** Read-only questions, one result each. @throws as `Session.run` */
+  probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
+  /** Resolves when something may be applied; whatever was known of the host is old from here on. */
+  beforeApply(): Promise<void>;
+  afterApply(): void;
+  /** resources of this run that were changed, or would be */
+  readonly changed: WeakSet<AnyResource>;
+  /** throws when the run has been interrupted: between two resources, never within one */
+  throwIfInterrupted(): void;
+  /** throws when this run may not change the resource: it is not in the plan */
+  assertPlanned(resource: AnyResource): void;
+  report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
+  reportOutput(what: string, line: string): void;
+}
 /**
  * All probes go in ONE round trip. Under `--check` it ends with the diffs; otherwise what differs is applied in order,
  * and everything up to the next difference is probed again in the same trip as the apply, because the apply may have

@@ -1,5 +1,5 @@
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
-import { isSameData } from '../core/same-data.ts';
+import { isSameData } from '../core/objects.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';

@@ -4,7 +4,7 @@ import { contextFor, type RunState } from './context.ts';
 import type { ConnectedHost } from './host-pool.ts';
 import { type Inquiry, remembering } from './prefetch/probe-source.ts';
 import type { HostStep } from './prepare.ts';
-import type { Emit } from './say.ts';
+import type { Emit } from './emit.ts';
 
 /** @throws what the role threw, with its place */
 export async function runRole(run: RunState, opened: ConnectedHost, step: HostStep, inquiry?: Inquiry): Promise<void> {

@@ -1,7 +1,7 @@
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import type { EnsureContext } from './bench.ts';
+import type { EnsureContext } from './ensure.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
 /** A Writer that asks the probes of `again` in the same round trip as each write. */

@@ -1,5 +1,4 @@
-import { getOwn as ownOf } from '../core/objects.ts';
-import { isSameData } from '../core/same-data.ts';
+import { getOwn as ownOf, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import type { InventoryLocations } from './locations.ts';
 import { preserveNumberLiterals } from './number-literals.ts';

@@ -2,7 +2,7 @@ import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
-import { concurrentProbe } from '../script/side-by-side.ts';
+import { concurrentProbe } from '../script/batch.ts';
 import { scaledTimeout } from '../script/timeout.ts';
 import type { Resource } from './contract.ts';
 import { type ConditionState, conditionProbe } from './question.ts';

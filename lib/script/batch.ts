@@ -1,24 +1,53 @@
-import type { ProbeBatch, Script } from './sh.ts';
+import { randomBytes } from 'node:crypto';
+import { lines, type ProbeBatch, type Script, sh } from './sh.ts';
 
-/** Makes questions of one kind: `alone` asks one, `join` any number that go to a host together. */
+/**
+ * Returns a factory of probe scripts that are combined into one script when they share a round trip.
+ * `buildSingle` builds the script for one item, `buildBatch` the script for several.
+ */
 export function batchable<Item extends object>(
-  alone: (item: Item) => Script,
-  join: (items: readonly Item[]) => ProbeBatch,
+  buildSingle: (item: Item) => Script,
+  buildBatch: (items: readonly Item[]) => ProbeBatch,
 ): (item: Item) => Script {
   const items = new WeakMap<Script, Item>();
-  const kind = (questions: readonly Script[]): ProbeBatch => join(questions.flatMap((each) => items.get(each) ?? []));
+  const kind = (scripts: readonly Script[]): ProbeBatch =>
+    buildBatch(scripts.flatMap((script) => items.get(script) ?? []));
   return (item) => {
-    const question = { ...alone(item), kind };
-    items.set(question, item);
-    return question;
+    const script = { ...buildSingle(item), kind };
+    items.set(script, item);
+    return script;
   };
 }
 
-/** Of answers that each end in `MARK` `CODE;`. One that has failed has no answer: it is asked again alone, and tells why. */
-export function splitOutput(out: Buffer, mark: string, count: number): readonly (Buffer | undefined)[] | undefined {
-  const pieces = out.toString('latin1').split(new RegExp(`${mark}(\\d+);`));
-  if (pieces.length !== 2 * count + 1) return undefined;
+/**
+ * Splits the output of a batch in which each part ends with the marker, an exit code and `;`. A part that failed is
+ * undefined, so that its probe is repeated alone and reports its own error.
+ */
+export function splitOutput(output: Buffer, marker: string, count: number): ReturnType<ProbeBatch['answers']> {
+  const parts = output.toString('latin1').split(new RegExp(`${marker}(\\d+);`));
+  if (parts.length !== 2 * count + 1) return undefined;
   return Array.from({ length: count }, (_, i) =>
-    pieces[2 * i + 1] === '0' ? Buffer.from(pieces[2 * i] ?? '', 'latin1') : undefined,
+    parts[2 * i + 1] === '0' ? Buffer.from(parts[2 * i] ?? '', 'latin1') : undefined,
   );
 }
+
+/**
+ * Marks a probe that mostly waits, for example for an API server, and prints only text (no NUL). Such probes run
+ * concurrently within a round trip, and each returns the same output as it would alone.
+ */
+export const concurrentProbe: (script: Script) => Script = batchable<Script>(
+  (script) => script,
+  (scripts) => {
+    const marker = randomBytes(16).toString('hex');
+    // All stages of a pipeline run at once (XCU 2.9.2). Each stage copies its input and then appends its own output,
+    // which keeps the order without a temporary file.
+    const stages = scripts.map(
+      ({ text }) =>
+        sh`{ probe_output=$( ( eval ${` ${text}`} ) </dev/null 2>/dev/null; echo ${marker}"$?;"); cat; printf %s "$probe_output"; } |`,
+    );
+    return {
+      script: lines(sh`: |`, ...stages, sh`cat`),
+      answers: (output) => splitOutput(output, marker, scripts.length),
+    };
+  },
+);

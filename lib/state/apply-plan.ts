@@ -1,5 +1,5 @@
 import type { PreparedPlay } from '../engine/prepare.ts';
-import { createEmitter } from '../engine/say.ts';
+import { createEmitter } from '../engine/emit.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import type { RunEvent } from '../report/events.ts';
 import { driftOf, planGuard } from './plan-drift.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { tryReadFile } from '../core/content-of.ts';
+import { tryReadFile } from '../core/paths.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const isInstalled = house.includes('/node_modules/');

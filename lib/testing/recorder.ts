@@ -1,5 +1,5 @@
 import type { Session } from '../connection/session.ts';
-import type { Emit } from '../engine/say.ts';
+import type { Emit } from '../engine/emit.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
 

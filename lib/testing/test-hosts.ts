@@ -2,7 +2,7 @@ import type { KonvergeError } from '../core/errors.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
-import type { Emit } from '../engine/say.ts';
+import type { Emit } from '../engine/emit.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import { hostSet } from '../inventory/cluster.ts';
 import type { HostView } from '../inventory/types.ts';

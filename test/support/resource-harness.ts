@@ -7,8 +7,7 @@ import type { Session } from '../../lib/connection/session.ts';
 import { createShell, type Shell as Starter } from '../../lib/connection/shell/shell.ts';
 import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
 import { isSecret, reveal } from '../../lib/core/secret.ts';
-import type { EnsureContext } from '../../lib/engine/bench.ts';
-import { ensureAll } from '../../lib/engine/ensure.ts';
+import { type EnsureContext, ensureAll } from '../../lib/engine/ensure.ts';
 import type {
   AnyResource,
   Change,

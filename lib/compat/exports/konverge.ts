@@ -147,7 +147,7 @@ export {
 export {
   /** @deprecated Use `concurrentProbe`. */
   concurrentProbe as sideBySide,
-} from '../../script/side-by-side.ts';
+} from '../../script/batch.ts';
 export {
   /** @deprecated Use `scaledTimeout`. */
   scaledTimeout as patiently,

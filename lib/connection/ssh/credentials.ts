@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import type { AnyAuthMethod, AuthenticationType, KeyboardInteractiveAuthMethod, ParsedKey } from 'ssh2';
-import { tryReadFile } from '../../core/content-of.ts';
+import { tryReadFile } from '../../core/paths.ts';
 import { unreachable } from '../../core/errors.ts';
 import { reveal, type Secret } from '../../core/secret.ts';
 import type { ConnectOptions } from '../target.ts';

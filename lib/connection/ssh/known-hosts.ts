@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { tryReadFile } from '../../core/content-of.ts';
+import { tryReadFile } from '../../core/paths.ts';
 import { memoize } from '../../core/memoize.ts';
 import { runProgram } from '../local-program.ts';
 

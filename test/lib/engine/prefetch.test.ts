@@ -9,7 +9,7 @@ import { refused } from '../../../lib/core/errors.ts';
 import { assumedFacts } from '../../../lib/engine/offline.ts';
 import { createProbeCache, type ProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
-import { createEmitter } from '../../../lib/engine/say.ts';
+import { createEmitter } from '../../../lib/engine/emit.ts';
 import { runPlays } from '../../../lib/engine/schedule.ts';
 import type { Host, HostSet, HostView } from '../../../lib/inventory/types.ts';
 import { defineRole } from '../../../lib/play/define-role.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runBatched } from '../../../lib/connection/batch.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
-import { concurrentProbe } from '../../../lib/script/side-by-side.ts';
+import { concurrentProbe } from '../../../lib/script/batch.ts';
 import { runOn, shells, tempDir } from '../../support/resource-harness.ts';
 
 describe.each(shells)('questions side by side, in %s', (shell) => {

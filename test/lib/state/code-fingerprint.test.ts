@@ -59,7 +59,7 @@ it('an edit in a clone of konverge is, also in a role that is imported by its na
   write('own/lib/a.ts', '');
   write('own/roles/a/index.ts', '');
   write('own/lib/record/code-of.ts', readFileSync('lib/state/code-fingerprint.ts', 'utf8'));
-  write('own/lib/content-of.ts', readFileSync('lib/core/content-of.ts', 'utf8'));
+  write('own/lib/paths.ts', readFileSync('lib/core/paths.ts', 'utf8'));
   const clone: { codeOf: typeof fingerprintCode } = await import(at('own/lib/record/code-of.ts'));
   const ownCode = (): string => clone.codeOf(at('own/playbooks/site.ts'), []);
   for (const path of ['own/lib/a.ts', 'own/roles/a/index.ts']) {

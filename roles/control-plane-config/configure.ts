@@ -14,7 +14,7 @@ import {
   waitForApiServer,
   waitForEtcdMember,
 } from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { certificateFor, missingNames } from './certificate.ts';
 import { clusterConfigurationIn, otherIdentity, withSettings } from './cluster-configuration.ts';
 import { podAsWished } from './pod-as-wished.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 import { localEtcdctl } from '../etcd/member-state.ts';
 import { etcdHosts } from '../etcd/peers.ts';
-import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { defragmentedMember, noSpaceAlarmCleared } from './resources.ts';
 import { hasNoSpaceAlarm } from './space.ts';
 import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';

@@ -57,5 +57,5 @@ export {
   returnToService as backInService,
   /** @deprecated Internal. */
   takeOutOfService as outOfService,
-} from './everywhere.ts';
+} from './out-of-service.ts';
 export { haproxySettings, haproxyVars } from './vars.ts';

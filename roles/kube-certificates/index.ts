@@ -8,7 +8,7 @@ import {
   waitForApiServer,
   waitForEtcdMember,
 } from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
 import { quorumProbe } from './quorum.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renew.ts';

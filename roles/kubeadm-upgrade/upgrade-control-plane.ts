@@ -9,7 +9,7 @@ import {
   waitForApiServer,
   waitForEtcdMember,
 } from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { manifestsInPlace } from './manifests.ts';
 import { addonsUpgraded, controlPlaneUpgraded } from './resources.ts';
 import type { KubeadmUpgradeVars } from './vars.ts';

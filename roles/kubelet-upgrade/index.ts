@@ -8,7 +8,7 @@ import {
   uncordonedNode,
   waitForApiServer,
 } from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/everywhere.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { nodePackages } from '../kube-packages/node-packages.ts';
 import { kubeletConfigured, kubeletRuns, kubeletTookOver, nodeCarriesItsPods } from './kubelet.ts';
 import { type KubeletUpgradeVars, kubeletUpgradeVars } from './vars.ts';

@@ -1,29 +1,92 @@
-import type { Script } from '../script/sh.ts';
-import type { Change, Resource } from './contract.ts';
-import { type ConditionState, conditionProbe } from './question.ts';
+import { commandFailed, type ErrorDetails, type KonvergeError } from '../core/errors.ts';
+import { secret as registerSecret } from '../core/secret.ts';
+import { type Script, sh } from '../script/sh.ts';
+import type { Change, Probe, Resource } from './contract.ts';
+import { parseOrThrow } from './parse.ts';
 
 export interface CommandOptions {
   readonly run: Script;
-  /** read-only; exit 0 = it is so already. Also asked after `run`, which must have made it so. */
+  /** A read-only check that exits 0 if there is nothing to do. It also runs after `run` and must pass then. */
   readonly unless: Script;
-  /** seconds; default 300 */
+  /** Timeout in seconds. Default: 300. */
   readonly timeout?: number;
-  /** in words, for live output and errors; default: the id */
+  /** Describes the action in change lines, live output and errors, such as `start etcd`. */
   readonly what?: string;
-  /** what is shown as the difference; default: one change that says `what` */
+  /** The changes to report. Default: one change that reads `what`. */
   readonly changes?: readonly Change[];
 }
 
-/** `unless` exits 0. The escape hatch for what no other resource says. */
+/** Runs `run` unless the `unless` check passes. Use it when no other resource fits. */
 export function command(id: string, options: CommandOptions): Resource<ConditionState> {
-  const { run, unless, timeout, what = id, changes = [{ path: 'command', to: what }] } = options;
+  const { run, unless, timeout, what = id, changes = [{ path: options.what ?? 'run command' }] } = options;
   return {
     kind: 'command',
     id,
     probe: conditionProbe(unless),
-    diff: (state) => (state.yes ? [] : changes),
+    diff: (state) => (state.satisfied ? [] : changes),
     async apply(host) {
       await host.run(run, { what, ...(timeout === undefined ? {} : { timeout }) });
     },
   };
 }
+
+/** Whether a read-only check exited 0. */
+export interface ConditionState {
+  readonly satisfied: boolean;
+}
+
+export const conditionProbe = (script: Script): Probe<ConditionState> => ({
+  script: sh`if ( ${script}
+) >/dev/null 2>&1 </dev/null; then echo yes; else echo no; fi`,
+  parse: (out) => ({ satisfied: out.toString('latin1').trim() === 'yes' }),
+});
+
+export interface OutputOptions<Out> {
+  readonly run: Script;
+  /** A read-only check that exits 0 if there is nothing to do. Without it, `run` runs every time. */
+  readonly unless?: Script;
+  /** Converts stdout to the outcome's `out`. It should return a Secret if `secret` is set. */
+  readonly parse: (stdout: string) => Out;
+  /** Timeout in seconds. Default: 300. */
+  readonly timeout?: number;
+  /** Hides stdout from live output, and redacts each of its lines wherever it appears later. */
+  readonly secret?: boolean;
+}
+
+/**
+ * Runs a command and returns its parsed stdout as the outcome's `out`. Use it for values that the host generates. If
+ * `parse` throws, `apply` throws CommandFailed.
+ */
+export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
+  const { run, unless, parse, timeout, secret = false } = options;
+  const self: Resource<ConditionState, Out> = {
+    kind: 'output',
+    id,
+    probe: conditionProbe(unless ?? sh`false`),
+    // Without `unless`, the only sign that the command has run is that this resource changed.
+    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: 'run command' }]),
+    async apply(host) {
+      const { stdout } = await host.run(run, {
+        what: id,
+        ...(timeout === undefined ? {} : { timeout }),
+        ...(secret ? { secret } : {}),
+      });
+      const text = stdout.toString('utf8');
+      if (secret) registerSecret(text);
+      return parseOrThrow(
+        () => parse(text),
+        // A parser's error may quote its input.
+        (cause) => parseError(id, run, secret ? {} : { cause }),
+      );
+    },
+  };
+  return self;
+}
+
+const parseError = (id: string, run: Script, details: ErrorDetails): KonvergeError =>
+  commandFailed(`${id}: cannot parse the command's output`, {
+    ...details,
+    ran: run.text,
+    fix: 'run the command on the host and check its output for a different version, a wrapper script or a warning',
+    touched: true,
+  });

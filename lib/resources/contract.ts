@@ -3,107 +3,112 @@ import type { Secret } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
 import type { Needs } from './needs.ts';
 
-/** One difference between what is and what is wished, in words an operator reads. */
+/** One difference between the current and the desired state, as shown to the operator. */
 export interface Change {
-  /** which property: `content`, `mode`, `package`, `running` */
+  /** The property that differs (`mode`), or the action to take (`start etcd`) if there are no values to show. */
   readonly path: string;
-  /** absent = it does not exist yet */
+  /** The current value. Omitted if there is none yet. */
   readonly from?: string | undefined;
-  /** absent = it is to go */
+  /** The desired value. A change with `from` but without `to` is a removal. */
   readonly to?: string | undefined;
-  /** the two texts that `--diff` shows as a unified diff; never present for secrets */
+  /** The texts that `--diff` shows as a unified diff. Never set for secrets. */
   readonly text?: { readonly before: string; readonly after: string };
   /**
-   * Only for `--check`: what comes before in the run may bring this about already, and only then is it known. Names that:
-   * `unit containerd.service`.
+   * For `--check`: names an earlier step that may make this change unnecessary, such as `unit containerd.service`. Only
+   * a real run can find out whether it does.
    */
   readonly dependsOn?: string;
 }
 
-/** A read-only question to a host. Data, so that the engine can join any number of them into one round trip. */
+/** A read-only query of a host. It is plain data, so the engine can batch many probes into one round trip. */
 export interface Probe<State> {
   /**
-   * Runs in a subshell of a POSIX sh, stdin empty, cwd `/`, `LC_ALL=C`, PATH with the sbin folders, no `set -e`.
-   * It must exit 0 for every state it can describe, "absent" included; any other exit is a ProbeFailed. It leaves nothing
-   * running that has its output open: the answer would wait for that.
+   * Runs in a POSIX sh subshell with empty stdin, cwd `/`, `LC_ALL=C`, the sbin directories on PATH and no `set -e`. It
+   * must exit 0 for every state it can describe, including "absent"; any other exit code causes ProbeFailed. It must
+   * not leave a process running that holds its output open, or the probe blocks until that process exits.
    */
   readonly script: Script;
   parse(out: Buffer): State;
 }
 
 export interface CommandResult {
-  /** exit status; 128+n when ended by signal n */
+  /** The exit status, or 128+n if signal n ended the command. */
   readonly code: number;
   readonly stdout: Buffer;
   readonly stderr: Buffer;
-  /** wall time, milliseconds */
+  /** Wall time in milliseconds. */
   readonly ms: number;
 }
 
 export interface WriteOptions {
-  /** given to the command on its stdin; a Secret is revealed only on the wire */
+  /** Standard input. A Secret is revealed only on the wire. */
   readonly stdin?: Buffer | string | Secret<string>;
-  /** seconds; default 300 */
+  /** Timeout in seconds. Default: 300. */
   readonly timeout?: number;
-  /** exit codes that count as success; default [0] */
+  /** Exit codes that count as success. Default: [0]. */
   readonly okCodes?: readonly number[];
-  /** what is being done, for live output and errors: `kubeadm init` */
+  /** Describes the action in live output and errors, such as `kubeadm init`. */
   readonly what?: string;
-  /** its stdout is a secret: not shown live, not part of an error */
+  /** Hides stdout from live output and errors. */
   readonly secret?: boolean;
 }
 
-/** A connection that may change the host. Only `apply` ever gets one, and never under `--check`. */
+/** A connection that may change the host. Only `apply` receives one, and never under `--check`. */
 export interface Writer {
   readonly host: string;
-  /** One round trip. @throws KonvergeError CommandFailed when the exit code is not one of `okCodes`. */
+  /** Runs a script in one round trip. @throws CommandFailed if the exit code is not in `okCodes` */
   run(script: Script, options?: WriteOptions): Promise<CommandResult>;
-  /** Afterwards `remotePath` (a temp name) holds the bytes of the controller's `localPath`, mode 0600, owner root. */
+  /** Copies `localPath` from the controller to the temporary file `remotePath`, with mode 0600 and owner root. */
   upload(localPath: string, remotePath: string): Promise<void>;
 }
 
-/** What the engine knows of the resources that came before in this run. */
+/** The changes that earlier resources made in this run. */
 export interface PriorChanges {
-  /** the resource was changed, or would be (`--check`) */
+  /** Returns true if the resource was changed, or would be under `--check`. */
   changed(resource: AnyResource): boolean;
 }
 
-/** What a service can compare itself with: is it running with what this resource stands for? */
+/** Lets a service detect that it is running with an outdated version of a resource. */
 export interface RestartTrigger {
-  /** files whose content is the resource */
+  /** The files that the resource manages. */
   readonly paths: readonly string[];
-  /** hex sha256 of the wished content */
+  /** The hex sha256 of the desired content. */
   readonly digest: string;
 }
 
-/** See docs/writing-a-resource.md: probe is data, diff and refuse are pure, apply converges from any state. */
+/** A piece of desired state on a host. See docs/writing-a-resource.md. */
 export interface Resource<State, Out = void> {
-  /** `file`, `package`, `service` … */
+  /** The resource type, such as `file` or `service`. */
   readonly kind: string;
-  /** `/etc/chrony.conf`; kind and id are unique within a role on a host */
+  /** Identifies the resource, such as `/etc/chrony.conf`. Kind and id are unique within a role on a host. */
   readonly id: string;
   readonly probe: Probe<State>;
-  /** [] = as wished. Pure. */
-  diff(state: State, seen: PriorChanges): readonly Change[];
+  /** Returns the pending changes, or [] if the resource is up to date. Must be pure. */
+  diff(state: State, prior: PriorChanges): readonly Change[];
   /**
-   * What forbids to go on with this host, made by `refused(…)`. Pure. Asked with every state that is read, under `--check`
-   * too: so before anything of the `ensure` is applied, and again after what came before has been.
+   * Returns an error from `refused()` if the run must not continue on this host. Must be pure. It is called for every
+   * probed state, also under `--check`: before any resource of the `ensure` call is applied, and again after earlier
+   * resources have been applied.
    */
   refuse?(state: State): KonvergeError | undefined;
   /**
-   * Converges from any state, by what it finds in it: the words of a `diff` are for people. What it returns is the outcome's
-   * `out`.
+   * Converges from any state. It must decide from `state`, because the text of a change is only for display. The return
+   * value becomes the outcome's `out`.
    */
-  apply(host: Writer, state: State, seen: PriorChanges): Promise<Out>;
-  /** for `restartOn` */
+  apply(host: Writer, state: State, prior: PriorChanges): Promise<Out>;
+  /** The restart trigger that `restartOn` and `reloadOn` of a service use. */
   readonly evidence?: RestartTrigger;
-  /** true = apply only waits for something to become so, or does what the role undoes itself; never counted as a change, skipped under `--check` */
+  /**
+   * Set if `apply` only waits for a condition, or makes a temporary change that the role reverts. Such a resource never
+   * counts as a change and is skipped under `--check`.
+   */
   readonly gate?: boolean;
-  /** what `apply` may fetch */
+  /** The artifacts that `apply` may download. */
   readonly needs?: Needs;
 }
 
-// Methods are bivariant, so every Resource<S, O> is one of these; the engine only ever feeds it its own probe's output.
+// Methods are bivariant, so every Resource<S, O> is assignable to this type. The engine only passes a resource the
+// result of its own probe.
 export type AnyResource = Resource<unknown, unknown>;
 
 export type Outcome<Out> =
@@ -111,5 +116,5 @@ export type Outcome<Out> =
   | { readonly status: 'ok' | 'would-change'; readonly out: undefined };
 
 export type Outcomes<Rs extends readonly AnyResource[]> = {
-  readonly [I in keyof Rs]: Rs[I] extends { apply(...given: never): Promise<infer Out> } ? Outcome<Out> : never;
+  readonly [I in keyof Rs]: Rs[I] extends { apply(...args: never): Promise<infer Out> } ? Outcome<Out> : never;
 };

@@ -4,38 +4,38 @@ import type { Script } from '../script/sh.ts';
 import type { CommandResult, WriteOptions, Writer } from './contract.ts';
 import { suggestFix } from './suggest-fix.ts';
 
-/** What it means that a script ended with a certain exit code. */
+/** The error to throw for one exit code of a script. */
 export interface ExitCodeError {
   readonly message: string;
   readonly ran?: string;
   readonly fix?: string;
-  /** default: not known */
+  /** Whether the host may have changed. Omit it if that is unknown. */
   readonly touched?: boolean;
 }
 
-/** Exit codes of the script's own making: 64–99, clear of those of the tools it calls and of shells. */
+/** Errors by exit code. Use 64–99, which avoids the codes of shells and of the tools that the script calls. */
 export type ExitCodeErrors = Readonly<Record<number, ExitCodeError>>;
 
 /**
- * Runs a script that says by its exit code how far it came.
- * @throws CommandFailed with the stage's message, what was said, and a mend where one is known
+ * Runs a script whose exit code identifies the step that failed.
+ * @throws CommandFailed with the message for that code, the script's stderr, and a fix if one is known
  */
 export async function runWithExitCodes(
   host: Pick<Writer, 'run'>,
   script: Script,
-  stages: ExitCodeErrors,
+  errors: ExitCodeErrors,
   options: WriteOptions,
 ): Promise<CommandResult> {
-  const okCodes = [0, ...Object.keys(stages).map(Number)];
+  const okCodes = [0, ...Object.keys(errors).map(Number)];
   const result = await host.run(script, { ...options, okCodes });
-  const stage = stages[result.code];
-  if (stage === undefined) return result;
-  const said = redact(result.stderr.toString('utf8').trim());
-  const fix = stage.fix ?? suggestFix(said);
-  throw commandFailed(stage.message, {
-    ...(said === '' ? {} : { said }),
-    ...(stage.ran === undefined ? {} : { ran: stage.ran }),
+  const error = errors[result.code];
+  if (error === undefined) return result;
+  const output = redact(result.stderr.toString('utf8').trim());
+  const fix = error.fix ?? suggestFix(output);
+  throw commandFailed(error.message, {
+    ...(output === '' ? {} : { said: output }),
+    ...(error.ran === undefined ? {} : { ran: error.ran }),
     ...(fix === undefined ? {} : { fix }),
-    ...(stage.touched === undefined ? {} : { touched: stage.touched }),
+    ...(error.touched === undefined ? {} : { touched: error.touched }),
   });
 }

@@ -4,7 +4,7 @@ import type { Resource, Writer } from './contract.ts';
 import { type ExitCodeError, type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
 
 export interface ImageOptions {
-  /** containerd's namespace; the kubelet's is `k8s.io`, the default */
+  /** The containerd namespace. Default: `k8s.io`, which the kubelet uses. */
   readonly namespace?: string;
 }
 
@@ -17,8 +17,8 @@ const kubeletNamespace = 'k8s.io';
 const crictl = sh`crictl --runtime-endpoint ${`unix://${socket}`} --image-endpoint ${`unix://${socket}`}`;
 
 /**
- * containerd holds this image, pulled through the mirrors of /etc/containerd/certs.d.
- * @throws CommandFailed naming the reason: not found, refused, no containerd
+ * Pulls an image into containerd, through the mirrors in /etc/containerd/certs.d.
+ * @throws CommandFailed if the image is not found, access is denied or containerd is not running
  */
 export function image(ref: string, { namespace = kubeletNamespace }: ImageOptions = {}): Resource<ImageState> {
   const name = imageName(ref);
@@ -26,7 +26,7 @@ export function image(ref: string, { namespace = kubeletNamespace }: ImageOption
     kind: 'image',
     id: ref,
     probe: {
-      // A missing socket means no containerd; ctr itself would wait for one. The filter's value needs quotes of its own.
+      // ctr would wait for a missing socket, so check for it first. The filter value needs its own quotes.
       script: sh`
 if [ ! -S ${socket} ]; then :
 elif command -v ctr >/dev/null; then ctr --connect-timeout 5s -n ${namespace} images ls -q ${`name=="${name}"`} 2>/dev/null
@@ -35,33 +35,36 @@ fi
 :`,
       parse: (out) => ({ present: out.toString().split('\n').includes(name) }),
     },
-    diff: ({ present }) => (present ? [] : [{ path: 'image', to: name }]),
+    diff: ({ present }) => (present ? [] : [{ path: 'pull image', to: name }]),
     apply: (host) => pullImages(host, [name], { namespace }),
     needs: { images: async () => [name] },
   };
 }
 
 /**
- * As containerd names it: registry and tag written out, and with a digest no tag (distribution/reference).
- * @throws BadInput
+ * Normalizes a reference as containerd does (distribution/reference): the registry and tag are explicit, and a digest
+ * replaces the tag.
+ * @throws BadInput if the reference is invalid
  */
 export function imageName(ref: string): string {
   const [, path = '', tag, digest] =
     /^([a-z0-9][^\s@"]*?)(?::([\w][\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$/i.exec(ref) ?? [];
   if (path === '' || path.endsWith('/') || path.includes('//'))
-    throw badInput(`not the name of an image: '${ref}'`, { fix: 'write it as in registry.k8s.io/pause:3.9' });
+    throw badInput(`'${ref}' is not a valid image reference`, {
+      fix: 'use a reference such as registry.k8s.io/pause:3.9',
+    });
   const [first = '', ...rest] = path.split('/');
   const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost');
   const full = hasRegistry ? path : `docker.io/${rest.length > 0 ? path : `library/${path}`}`;
   return digest === undefined ? `${full}:${tag ?? 'latest'}` : `${full}@${digest}`;
 }
 
-/** All that a control plane needs, and no burden for a registry. */
-const atOnce = 8;
+/** Enough for all control-plane images, without overloading a registry. */
+const maxConcurrentPulls = 8;
 
 /**
- * For the apply of a resource: afterwards containerd holds these images. They are pulled side by side, so one is unpacked while the
- * next is on its way. @throws CommandFailed as `image`, of the first that failed, when those beside it have ended
+ * Pulls images concurrently, so that unpacking overlaps with downloading. Call it from a resource's `apply`.
+ * @throws CommandFailed for the first image that failed, once the concurrent pulls have finished
  */
 export async function pullImages(
   host: Writer,
@@ -69,15 +72,16 @@ export async function pullImages(
   { namespace = kubeletNamespace }: ImageOptions = {},
 ): Promise<void> {
   const names = [...new Set(refs.map(imageName))];
-  for (let i = 0; i < names.length; i += atOnce) await pull(host, names.slice(i, i + atOnce), namespace);
+  for (let i = 0; i < names.length; i += maxConcurrentPulls)
+    await pull(host, names.slice(i, i + maxConcurrentPulls), namespace);
 }
 
-/** The exit code when the first image fails; the next one for the second, and so on. */
-const notPulled = 72;
+/** The script exits with this code plus the index of the image that failed. */
+const firstPullExitCode = 72;
 
 /**
- * crictl pulls exactly as the kubelet will: through the CRI plugin with its own configuration. Where there is none (or the
- * namespace is another), ctr does it with the same folder of mirrors; the CRI plugin notices the new image by itself.
+ * Prefers crictl, which pulls through the CRI plugin exactly as the kubelet does. Without crictl, or for another
+ * namespace, ctr pulls with the same mirror directory, and the CRI plugin detects the new image.
  */
 async function pull(host: Writer, names: readonly string[], namespace: string): Promise<void> {
   const script = sh`
@@ -88,31 +92,31 @@ pull() {
   if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
   exec ctr -n ${namespace} images pull "$@"
 }
-pulls= code=${notPulled}
+pulls= code=${firstPullExitCode}
 for name in ${names}; do pull "$name" & pulls="$pulls $!"; done
-for each in $pulls; do
-  wait "$each" || { wait; exit $code; }
+for pid in $pulls; do
+  wait "$pid" || { wait; exit $code; }
   code=$((code + 1))
 done`;
   const what = `pull ${names.length > 1 ? `${names.length} images` : names.join('')}`;
-  await runWithExitCodes(host, script, stages(names), { what, timeout: 1800 * names.length });
+  await runWithExitCodes(host, script, exitCodeErrors(names), { what, timeout: 1800 * names.length });
 }
 
-const stages = (names: readonly string[]): ExitCodeErrors => ({
+const exitCodeErrors = (names: readonly string[]): ExitCodeErrors => ({
   70: {
-    message: `${names.join(', ')} cannot be pulled: containerd does not run on this host`,
-    fix: 'start containerd first (role containerd); journalctl -u containerd says why it does not',
+    message: `cannot pull ${names.join(', ')}: containerd is not running`,
+    fix: 'start containerd first (role containerd); if it fails to start, check journalctl -u containerd',
     touched: false,
   },
   71: {
-    message: `${names.join(', ')} cannot be pulled: the host has neither crictl nor ctr`,
-    fix: 'install one',
+    message: `cannot pull ${names.join(', ')}: neither crictl nor ctr is installed`,
+    fix: 'install crictl or ctr',
     touched: false,
   },
-  ...Object.fromEntries(names.map((name, i) => [notPulled + i, failed(name)])),
+  ...Object.fromEntries(names.map((name, i) => [firstPullExitCode + i, pullError(name)])),
 });
 
-const failed = (name: string): ExitCodeError => ({
-  message: `${name} cannot be pulled`,
-  fix: 'check name and tag, and the mirrors in /etc/containerd/certs.d; ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d shows more',
+const pullError = (name: string): ExitCodeError => ({
+  message: `cannot pull ${name}`,
+  fix: 'check the name, the tag and the mirrors in /etc/containerd/certs.d; for details, run ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d IMAGE',
 });

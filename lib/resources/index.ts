@@ -1,4 +1,4 @@
-export { command } from './command.ts';
+export { command, output } from './command.ts';
 export { absent } from './files/absent.ts';
 export { type ArchiveOptions, archive } from './files/archive.ts';
 export { block, blockAbsent } from './files/block.ts';
@@ -11,7 +11,6 @@ export { removal } from './files/removal.ts';
 export { symlink } from './files/symlink.ts';
 export { image, imageName } from './image.ts';
 export { manifest } from './manifests/manifest.ts';
-export { output } from './output.ts';
 export { pkg, pkgAbsent } from './packages/package.ts';
 export { packageRepo } from './packages/package-repo.ts';
 export { service } from './services/service.ts';

@@ -1,69 +1,67 @@
-/** A file that somebody has. */
+/** A file to download. */
 export interface Source {
-  /** tried in order */
+  /** The URLs to try, in order. */
   readonly urls: readonly string[];
-  /** hex */
+  /** The hex checksum of the file. */
   readonly sha256: string;
 }
 
-/** The OpenPGP key a repository is signed with, armored or binary. */
+/** The OpenPGP key that signs a repository, armored or binary. */
 export type RepositoryKey =
   | {
-      /** fetched by the host */
+      /** The host downloads the key from this URL. */
       readonly url: string;
-      /** hex, of the file at `url`; without it the key is trusted as first seen */
+      /** The hex checksum of the file at `url`. Without it, the key is trusted on first use. */
       readonly sha256?: string | undefined;
     }
   | { readonly text: string };
 
-/** sources.list(5) */
+/** An apt repository. See sources.list(5). */
 export interface AptRepository {
   readonly uri: string;
-  /** a release (`bookworm`), or a folder ending in `/` for a flat repository */
+  /** A release (`bookworm`), or a directory ending in `/` for a flat repository. */
   readonly suite: string;
-  /** `main` …; none for a flat repository */
+  /** Components such as `main`. Omit them for a flat repository. */
   readonly components?: readonly string[];
   readonly key: RepositoryKey;
 }
 
-/** dnf.conf(5), repository options */
+/** A dnf repository. See the repository options in dnf.conf(5). */
 export interface DnfRepository {
   readonly baseurl: string;
   readonly key: RepositoryKey;
-  /** packages that this repository never offers */
+  /** Packages to exclude from this repository. */
   readonly exclude?: readonly string[];
-  /** repomd.xml itself is signed too; default false */
+  /** Also verifies the signature of repomd.xml. Default: false. */
   readonly repoGpgcheck?: boolean;
 }
 
-/** A repository as each package manager knows it. */
+/** The definition of a repository for each package manager. */
 export interface PackageRepoOptions {
   readonly deb?: AptRepository;
   readonly rpm?: DnfRepository;
 }
 
-/**
- * What a resource takes from beyond its host. All of it together is what a site without internet must have: docs/bundle.md.
- */
+/** The artifacts that a resource downloads. An air-gapped bundle contains all of them; see docs/bundle.md. */
 export interface Needs {
   readonly files?: readonly Source[];
   readonly packages?: readonly NeededPackage[];
-  /** where packages come from that the distribution lacks */
+  /** The repository for packages that the distribution does not provide. */
   readonly repository?: PackageRepoOptions;
-  /** Some are only known to a program or a manifest that is needed itself. */
-  readonly images?: (from: FetchedArtifacts) => Promise<readonly string[]>;
+  /** Lists the images. Some names can only be read from a downloaded manifest or binary. */
+  readonly images?: (artifacts: FetchedArtifacts) => Promise<readonly string[]>;
 }
 
 export interface NeededPackage {
   readonly name: string;
-  /** undefined = the newest */
+  /** The pinned version, or undefined for the latest. */
   readonly version: string | undefined;
 }
 
-/** Needed files and packages that are at hand already. */
+/** Gives access to the needed files and packages that are already downloaded. */
 export interface FetchedArtifacts {
-  /** The text of the needed file with this sha256. */
+  /** Returns the text of the file with this sha256. */
   readonly text: (sha256: string) => Promise<string>;
-  /** What the program of a needed package prints; it is called as it is. */
+  /** Runs a binary from a needed package directly and returns its output. */
   readonly output: (program: string, args: readonly string[], stdin: string) => Promise<string>;
 }

@@ -1,15 +1,29 @@
 import { KonvergeError } from '../core/errors.ts';
 
 /**
- * What `read` makes of something that a host has printed. What it prints is its own affair: that nobody here understands it is a
- * failure of the field, and no mistake of ours. The text itself is not repeated, as it may hold secrets.
- * @throws what `read` refuses, else what `failure` makes of the cause
+ * Runs a parser on output from a host. Unexpected output is an operational failure rather than a bug, so it becomes a
+ * KonvergeError. The output is not included, because it may contain secrets.
+ * @throws the parser's own KonvergeError (except BadInput), or else the result of `toError`
  */
-export function parseOrThrow<Out>(read: () => Out, failure: (cause: unknown) => KonvergeError): Out {
+export function parseOrThrow<Out>(parse: () => Out, toError: (cause: unknown) => KonvergeError): Out {
   try {
-    return read();
+    return parse();
   } catch (cause) {
     if (cause instanceof KonvergeError && cause.code !== 'BadInput') throw cause;
-    throw failure(cause);
+    throw toError(cause);
   }
+}
+
+/** Splits probe output at `#name` header lines. Returns a lookup of each section's trimmed, non-empty lines. */
+export function parseSections(text: string): (name: string) => readonly string[] {
+  const sections = new Map<string, string[]>();
+  let current: string[] = [];
+  for (const line of text.split('\n').map((raw) => raw.trim())) {
+    const header = /^#([a-z0-9-]+)$/.exec(line)?.[1];
+    if (header !== undefined) {
+      current = [];
+      sections.set(header, current);
+    } else if (line !== '') current.push(line);
+  }
+  return (name) => sections.get(name) ?? [];
 }

@@ -3,8 +3,8 @@ import { sh } from '../script/sh.ts';
 import type { Change, Resource } from './contract.ts';
 
 /**
- * What a real run will ensure here, when its content can only exist then (a token, a file of another host): under
- * `--check` it stands in the list under its own name. It is never applied.
+ * Creates a `--check` placeholder for a resource whose content only exists in a real run, such as a token or a file
+ * from another host. It is reported under the given kind and id, and never applied.
  */
 export function planned(kind: string, id: string, changes: readonly Change[]): Resource<undefined> {
   return {
@@ -12,6 +12,6 @@ export function planned(kind: string, id: string, changes: readonly Change[]): R
     id,
     probe: { script: sh`:`, parse: () => undefined },
     diff: () => changes,
-    apply: () => Promise.reject(refused(`${kind} ${id} is only known when the run gets there`)),
+    apply: () => Promise.reject(refused(`${kind} ${id} is a --check placeholder and cannot be applied`)),
   };
 }

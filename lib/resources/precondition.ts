@@ -6,7 +6,10 @@ export interface PreconditionOptions<State> {
   readonly refuse: (state: State) => KonvergeError | undefined;
 }
 
-/** Nothing is changed: the host is refused, before anything of the same `ensure` is, when `refuse` finds a reason in its state. */
+/**
+ * Fails the host if `refuse` returns an error for the probed state, before any resource of the same `ensure` call is
+ * applied. It changes nothing.
+ */
 export function precondition<State>(
   kind: string,
   id: string,

@@ -1,31 +1,34 @@
-type Causes = readonly (readonly [RegExp, string])[];
+type FixPatterns = readonly (readonly [RegExp, string])[];
 
-/** These mean the same whichever program reports them. */
-const ofFileSystem: Causes = [
+/** These errors have the same cause, whichever program reports them. */
+const fileSystemFixes: FixPatterns = [
   [/no space left on device/i, 'free space on that file system (df -h), then run again'],
   [/disk quota exceeded/i, 'raise the quota or free space, then run again'],
-  [/read-only file ?system/i, 'the file system is mounted read-only: see dmesg for errors, remount it, then run again'],
+  [/read-only file ?system/i, 'check dmesg for errors, remount the file system read-write, then run again'],
 ];
 
-const causes: Causes = [
-  ...ofFileSystem,
-  [/operation not permitted/i, 'look for an immutable attribute (lsattr PATH; chattr -i PATH) or a security module'],
-  [/permission denied/i, 'look for SELinux denials (ausearch -m avc -ts recent) or a restricted mount'],
-  [/(invalid|unknown) user/i, 'make that user first, or name one that exists'],
-  [/(invalid|unknown) group/i, 'make that group first, or name one that exists'],
+const fileOperationFixes: FixPatterns = [
+  ...fileSystemFixes,
+  [/operation not permitted/i, 'check for an immutable attribute (lsattr PATH; chattr -i PATH) or a security module'],
+  [/permission denied/i, 'check for SELinux denials (ausearch -m avc -ts recent) or a restricted mount'],
+  [/(invalid|unknown) user/i, 'create the user first, or use an existing one'],
+  [/(invalid|unknown) group/i, 'create the group first, or use an existing one'],
   [/file name too long/i, 'choose a shorter name'],
-  [/resource busy/i, 'something is mounted there (findmnt), or a program holds it (fuser -vm PATH): end that first'],
-  [/cannot overwrite directory/i, 'a directory is in its place: move it away'],
-  [/not a directory|cannot create directory.*file exists/i, 'a part of the path is a file: move it away'],
-  [/(tar|gzip|xz|zstd|bzip2):? .*(not found|cannot exec)/i, 'install that program on the host'],
+  [/resource busy/i, 'unmount the path (findmnt) or stop the process that uses it (fuser -vm PATH)'],
+  [/cannot overwrite directory/i, 'move the directory at that path out of the way'],
+  [
+    /not a directory|cannot create directory.*file exists/i,
+    'a component of the path is a file; move it out of the way',
+  ],
+  [/(tar|gzip|xz|zstd|bzip2):? .*(not found|cannot exec)/i, 'install the missing program on the host'],
 ];
 
-/** What the operator can do about a failure whose cause the tool's own words name. undefined = not recognised */
-export function suggestFix(said: string): string | undefined {
-  return causes.find(([pattern]) => pattern.test(said))?.[1];
+/** Returns a fix for a known error in the output of a file operation, or undefined. */
+export function suggestFix(output: string): string | undefined {
+  return fileOperationFixes.find(([pattern]) => pattern.test(output))?.[1];
 }
 
-/** Like `explain`, for the output of any program: there, "permission denied" need not be about a file. */
+/** Like `suggestFix`, but for the output of any program, where "permission denied" may not refer to a file. */
 export function suggestFileSystemFix(output: string): string | undefined {
-  return ofFileSystem.find(([pattern]) => pattern.test(output))?.[1];
+  return fileSystemFixes.find(([pattern]) => pattern.test(output))?.[1];
 }

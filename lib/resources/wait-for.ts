@@ -1,34 +1,34 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
-import { type Script, sh } from '../script/sh.ts';
 import { concurrentProbe } from '../script/batch.ts';
+import { type Script, sh } from '../script/sh.ts';
 import { scaledTimeout } from '../script/timeout.ts';
+import { type ConditionState, conditionProbe } from './command.ts';
 import type { Resource } from './contract.ts';
-import { type ConditionState, conditionProbe } from './question.ts';
 
 export type WaitForOptions = RequiredFix & {
-  /** read-only; exit 0 = go on. What it prints last is shown when it never does. */
+  /** A read-only check that exits 0 once the condition holds. Its last output is shown on a timeout. */
   readonly until: Script;
-  /** how long to wait at most */
+  /** The maximum time to wait. */
   readonly seconds: number;
-  /** pause between two questions, seconds; default 1 */
+  /** The polling interval in seconds. Default: 1. */
   readonly every?: number;
 };
 
-const gaveUp = 64;
+const timeoutExitCode = 64;
 
-/** `until` exits 0: waits for it, changes nothing. @throws TimedOut with what `until` said last */
+/** Polls `until` until it exits 0. It changes nothing. @throws TimedOut with the last output of `until` */
 export function waitFor(id: string, options: WaitForOptions): Resource<ConditionState> {
   const { until, seconds, every = 1 } = options;
-  // /proc/uptime, not the date: a gate may wait for the very clock to be set.
+  // Uses /proc/uptime because the condition may be that the clock has been set.
   const script = sh`
-up() { read -r now _ </proc/uptime; now=\${now%%.*}; }
-up; limit=${scaledTimeout(seconds)}; end=$((now + limit))
-until said=$( ( ${until}
+read_uptime() { read -r now _ </proc/uptime; now=\${now%%.*}; }
+read_uptime; limit=${scaledTimeout(seconds)}; end=$((now + limit))
+until output=$( ( ${until}
 ) 2>&1 </dev/null); do
-  up
-  if [ "$now" -ge "$end" ]; then echo "$limit"; printf '%s\n' "$said" | tail -n 20 >&2; exit ${gaveUp}; fi
+  read_uptime
+  if [ "$now" -ge "$end" ]; then echo "$limit"; printf '%s\n' "$output" | tail -n 20 >&2; exit ${timeoutExitCode}; fi
   sleep ${every}
 done`;
   const probe = conditionProbe(until);
@@ -37,17 +37,21 @@ done`;
     id,
     gate: true,
     probe: { ...probe, script: concurrentProbe(probe.script) },
-    diff: (state) => (state.yes ? [] : [{ path: 'wait', to: id }]),
+    diff: (state) => (state.satisfied ? [] : [{ path: 'wait', to: id }]),
     async apply(host) {
-      // The host gives up by itself; the margin is for one last `until` that takes its time.
-      const result = await host.run(script, { what: `wait for ${id}`, timeout: seconds + 60, okCodes: [0, gaveUp] });
+      // The script enforces the timeout. The extra 60 s allow for a slow final check.
+      const result = await host.run(script, {
+        what: `wait for ${id}`,
+        timeout: seconds + 60,
+        okCodes: [0, timeoutExitCode],
+      });
       if (result.code === 0) return;
-      const said = redact(result.stderr.toString('utf8').trim());
-      throw timedOut(`waited ${result.stdout.toString('utf8').trim()} s in vain for: ${id}`, {
-        fix: `${readFix(options)}; a slow host: its \`patience\` in hosts.ts`,
+      const output = redact(result.stderr.toString('utf8').trim());
+      throw timedOut(`timed out after ${result.stdout.toString('utf8').trim()} s waiting for: ${id}`, {
+        fix: `${readFix(options)}; for a slow host, raise \`timeoutMultiplier\` in hosts.ts`,
         ran: until.text.trim(),
         touched: false,
-        ...(said === '' ? {} : { said }),
+        ...(output === '' ? {} : { said: output }),
       });
     },
   };

@@ -1,15 +1,15 @@
 export type OsFamily = 'rhel' | 'debian';
 export type Arch = 'amd64' | 'arm64';
 
-/** What is known of a host after the first round trip. */
+/** Information about a host, gathered in the first round trip. */
 export interface Facts {
   readonly os: {
     readonly family: OsFamily;
-    /** ID of os-release(5): rocky, rhel, almalinux, debian, ubuntu */
+    /** ID from os-release(5): rocky, rhel, almalinux, debian or ubuntu. */
     readonly id: string;
-    /** VERSION_ID: `9.3`, `12` */
+    /** VERSION_ID, such as `9.3` or `12`. */
     readonly version: string;
-    /** `12`, `9` */
+    /** The first number of `version`. */
     readonly major: number;
     readonly codename: string | undefined;
   };
@@ -19,24 +19,24 @@ export interface Facts {
   readonly machineId: string;
   readonly productUuid: string | undefined;
   readonly cpus: number;
-  /** MiB */
+  /** Total memory in MiB. */
   readonly memory: number;
   readonly interfaces: readonly NetworkInterface[];
-  /** destination CIDRs of the main routing table, `default` excluded */
+  /** The destination CIDRs of the main routing table, without `default`. */
   readonly routes: readonly string[];
-  /** the interface of the default route */
+  /** The interface of the default route. */
   readonly defaultInterface: string | undefined;
-  /** systemd-detect-virt --container; undefined on real machines and VMs */
+  /** The container type as in `systemd-detect-virt --container`. Undefined on bare metal and VMs. */
   readonly container: string | undefined;
   readonly systemd: number | undefined;
   readonly selinux: 'enforcing' | 'permissive' | 'disabled' | 'absent';
-  /** host clock minus controller clock, milliseconds, halved round trip taken off */
+  /** The host clock minus the controller clock in milliseconds, corrected for the round-trip time. */
   readonly clockSkew: number;
 }
 
 export interface NetworkInterface {
   readonly name: string;
   readonly mac: string | undefined;
-  /** `192.168.10.11/24` */
+  /** Addresses in CIDR notation, such as `192.168.10.11/24`. */
   readonly addresses: readonly string[];
 }

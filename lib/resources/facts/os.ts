@@ -2,8 +2,8 @@ import { refused } from '../../core/errors.ts';
 import type { Facts, OsFamily } from './facts.ts';
 
 /**
- * The systems that are supported, by ID or family of os-release(5), each with its oldest release and its newest. The oldest is the
- * first with `systemctl --timestamp` (systemd 247), haproxy 2.2 and chrony 4.
+ * The supported systems and their release ranges, by os-release(5) ID or family. The oldest release is the first with
+ * `systemctl --timestamp` (systemd 247), haproxy 2.2 and chrony 4.
  */
 const systems: ReadonlyMap<
   string,
@@ -14,24 +14,24 @@ const systems: ReadonlyMap<
   ['ubuntu', { name: 'Ubuntu', releases: ['22.04', '24.04'] }],
 ]);
 
-const each = [...systems.values()].map(({ name, releases }) => `${name} ${releases.join(' to ')}`);
-const supported = `take ${each.slice(0, -1).join(', ')}, or ${each.at(-1)}`;
+const releaseRanges = [...systems.values()].map(({ name, releases }) => `${name} ${releases.join(' to ')}`);
+const supportedSystemsFix = `use ${releaseRanges.slice(0, -1).join(', ')}, or ${releaseRanges.at(-1)}`;
 
-/** The first number of the oldest release that will do, of this system or its family. */
+/** Returns the oldest supported major release of this system, or of its family. */
 export const oldestSupportedRelease = ({ id, family }: Pick<Facts['os'], 'id' | 'family'>): number =>
-  // Each family is a system of the table itself.
+  // Every family has an entry in the table.
   Number.parseInt(String((systems.get(id) ?? systems.get(family))?.releases[0]), 10);
 
-/** What os-release(5) says, for the two families that are known here. @throws Refused on any other, and on one without a release */
+/** Identifies the system from os-release(5). @throws Refused for an unsupported family or a missing release number */
 export function detectOs(text: string): Facts['os'] {
   const values = parseOsRelease(text);
   const id = values.get('ID') ?? 'linux';
   const name = values.get('PRETTY_NAME') ?? id;
-  const family = familyOf([id, ...(values.get('ID_LIKE') ?? '').split(' ')], name);
+  const family = detectFamily([id, ...(values.get('ID_LIKE') ?? '').split(' ')], name);
   const version = values.get('VERSION_ID') ?? '';
-  // Debian testing and sid, rolling releases: what is tested today is another system tomorrow.
+  // Debian testing, sid and other rolling releases are moving targets that cannot be tested.
   if (!/^\d/.test(version))
-    throw refused(`this host runs ${name}, a system without a release number`, { fix: supported });
+    throw refused(`unsupported operating system: ${name} has no release number`, { fix: supportedSystemsFix });
   return {
     family,
     id,
@@ -41,18 +41,20 @@ export function detectOs(text: string): Facts['os'] {
   };
 }
 
-/** Assignments as the shell reads them: quotes and backslashes removed, comments ignored, also behind a value. */
+/**
+ * Parses assignments as a shell would: removes quotes and backslashes, and ignores comments, including trailing ones.
+ */
 export function parseOsRelease(text: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const line of text.split('\n')) {
     const [, name, raw] = /^([A-Z][A-Z0-9_]*)=(.*)$/.exec(line.trim()) ?? [];
     if (name === undefined || raw === undefined) continue;
-    values.set(name, unquoted(raw));
+    values.set(name, unquote(raw));
   }
   return values;
 }
 
-function unquoted(raw: string): string {
+function unquote(raw: string): string {
   const [, double, single] = /^"((?:[^"\\]|\\.)*)"|^'([^']*)'/.exec(raw) ?? [];
   if (single !== undefined) return single;
   const [bare = ''] = raw.split(/\s#/, 1);
@@ -64,8 +66,10 @@ const families: readonly (readonly [OsFamily, readonly string[]])[] = [
   ['debian', ['debian', 'ubuntu']],
 ];
 
-function familyOf(ids: readonly string[], name: string): OsFamily {
-  const found = families.find(([, known]) => ids.some((id) => known.includes(id)))?.[0];
-  if (found !== undefined) return found;
-  throw refused(`this host runs ${name}, which is neither of the RHEL nor of the Debian family`, { fix: supported });
+function detectFamily(ids: readonly string[], name: string): OsFamily {
+  const family = families.find(([, members]) => ids.some((id) => members.includes(id)))?.[0];
+  if (family !== undefined) return family;
+  throw refused(`unsupported operating system: ${name} is not in the RHEL or Debian family`, {
+    fix: supportedSystemsFix,
+  });
 }

@@ -7,54 +7,54 @@ import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
 
 export interface AbsentOptions {
-  /** a directory goes with all that is in it; without this only an empty one goes */
+  /** Removes a directory with its contents. By default, only an empty directory is removed. */
   readonly recursive?: boolean;
 }
 
 /**
- * Nothing at that path. A symlink goes, what it leads to stays. Nothing is removed when something is mounted at or below it.
- * @throws BadInput for a recursive removal of `/` or of a folder directly below it
+ * Removes a path. A symlink is removed without its target. Nothing is removed if there is a mount at or below the path.
+ * @throws BadInput for `/`, and for a recursive removal of a top-level directory
  */
 export function absent(path: string, { recursive = false }: AbsentOptions = {}): Resource<PathState> {
-  const at = absolutePath('absent', path);
-  if (at === '/' || (recursive && at.lastIndexOf('/') === 0)) {
-    throw badInput(`absent ${path}: a whole top-level folder is never removed`, {
-      fix: 'name what is to go in it',
+  const target = absolutePath('absent', path);
+  if (target === '/' || (recursive && target.lastIndexOf('/') === 0)) {
+    throw badInput(`absent ${path}: refusing to remove a top-level directory`, {
+      fix: 'specify the paths inside it',
     });
   }
   return {
     kind: 'absent',
     id: path,
-    probe: { script: inspectPath(at), parse: (out) => parsePathState(out).state },
+    probe: { script: inspectPath(target), parse: (out) => parsePathState(out).state },
     diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {
       const script = sh`
 ${removal}
-p=${at}
+p=${target}
 if [ -h "$p" ]; then rm -f "$p" || exit 71; exit; fi
 ${recursive ? sh`remove_tree "$p"; exit` : sh``}
 unmounted "$p" || exit
 if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
-      await runWithExitCodes(host, script, stagesOf(at), { what: `remove ${at}` });
+      await runWithExitCodes(host, script, exitCodeErrors(target), { what: `remove ${target}` });
     },
   };
 }
 
-const stagesOf = (path: string): ExitCodeErrors => ({
+const exitCodeErrors = (path: string): ExitCodeErrors => ({
   68: {
-    message: `${path} leads to a top-level folder: nothing was removed`,
-    fix: 'remove the link that leads there, or what is in the folder, one by one',
+    message: `${path} resolves to a top-level directory; nothing was removed`,
+    fix: "remove the symlink in the path, or remove the directory's entries individually",
     touched: false,
   },
   69: {
-    message: `something is mounted at or below ${path}: nothing was removed`,
+    message: `there is a mount at or below ${path}; nothing was removed`,
     fix: 'unmount it first',
     touched: false,
   },
   70: {
-    message: `${path} is a directory that cannot be removed as it is`,
-    fix: 'recursive: true removes its contents',
+    message: `cannot remove directory ${path}`,
+    fix: 'set recursive: true to remove its contents',
     touched: false,
   },
-  71: { message: `${path} cannot be removed` },
+  71: { message: `cannot remove ${path}` },
 });

@@ -10,57 +10,59 @@ import { removal } from './removal.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
 
 export interface ArchiveOptions extends Source {
-  /** unique on the host; also the name of the receipt: letters, digits and `._+-` */
+  /** Unique on the host, and the file name of the receipt. Allowed: letters, digits and `._+-`. */
   readonly name: string;
-  /** path in the archive (after `strip`) → path below the folder */
+  /** Maps each path in the archive (after `strip`) to a path below the target directory. */
   readonly members: Readonly<Record<string, string>>;
-  /** leading parts of the paths in the archive that are dropped; default 0 */
+  /** The number of leading path components to drop. Default: 0. */
   readonly strip?: number;
-  /** default 0755 */
+  /** Default: 0755. */
   readonly mode?: number;
 }
 
-/** Where konverge keeps its own things on a host. */
+/** The host directories for archive state. */
 export interface ArchiveDirs {
-  /** one small file an archive: what was installed from what */
+  /** Holds one receipt per archive, which records the installed files. */
   readonly receipts: string;
-  /** downloads under way; removed once installed */
+  /** Holds downloads until they are installed. */
   readonly cache: string;
 }
 
-const standardPlaces: ArchiveDirs = { receipts: '/var/lib/konverge/archives', cache: '/var/cache/konverge' };
+const defaultDirs: ArchiveDirs = { receipts: '/var/lib/konverge/archives', cache: '/var/cache/konverge' };
 
 /**
- * Each member is a regular file of root's below `dir`, unaltered since it was taken from exactly this archive. The archive
- * itself is not kept: the receipt in /var/lib/konverge/archives/NAME tells drift. Nothing is installed before the
- * checksum is right and every member was found; each takes its place by a rename, so running programs go on undisturbed.
- * @throws BadInput for a bad source, name or member path
+ * Installs members of a tar archive below `dir` as regular files owned by root. The archive is not kept; drift is
+ * detected with the receipt in /var/lib/konverge/archives/NAME. Nothing is installed until the checksum matches and
+ * every member is found. Each file is renamed into place, so running programs are not affected.
+ * @throws BadInput for an invalid source, name or member path
  */
 export const archive = (dir: string, options: ArchiveOptions): Resource<ArchiveState> =>
-  archiveIn(standardPlaces, dir, options);
+  archiveIn(defaultDirs, dir, options);
 
-export function archiveIn(places: ArchiveDirs, dir: string, options: ArchiveOptions): Resource<ArchiveState> {
-  const at = absolutePath('archive', dir);
+export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOptions): Resource<ArchiveState> {
+  const targetDir = absolutePath('archive', dir);
   const { name, sha256, mode = 0o755 } = options;
   checkSource(`archive ${name}`, options);
   if (!/^[A-Za-z0-9][\w.+-]{0,127}$/.test(name)) {
-    throw badInput(`archive ${name}: the name must be letters, digits and ._+-, at most 128`, {
-      fix: 'take the name of the program',
+    throw badInput(`archive ${name}: the name must have at most 128 letters, digits and ._+-`, {
+      fix: 'use the name of the program',
     });
   }
-  const targets = Object.values(options.members).map((below) => absolutePath('archive', `${at}/${below}`));
+  const targets = Object.values(options.members).map((relative) => absolutePath('archive', `${targetDir}/${relative}`));
   if (targets.length === 0)
-    throw badInput(`archive ${name}: no member is named`, { fix: 'say which files of it are wanted, and where' });
+    throw badInput(`archive ${name}: members is empty`, {
+      fix: 'list the files to install and their destinations in members',
+    });
   const paths = [...new Set(targets)];
   return {
     kind: 'archive',
     id: name,
-    probe: { script: archiveProbe(`${places.receipts}/${name}`, paths), parse: parseArchive },
+    probe: { script: archiveProbe(`${dirs.receipts}/${name}`, paths), parse: parseArchive },
     diff: (state) => archiveChanges(state, { sha256, paths, mode }),
     async apply(host) {
       const what = `install ${name}`;
-      const stages = { ...fetchErrors(what), ...stagesOf(name) };
-      await runWithExitCodes(host, installScript(places, at, options, mode, paths), stages, {
+      const errors = { ...fetchErrors(what), ...exitCodeErrors(name) };
+      await runWithExitCodes(host, installScript(dirs, targetDir, options, mode, paths), errors, {
         what,
         timeout: fetchTimeout,
       });
@@ -70,10 +72,10 @@ export function archiveIn(places: ArchiveDirs, dir: string, options: ArchiveOpti
   };
 }
 
-// GNU tar would tell the compression by itself, busybox's does not: by the magic numbers of gzip, bzip2 and xz. Times are
-// those of the installation (-m): a service tells by them whether it runs with something older.
+// busybox tar does not detect the compression, so the script checks the magic numbers of gzip, bzip2 and xz. With -m
+// the mtimes are the installation time, which `service` uses to detect a pending restart.
 function installScript(
-  places: ArchiveDirs,
+  dirs: ArchiveDirs,
   dir: string,
   options: ArchiveOptions,
   mode: number,
@@ -83,7 +85,7 @@ function installScript(
   return sh`
 umask 077
 ${removal}
-cache=${places.cache} receipts=${places.receipts} name=${options.name} dir=${dir}
+cache=${dirs.cache} receipts=${dirs.receipts} name=${options.name} dir=${dir}
 mkdir -p "$cache" && ${makeDirs(sh`"$receipts" "$dir"`)} || exit 70
 part=$cache/$name-${options.sha256}.part
 for old in "$cache/$name-"????????????????????????????????????????????????????????????????.part; do
@@ -103,16 +105,16 @@ mv -fT "$r" "$receipts/$name" && sync "$receipts" || exit 73
 rm -f "$part"`;
 }
 
-// All members are looked at before the first one is moved.
+// Checks all members before it moves the first one.
 const installMembers = (pairs: readonly string[], mode: number): Script => sh`
 set -- ${pairs}
 while [ $# -gt 0 ]; do
   if [ ! -f "$x/$1" ] || [ -h "$x/$1" ]; then
-    echo "no member $1; there are:" >&2; (cd "$x" && find . -type f | head -n 30) >&2; exit 72
+    echo "member $1 not found; the archive contains:" >&2; (cd "$x" && find . -type f | head -n 30) >&2; exit 72
   fi
   shift 2
 done
-echo "archive $want" >"$r" || exit 73
+echo "archive $expected" >"$r" || exit 73
 set -- ${pairs}
 while [ $# -gt 0 ]; do
   to=$dir/$2
@@ -123,13 +125,13 @@ while [ $# -gt 0 ]; do
   shift 2
 done`;
 
-const stagesOf = (name: string): ExitCodeErrors => ({
-  70: { message: `${name}: a folder for it cannot be made` },
-  71: { message: `${name}: the archive cannot be unpacked, nothing was installed`, touched: false },
+const exitCodeErrors = (name: string): ExitCodeErrors => ({
+  70: { message: `${name}: cannot create a directory for the installation` },
+  71: { message: `${name}: cannot unpack the archive; nothing was installed`, touched: false },
   72: {
-    message: `${name}: the archive lacks a member, nothing was installed`,
-    fix: 'compare the names of the members with those in the archive',
+    message: `${name}: a member is missing from the archive; nothing was installed`,
+    fix: 'compare members with the file names in the archive',
     touched: false,
   },
-  73: { message: `${name}: the installation was not finished`, touched: true },
+  73: { message: `${name}: the installation did not finish`, touched: true },
 });

@@ -2,27 +2,26 @@ import { createHash, randomBytes } from 'node:crypto';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import { runWithExitCodes } from '../exit-codes.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { chownAndChmod, formatMode, type Ownership } from './ownership.ts';
 import { backupPathPrefix, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs } from './selinux.ts';
-import { writeStages } from './write-stages.ts';
 
 export type Content = string | Buffer | Secret<string>;
 
-export interface WrittenFile extends Ownership {
+export interface WriteRequest extends Ownership {
   readonly content: Content;
-  /** runs on the temp file; a non-zero exit leaves the target as it is */
+  /** Checks the temporary file. A non-zero exit leaves the target unchanged. */
   readonly validate?: ((candidate: string) => Script) | undefined;
-  /** the old file is kept as `PATH.20240131T120000Z~`; a name that is too long for that is replaced by its sha256 */
+  /** Keeps the old file as `PATH.20240131T120000Z~`. If that name is too long, the file name's sha256 is used. */
   readonly backup?: boolean | undefined;
 }
 
-export interface RewrittenFile {
+export interface RewriteRequest {
   readonly content: Buffer;
-  /** what the new content was made of: if the file holds anything else by now, it is left alone */
+  /** The content that the edit was based on. If the file has changed since, it is not written. */
   readonly before: Buffer;
-  /** undefined = the mode stays too */
+  /** Default: keep the current mode. */
   readonly mode?: number | undefined;
 }
 
@@ -32,61 +31,61 @@ export const contentToBuffer = (content: Content): Buffer => {
 };
 
 /**
- * Afterwards `path` is a regular file with this content, mode and owner, durable on disk; at no time was anything else
- * than the old or the new content to be seen there. A symlink at `path` is replaced, what it leads to is not touched.
- * A bind-mounted path (EBUSY on rename: /etc/hosts in containers) is written in place instead.
- * Missing parent folders are made, 0755. One round trip.
- * @throws CommandFailed; unless it says otherwise the old file is intact
+ * Writes a file atomically and durably, in one round trip: readers see either the old or the new content. A symlink at
+ * `path` is replaced and its target is not touched. A bind-mounted path such as /etc/hosts in a container (EBUSY on
+ * rename) is written in place instead. Missing parent directories are created with mode 0755.
+ * @throws CommandFailed; the old file is intact unless the message says otherwise
  */
-export async function atomicWrite(host: Writer, path: string, wish: WrittenFile): Promise<void> {
-  await write(host, path, wish, {
-    fill: sh`(set -C; cat >"$t") || exit 71`,
-    own: (target) => chownAndChmod(wish, target),
-    unaltered: sh`:`,
+export async function atomicWrite(host: Writer, path: string, desired: WriteRequest): Promise<void> {
+  await write(host, path, desired, {
+    createTemp: sh`(set -C; cat >"$t") || exit 71`,
+    setAttributes: (target) => chownAndChmod(desired, target),
+    checkUnmodified: sh`:`,
   });
 }
 
 /**
- * The same for a file that others write too: owner, mode, ACLs, extended attributes and SELinux label stay as they are.
- * @throws CommandFailed, also when the file was altered meanwhile or is gone
+ * Like `atomicWrite`, for a file that other programs also manage. Preserves the owner, mode, ACLs, extended attributes
+ * and SELinux label.
+ * @throws CommandFailed, including when the file was modified or removed in the meantime
  */
-export async function atomicRewrite(host: Writer, path: string, wish: RewrittenFile): Promise<void> {
-  const sum = createHash('sha256').update(wish.before).digest('hex');
-  await write(host, path, wish, {
-    // A copy with all that GNU cp(1) can copy, then other content: that keeps even what we do not know of.
-    fill: sh`[ "$old" ] || exit 78
+export async function atomicRewrite(host: Writer, path: string, desired: RewriteRequest): Promise<void> {
+  const checksum = createHash('sha256').update(desired.before).digest('hex');
+  await write(host, path, desired, {
+    // Overwriting a `cp -a` copy preserves every attribute that GNU cp(1) supports.
+    createTemp: sh`[ "$old" ] || exit 78
 cp -a "$p" "$t" && cat >"$t" || exit 71`,
-    own: (target) => (wish.mode === undefined ? sh`:` : sh`chmod ${formatMode(wish.mode)} ${target}`),
-    unaltered: sh`[ "$(sha256sum <"$p" | cut -c 1-64)" = ${sum} ] || exit 78`,
+    setAttributes: (target) => (desired.mode === undefined ? sh`:` : sh`chmod ${formatMode(desired.mode)} ${target}`),
+    checkUnmodified: sh`[ "$(sha256sum <"$p" | cut -c 1-64)" = ${checksum} ] || exit 78`,
   });
 }
 
-/** Sets mode and owner of the regular file at `path`, content and time of change untouched. */
-export async function setOwnership(host: Writer, path: string, wish: Ownership): Promise<void> {
+/** Sets the mode and owner of a regular file without changing its content or mtime. */
+export async function setOwnership(host: Writer, path: string, desired: Ownership): Promise<void> {
   const script = sh`
 p=${path}
 [ -f "$p" ] && [ ! -h "$p" ] || exit 69
-${chownAndChmod(wish, sh`"$p"`)} || exit 74`;
-  await runWithExitCodes(host, script, writeStages(path), { what: `chown and chmod ${path}` });
+${chownAndChmod(desired, sh`"$p"`)} || exit 74`;
+  await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
 }
 
-interface Way {
-  /** makes the temp file `$t` of stdin */
-  readonly fill: Script;
-  readonly own: (target: Script) => Script;
-  /** last look at the old file before it is replaced */
-  readonly unaltered: Script;
+interface WriteStrategy {
+  /** Creates the temporary file `$t` from stdin. */
+  readonly createTemp: Script;
+  readonly setAttributes: (target: Script) => Script;
+  /** Checks the old file right before it is replaced. */
+  readonly checkUnmodified: Script;
 }
 
 async function write(
   host: Writer,
   path: string,
-  wish: Pick<WrittenFile, 'content' | 'validate' | 'backup'>,
-  way: Way,
+  desired: Pick<WriteRequest, 'content' | 'validate' | 'backup'>,
+  strategy: WriteStrategy,
 ): Promise<void> {
-  // Random, as a local user must not be able to guess it; recognisable, so that the next run can clear it away.
+  // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
   const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
-  const validate = wish.validate?.(temp);
+  const validate = desired.validate?.(temp);
   const script = sh`
 umask 077
 p=${path} d=${parentDir(path)} t=${temp}
@@ -96,33 +95,59 @@ if [ -h "$p" ]; then :; elif [ -f "$p" ]; then old=1; elif [ -e "$p" ]; then exi
 rm -f ${tempPathPrefix(path)}.*
 trap 'rm -f "$t" "$t.old"' EXIT
 trap 'exit 143' HUP INT TERM
-${way.fill}
-[ "$(wc -c <"$t")" -eq ${contentToBuffer(wish.content).length} ] || exit 72
+${strategy.createTemp}
+[ "$(wc -c <"$t")" -eq ${contentToBuffer(desired.content).length} ] || exit 72
 ${
   validate === undefined
     ? sh``
     : sh`( ${validate}
 ) </dev/null >&2 || exit 73`
 }
-${way.own(sh`"$t"`)} || exit 74
+${strategy.setAttributes(sh`"$t"`)} || exit 74
 selinux=
 if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then selinux=1; fi
 if [ "$old$selinux" = 11 ]; then chcon --reference="$p" "$t"; fi
 sync "$t" || exit 71
-${wish.backup === true ? sh`if [ "$old" ]; then cp -a "$p" ${backupPathPrefix(path)}."$(date -u +%Y%m%dT%H%M%SZ)~" || exit 75; fi` : sh``}
-${way.unaltered}
-${renameScript(way)}`;
-  await runWithExitCodes(host, script, writeStages(path, validate), { stdin: wish.content, what: `write ${path}` });
+${desired.backup === true ? sh`if [ "$old" ]; then cp -a "$p" ${backupPathPrefix(path)}."$(date -u +%Y%m%dT%H%M%SZ)~" || exit 75; fi` : sh``}
+${strategy.checkUnmodified}
+${renameScript(strategy)}`;
+  await runWithExitCodes(host, script, writeErrors(path, validate), { stdin: desired.content, what: `write ${path}` });
 }
 
-// `busy` is in the words of GNU mv (Device or resource busy) and of busybox (Resource busy). What is written in place can
-// run out of space half-way: the old content is kept until that is done.
-const renameScript = (way: Way): Script => sh`
-if said=$(mv -fT "$t" "$p" 2>&1); then
+// `busy` matches both GNU mv ("Device or resource busy") and busybox ("Resource busy"). An in-place write can run out
+// of space, so the old content is kept until it succeeds.
+const renameScript = (strategy: WriteStrategy): Script => sh`
+if error=$(mv -fT "$t" "$p" 2>&1); then
   if [ "$selinux" ] && [ ! "$old" ]; then restorecon "$p"; fi
 else
-  case $said in *busy*) ;; *) printf '%s\n' "$said" >&2; exit 76 ;; esac
-  cp "$p" "$t.old" && ${way.own(sh`"$p"`)} || exit 76
+  case $error in *busy*) ;; *) printf '%s\n' "$error" >&2; exit 76 ;; esac
+  cp "$p" "$t.old" && ${strategy.setAttributes(sh`"$p"`)} || exit 76
   if ! { cat "$t" >"$p" && sync "$p"; }; then cat "$t.old" >"$p" || exit 77; exit 76; fi
 fi
 sync "$d" || :`;
+
+/** Returns the errors for the exit codes of the write script. */
+function writeErrors(path: string, validate?: Script): ExitCodeErrors {
+  const intact = { touched: false };
+  return {
+    69: {
+      message: `${path} is not a regular file`,
+      fix: 'inspect the path, then move it or remove it with absent()',
+      ...intact,
+    },
+    70: { message: `cannot create directory ${parentDir(path)}` },
+    71: { message: `cannot write a temporary file next to ${path}; the file is unchanged`, ...intact },
+    72: { message: `the upload of ${path} was incomplete; the file is unchanged`, fix: 'run again', ...intact },
+    73: {
+      message: `validation failed; ${path} is unchanged`,
+      fix: 'fix the template or its vars and run again',
+      ...(validate === undefined ? {} : { ran: validate.text.trim() }),
+      ...intact,
+    },
+    74: { message: `cannot set the owner or mode of ${path}`, ...intact },
+    75: { message: `cannot back up ${path}; the file is unchanged`, ...intact },
+    76: { message: `cannot replace ${path}; the file is unchanged`, ...intact },
+    77: { message: `${path} is a mount point and writing it in place failed; it may be incomplete`, touched: true },
+    78: { message: `${path} was modified by another process and was not written`, fix: 'run again', ...intact },
+  };
+}

@@ -1,112 +1,125 @@
 import { createHash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import { edited } from './edit.ts';
+import type { TextState } from './edit.ts';
+import { editResource } from './edit.ts';
 import { absolutePath } from './paths.ts';
-import type { TextState } from './text-edit.ts';
 import { fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
 export interface BlockOptions {
-  /** tells several blocks of one file apart */
+  /** Distinguishes multiple blocks in one file. */
   readonly name: string;
-  /** its lines get the line ends of the file */
+  /** The text of the block. Its line endings are converted to those of the file. */
   readonly content: string;
-  /** it goes above the first line for which this is true; default: a new one goes to the end, an old one stays in its place */
+  /**
+   * Places the block above the first matching line. By default, a new block is appended and an existing one stays in
+   * place.
+   */
   readonly above?: (line: string) => boolean;
-  /** makes a missing file; default false: it is refused */
+  /** Creates the file if it is missing. By default, a missing file is an error. */
   readonly create?: boolean;
-  /** default: the file's own, 0644 for a new one */
+  /** Default: the current mode, or 0644 for a new file. */
   readonly mode?: number;
 }
 
 /**
- * The file holds one block `# BEGIN name (konverge)` … `# END name (konverge)` with this content; all else in it, its
- * line ends (also CRLF), its owner and mode are kept. A symlink is refused.
- * @throws BadInput when the name or the content holds a marker or line end that would break the block
- * A file in which the markers do not pair up is refused.
+ * Manages one block between `# BEGIN name (konverge)` and `# END name (konverge)`. The rest of the file, its line
+ * endings (including CRLF), owner and mode are preserved. A symlink or a file with unpaired markers is refused.
+ * @throws BadInput if the name contains a line break or the content contains a marker
  */
 export function block(path: string, options: BlockOptions): Resource<TextState> {
   const { name, mode, above } = options;
   if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content)) {
-    throw badInput(`block ${path}: ${name}: the name has several lines, or the content holds a marker`, {
-      fix: 'take a short name, and leave the lines # BEGIN and # END to the block',
+    throw badInput(`block ${path}: ${name}: the name contains a line break or the content contains a marker`, {
+      fix: 'use a single-line name, and remove the # BEGIN and # END lines from the content',
     });
   }
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
   const edit = (before: string): string => withBlock(before, toByteString(name), toByteString(content), above);
   return {
-    ...edited('block', path, name, { edit, mode, create: options.create === true ? (mode ?? 0o644) : undefined }),
-    refuse: (state) => damaged(state, name),
+    ...editResource('block', path, name, {
+      action: 'write block',
+      edit,
+      mode,
+      create: options.create === true ? (mode ?? 0o644) : undefined,
+    }),
+    refuse: (state) => unpairedMarkerError(state, name),
     evidence: { paths: [absolutePath('block', path)], digest: createHash('sha256').update(content).digest('hex') },
   };
 }
 
 /**
- * The file holds no block of this name; all else in it stays as with `block`. Where there is no regular file there is none: a link
- * is never followed, also not by `block`. id = `path: no name`
+ * Removes the named block and preserves the rest of the file, as `block` does. If the path is not a regular file, there
+ * is nothing to do; symlinks are never followed. The id is `PATH: no NAME`.
  */
 export function blockAbsent(path: string, name: string): Resource<TextState> {
-  const wish = edited('blockAbsent', path, `no ${name}`, {
+  const resource = editResource('blockAbsent', path, `no ${name}`, {
+    action: 'remove block',
     edit: (before) => withoutBlock(before, toByteString(name)),
   });
   return {
-    ...wish,
-    diff: (state, seen) => (state.type === 'file' ? wish.diff(state, seen) : []),
-    refuse: (state) => damaged(state, name),
+    ...resource,
+    diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
+    refuse: (state) => unpairedMarkerError(state, name),
   };
 }
 
-/** `text` with no block of this name, both with one character a byte. Pure. */
+/** Returns `text` without the named block. All strings are byte strings. */
 export function withoutBlock(text: string, name: string): string {
-  const all = splitLines(text);
-  return joinLines(outside(all, blocksIn(all, name)));
+  const lines = splitLines(text);
+  return joinLines(linesOutside(lines, findBlocks(lines, name)));
 }
 
-const outside = (all: readonly TextLine[], { spans }: Blocks): readonly TextLine[] =>
-  all.filter((_, i) => !spans.some(([from, to]) => from <= i && i <= to));
+const linesOutside = (lines: readonly TextLine[], { spans }: Blocks): readonly TextLine[] =>
+  lines.filter((_, i) => !spans.some(([from, to]) => from <= i && i <= to));
 
 /**
- * `text` with exactly one block of this name: the first one has the content, further ones go. All have one character a byte.
- * Pure.
+ * Returns `text` with exactly one block of this name: the first is updated and any others are removed. All strings are
+ * byte strings.
  */
 export function withBlock(text: string, name: string, content: string, above?: BlockOptions['above']): string {
-  const { begin, end } = markersOf(name);
-  const fresh = [begin, ...(content === '' ? [] : content.split(/\r?\n/)), end];
-  const all = splitLines(text);
-  const blocks = blocksIn(all, name);
-  const rest = outside(all, blocks);
-  const place = blocks.spans[0]?.[0] ?? rest.length;
-  const highest = above === undefined ? -1 : rest.findIndex(({ body }) => above(fromByteString(body)));
-  return joinLines(insertLines(rest, highest === -1 ? place : Math.min(place, highest), fresh));
+  const { begin, end } = blockMarkers(name);
+  const blockLines = [begin, ...(content === '' ? [] : content.split(/\r?\n/)), end];
+  const lines = splitLines(text);
+  const blocks = findBlocks(lines, name);
+  const rest = linesOutside(lines, blocks);
+  const position = blocks.spans[0]?.[0] ?? rest.length;
+  const anchor = above === undefined ? -1 : rest.findIndex(({ body }) => above(fromByteString(body)));
+  return joinLines(insertLines(rest, anchor === -1 ? position : Math.min(position, anchor), blockLines));
 }
 
-/** What is said of a file in which a marker has no partner: nobody knows what is the block's. */
-function damaged(state: TextState, name: string): KonvergeError | undefined {
+/** Returns an error for an unpaired marker, because the extent of the block is then unknown. */
+function unpairedMarkerError(state: TextState, name: string): KonvergeError | undefined {
   const content = 'content' in state ? state.content : undefined;
-  const { alone } = blocksIn(splitLines(content?.toString('latin1') ?? ''), toByteString(name));
-  if (alone === undefined) return undefined;
-  const { begin, end } = markersOf(name);
-  return refused(`line ${alone + 1} is a marker of the block without its partner`, {
-    fix: `make the lines "${begin}" and "${end}" a pair again, or remove them`,
+  const { unpaired } = findBlocks(splitLines(content?.toString('latin1') ?? ''), toByteString(name));
+  if (unpaired === undefined) return undefined;
+  const { begin, end } = blockMarkers(name);
+  return refused(`line ${unpaired + 1} has an unpaired block marker`, {
+    fix: `restore the pair of lines "${begin}" and "${end}", or remove them`,
   });
 }
 
-const markersOf = (name: string) => ({ begin: `# BEGIN ${name} (konverge)`, end: `# END ${name} (konverge)` });
+const blockMarkers = (name: string) => ({ begin: `# BEGIN ${name} (konverge)`, end: `# END ${name} (konverge)` });
 
 interface Blocks {
-  /** first and last line of each */
+  /** The first and last line index of each block. */
   readonly spans: readonly (readonly [number, number])[];
-  /** the first marker without a partner */
-  readonly alone: number | undefined;
+  /** The line index of the first unpaired marker. */
+  readonly unpaired: number | undefined;
 }
 
-function blocksIn(all: readonly TextLine[], name: string): Blocks {
-  const { begin, end } = markersOf(name);
-  const marks = all.flatMap(({ body }, i) => (body === begin || body === end ? [{ i, opens: body === begin }] : []));
-  const pairs = marks.map((mark, k) => ({ mark, next: marks[k + 1], before: marks[k - 1] }));
+function findBlocks(lines: readonly TextLine[], name: string): Blocks {
+  const { begin, end } = blockMarkers(name);
+  const markers = lines.flatMap(({ body }, i) =>
+    body === begin || body === end ? [{ i, opens: body === begin }] : [],
+  );
+  const pairs = markers.map((marker, k) => ({ mark: marker, next: markers[k + 1], before: markers[k - 1] }));
   return {
-    spans: pairs.flatMap(({ mark, next }) => (mark.opens && next?.opens === false ? [[mark.i, next.i] as const] : [])),
-    alone: pairs.find(({ mark, next, before }) => (mark.opens ? next?.opens !== false : before?.opens !== true))?.mark
-      .i,
+    spans: pairs.flatMap(({ mark: marker, next }) =>
+      marker.opens && next?.opens === false ? [[marker.i, next.i] as const] : [],
+    ),
+    unpaired: pairs.find(({ mark: marker, next, before }) =>
+      marker.opens ? next?.opens !== false : before?.opens !== true,
+    )?.mark.i,
   };
 }

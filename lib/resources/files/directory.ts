@@ -4,7 +4,6 @@ import { systemDirectories } from '../../schema/system-directories.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { statFormat } from './looking.ts';
 import {
   chownAndChmod,
   formatOwnership,
@@ -12,70 +11,70 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { type Absent, inspectPath, type Node, parsePathState, typeChange } from './path-probe.ts';
+import { type Absent, inspectPath, type Node, parsePathState, statFormat, typeChange } from './path-probe.ts';
 import { absolutePath, parentDir } from './paths.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
 
 export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonly target: string };
 
 /**
- * A directory with this mode (default 0755) and owner (default root:root), not its contents; missing parents are made,
- * 0755. A symlink that leads to a directory is that directory: data folders are often moved to another disk this way.
- * Anything else at the path is refused, and so is a link to a folder of the system.
- * @throws BadInput for a mode or owner on a folder of the system (`/etc`, `/var/lib`): others rely on its owner and mode
+ * Manages a directory's mode (default 0755) and owner (default root:root), but not its contents. Missing parents are
+ * created with mode 0755. A symlink to a directory is followed, because data directories are often moved to another
+ * disk that way. Any other file type, or a symlink to a system directory, is refused.
+ * @throws BadInput if a mode or owner is set for a system directory such as `/etc`, since other software relies on them
  */
 export function directory(path: string, options: OwnershipOptions = {}): Resource<DirectoryState> {
-  const at = absolutePath('directory', path);
-  const isSystem = systemDirectories.has(at);
+  const target = absolutePath('directory', path);
+  const isSystem = systemDirectories.has(target);
   if (isSystem && Object.values(options).some((value) => value !== undefined)) {
-    throw badInput(`directory ${path}: this folder is the system's, and so are its owner and mode`, {
-      fix: 'name a folder below it',
+    throw badInput(`directory ${path}: cannot manage the owner or mode of a system directory`, {
+      fix: 'use a subdirectory',
     });
   }
-  const wish = resolveOwnership(options, 0o755);
+  const desired = resolveOwnership(options, 0o755);
   const resource: Resource<DirectoryState> = {
     kind: 'directory',
     id: path,
     probe: {
-      // With the dot the shell is led through the link.
-      script: sh`if [ -d ${at} ]; then stat -c ${statFormat} ${`${at}/.`}; exit; fi
-${inspectPath(at)}`,
+      // The trailing dot makes stat follow a symlink.
+      script: sh`if [ -d ${target} ]; then stat -c ${statFormat} ${`${target}/.`}; exit; fi
+${inspectPath(target)}`,
       parse: (out) => parsePathState(out).state,
     },
     diff(state) {
-      if (state.type === 'absent') return [{ path: 'directory', to: formatOwnership(wish) }];
-      return state.type === 'directory' ? ownershipChanges(state, wish) : [typeChange(state, 'directory')];
+      if (state.type === 'absent') return [{ path: 'create directory', to: formatOwnership(desired) }];
+      return state.type === 'directory' ? ownershipChanges(state, desired) : [typeChange(state, 'directory')];
     },
     async apply(host) {
       const script = sh`
-p=${at}
+p=${target}
 real=$(readlink -f "$p")
-for each in ${[...systemDirectories]}; do
-  if [ "$real" = "$each" ]; then exit 68; fi
+for system_dir in ${[...systemDirectories]}; do
+  if [ "$real" = "$system_dir" ]; then exit 68; fi
 done
 if [ ! -d "$p" ]; then
   if [ -h "$p" ] || [ -e "$p" ]; then exit 69; fi
-  ${makeDirs(sh`${parentDir(at)}`)} && mkdir -m 0700 "$p" || exit 70
+  ${makeDirs(sh`${parentDir(target)}`)} && mkdir -m 0700 "$p" || exit 70
   ${restoreLabel(sh`"$p"`)}
 fi
-${chownAndChmod(wish, sh`"$p/."`)} || exit 74`;
-      await runWithExitCodes(host, script, stagesOf(at), { what: `make directory ${at}` });
+${chownAndChmod(desired, sh`"$p/."`)} || exit 74`;
+      await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
     },
   };
-  return isSystem ? systemDirectory(at, resource) : resource;
+  return isSystem ? systemDirectory(target, resource) : resource;
 }
 
-const stagesOf = (path: string): ExitCodeErrors => ({
+const exitCodeErrors = (path: string): ExitCodeErrors => ({
   68: {
-    message: `${path} leads to a folder of the system: its owner and mode are left alone`,
-    fix: 'let the link lead to a folder of its own',
+    message: `${path} resolves to a system directory; its owner and mode were not changed`,
+    fix: 'point the symlink at a dedicated directory',
     touched: false,
   },
   69: {
-    message: `${path} is there and is not a directory`,
-    fix: 'look at what it is; absent() removes it',
+    message: `${path} exists and is not a directory`,
+    fix: 'inspect the path, then move it or remove it with absent()',
     touched: false,
   },
-  70: { message: `the directory ${path} cannot be made` },
-  74: { message: `owner or mode of ${path} cannot be set` },
+  70: { message: `cannot create directory ${path}` },
+  74: { message: `cannot set the owner or mode of ${path}` },
 });

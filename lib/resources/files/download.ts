@@ -2,55 +2,57 @@ import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { setOwnership } from './atomic-write.ts';
-import { checkSource, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
-import { type FileState, parseFileState } from './file-state.ts';
+import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
 import { chownAndChmod, formatOwnership, ownershipChanges, resolveOwnership } from './ownership.ts';
-import { inspectPath, typeChange } from './path-probe.ts';
+import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
-import { defineSumOf } from './sum.ts';
 
 export interface DownloadOptions extends Source {
-  /** default 0644 */
+  /** Default: 0644. */
   readonly mode?: number;
 }
 
 /**
- * A regular file, root:root, with this sha256. The bytes gather under `.NAME.konverge.SHA.part` beside it, where a later run
- * goes on with them, and get the name only when the checksum is right. Done by the host's curl or wget.
- * @throws BadInput for a url that is not http(s), or no full sha256
+ * Downloads a file with the host's curl or wget, owned by root:root. Data is written to `.NAME.konverge.SHA.part` in
+ * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
+ * @throws BadInput for a URL that is not http(s) or an invalid sha256
  */
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
-  const at = absolutePath('download', path);
+  const target = absolutePath('download', path);
   checkSource(`download ${path}`, options);
   const { sha256 } = options;
-  const wish = resolveOwnership(options.mode === undefined ? {} : { mode: options.mode }, 0o644);
+  const desired = resolveOwnership(options.mode === undefined ? {} : { mode: options.mode }, 0o644);
   return {
     kind: 'download',
     id: path,
-    probe: { script: inspectPath(at, checksum), parse: parseFileState },
+    probe: { script: inspectPath(target, checksumScript), parse: parseFileState },
     diff(state) {
-      if (state.type === 'absent') return [{ path: 'file', to: `${formatOwnership(wish)} sha256 ${short(sha256)}` }];
+      if (state.type === 'absent')
+        return [{ path: 'download file', to: `${formatOwnership(desired)} sha256 ${abbreviate(sha256)}` }];
       if (state.type !== 'file') return [typeChange(state, 'file')];
-      const ofOwner = ownershipChanges(state, wish);
-      if (state.sha256 === sha256) return ofOwner;
-      return [{ path: 'sha256', from: short(state.sha256), to: short(sha256) }, ...ofOwner];
+      const attributeChanges = ownershipChanges(state, desired);
+      if (state.sha256 === sha256) return attributeChanges;
+      return [{ path: 'sha256', from: abbreviate(state.sha256), to: abbreviate(sha256) }, ...attributeChanges];
     },
     async apply(host, state) {
-      if (state.type === 'file' && state.sha256 === sha256) return setOwnership(host, at, wish);
-      const what = `download ${baseName(at)}`;
-      const stages = { ...fetchErrors(what), ...stagesOf(at) };
-      await runWithExitCodes(host, downloadScript(at, options, wish.mode), stages, { what, timeout: fetchTimeout });
+      if (state.type === 'file' && state.sha256 === sha256) return setOwnership(host, target, desired);
+      const what = `download ${baseName(target)}`;
+      const errors = { ...fetchErrors(what), ...exitCodeErrors(target) };
+      await runWithExitCodes(host, downloadScript(target, options, desired.mode), errors, {
+        what,
+        timeout: fetchTimeout,
+      });
     },
-    evidence: { paths: [at], digest: sha256 },
+    evidence: { paths: [target], digest: sha256 },
     needs: { files: [{ urls: options.urls, sha256 }] },
   };
 }
 
-const checksum = sh`${defineSumOf}
+const checksumScript = sh`${defineSumOf}
 [ ! -f "$p" ] || sum_of "$p"`;
 
-const short = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
+const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
 
 const downloadScript = (path: string, source: Source, mode: number) => sh`
 umask 077
@@ -64,8 +66,12 @@ touch "$part" && ${chownAndChmod({ mode, owner: 'root', group: 'root' }, sh`"$pa
 ${restoreLabel(sh`"$p"`)}
 sync "$d" || :`;
 
-const stagesOf = (path: string): ExitCodeErrors => ({
-  69: { message: `${path} is not a regular file`, fix: 'look at what it is; absent() removes it', touched: false },
-  70: { message: `the folder ${parentDir(path)} cannot be made` },
-  71: { message: `${path} cannot be put in place; it is as it was`, touched: false },
+const exitCodeErrors = (path: string): ExitCodeErrors => ({
+  69: {
+    message: `${path} is not a regular file`,
+    fix: 'inspect the path, then move it or remove it with absent()',
+    touched: false,
+  },
+  70: { message: `cannot create directory ${parentDir(path)}` },
+  71: { message: `cannot move the download to ${path}; the path is unchanged`, touched: false },
 });

@@ -1,30 +1,143 @@
-import type { Resource } from '../contract.ts';
+import { isUtf8 } from 'node:buffer';
+import { probeFailed, refused } from '../../core/errors.ts';
+import { sh } from '../../script/sh.ts';
+import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import { parseOrThrow } from '../parse.ts';
+import { atomicRewrite, atomicWrite } from './atomic-write.ts';
+import { formatMode } from './ownership.ts';
+import {
+  type Absent,
+  describeType,
+  inspectPath,
+  type Link,
+  type Node,
+  parsePathState,
+  typeChange,
+} from './path-probe.ts';
 import { absolutePath } from './paths.ts';
-import { applyEdit, type Edit, editChanges, type TextState, textProbe } from './text-edit.ts';
-import { mapLines } from './text-lines.ts';
+import { joinLines, mapLines, splitLines } from './text-lines.ts';
 
 export interface EditOptions {
-  /** what is so afterwards, in words: `mn01 is on no loopback address` */
+  /** Describes the desired state, such as `mn01 is not on a loopback address`. */
   readonly name: string;
-  /** what becomes of a line, given without its end; undefined = it goes. Pure, and of its own result it makes the same again. */
+  /** Maps a line (without its ending) to its replacement, or to undefined to delete it. Must be pure and idempotent. */
   readonly each: (line: string) => string | undefined;
 }
 
 /**
- * Every line of the file is as `each` leaves it: for what neither `line` nor `block` can say about a file that others write
- * too. Its other bytes, owner, mode, ACLs, extended attributes and SELinux label stay. A symlink is refused.
+ * Transforms every line of a file that other programs also manage. Use it when `line` and `block` do not fit. Other
+ * bytes, the owner, mode, ACLs, extended attributes and SELinux label are preserved. A symlink is refused.
  */
 export const edit = (path: string, { name, each }: EditOptions): Resource<TextState> =>
-  edited('edit', path, name, { edit: (before) => mapLines(before, each) });
+  editResource('edit', path, name, { edit: (before) => mapLines(before, each) });
 
-/** Any wish about a part of a file. id = `path: name` */
-export function edited(kind: string, path: string, name: string, wish: Edit): Resource<TextState> {
-  const at = absolutePath(kind, path);
+/** Creates a resource that manages part of a file. The id is `PATH: NAME`. */
+export function editResource(kind: string, path: string, name: string, desired: Edit): Resource<TextState> {
+  const target = absolutePath(kind, path);
   return {
     kind,
     id: `${path}: ${name}`,
-    probe: textProbe(at),
-    diff: (state) => editChanges(state, kind, wish),
-    apply: (host, state) => applyEdit(host, at, wish, state),
+    probe: textProbe(target),
+    diff: (state) => editChanges(state, desired),
+    apply: (host, state) => applyEdit(host, target, desired, state),
   };
+}
+
+export type TextState = Absent | Link | (Node & { readonly content?: Buffer });
+
+/** Reads the whole file, because the edited content is computed on the controller. */
+export const textProbe = (path: string): Probe<TextState> => ({
+  script: inspectPath(path, sh`if [ -f "$p" ]; then cat "$p"; fi`),
+  parse(out) {
+    const { state, rest } = parsePathState(out);
+    return state.type === 'file' ? { ...state, content: rest } : state;
+  },
+});
+
+/** An edit to part of a file that other programs also manage. */
+export interface Edit {
+  /** Describes the edit in the change line. Default: `edit file`. */
+  readonly action?: string;
+  /**
+   * Maps the old text (`''` for a missing file) to the new text. Must be pure and idempotent. Both are byte strings
+   * (see `toByteString`), so content in any encoding is preserved.
+   */
+  readonly edit: (before: string) => string;
+  /** Creates a missing file with this mode. Without it, an edit that adds to a missing file is refused. */
+  readonly create?: number | undefined;
+  /** Default: keep the current mode. */
+  readonly mode?: number | undefined;
+}
+
+const currentContent = (state: TextState): Buffer =>
+  'content' in state && state.content !== undefined ? state.content : Buffer.alloc(0);
+
+const applyToBytes = (before: Buffer, { edit }: Edit): Buffer => Buffer.from(edit(before.toString('latin1')), 'latin1');
+
+export function editChanges(state: TextState, desired: Edit): readonly Change[] {
+  if (state.type !== 'file' && state.type !== 'absent') return [typeChange(state, 'file')];
+  const before = currentContent(state);
+  const after = applyToBytes(before, desired);
+  const changes: Change[] = [];
+  if (!before.equals(after)) {
+    const isPrivate = state.type === 'file' && (state.mode & 0o004) === 0;
+    changes.push({ path: desired.action ?? 'edit file', text: diffText(before, after, isPrivate) });
+  }
+  if (state.type === 'file' && desired.mode !== undefined && state.mode !== desired.mode) {
+    changes.push({ path: 'mode', from: formatMode(state.mode), to: formatMode(desired.mode) });
+  }
+  return changes;
+}
+
+/**
+ * Decodes both sides, as UTF-8 if possible. For a file that is not world-readable, context lines are omitted because
+ * they may contain secrets, such as a password in fstab.
+ */
+function diffText(
+  before: Buffer,
+  after: Buffer,
+  isPrivate: boolean,
+): { readonly before: string; readonly after: string } {
+  const encoding = isUtf8(before) && isUtf8(after) ? 'utf8' : 'latin1';
+  const [oldText, newText] = [before.toString(encoding), after.toString(encoding)];
+  return isPrivate
+    ? { before: omitCommonLines(oldText, newText), after: omitCommonLines(newText, oldText) }
+    : { before: oldText, after: newText };
+}
+
+function omitCommonLines(text: string, other: string): string {
+  const otherLines = new Set(splitLines(other).map(({ body }) => body));
+  return joinLines(splitLines(text).filter(({ body }) => !otherLines.has(body)));
+}
+
+/**
+ * Writes the edited file, preserving its other bytes, owner, mode, ACLs, extended attributes and SELinux label.
+ * @throws Refused if the path is not a regular file, or is missing and `create` is not set
+ */
+export async function applyEdit(host: Writer, path: string, desired: Edit, state: TextState): Promise<void> {
+  const before = currentContent(state);
+  const content = applyToBytes(before, desired);
+  if (state.type === 'file') return atomicRewrite(host, path, { content, before, mode: desired.mode });
+  if (state.type !== 'absent') {
+    throw refused(`${path} is a ${describeType(state)}`, {
+      fix: 'use the path of the actual file, or put a regular file there',
+    });
+  }
+  if (desired.create === undefined) {
+    throw refused(`${path} does not exist`, {
+      fix: 'install the package that provides it first, or create it with file()',
+    });
+  }
+  return atomicWrite(host, path, { content, mode: desired.create, owner: 'root', group: 'root' });
+}
+
+/** Reads a file and writes it if the edit changes it. Use it in an `apply` that does more than edit the file. */
+export async function editFile(host: Writer, path: string, desired: Edit): Promise<void> {
+  const probe = textProbe(path);
+  const { stdout } = await host.run(probe.script, { what: `read ${path}`, secret: true });
+  const state = parseOrThrow(
+    () => probe.parse(stdout),
+    (cause) => probeFailed(`cannot parse the probe output for ${path}`, { cause, ran: probe.script.text }),
+  );
+  if (editChanges(state, desired).length > 0) await applyEdit(host, path, desired, state);
 }

@@ -3,44 +3,44 @@ import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
-import { defineSumOf } from './sum.ts';
 
 export type { Source } from '../needs.ts';
 
-interface Patience {
-  /** seconds in which less than 1000 bytes a second come before a source counts as failed */
+interface StallOptions {
+  /** A source fails after this many seconds below 1000 bytes per second. */
   readonly patience?: number;
 }
 
-/** Downloads have no time limit of their own but a lowest speed; this ends a run that hangs all the same. Seconds. */
+/** Downloads are limited by a minimum speed. This timeout, in seconds, only ends one that hangs regardless. */
 export const fetchTimeout = 3600;
 
 /** @throws BadInput unless there is at least one http(s) URL and a full sha256 */
 export function checkSource(what: string, { urls, sha256 }: Source): void {
-  if (urls.length === 0) throw badInput(`${what}: no url is given`, { fix: 'give one at least' });
-  const odd = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
-  if (odd !== undefined)
-    throw badInput(`${what}: ${JSON.stringify(odd)} is not an http or https URL`, {
-      fix: 'write all of it, with http:// or https://',
+  if (urls.length === 0) throw badInput(`${what}: urls is empty`, { fix: 'set at least one URL' });
+  const invalid = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
+  if (invalid !== undefined)
+    throw badInput(`${what}: ${JSON.stringify(invalid)} is not an http or https URL`, {
+      fix: 'use a full URL that starts with http:// or https://',
     });
   if (!isSha256(sha256)) {
     throw badInput(`${what}: ${JSON.stringify(sha256)} is not a sha256 (64 lower-case hex digits)`, {
-      fix: 'take it from where the file is published',
+      fix: 'copy the checksum from the publisher of the file',
     });
   }
 }
 
 /**
- * Afterwards the file `$part` (set before) has the wished sha256, or the script has ended with one of `fetchStages`. What an
- * earlier, cut download left in `$part` is continued; bytes with a wrong checksum are thrown away. Each source that fails
- * is named on stderr with the reason. `sum_of` stays defined. (busybox's wget gets no -T: that option crashes the one of Debian 12.)
+ * Downloads to `$part`, which the caller sets, and verifies the checksum. On failure it exits with a code from
+ * `fetchErrors`. An interrupted download is resumed, and data with a wrong checksum is discarded. Each failed source is
+ * reported on stderr with the reason. `sum_of` and `$expected` remain defined. busybox wget is called without -T, which
+ * crashes the Debian 12 build.
  */
-export const fetchScript = ({ urls, sha256, patience = 60 }: Source & Patience): Script => sh`
-want=${sha256}
+export const fetchScript = ({ urls, sha256, patience = 60 }: Source & StallOptions): Script => sh`
+expected=${sha256}
 touch "$part" || exit 83
 [ -s "$part" ] || rm -f "$part"
 ${defineSumOf}
-right() { [ -f "$part" ] && [ "$(sum_of "$part")" = "$want" ]; }
+is_complete() { [ -f "$part" ] && [ "$(sum_of "$part")" = "$expected" ]; }
 get() {
   if command -v curl >/dev/null 2>&1; then
     curl -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${patience} -C - -o "$part" "$1"
@@ -49,8 +49,8 @@ get() {
   else wget -q -c -O "$part" "$1"; fi
 }
 attempt() {
-  code=0; said=$(get "$1" 2>&1) || code=$?
-  if right; then return 0; fi
+  code=0; output=$(get "$1" 2>&1) || code=$?
+  if is_complete; then return 0; fi
   if [ "$code" -eq 80 ]; then exit 80; fi
   set -- $(df -Pk "\${part%/*}" | tail -n 1)
   if [ "$code" -ne 0 ] && [ "$4" -lt 1024 ]; then rm -f "$part"; echo 'no space left on device' >&2; exit 81; fi
@@ -58,29 +58,40 @@ attempt() {
 }
 source_failed() { printf '%s: %s\n' "$1" "$2" >&2; }
 fetch() {
-  if right; then return 0; fi
+  if is_complete; then return 0; fi
   for url; do
     resumed=; if [ -s "$part" ]; then resumed=1; fi
     attempt "$url" && return 0
-    # A cut line is tried once more, from where it was cut; a part that does not fit this source is given up.
+    # Resume once after a dropped connection. Discard a partial file that does not match this source.
     case $code in 18 | 28 | 52 | 56) attempt "$url" && return 0 ;; esac
-    case $code.$said in 0.* | *416* | *ange*) if [ "$resumed" ]; then rm -f "$part"; attempt "$url" && return 0; fi ;; esac
+    case $code.$output in 0.* | *416* | *ange*) if [ "$resumed" ]; then rm -f "$part"; attempt "$url" && return 0; fi ;; esac
     if [ "$code" -eq 0 ] && [ -f "$part" ]; then
-      said="its sha256 is $(sum_of "$part"), not the wished $want"; rm -f "$part"
+      output="checksum mismatch: got $(sum_of "$part"), expected $expected"; rm -f "$part"
     fi
-    source_failed "$url" "$said"
+    source_failed "$url" "$output"
   done
   exit 82
 }
 fetch ${urls}`;
 
 export const fetchErrors = (what: string): ExitCodeErrors => ({
-  80: { message: `${what}: the host has neither curl nor wget`, fix: 'install curl on the host', touched: false },
-  81: { message: `${what}: no space left for it`, fix: 'free space on that file system (df -h), then run again' },
+  80: { message: `${what}: neither curl nor wget is installed`, fix: 'install curl on the host', touched: false },
+  81: {
+    message: `${what}: no space left on the device`,
+    fix: 'free space on that file system (df -h), then run again',
+  },
   82: {
-    message: `${what}: no source gave the wished file`,
-    fix: 'check version, url and sha256 of each source; open the url from the host with curl -v',
+    message: `${what}: no source provided the expected file`,
+    fix: 'check the version, URL and sha256 of each source; test the URL on the host with curl -v',
     touched: false,
   },
-  83: { message: `${what}: it cannot be written on the host`, touched: false },
+  83: { message: `${what}: cannot write the download on the host`, touched: false },
 });
+
+/**
+ * Defines `sum_of FILE`, which prints the sha256 of a large file and fails if it is unreadable. openssl(1) uses the
+ * CPU's SHA extensions and is three to six times as fast as coreutils on Debian 12.
+ */
+export const defineSumOf: Script = sh`sum_of() {
+  digest=$(openssl dgst -sha256 -r <"$1" 2>/dev/null || sha256sum <"$1") && echo "\${digest%% *}"
+}`;

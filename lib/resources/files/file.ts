@@ -1,10 +1,9 @@
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { isSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
-import { textOf } from '../text.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership } from './atomic-write.ts';
-import { type FileState, parseFileState } from './file-state.ts';
 import {
   formatOwnership,
   type Ownership,
@@ -12,82 +11,95 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { inspectPath, typeChange } from './path-probe.ts';
+import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 
 export interface FileOptions extends OwnershipOptions {
-  /** a Secret never comes back from the host and is never shown */
+  /** A Secret is never displayed or read back from the host. */
   readonly content: Content;
-  /** a check of the new content under a temp name in the same folder; non-zero = the file stays as it is */
+  /** Checks the new content in a temporary file in the same directory. A non-zero exit leaves the file unchanged. */
   readonly validate?: (candidate: string) => Script;
-  /** keeps the old content as `PATH.20240131T120000Z~` */
+  /** Keeps the old content as `PATH.20240131T120000Z~`. */
   readonly backup?: boolean;
 }
 
-/** Larger files are compared by their sha256 alone and shown without a diff. */
-const shownBytes = 128 * 1024;
+/** Larger files are only compared by sha256 and have no diff. */
+const maxDiffBytes = 128 * 1024;
 
 /**
- * A regular file with exactly this content, owner and mode (default 0644 root:root); missing parent folders are made.
- * A symlink at the path is replaced by the file; what it led to is not touched. A directory or device is refused.
- * Hard links to the old file keep the old content.
+ * Manages a regular file's content, owner and mode (default 0644 root:root), and creates missing parent directories. A
+ * symlink at the path is replaced and its target is not touched. A directory or device is refused. Hard links to the
+ * old file keep the old content.
  */
 export function file(path: string, options: FileOptions): Resource<FileState> {
-  const at = absolutePath('file', path);
-  const wish = resolveOwnership(options, 0o644);
+  const target = absolutePath('file', path);
+  const desired = resolveOwnership(options, 0o644);
   const bytes = contentToBuffer(options.content);
-  const hidden = isSecret(options.content);
+  const isHidden = isSecret(options.content);
   const digest = createHash('sha256').update(bytes).digest('hex');
   return {
     kind: 'file',
     id: path,
-    probe: { script: inspectPath(at, hidden ? hash : hashAndContent(digest), true), parse: parseFileState },
-    diff: (state) => fileChanges(state, wish, { bytes, digest, hidden }),
-    async apply(host, state) {
-      if (state.type === 'file' && state.sha256 === digest) await setOwnership(host, at, wish);
-      else await atomicWrite(host, at, { ...wish, content: options.content, ...pick(options) });
+    probe: {
+      script: inspectPath(target, isHidden ? checksumScript : checksumAndContentScript(digest), true),
+      parse: parseFileState,
     },
-    evidence: { paths: [at], digest },
+    diff: (state) => fileChanges(state, desired, { bytes, digest, isHidden }),
+    async apply(host, state) {
+      if (state.type === 'file' && state.sha256 === digest) await setOwnership(host, target, desired);
+      else await atomicWrite(host, target, { ...options, ...desired });
+    },
+    evidence: { paths: [target], digest },
   };
 }
 
-const pick = ({ validate, backup }: FileOptions): Pick<FileOptions, 'validate' | 'backup'> => ({
-  ...(validate === undefined ? {} : { validate }),
-  ...(backup === undefined ? {} : { backup }),
-});
-
-// The digest of a short secret would give it away, so it stays on the controller.
-const hash = sh`[ -f "$p" ] || exit 0
+// The digest of a short secret could reveal it, so it is never put in a script.
+const checksumScript = sh`[ -f "$p" ] || exit 0
 sha256sum <"$p"`;
 
-const hashAndContent = (digest: string): Script => sh`
+const checksumAndContentScript = (digest: string): Script => sh`
 [ -f "$p" ] || exit 0
-have=$(sha256sum <"$p") || exit
-echo "$have"
-if [ "\${have%% *}" != ${digest} ] && [ "$(wc -c <"$p")" -le ${shownBytes} ]; then echo content; cat "$p"; fi`;
+current=$(sha256sum <"$p") || exit
+echo "$current"
+if [ "\${current%% *}" != ${digest} ] && [ "$(wc -c <"$p")" -le ${maxDiffBytes} ]; then echo content; cat "$p"; fi`;
 
-interface Wished {
+interface DesiredContent {
   readonly bytes: Buffer;
   readonly digest: string;
-  readonly hidden: boolean;
+  readonly isHidden: boolean;
 }
 
-function fileChanges(state: FileState, wish: Ownership, { bytes, digest, hidden }: Wished): readonly Change[] {
-  const text = (before: Buffer | undefined): Pick<Change, 'text'> => (hidden ? {} : shown(before, bytes));
+function fileChanges(
+  state: FileState,
+  desired: Ownership,
+  { bytes, digest, isHidden }: DesiredContent,
+): readonly Change[] {
+  const text = (before: Buffer | undefined): Pick<Change, 'text'> => (isHidden ? {} : diffText(before, bytes));
   if (state.type === 'absent') {
-    return [{ path: hidden ? 'file (secret)' : 'file', to: formatOwnership(wish), ...text(Buffer.alloc(0)) }];
+    return [
+      {
+        path: isHidden ? 'create file (secret)' : 'create file',
+        to: formatOwnership(desired),
+        ...text(Buffer.alloc(0)),
+      },
+    ];
   }
   if (state.type !== 'file') return [typeChange(state, 'file')];
-  const ofOwner = ownershipChanges(state, wish);
-  if (state.sha256 === digest) return ofOwner;
-  if (hidden) return [{ path: 'content (secret)' }, ...ofOwner];
+  const attributeChanges = ownershipChanges(state, desired);
+  if (state.sha256 === digest) return attributeChanges;
+  if (isHidden) return [{ path: 'content differs (secret)' }, ...attributeChanges];
   const from = `sha256 ${state.sha256?.slice(0, 12)}`;
-  return [{ path: 'content', from, to: `sha256 ${digest.slice(0, 12)}`, ...text(state.content) }, ...ofOwner];
+  return [{ path: 'content', from, to: `sha256 ${digest.slice(0, 12)}`, ...text(state.content) }, ...attributeChanges];
 }
 
-/** The two texts, when both are texts. */
-function shown(before: Buffer | undefined, after: Buffer): Pick<Change, 'text'> {
-  const old = before === undefined ? undefined : textOf(before);
-  const wished = textOf(after);
-  return old === undefined || wished === undefined ? {} : { text: { before: old, after: wished } };
+/** Returns both sides of the diff, unless one of them is binary or missing. */
+function diffText(before: Buffer | undefined, after: Buffer): Pick<Change, 'text'> {
+  const current = before === undefined ? undefined : decodeText(before);
+  const desired = decodeText(after);
+  return current === undefined || desired === undefined ? {} : { text: { before: current, after: desired } };
+}
+
+/** Decodes UTF-8 text. Returns undefined for binary data: invalid UTF-8 or a NUL byte. */
+function decodeText(bytes: Buffer): string | undefined {
+  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString('utf8') : undefined;
 }

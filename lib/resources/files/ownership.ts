@@ -2,14 +2,14 @@ import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 
-/** What a file or folder shall have. */
+/** The desired attributes of a file or directory. */
 export interface Ownership {
   readonly mode: number;
   readonly owner: string;
   readonly group: string;
 }
 
-/** What it has, as stat(1) says: names and numbers, since either may be wished. */
+/** The current attributes from stat(1). Both names and ids are kept, because either may be specified. */
 export interface Attributes {
   readonly mode: number;
   readonly owner: string;
@@ -20,50 +20,51 @@ export interface Attributes {
 
 export interface OwnershipOptions {
   readonly mode?: number;
-  /** name or number; default root */
+  /** A name or numeric id. Default: root. */
   readonly owner?: string;
   readonly group?: string;
 }
 
-/** @throws BadInput on a mode that chmod(2) does not know, or that was meant to be octal */
+/** Applies the defaults. @throws BadInput for a mode that is invalid for chmod(2) or was meant to be octal */
 export const resolveOwnership = (options: OwnershipOptions, mode: number): Ownership => ({
-  mode: checkedMode(options.mode ?? mode),
+  mode: validateMode(options.mode ?? mode),
   owner: options.owner ?? 'root',
   group: options.group ?? 'root',
 });
 
-/** Modes that people mean, as the decimal numbers they become where the 0o is forgotten: 644 would be 01204. */
-const forgotten = new Set([
+/** Common modes written without the `0o` prefix. Decimal 644 would be mode 01204. */
+const decimalTypos = new Set([
   400, 440, 444, 500, 550, 555, 600, 640, 644, 660, 664, 666, 700, 750, 755, 770, 775, 777, 1777,
 ]);
 
-function checkedMode(mode: number): number {
-  if (!forgotten.has(mode) && Number.isInteger(mode) && mode >= 0 && mode <= 0o7777) return mode;
+function validateMode(mode: number): number {
+  if (!decimalTypos.has(mode) && Number.isInteger(mode) && mode >= 0 && mode <= 0o7777) return mode;
   const fix = `write it in octal: 0o${String(mode).replace(/^0o?/, '')}`;
-  throw badInput(`mode ${mode} is no mode of a file`, { fix });
+  throw badInput(`${mode} is not a valid file mode`, { fix });
 }
 
-/** `0644`, for people */
+/** Formats a mode as `0644`. */
 export const formatMode = (mode: number): string => mode.toString(8).padStart(4, '0');
 /**
- * Gives what the shell's word `target` names this owner and mode. The mode has five digits: with four, GNU chmod(1) leaves
- * the setgid bit of a folder. Owner first, as chown(2) clears such bits of files.
+ * Sets the owner and mode of `target`, a shell word. The mode has five digits, because with four GNU chmod(1) keeps a
+ * directory's setgid bit. The owner is set first, because chown(2) clears the setuid and setgid bits of files.
  */
 export const chownAndChmod = ({ mode, owner, group }: Ownership, target: Script): Script =>
   sh`chown ${`${owner}:${group}`} ${target} && chmod ${formatMode(mode).padStart(5, '0')} ${target}`;
 
-/** `0644 root:root` */
-export const formatOwnership = (wish: Ownership): string => `${formatMode(wish.mode)} ${wish.owner}:${wish.group}`;
+/** Formats as `0644 root:root`. */
+export const formatOwnership = (desired: Ownership): string =>
+  `${formatMode(desired.mode)} ${desired.owner}:${desired.group}`;
 
-/** Differences in mode, owner and group. */
-export function ownershipChanges(is: Attributes, wish: Ownership): readonly Change[] {
+export function ownershipChanges(current: Attributes, desired: Ownership): readonly Change[] {
   const changes: Change[] = [];
-  if (is.mode !== wish.mode) changes.push({ path: 'mode', from: formatMode(is.mode), to: formatMode(wish.mode) });
-  if (is.owner !== wish.owner && is.uid !== wish.owner) {
-    changes.push({ path: 'owner', from: is.owner, to: wish.owner });
+  if (current.mode !== desired.mode)
+    changes.push({ path: 'mode', from: formatMode(current.mode), to: formatMode(desired.mode) });
+  if (current.owner !== desired.owner && current.uid !== desired.owner) {
+    changes.push({ path: 'owner', from: current.owner, to: desired.owner });
   }
-  if (is.group !== wish.group && is.gid !== wish.group) {
-    changes.push({ path: 'group', from: is.group, to: wish.group });
+  if (current.group !== desired.group && current.gid !== desired.group) {
+    changes.push({ path: 'group', from: current.group, to: desired.group });
   }
   return changes;
 }

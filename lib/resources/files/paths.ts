@@ -3,46 +3,47 @@ import { badInput } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 
 /**
- * The path itself, without a slash at its end.
- * @throws BadInput unless it is absolute, free of `.`, `..` and `undefined` parts, and on one line
+ * Validates a path and removes trailing slashes.
+ * @throws BadInput unless it is absolute, on one line, and free of `.`, `..` and `undefined` components
  */
 export function absolutePath(kind: string, path: string): string {
-  const clean = path === '/' ? path : trimTrailingSlashes(path);
-  const parts = clean.split('/').slice(1);
-  const odd = !clean.startsWith('/') || /[\n\0]/.test(clean) || parts.some((part) => part === '..' || part === '.');
-  if (odd)
-    throw badInput(`${kind} ${path}: the path must be absolute, without . and .. in it`, {
-      fix: 'write it out from /',
+  const trimmed = path === '/' ? path : trimTrailingSlashes(path);
+  const parts = trimmed.split('/').slice(1);
+  const isInvalid =
+    !trimmed.startsWith('/') || /[\n\0]/.test(trimmed) || parts.some((part) => part === '..' || part === '.');
+  if (isInvalid)
+    throw badInput(`${kind} ${path}: the path must be absolute, without . or .. components`, {
+      fix: 'write the full path, starting with /',
     });
-  // What a template literal makes of a value that is not there.
+  // A template literal produces these strings from a missing or non-string value.
   if (parts.some((part) => /^(undefined|null|NaN)$|\[object /.test(part))) {
-    throw badInput(`${kind} ${path}: a part of the path was put together from a value that is not there`, {
-      fix: 'see what the path is made of: a var, a field of facts, a match',
+    throw badInput(`${kind} ${path}: a path component was built from a missing value`, {
+      fix: 'check the vars, facts and regex matches that the path is built from',
     });
   }
-  return clean;
+  return trimmed;
 }
 
-/** `/etc` for `/etc/hosts`, `/` for `/etc` */
+/** Returns `/etc` for `/etc/hosts`, and `/` for `/etc`. */
 export const parentDir = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
-/** `hosts` for `/etc/hosts` */
+/** Returns `hosts` for `/etc/hosts`. */
 export const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** The longest name that a file may have, in bytes: NAME_MAX of limits.h(0p). */
-const longest = 255;
+/** NAME_MAX from limits.h(0p), in bytes. */
+const maxNameBytes = 255;
 
-/** The name of the file, or its hash where it leaves no room for so many bytes more. */
-function shortName(path: string, more: number): string {
+/** Returns the file name, or its sha256 if adding `extraBytes` would exceed NAME_MAX. */
+function fitName(path: string, extraBytes: number): string {
   const name = baseName(path);
-  return Buffer.byteLength(name) + more <= longest ? name : createHash('sha256').update(name).digest('hex');
+  return Buffer.byteLength(name) + extraBytes <= maxNameBytes ? name : createHash('sha256').update(name).digest('hex');
 }
 
 /**
- * `/etc/.hosts.konverge` for `/etc/hosts`: what is not finished yet lies beside its path under this name, a dot and something
- * more (at most 40 bytes), and the next run clears it away. Of a name that is too long for that the hash stands there.
+ * Returns the prefix for temporary files: `/etc/.hosts.konverge` for `/etc/hosts`. Callers append a dot and at most 40
+ * bytes, and the next run removes leftovers. A name that is too long is replaced by its hash.
  */
-export const tempPathPrefix = (path: string): string => `${parentDir(path)}/.${shortName(path, 50)}.konverge`;
+export const tempPathPrefix = (path: string): string => `${parentDir(path)}/.${fitName(path, 50)}.konverge`;
 
-/** `/etc/hosts`, to which `.20240131T120000Z~` is added for what was there before; the same with names that are too long. */
+/** Returns the path to which a backup appends `.20240131T120000Z~`. A name that is too long is replaced by its hash. */
 export const backupPathPrefix = (path: string): string =>
-  `${path.slice(0, path.lastIndexOf('/'))}/${shortName(path, '.20240131T120000Z~'.length)}`;
+  `${path.slice(0, path.lastIndexOf('/'))}/${fitName(path, '.20240131T120000Z~'.length)}`;

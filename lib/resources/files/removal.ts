@@ -1,12 +1,14 @@
 import { type Script, sh } from '../../script/sh.ts';
 
 /**
- * Defines, for a script that removes:
- * - `unmounted PATH…` fails with 69 when something is mounted at or below one of them, and names it on stderr as
- *   /proc/self/mountinfo does (a blank is `\040`). Links in the path are followed; bind mounts are seen, which
- *   `--one-file-system` alone takes for folders.
- * - `remove_tree PATH…` removes each with all that is in it; of a link only the link. It fails with 69 as above and with
- *   68 for what is, or leads to, a top-level folder, both before anything is removed, and with 71 when rm(1) does.
+ * Defines two shell functions for safe removal:
+ * - `unmounted PATH…` returns 69 if there is a mount at or below a path, and prints it to stderr, escaped as in
+ *   /proc/self/mountinfo (a space is `\040`). It follows symlinks in the path. It detects bind mounts, which
+ *   `--one-file-system` alone treats as directories.
+ * - `remove_tree PATH…` removes each path recursively, and a symlink without its target. Before it removes anything, it
+ *   returns 69 as above, or 68 if a path resolves to a top-level directory. It returns 71 if rm(1) fails.
+ *
+ * The backup script that is installed on hosts embeds this text, so any edit to it changes that file.
  *
  * ```ts
  * sh`${removal}

@@ -1,12 +1,12 @@
 import { type Script, sh } from '../../script/sh.ts';
 
-/** What is new on a host has the label of the folder that it was made in: where SELinux is on, it is given its own. */
+// A new file inherits the SELinux label of its directory. These helpers apply the label from the policy instead.
 
-const selinuxIsOn = sh`command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled`;
+const isSelinuxEnabled = sh`command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled`;
 
-/** Afterwards what is at `path` (a word of the shell) has the label that the policy has for that path. */
-export const restoreLabel = (path: Script): Script => sh`if ${selinuxIsOn}; then restorecon ${path}; fi`;
+/** Sets the label of `path`, a shell word, according to the policy. */
+export const restoreLabel = (path: Script): Script => sh`if ${isSelinuxEnabled}; then restorecon ${path}; fi`;
 
-/** Makes `folder` (a word of the shell) and the missing ones above it, 0755, each with its own label; fails as mkdir does. */
-export const makeDirs = (folder: Script): Script =>
-  sh`(umask 022; if ${selinuxIsOn}; then mkdir -pZ ${folder}; else mkdir -p ${folder}; fi)`;
+/** Creates `dir`, a shell word, and its missing parents with mode 0755 and policy labels. Exits as mkdir does. */
+export const makeDirs = (dir: Script): Script =>
+  sh`(umask 022; if ${isSelinuxEnabled}; then mkdir -pZ ${dir}; else mkdir -p ${dir}; fi)`;

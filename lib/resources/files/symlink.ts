@@ -8,39 +8,41 @@ import { absolutePath, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs } from './selinux.ts';
 
 /**
- * A symbolic link to `target` (which need not exist), put in place by a rename. A regular file at the path is replaced,
- * a directory is refused. Missing parent folders are made, 0755.
- * @throws BadInput when `target` is empty or has more than one line
+ * Atomically creates a symlink to `target`, which need not exist. A regular file at the path is replaced and a
+ * directory is refused. Missing parent directories are created with mode 0755.
+ * @throws BadInput if `target` is empty or contains a line break
  */
 export function symlink(path: string, target: string): Resource<PathState> {
-  const at = absolutePath('symlink', path);
+  const linkPath = absolutePath('symlink', path);
   if (target === '' || /[\n\0]/.test(target))
-    throw badInput(`symlink ${path}: odd target ${JSON.stringify(target)}`, { fix: 'name one path' });
+    throw badInput(`symlink ${path}: ${JSON.stringify(target)} is not a valid target`, {
+      fix: 'use a non-empty path on one line',
+    });
   return {
     kind: 'symlink',
     id: path,
-    probe: { script: inspectPath(at), parse: (out) => parsePathState(out).state },
+    probe: { script: inspectPath(linkPath), parse: (out) => parsePathState(out).state },
     diff(state) {
-      if (state.type === 'absent') return [{ path: 'target', to: target }];
+      if (state.type === 'absent') return [{ path: 'create symlink', to: target }];
       if (state.type !== 'symlink') return [typeChange(state, `symlink to ${target}`)];
       return state.target === target ? [] : [{ path: 'target', from: state.target, to: target }];
     },
     async apply(host) {
-      const temp = `${tempPathPrefix(at)}.${randomBytes(6).toString('hex')}`;
+      const temp = `${tempPathPrefix(linkPath)}.${randomBytes(6).toString('hex')}`;
       const script = sh`
-p=${at} d=${parentDir(at)} t=${temp}
+p=${linkPath} d=${parentDir(linkPath)} t=${temp}
 [ -d "$d" ] || ${makeDirs(sh`"$d"`)} || exit 70
 if [ -d "$p" ] && [ ! -h "$p" ]; then exit 69; fi
-rm -f ${tempPathPrefix(at)}.*
+rm -f ${tempPathPrefix(linkPath)}.*
 trap 'rm -f "$t"' EXIT
 ln -s -- ${target} "$t" && mv -fT "$t" "$p" || exit 71`;
-      await runWithExitCodes(host, script, stagesOf(at), { what: `link ${at}` });
+      await runWithExitCodes(host, script, exitCodeErrors(linkPath), { what: `link ${linkPath}` });
     },
   };
 }
 
-const stagesOf = (path: string): ExitCodeErrors => ({
-  69: { message: `${path} is a directory`, fix: 'absent() with recursive removes it', touched: false },
-  70: { message: `the folder ${parentDir(path)} cannot be made` },
-  71: { message: `the link ${path} cannot be made`, touched: false },
+const exitCodeErrors = (path: string): ExitCodeErrors => ({
+  69: { message: `${path} is a directory`, fix: 'remove it with absent() and recursive: true', touched: false },
+  70: { message: `cannot create directory ${parentDir(path)}` },
+  71: { message: `cannot create symlink ${path}`, touched: false },
 });

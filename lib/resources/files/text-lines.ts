@@ -1,17 +1,17 @@
 /**
- * A text as a string with one character a byte, and back. Files that others write too are edited so: what is not UTF-8, or
- * only in parts, comes out as it went in.
+ * Converts text to a byte string, which has one character per byte. Files are edited as byte strings so that content
+ * that is not valid UTF-8 is preserved.
  */
 export const toByteString = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 export const fromByteString = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('utf8');
 
-/** One line of a text: what is on it, and its end, `''` for a last line that was not finished. */
+/** A line and its ending, which is `''` for an unterminated last line. */
 export interface TextLine {
   readonly body: string;
   readonly end: '\n' | '\r\n' | '';
 }
 
-/** `joinLines(splitLines(text)) === text` */
+/** Splits losslessly: `joinLines(splitLines(text)) === text`. */
 export function splitLines(text: string): readonly TextLine[] {
   return (text.match(/[^\n]*\n|[^\n]+$/g) ?? []).map((raw) => {
     if (raw.endsWith('\r\n')) return { body: raw.slice(0, -2), end: '\r\n' };
@@ -19,36 +19,38 @@ export function splitLines(text: string): readonly TextLine[] {
   });
 }
 
-export const joinLines = (lines: readonly TextLine[]): string => lines.map((each) => each.body + each.end).join('');
+export const joinLines = (lines: readonly TextLine[]): string => lines.map((line) => line.body + line.end).join('');
 
-/** The line end that new lines of this text get: CRLF when the first line has it. */
-export const lineEnd = (lines: readonly TextLine[]): '\n' | '\r\n' => (lines[0]?.end === '\r\n' ? '\r\n' : '\n');
+/** Returns the ending for new lines: CRLF if the first line has it, otherwise LF. */
+export const detectLineEnding = (lines: readonly TextLine[]): '\n' | '\r\n' =>
+  lines[0]?.end === '\r\n' ? '\r\n' : '\n';
 
-/** `lines` with `fresh` before position `at`; a line without end that is now followed by another gets one. */
-export function insertLines(lines: readonly TextLine[], at: number, fresh: readonly string[]): readonly TextLine[] {
-  const end = lineEnd(lines);
-  const added = fresh.map((body) => ({ body, end }));
-  const before = lines.slice(0, at).map((each) => (each.end === '' ? { ...each, end } : each));
-  return [...before, ...added, ...lines.slice(at)];
+/** Inserts lines before `index`. An unterminated line before them gets a line ending. */
+export function insertLines(lines: readonly TextLine[], index: number, bodies: readonly string[]): readonly TextLine[] {
+  const end = detectLineEnding(lines);
+  const added = bodies.map((body) => ({ body, end }));
+  const before = lines.slice(0, index).map((line) => (line.end === '' ? { ...line, end } : line));
+  return [...before, ...added, ...lines.slice(index)];
 }
 
 /**
- * Does the pattern match this line? None matches nothing. The line is read as UTF-8 for it, `.` matches whatever is on it (also
- * a lone CR or U+2028, which JavaScript takes for line ends), and `g` and `y` do not make it remember.
+ * Returns a predicate that tests a line, decoded as UTF-8, against the pattern. An undefined pattern matches nothing.
+ * `.` also matches a lone CR or U+2028, which JavaScript treats as line terminators. The stateful flags `g` and `y` are
+ * ignored.
  */
-export function matcher(pattern: RegExp | undefined): (line: TextLine) => boolean {
+export function lineMatcher(pattern: RegExp | undefined): (line: TextLine) => boolean {
   if (pattern === undefined) return () => false;
-  const ofOneLine = new RegExp(pattern.source, `${pattern.flags.replace(/[gmsy]/g, '')}s`);
-  return ({ body }) => ofOneLine.test(fromByteString(body));
+  const linePattern = new RegExp(pattern.source, `${pattern.flags.replace(/[gmsy]/g, '')}s`);
+  return ({ body }) => linePattern.test(fromByteString(body));
 }
 
-/** Every line as `change` leaves it, undefined = it goes. A line that stays the same keeps its bytes, whatever they are. */
+/** Maps every line, and deletes it if `change` returns undefined. An unchanged line keeps its exact bytes. */
 export function mapLines(text: string, change: (line: string) => string | undefined): string {
-  const lines = splitLines(text).flatMap((each): readonly TextLine[] => {
-    const before = fromByteString(each.body);
+  const lines = splitLines(text).flatMap((line): readonly TextLine[] => {
+    const before = fromByteString(line.body);
     const after = change(before);
     if (after === undefined) return [];
-    return [after === before ? each : { ...each, body: toByteString(after) }];
+    return [after === before ? line : { ...line, body: toByteString(after) }];
   });
   return joinLines(lines);
 }

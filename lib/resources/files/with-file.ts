@@ -1,56 +1,54 @@
 import { type Script, sh } from '../../script/sh.ts';
-import type { PriorChanges, Probe, Resource, RestartTrigger, Writer } from '../contract.ts';
-import type { FileState } from './file-state.ts';
-import { lookingAt } from './looking.ts';
+import type { AnyResource, PriorChanges, Probe, Resource, Writer } from '../contract.ts';
+import type { FileState } from './path-probe.ts';
+import { batchedPathScript } from './path-probe.ts';
 
-/** What is known of a resource that is a file and something more. */
+/** The state of a resource that consists of a file and additional state. */
 export interface WithFile<State = FileState> {
   readonly file: State;
-  /** what the other questions printed, line by line */
-  readonly more: readonly string[];
+  /** The non-empty output lines of the additional script. */
+  readonly extra: readonly string[];
 }
 
-/** Stands before what the file's own probe prints. */
+/** Precedes the output of the file's probe. */
 export const fileSectionMarker = '--- file';
 
-/** Asks `more` (which prints lines, in a subshell of its own) and then the file's own question. */
+/** Combines an additional script, which prints lines and runs in its own subshell, with a file's probe. */
 export function probeWithFile<State>(
   { probe, evidence }: Pick<Resource<State>, 'probe' | 'evidence'>,
-  more: Script,
+  extra: Script,
 ): Probe<WithFile<State>> {
   const script = sh`
-( ${more}
+( ${extra}
 ) || exit
 echo ${fileSectionMarker}
 ( ${probe.script}
 )`;
   const [path] = evidence?.paths ?? [];
   return {
-    script: path === undefined ? script : lookingAt({ path, isSummed: true, script }),
+    script: path === undefined ? script : batchedPathScript({ path, needsChecksum: true, script }),
     parse(out) {
       const end = out.indexOf(`${fileSectionMarker}\n`);
       const lines = out
         .toString('utf8', 0, end)
         .split('\n')
         .filter((line) => line !== '');
-      return { file: probe.parse(out.subarray(end + fileSectionMarker.length + 1)), more: lines };
+      return { file: probe.parse(out.subarray(end + fileSectionMarker.length + 1)), extra: lines };
     },
   };
 }
 
-/** Applies the file alone, where it differs. */
+/** Applies the file resource if it has changes. */
 export async function applyFile(
   host: Writer,
   file: Resource<FileState> | undefined,
   state: FileState,
-  seen: PriorChanges,
+  prior: PriorChanges,
 ): Promise<void> {
-  if (file !== undefined && file.diff(state, seen).length > 0) await file.apply(host, state, seen);
+  if (file !== undefined && file.diff(state, prior).length > 0) await file.apply(host, state, prior);
 }
 
-/** The file's evidence, as the spread part of a resource that is more than the file. */
-export function evidenceOf({ evidence }: { readonly evidence?: RestartTrigger }): {
-  readonly evidence?: RestartTrigger;
-} {
+/** Returns the file's restart trigger, to be spread into the resource that wraps the file. */
+export function pickRestartTrigger({ evidence }: Pick<AnyResource, 'evidence'>): Pick<AnyResource, 'evidence'> {
   return evidence === undefined ? {} : { evidence };
 }

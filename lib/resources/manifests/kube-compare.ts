@@ -1,82 +1,96 @@
 import { getOwn } from '../../core/objects.ts';
 import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
-import { sameQuantity } from './kube-quantity.ts';
 
-/** One wished field that the live object does not have so. */
+/** A field whose live value differs from the desired one. */
 export interface FieldDifference {
-  /** `spec.template.spec.containers[name=calico-node].image` */
+  /** For example `spec.template.spec.containers[name=calico-node].image`. */
   readonly path: string;
   readonly from: unknown;
   readonly to: unknown;
 }
 
 /**
- * The wished fields that the live object does not have: exactly what a server-side apply with force would change, as far as
- * that can be read from the object. Fields that we do not wish are the server's defaults or someone else's and do not count.
+ * Returns the fields that a forced server-side apply would change, as far as the live object shows. Fields that the
+ * desired object does not set are ignored, because they are server defaults or belong to another manager.
  */
-export function compareObjects(wished: KubeObject, live: KubeObject): readonly FieldDifference[] {
-  return compare(wished, live, { path: '', builtIn: isBuiltIn(wished) });
+export function compareObjects(desired: KubeObject, live: KubeObject): readonly FieldDifference[] {
+  return compare(desired, live, { path: '', builtIn: isBuiltIn(desired) });
 }
 
-interface Place {
+interface FieldLocation {
   readonly path: string;
-  /** the lists of built-in kinds are merged by known keys, those of custom ones replaced */
+  /** Lists are merged by known keys in built-in kinds, and replaced in custom kinds. */
   readonly builtIn: boolean;
 }
 
-function compare(wished: unknown, live: unknown, place: Place): readonly FieldDifference[] {
-  if (isNothing(wished, place) && isNothing(live, place)) return [];
-  const keys = isRecord(wished) ? Object.keys(wished) : [];
-  if (isRecord(wished) && (isRecord(live) || (live === undefined && keys.length > 0))) {
-    return keys.flatMap((key) => compare(wished[key], getOwn(asRecord(live), key), below(place, `.${key}`)));
+function compare(desired: unknown, live: unknown, location: FieldLocation): readonly FieldDifference[] {
+  if (isEmpty(desired, location) && isEmpty(live, location)) return [];
+  const keys = isRecord(desired) ? Object.keys(desired) : [];
+  if (isRecord(desired) && (isRecord(live) || (live === undefined && keys.length > 0))) {
+    return keys.flatMap((key) =>
+      compare(desired[key], getOwn(asRecord(live), key), childLocation(location, `.${key}`)),
+    );
   }
-  if (Array.isArray(wished) && Array.isArray(live)) return compareLists(wished, live, place);
-  return wished === live || sameQuantity(place.path, wished, live)
+  if (Array.isArray(desired) && Array.isArray(live)) return compareLists(desired, live, location);
+  return desired === live || sameQuantity(location.path, desired, live)
     ? []
-    : [{ path: place.path, from: live, to: wished }];
+    : [{ path: location.path, from: live, to: desired }];
 }
 
 /**
- * The types of built-in kinds drop empty values (Go's `omitempty`), so these mean the same as an absent field; an empty
- * struct such as `emptyDir: {}` is kept, an empty map is not. Custom kinds are kept as they were sent, but for nulls.
+ * Returns true if the value is equivalent to an absent field. Built-in kinds drop empty values (Go's `omitempty`),
+ * including empty maps, but keep an empty struct such as `emptyDir: {}`. Custom kinds only drop nulls.
  */
-function isNothing(value: unknown, { path, builtIn }: Place): boolean {
+function isEmpty(value: unknown, { path, builtIn }: FieldLocation): boolean {
   if (value === undefined || value === null) return true;
   if (!builtIn) return false;
   if (value === '' || value === false || value === 0) return true;
   if (Array.isArray(value)) return value.length === 0;
-  return isRecord(value) && Object.keys(value).length === 0 && maps.has(lastField(path));
+  return isRecord(value) && Object.keys(value).length === 0 && mapFields.has(lastField(path));
 }
 
-const maps: ReadonlySet<string> = new Set(
+const mapFields: ReadonlySet<string> = new Set(
   'annotations labels matchLabels nodeSelector data binaryData limits requests hard capacity parameters'.split(' '),
 );
 
-const below = (place: Place, step: string): Place => ({ ...place, path: `${place.path}${step}`.replace(/^\./, '') });
+const childLocation = (location: FieldLocation, step: string): FieldLocation => ({
+  ...location,
+  path: `${location.path}${step}`.replace(/^\./, ''),
+});
 
-function compareLists(wished: readonly unknown[], live: readonly unknown[], place: Place): readonly FieldDifference[] {
-  const keys = place.builtIn ? mergeKeys.get(lastField(place.path)) : undefined;
-  const named = keys === undefined || ![...wished, ...live].every(isRecord) ? undefined : keys;
-  if (named === undefined) return compareAtomic(wished, live, place);
-  return wished.flatMap((item) => {
-    const id = identity(item, named);
-    const found = live.find((other) => identity(other, named) === id);
-    const here = below(place, `[${id}]`);
-    return found === undefined ? [{ path: here.path, from: undefined, to: item }] : compare(item, found, here);
+function compareLists(
+  desired: readonly unknown[],
+  live: readonly unknown[],
+  location: FieldLocation,
+): readonly FieldDifference[] {
+  const keys = location.builtIn ? mergeKeys.get(lastField(location.path)) : undefined;
+  const itemKeys = keys === undefined || ![...desired, ...live].every(isRecord) ? undefined : keys;
+  if (itemKeys === undefined) return compareAtomic(desired, live, location);
+  return desired.flatMap((item) => {
+    const id = mergeKey(item, itemKeys);
+    const liveItem = live.find((other) => mergeKey(other, itemKeys) === id);
+    const itemLocation = childLocation(location, `[${id}]`);
+    return liveItem === undefined
+      ? [{ path: itemLocation.path, from: undefined, to: item }]
+      : compare(item, liveItem, itemLocation);
   });
 }
 
-/** Replaced as a whole: same length, same order. Inside an item the server may still have added defaults. */
-function compareAtomic(wished: readonly unknown[], live: readonly unknown[], place: Place): readonly FieldDifference[] {
-  if (wished.length !== live.length) return [{ path: place.path, from: live, to: wished }];
-  return wished.flatMap((item, i) => compare(item, live[i], below(place, `[${i}]`)));
+/** Compares an atomic list, which must match in length and order. The server may still add defaults inside an item. */
+function compareAtomic(
+  desired: readonly unknown[],
+  live: readonly unknown[],
+  location: FieldLocation,
+): readonly FieldDifference[] {
+  if (desired.length !== live.length) return [{ path: location.path, from: live, to: desired }];
+  return desired.flatMap((item, i) => compare(item, live[i], childLocation(location, `[${i}]`)));
 }
 
 const lastField = (path: string): string => path.replace(/\[[^\]]*\]$/, '').replace(/^.*\./, '');
 
 /**
- * Lists that the API merges by key (`x-kubernetes-list-type: map` in the OpenAPI of apps, batch and core); all others are
- * atomic. A field that is left out of an item counts with its default.
+ * The lists that the API merges by key (`x-kubernetes-list-type: map` in the OpenAPI schemas of apps, batch and core).
+ * All others are atomic. A key field that an item omits has its default value.
  */
 const mergeKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ['containers', ['name']],
@@ -93,13 +107,44 @@ const mergeKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ['ownerReferences', ['uid']],
 ]);
 
-const defaults: ReadonlyMap<string, string> = new Map([['protocol', 'TCP']]);
+const keyDefaults: ReadonlyMap<string, string> = new Map([['protocol', 'TCP']]);
 
-function identity(item: unknown, keys: readonly string[]): string {
+function mergeKey(item: unknown, keys: readonly string[]): string {
   return keys
     .flatMap((key) => {
-      const value = getOwn(asRecord(item), key) ?? defaults.get(key);
+      const value = getOwn(asRecord(item), key) ?? keyDefaults.get(key);
       return typeof value === 'string' || typeof value === 'number' ? `${key}=${value}` : [];
     })
     .join(',');
+}
+
+/** Matches the fields that hold quantities. In other fields, `1` and `"1"` differ. */
+const quantityFields =
+  /(?:^|\.)(?:limits|requests|capacity|hard|overhead)\.[^.]+$|\.(?:sizeLimit|divisor|averageValue)$/;
+
+const suffixes: ReadonlyMap<string, number> = new Map([
+  ['', 1],
+  ['n', 1e-9],
+  ['u', 1e-6],
+  ['m', 1e-3],
+  ...['k', 'M', 'G', 'T', 'P', 'E'].map((unit, i) => [unit, 1000 ** (i + 1)] as const),
+  ...['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].map((unit, i) => [unit, 1024 ** (i + 1)] as const),
+]);
+
+export const isQuantity = (path: string): boolean => quantityFields.test(path);
+
+/**
+ * Compares by value, because the server normalizes a resource.Quantity: `0.5` equals `500m`, and `1024Mi` equals `1Gi`.
+ */
+function sameQuantity(path: string, left: unknown, right: unknown): boolean {
+  if (!isQuantity(path)) return false;
+  const a = parseQuantity(left);
+  const b = parseQuantity(right);
+  return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(a) * 1e-12;
+}
+
+function parseQuantity(value: unknown): number | undefined {
+  const [, digits, suffix = ''] = /^([+-]?[\d.]+(?:[eE][+-]?\d+)?)([a-zA-Z]*)$/.exec(String(value)) ?? [];
+  const factor = suffixes.get(suffix);
+  return digits === undefined || factor === undefined ? undefined : Number(digits) * factor;
 }

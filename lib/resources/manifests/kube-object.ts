@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { badInput } from '../../core/errors.ts';
 import { manifestDocuments } from './documents.ts';
 
-/** What every Kubernetes object has (API conventions, "Objects"). */
+/** The fields common to all Kubernetes objects (API conventions, "Objects"). */
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -25,29 +25,29 @@ const kubeObject = z.looseObject({
   }),
 });
 
-const list = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
+const kubeList = z.looseObject({ kind: z.string().endsWith('List'), items: z.array(z.unknown()) });
 
-/** Kubernetes objects out of YAML (any number of documents) or of values; lists are taken apart, empty ones left out. */
+/** Parses objects from multi-document YAML or from values. Flattens lists and skips empty documents. */
 export function parseKubeObjects(documents: string | readonly unknown[]): readonly KubeObject[] {
   return (typeof documents === 'string' ? [...manifestDocuments(documents)] : documents).flatMap((document) => {
     if (document === null || document === undefined) return [];
-    const many = list.safeParse(document);
-    if (many.success) return parseKubeObjects(many.data.items);
-    const one = kubeObject.safeParse(document);
-    if (one.success) return one.data;
-    throw badInput(`not a Kubernetes object: ${z.prettifyError(one.error)}`, {
+    const parsedList = kubeList.safeParse(document);
+    if (parsedList.success) return parseKubeObjects(parsedList.data.items);
+    const parsedObject = kubeObject.safeParse(document);
+    if (parsedObject.success) return parsedObject.data;
+    throw badInput(`not a Kubernetes object: ${z.prettifyError(parsedObject.error)}`, {
       said: JSON.stringify(document).slice(0, 300),
-      fix: 'give it apiVersion, kind and metadata.name',
+      fix: 'set apiVersion, kind and metadata.name',
     });
   });
 }
 
-/** `DaemonSet kube-system/calico-node` */
+/** Returns a title such as `DaemonSet kube-system/calico-node`. */
 export function describeObject({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`;
 }
 
-export const groupOf = ({ apiVersion }: KubeObject): string =>
+export const apiGroup = ({ apiVersion }: KubeObject): string =>
   apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
 
 const builtInGroups: ReadonlySet<string> = new Set(
@@ -56,16 +56,17 @@ const builtInGroups: ReadonlySet<string> = new Set(
   events.k8s.io certificates.k8s.io flowcontrol.apiserver.k8s.io`.split(/\s+/),
 );
 
-/** Served by every API server; everything else needs a CustomResourceDefinition first. */
-export const isBuiltIn = (object: KubeObject): boolean => groupOf(object) === '' || builtInGroups.has(groupOf(object));
+/** Returns true if every API server serves the kind. Other kinds need a CustomResourceDefinition first. */
+export const isBuiltIn = (object: KubeObject): boolean =>
+  apiGroup(object) === '' || builtInGroups.has(apiGroup(object));
 
-/** Same kind, name and namespace; an object that says no namespace lives in `default` or in none. */
-export function isSameObject(wished: KubeObject, live: KubeObject): boolean {
+/** Compares kind, group, name and namespace. An object without a namespace is in `default` or cluster-scoped. */
+export function isSameObject(desired: KubeObject, live: KubeObject): boolean {
   return (
-    wished.kind === live.kind &&
-    groupOf(wished) === groupOf(live) &&
-    wished.metadata.name === live.metadata.name &&
-    [wished.metadata.namespace, wished.metadata.namespace ?? 'default'].includes(live.metadata.namespace)
+    desired.kind === live.kind &&
+    apiGroup(desired) === apiGroup(live) &&
+    desired.metadata.name === live.metadata.name &&
+    [desired.metadata.namespace, desired.metadata.namespace ?? 'default'].includes(live.metadata.namespace)
   );
 }
 

@@ -1,10 +1,70 @@
+import { createHash } from 'node:crypto';
 import { sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import { describeObject, isBuiltIn, type KubeObject } from './kube-object.ts';
+import { isQuantity } from './kube-compare.ts';
+import { asRecord, describeObject, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
 
 /**
- * Server-side apply: no size limit by an annotation, and fields keep their owners (KEP-555). What other objects need first
- * (namespaces, definitions of kinds) goes first, and the definitions are waited for. @throws CommandFailed
+ * Stores the digest of the last applied object. It is the only way to detect a field that was removed from the
+ * manifest.
+ */
+export const digestAnnotation = 'konverge/wish';
+
+/** Removes server-managed fields, encodes `stringData` and adds the digest annotation. */
+export function prepareForApply(object: KubeObject): KubeObject {
+  const { status: _, stringData, ...rest } = object;
+  const { creationTimestamp: _server, managedFields: _fields, ...metadata } = object.metadata;
+  const data = stringData === undefined ? {} : { data: { ...asRecord(rest['data']), ...encodeStringData(stringData) } };
+  const body = { ...(isBuiltIn(object) ? asRecord(normalizeFields(rest, '')) : rest), ...data };
+  const digest = createHash('sha256')
+    .update(toCanonicalJson({ ...body, metadata }))
+    .digest('hex');
+  return {
+    ...body,
+    apiVersion: object.apiVersion,
+    kind: object.kind,
+    metadata: {
+      ...metadata,
+      name: object.metadata.name,
+      annotations: { ...object.metadata.annotations, [digestAnnotation]: digest },
+    },
+  };
+}
+
+/** Encodes a Secret's `stringData`, which is write-only, as `data`, which can be read back. */
+const encodeStringData = (stringData: unknown): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(asRecord(stringData)).map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')]),
+  );
+
+/** Serializes with sorted keys, so that key order does not affect the digest. */
+function toCanonicalJson(value: unknown): string {
+  return JSON.stringify(value, (_key, inner: unknown) =>
+    isRecord(inner) ? Object.fromEntries(Object.entries(inner).toSorted(([a], [b]) => (a < b ? -1 : 1))) : inner,
+  );
+}
+
+/**
+ * Normalizes for server-side apply on older API servers, which require quantities as strings and explicit merge keys.
+ */
+function normalizeFields(value: unknown, path: string): unknown {
+  if (typeof value === 'number') return isQuantity(path) ? String(value) : value;
+  if (Array.isArray(value)) {
+    return value.map((item) => normalizeFields(isPort(path, item) ? { protocol: 'TCP', ...item } : item, path));
+  }
+  if (!isRecord(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [key, normalizeFields(inner, `${path}.${key}`)]),
+  );
+}
+
+const isPort = (path: string, item: unknown): item is Readonly<Record<string, unknown>> =>
+  path.endsWith('.ports') && isRecord(item) && ('containerPort' in item || 'port' in item);
+
+/**
+ * Uses server-side apply, which has no annotation size limit and tracks field ownership (KEP-555). Namespaces and CRDs
+ * are applied first, and CRDs are awaited before custom resources are applied.
+ * @throws CommandFailed
  */
 export async function applyObjects(
   host: Writer,
@@ -12,24 +72,24 @@ export async function applyObjects(
   kubeconfig: string,
   objects: readonly KubeObject[],
 ): Promise<void> {
-  const first = objects.filter(({ kind }) => foundations.has(kind));
-  const rest = objects.filter(({ kind }) => !foundations.has(kind));
-  const definitions = first.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await apply(host, id, kubeconfig, first);
-  if (definitions.length > 0 && rest.some((object) => !isBuiltIn(object))) {
-    const names = definitions.map(({ metadata }) => `crd/${metadata.name}`);
+  const prerequisites = objects.filter(({ kind }) => prerequisiteKinds.has(kind));
+  const rest = objects.filter(({ kind }) => !prerequisiteKinds.has(kind));
+  const crds = prerequisites.filter(({ kind }) => kind === 'CustomResourceDefinition');
+  await apply(host, id, kubeconfig, prerequisites);
+  if (crds.length > 0 && rest.some((object) => !isBuiltIn(object))) {
+    const names = crds.map(({ metadata }) => `crd/${metadata.name}`);
     const script = sh`kubectl --kubeconfig ${kubeconfig} wait --for condition=established --timeout=60s ${names}`;
-    await host.run(script, { what: `${id}: wait for ${names.length} definitions` });
+    await host.run(script, { what: `${id}: wait for ${names.length} CRDs` });
   }
   await apply(host, id, kubeconfig, rest);
 }
 
-const foundations: ReadonlySet<string> = new Set(['Namespace', 'CustomResourceDefinition']);
+const prerequisiteKinds: ReadonlySet<string> = new Set(['Namespace', 'CustomResourceDefinition']);
 
 async function apply(host: Writer, id: string, kubeconfig: string, objects: readonly KubeObject[]): Promise<void> {
-  const [only] = objects;
-  if (only === undefined) return;
-  const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(only) : `${objects.length} objects`}`;
+  const [first] = objects;
+  if (first === undefined) return;
+  const what = `kubectl apply ${id}: ${objects.length === 1 ? describeObject(first) : `${objects.length} objects`}`;
   const script = sh`kubectl --kubeconfig ${kubeconfig} apply --server-side --force-conflicts --field-manager=konverge -f -`;
   await host.run(script, { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), what });
 }

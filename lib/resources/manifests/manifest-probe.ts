@@ -6,70 +6,77 @@ import type { Probe } from '../contract.ts';
 import { isBuiltIn, type KubeObject, parseKubeObjects } from './kube-object.ts';
 
 export interface ManifestState {
-  /** why the cluster could not be asked: no kubectl, no kubeconfig, no answer */
+  /** Why the cluster could not be queried: kubectl or the kubeconfig is missing, or the API server did not respond. */
   readonly problem: string | undefined;
-  /** those of the wished objects that exist */
+  /** The live versions of the desired objects that exist. */
   readonly objects: readonly KubeObject[];
 }
 
 /**
- * Asks by `kubectl get` with names alone: it works from 1.20 on, needs no right to write, and unlike `kubectl diff` leaves
- * nothing in /tmp. Its cache of the API's contents, which it would write below $HOME, is put where nothing can be written.
+ * Queries by name with `kubectl get`, which works from 1.20 on, needs no write permission and, unlike `kubectl diff`,
+ * leaves nothing in /tmp. The discovery cache is pointed at an unwritable directory to keep it out of $HOME.
  */
 export function manifestProbe(kubeconfig: string, objects: readonly KubeObject[]): Probe<ManifestState> {
-  const ask = questions.get(kubeconfig) ?? questionsBy(kubeconfig);
-  questions.set(kubeconfig, ask);
-  return { script: ask({ objects }), parse: (out) => stateOf(out.toString(), batchesOf(objects).size) };
+  const buildScript = scriptBuilders.get(kubeconfig) ?? createScriptBuilder(kubeconfig);
+  scriptBuilders.set(kubeconfig, buildScript);
+  return {
+    script: buildScript({ objects }),
+    parse: (out) => parseState(out.toString(), groupIntoBatches(objects).size),
+  };
 }
 
-interface Asked {
+interface ManifestQuery {
   readonly objects: readonly KubeObject[];
 }
 
-const questions = new Map<string, (asked: Asked) => Script>();
+const scriptBuilders = new Map<string, (query: ManifestQuery) => Script>();
 
-/** Several manifests are asked for by the same kubectl. */
-const questionsBy = (kubeconfig: string): ((asked: Asked) => Script) => {
-  const script = (batches: Batches): Script => lines(preamble(kubeconfig), ...[...batches.values()].map(ask));
-  return batchable<Asked>(
-    ({ objects }) => script(batchesOf(objects)),
-    (all) => {
-      const batches = batchesOf(all.flatMap(({ objects }) => objects));
+/** Creates a script builder that batches all manifests with this kubeconfig into the same kubectl calls. */
+const createScriptBuilder = (kubeconfig: string): ((query: ManifestQuery) => Script) => {
+  const script = (batches: Batches): Script => lines(preamble(kubeconfig), ...[...batches.values()].map(getScript));
+  return batchable<ManifestQuery>(
+    ({ objects }) => script(groupIntoBatches(objects)),
+    (queries) => {
+      const batches = groupIntoBatches(queries.flatMap(({ objects }) => objects));
       return {
         script: script(batches),
-        answers: (out) => apart(out.toString(), [...batches.keys()], all),
+        answers: (out) => splitBatchOutput(out.toString(), [...batches.keys()], queries),
       };
     },
   );
 };
 
-/** For each of `all`, what is said of its own `batches`: who finds more objects there than his own does not mind. */
-function apart(out: string, batches: readonly string[], all: readonly Asked[]): readonly Buffer[] | undefined {
+/** Gives each query the output of its batches. Objects of other queries in that output are harmless. */
+function splitBatchOutput(
+  out: string,
+  batches: readonly string[],
+  queries: readonly ManifestQuery[],
+): readonly Buffer[] | undefined {
   const [first = '', ...rest] = out.split('\n');
-  if (first !== 'asked') return all.map(() => Buffer.from(out));
-  const answers = rest.join('\n').split(endOfAnswer).slice(0, -1);
-  if (answers.length !== batches.length) return undefined;
-  const saidOf = new Map(batches.map((key, i) => [key, `${answers[i]}${endOfAnswer}`]));
-  return all.map(({ objects }) => {
-    const own = [...batchesOf(objects).keys()].map((key) => saidOf.get(key));
-    return Buffer.from(`${first}\n${own.join('')}`);
+  if (first !== 'asked') return queries.map(() => Buffer.from(out));
+  const responses = rest.join('\n').split(responseEnd).slice(0, -1);
+  if (responses.length !== batches.length) return undefined;
+  const responseByBatch = new Map(batches.map((key, i) => [key, `${responses[i]}${responseEnd}`]));
+  return queries.map(({ objects }) => {
+    const parts = [...groupIntoBatches(objects).keys()].map((key) => responseByBatch.get(key));
+    return Buffer.from(`${first}\n${parts.join('')}`);
   });
 }
 
 const preamble = (kubeconfig: string): Script => sh`
-if ! command -v kubectl >/dev/null; then echo 'there is no kubectl'; exit 0; fi
-if [ ! -r ${kubeconfig} ]; then echo ${`there is no ${kubeconfig}`}; exit 0; fi
+if ! command -v kubectl >/dev/null; then echo 'kubectl is not installed'; exit 0; fi
+if [ ! -r ${kubeconfig} ]; then echo ${`${kubeconfig} is missing`}; exit 0; fi
 echo asked
 get() {
-  { said=$(kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s \
+  { stderr=$(kubectl --kubeconfig ${kubeconfig} --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s \
     get --ignore-not-found -o json -f - 2>&1 >&3); } 3>&1
   code=$?
-  printf '\n#said %s\n%s\n#end\n' "$code" "$said"
+  printf '\n#said %s\n%s\n#end\n' "$code" "$stderr"
 }`;
 
-const ask = (batch: readonly KubeObject[]): Script => sh`printf %s ${JSON.stringify(stubs(batch))} | get`;
+const getScript = (batch: readonly KubeObject[]): Script => sh`printf %s ${JSON.stringify(referenceList(batch))} | get`;
 
-const stubs = (batch: readonly KubeObject[]): object => ({
+const referenceList = (batch: readonly KubeObject[]): object => ({
   apiVersion: 'v1',
   kind: 'List',
   items: batch.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
@@ -81,8 +88,8 @@ const stubs = (batch: readonly KubeObject[]): object => ({
 
 type Batches = ReadonlyMap<string, readonly KubeObject[]>;
 
-/** A kind that the server does not know fails a whole call, so what may not be known yet is asked for apart. */
-function batchesOf(objects: readonly KubeObject[]): Batches {
+/** Groups objects into kubectl calls. An unknown kind fails the whole call, so each custom kind gets its own. */
+function groupIntoBatches(objects: readonly KubeObject[]): Batches {
   const batches = new Map<string, KubeObject[]>();
   for (const object of objects) {
     const key = isBuiltIn(object) ? '' : `${object.apiVersion} ${object.kind}`;
@@ -91,38 +98,41 @@ function batchesOf(objects: readonly KubeObject[]): Batches {
   return batches;
 }
 
-const endOfAnswer = '\n#end\n';
+const responseEnd = '\n#end\n';
 
-function stateOf(text: string, batches: number): ManifestState {
+function parseState(text: string, batches: number): ManifestState {
   const [first = '', ...rest] = text.split('\n');
-  if (first === '') throw probeFailed('the host answered nothing');
+  if (first === '') throw probeFailed('the probe printed nothing');
   if (first !== 'asked') return { problem: first, objects: [] };
-  const answers = rest.join('\n').split(endOfAnswer).slice(0, -1).map(answerOf);
-  if (answers.length !== batches) throw probeFailed(`only ${answers.length} of ${batches} answers of kubectl came`);
-  const problems = answers.flatMap(({ code, said }) => (code === '0' || isUnknownKind(said) ? [] : said.trim()));
+  const responses = rest.join('\n').split(responseEnd).slice(0, -1).map(parseResponse);
+  if (responses.length !== batches)
+    throw probeFailed(`received only ${responses.length} of ${batches} kubectl responses`);
+  const problems = responses.flatMap(({ code, stderr }) =>
+    code === '0' || isUnknownKind(stderr) ? [] : stderr.trim(),
+  );
   return {
     problem: problems[0]?.split('\n').at(-1),
-    objects: answers.flatMap(({ json }) => (json.trim() === '' ? [] : parseKubeObjects([valueOf(json)]))),
+    objects: responses.flatMap(({ json }) => (json.trim() === '' ? [] : parseKubeObjects([parseJson(json)]))),
   };
 }
 
-/** What one `get` of the script has printed. */
-function answerOf(text: string): { readonly json: string; readonly code: string; readonly said: string } {
+/** Parses the output of one `get` call. */
+function parseResponse(text: string): { readonly json: string; readonly code: string; readonly stderr: string } {
   const [json = '', ...rest] = text.split('\n#said ');
-  const [code = '', ...said] = rest.join('\n#said ').split('\n');
-  return { json, code, said: said.join('\n') };
+  const [code = '', ...stderr] = rest.join('\n#said ').split('\n');
+  return { json, code, stderr: stderr.join('\n') };
 }
 
-/** @throws ProbeFailed without a word of the text: it may hold secrets, and the parser would repeat some of it */
-function valueOf(json: string): unknown {
+/** @throws ProbeFailed without the parser's error, which quotes text that may contain secrets */
+function parseJson(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw probeFailed(`what kubectl printed (${json.length} characters) is no JSON`, {
-      fix: 'run `kubectl get nodes -o json` on the host: does something else print there, as a wrapper or a plugin?',
+    throw probeFailed(`the output of kubectl (${json.length} characters) is not valid JSON`, {
+      fix: 'run `kubectl get nodes -o json` on the host and check for extra output from a wrapper or plugin',
     });
   }
 }
 
-/** Its definition is not there yet: then neither is any object of it. */
-const isUnknownKind = (said: string): boolean => /no matches for kind|doesn't have a resource type/.test(said);
+/** Returns true if the CRD is not installed yet, in which case no object of that kind exists. */
+const isUnknownKind = (stderr: string): boolean => /no matches for kind|doesn't have a resource type/.test(stderr);

@@ -1,19 +1,20 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
+import { packageMissing } from './package-errors.ts';
+import type { PackageOptions } from './package-manager.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin } from './package-version.ts';
-import { type PackageOptions, packageMissing } from './package-wish.ts';
 
 /**
- * Everything that apt and dpkg do below this runs without questions, keeps the operator's configuration files, and
- * starts no service that did not run: maintainer scripts reach systemd only through the systemctl
- * that they find on PATH (deb-systemd-invoke, invoke-rc.d), and for them that is this one. It lives on PATH of this
- * transaction alone, so unlike a policy-rc.d it can never outlive the run, and daemon-reload and enable still work.
+ * Makes apt and dpkg non-interactive, keeps the operator's configuration files, and prevents packages from starting
+ * stopped services. Maintainer scripts (deb-systemd-invoke, invoke-rc.d) find systemctl on PATH, so a wrapper
+ * intercepts `start` while daemon-reload and enable still work. Unlike a policy-rc.d, the wrapper is only on the PATH
+ * of this transaction and cannot outlive the run.
  */
-const surroundings: Script = sh`
+const aptEnvironment: Script = sh`
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 UCF_FORCE_CONFFOLD=1
-box=/var/lib/konverge/no-start
-mkdir -p "$box" && cat >"$box/systemctl" <<'END' && chmod 755 "$box/systemctl" || exit 1
+shim_dir=/var/lib/konverge/no-start
+mkdir -p "$shim_dir" && cat >"$shim_dir/systemctl" <<'END' && chmod 755 "$shim_dir/systemctl" || exit 1
 #!/bin/sh
 # Used by konverge while it installs packages: what did not run before is not started.
 PATH=\${PATH#*no-start:}
@@ -32,33 +33,34 @@ if [ "\${verb-}" = restart ]; then
 fi
 exec systemctl "$@"
 END
-export PATH="$box:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+export PATH="$shim_dir:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 apt() {
   apt-get -q -y -o DPkg::Path="$PATH" -o Acquire::Retries=3 \
     -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold --no-install-recommends "$@"
 }
 finish() { /usr/bin/dpkg --configure -a --force-confdef --force-confold >&2; }`;
 
-/** Defines `refresh`, which is `apt-get update` with these options more; a repository that cannot be read fails it. */
+/** Defines `refresh OPTION…`, which runs `apt-get update` and fails if any repository cannot be read. */
 export const defineRefresh: Script = sh`
 update() { apt-get -q -o Acquire::Retries=3 -o APT::Update::Error-Mode=any "$@" update >&2; }
 refresh() { tool 'apt-get update' update "$@"; }`;
 
-/** Finishes what a killed run left half done; prints what the repositories offer. */
-const offered = (names: readonly string[]): Script => sh`
+/** Completes an interrupted dpkg run, then prints the available versions. */
+const repairAndListVersions = (names: readonly string[]): Script => sh`
 tool 'dpkg --configure -a' finish || fail
-${known(names)}`;
+${listVersions(names)}`;
 
-const known = (names: readonly string[]): Script => sh`tool 'apt-cache madison' apt-cache madison -- ${names} || fail`;
+const listVersions = (names: readonly string[]): Script =>
+  sh`tool 'apt-cache madison' apt-cache madison -- ${names} || fail`;
 
-const install = (specs: readonly string[], options: readonly string[]): Script => {
+const installScript = (specs: readonly string[], options: readonly string[]): Script => {
   const title = `apt-get install ${specs.join(' ')}`;
   return sh`
 tool ${title} apt install ${options} --download-only -- ${specs} || refresh
 tool ${title} apt install ${options} -- ${specs} || fail`;
 };
 
-/** `name | version | source`, the newest first (apt-cache(8), madison). */
+/** Parses the `name | version | source` rows of `apt-cache madison`, which lists the newest version first. */
 export function parseMadison(out: string): ReadonlyMap<string, readonly string[]> {
   const versions = new Map<string, string[]>();
   for (const line of out.split('\n')) {
@@ -69,35 +71,44 @@ export function parseMadison(out: string): ReadonlyMap<string, readonly string[]
   return versions;
 }
 
-/** `name=version` for every name, exact. @throws PackageMissing naming what the repositories have instead */
-function specsFor(names: readonly string[], wish: PackageOptions, out: string, said = ''): readonly string[] {
-  const offers = parseMadison(out);
+/**
+ * Returns the install argument for each name, `name=version` if pinned. @throws PackageMissing with the available
+ * versions
+ */
+function buildSpecs(names: readonly string[], desired: PackageOptions, out: string, stderr = ''): readonly string[] {
+  const available = parseMadison(out);
   return names.map((name) => {
-    const versions = offers.get(name) ?? [];
-    const pin = wish.version;
-    const version = pin === undefined ? versions[0] : versions.find((each) => meetsPin(each, pin));
-    if (version === undefined) throw packageMissing(name, pin, versions, said);
+    const versions = available.get(name) ?? [];
+    const pin = desired.version;
+    const version = pin === undefined ? versions[0] : versions.find((candidate) => meetsPin(candidate, pin));
+    if (version === undefined) throw packageMissing(name, pin, versions, stderr);
     return pin === undefined ? name : `${name}=${version}`;
   });
 }
 
-/** All names in one transaction. @throws PackageMissing, CommandFailed */
-export async function aptInstall(host: Writer, names: readonly string[], wish: PackageOptions): Promise<void> {
-  const specs = await resolve(host, names, wish);
-  const options = ['--allow-change-held-packages', ...(wish.allowDowngrade === true ? ['--allow-downgrades'] : [])];
+/** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
+export async function aptInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+  const specs = await resolveSpecs(host, names, desired);
+  const options = ['--allow-change-held-packages', ...(desired.allowDowngrade === true ? ['--allow-downgrades'] : [])];
   const what = `apt-get install ${specs.join(' ')}`;
-  await runTools(host, lines(surroundings, defineRefresh, install(specs, options)), { what });
+  await runTools(host, lines(aptEnvironment, defineRefresh, installScript(specs, options)), { what });
 }
 
-async function resolve(host: Writer, names: readonly string[], wish: PackageOptions): Promise<readonly string[]> {
-  const first = await runTools(host, lines(surroundings, offered(names)), { what: 'apt-cache madison' });
+async function resolveSpecs(
+  host: Writer,
+  names: readonly string[],
+  desired: PackageOptions,
+): Promise<readonly string[]> {
+  const cached = await runTools(host, lines(aptEnvironment, repairAndListVersions(names)), {
+    what: 'apt-cache madison',
+  });
   try {
-    return specsFor(names, wish, first.stdout.toString());
+    return buildSpecs(names, desired, cached.stdout.toString());
   } catch {
-    // Not known here may only mean that the lists are old or were never fetched.
-    const again = lines(defineRefresh, sh`refresh`, known(names));
-    const updated = await runTools(host, again, { what: 'apt-get update' });
-    return specsFor(names, wish, updated.stdout.toString(), updated.stderr.toString());
+    // The package lists may be outdated or missing, so update them and retry.
+    const refreshAndList = lines(defineRefresh, sh`refresh`, listVersions(names));
+    const updated = await runTools(host, refreshAndList, { what: 'apt-get update' });
+    return buildSpecs(names, desired, updated.stdout.toString(), updated.stderr.toString());
   }
 }
 
@@ -106,7 +117,7 @@ export async function aptRemove(host: Writer, names: readonly string[]): Promise
   const remove = sh`
 tool 'dpkg --configure -a' finish || fail
 tool ${what} apt remove --allow-change-held-packages -- ${names} || fail`;
-  await runTools(host, lines(surroundings, remove), { what });
+  await runTools(host, lines(aptEnvironment, remove), { what });
 }
 
 export async function aptHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {

@@ -5,18 +5,18 @@ import { packageNames } from './package-manager.ts';
 import { listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 
 /**
- * None of these packages is installed; a host that has one is refused before anything on it is changed, also under
- * `--check`. They are not removed: what they run may be in use.
+ * Refuses a host that has any of these packages installed, before anything is changed and also under `--check`. The
+ * packages are not removed, because they may be in use.
  */
-export function noConflictingPackages(names: readonly string[], why: string): Resource<PackageState> {
-  const all = packageNames(names);
-  return precondition('conflicts', all.join(' '), {
-    probe: packageProbe(all),
+export function noConflictingPackages(names: readonly string[], reason: string): Resource<PackageState> {
+  const packages = packageNames(names);
+  return precondition('conflicts', packages.join(' '), {
+    probe: packageProbe(packages),
     refuse(state) {
-      const found = listInstalled(all, state).map(({ name, version }) => `${name} ${version}`);
-      if (found.length === 0) return undefined;
-      return refused(`installed on this host: ${found.join(', ')}; ${why}`, {
-        fix: `move what uses it away, then remove the package (dnf remove, apt-get purge), or leave this host out`,
+      const installed = listInstalled(packages, state).map(({ name, version }) => `${name} ${version}`);
+      if (installed.length === 0) return undefined;
+      return refused(`conflicting packages are installed: ${installed.join(', ')}; ${reason}`, {
+        fix: 'migrate the workloads that use them and remove the packages (dnf remove, apt-get purge), or exclude this host',
       });
     },
   });

@@ -1,76 +1,77 @@
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, Writer } from '../contract.ts';
-import { editFile } from '../files/text-edit.ts';
+import { editFile } from '../files/edit.ts';
 import { withExcludes } from './dnf-excludes.ts';
+import { packageMissing } from './package-errors.ts';
+import type { PackageOptions } from './package-manager.ts';
 import { runTools } from './package-tools.ts';
 import { defineNewestFirst, meetsPin } from './package-version.ts';
-import { type PackageOptions, packageMissing } from './package-wish.ts';
 
-// `all` is what dnf calls every list of excludes, `*` what dnf5 does, which has no --disableexcludes any more. Both would
-// else wait for another dnf without end and without a word: `tool` does that.
+// `all` disables every exclude list in dnf 4, and `*` does in dnf5, which has no --disableexcludes. Without
+// exit_on_lock, both wait silently and forever for another dnf; `tool` waits with a timeout instead.
 const defineDnf: Script = sh`
 dnf() { command dnf -y --setopt=exit_on_lock=True "$@"; }
-all_dnf() { dnf --setopt='disable_excludes=all,*' "$@"; }`;
+dnf_without_excludes() { dnf --setopt='disable_excludes=all,*' "$@"; }`;
 
-/** dnf5 ends no line by itself, dnf 4 does: empty lines say nothing. */
-const offered = (names: readonly string[]): Script => sh`
-offers() {
-  rows=$(all_dnf -q repoquery --qf '%{name}|%{evr}\n' -- ${names}) || return
+/** Prints the available versions. Only dnf 4 adds a newline after each row, so empty lines are ignored. */
+const listVersions = (names: readonly string[]): Script => sh`
+list_versions() {
+  rows=$(dnf_without_excludes -q repoquery --qf '%{name}|%{evr}\n' -- ${names}) || return
   newest_first "$rows"
 }
-tool 'dnf repoquery' offers || fail`;
+tool 'dnf repoquery' list_versions || fail`;
 
 /**
- * One transaction for all. RPM packages start no service by themselves. Names that the operator excluded elsewhere stay
- * so, but an exact version or a hold is our own wish and goes before our own exclude.
+ * Installs in one transaction. RPM packages do not start services. The operator's excludes are respected, except with a
+ * version or hold option, which must override the exclude that implements the hold.
  */
-const install = (specs: readonly string[], wish: PackageOptions): Script => {
-  const own = wish.version !== undefined || wish.hold !== undefined;
+const installScript = (specs: readonly string[], desired: PackageOptions): Script => {
+  const ignoresExcludes = desired.version !== undefined || desired.hold !== undefined;
   const title = `dnf install ${specs.join(' ')}`;
-  return sh`tool ${title} ${own ? 'all_dnf' : 'dnf'} --setopt=install_weak_deps=False install -- ${specs} || fail`;
+  return sh`tool ${title} ${ignoresExcludes ? 'dnf_without_excludes' : 'dnf'} --setopt=install_weak_deps=False install -- ${specs} || fail`;
 };
 
-/** `name-version-release` for every name. @throws PackageMissing naming what the repositories have instead */
-function specsFor(names: readonly string[], pin: string, found: CommandResult): readonly string[] {
-  const rows = found.stdout
+/** Returns `name-version-release` for each name. @throws PackageMissing with the available versions */
+function buildSpecs(names: readonly string[], pin: string, result: CommandResult): readonly string[] {
+  const rows = result.stdout
     .toString()
     .split('\n')
     .map((row) => row.trim().split('|'));
   return names.map((name) => {
-    const versions = rows.flatMap(([of, version]) => (of === name && version !== undefined ? version : []));
-    const version = versions.find((each) => meetsPin(each, pin));
-    if (version === undefined) throw packageMissing(name, pin, [...new Set(versions)], found.stderr.toString());
+    const versions = rows.flatMap(([rowName, version]) => (rowName === name && version !== undefined ? version : []));
+    const version = versions.find((candidate) => meetsPin(candidate, pin));
+    if (version === undefined) throw packageMissing(name, pin, [...new Set(versions)], result.stderr.toString());
     return `${name}-${version}`;
   });
 }
 
-/** All names in one transaction. @throws PackageMissing, CommandFailed */
-export async function dnfInstall(host: Writer, names: readonly string[], wish: PackageOptions): Promise<void> {
-  const specs = wish.version === undefined ? names : await resolve(host, names, wish.version);
-  await runTools(host, lines(defineDnf, install(specs, wish)), { what: `dnf install ${specs.join(' ')}` });
+/** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
+export async function dnfInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
+  const specs = desired.version === undefined ? names : await resolveSpecs(host, names, desired.version);
+  await runTools(host, lines(defineDnf, installScript(specs, desired)), { what: `dnf install ${specs.join(' ')}` });
 }
 
-async function resolve(host: Writer, names: readonly string[], pin: string): Promise<readonly string[]> {
+async function resolveSpecs(host: Writer, names: readonly string[], pin: string): Promise<readonly string[]> {
   const options = { what: 'dnf repoquery' };
-  const script = lines(defineDnf, defineNewestFirst, offered(names));
-  const known = await runTools(host, script, options);
+  const script = lines(defineDnf, defineNewestFirst, listVersions(names));
+  const cached = await runTools(host, script, options);
   try {
-    return specsFor(names, pin, known);
+    return buildSpecs(names, pin, cached);
   } catch {
-    // dnf trusts its metadata for two days (dnf.conf(5), metadata_expire): the wanted version may be newer than that.
+    // dnf caches metadata for two days (metadata_expire in dnf.conf(5)), and the pinned version may be newer.
     const expire = lines(defineDnf, sh`tool 'dnf clean expire-cache' dnf -q clean expire-cache >&2 || fail`);
-    return specsFor(names, pin, await runTools(host, lines(expire, script), options));
+    return buildSpecs(names, pin, await runTools(host, lines(expire, script), options));
   }
 }
 
-/** Packages that only these needed stay: removing them is nobody's wish. */
+/** Removes the packages but keeps their dependencies. */
 export async function dnfRemove(host: Writer, names: readonly string[]): Promise<void> {
   const what = `dnf remove ${names.join(' ')}`;
-  const remove = sh`tool ${what} all_dnf --setopt=clean_requirements_on_remove=False remove -- ${names} || fail`;
+  const remove = sh`tool ${what} dnf_without_excludes --setopt=clean_requirements_on_remove=False remove -- ${names} || fail`;
   await runTools(host, lines(defineDnf, remove), { what });
 }
 
-/** `[main]` of dnf.conf excludes the names, or does so no longer; needs no plugin, which a minimal RHEL lacks. */
+/** Holds or releases packages with an exclude in dnf.conf, because a minimal RHEL has no versionlock plugin. */
 export async function dnfHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {
   const rpms = sh`tool 'rpm -qa' /usr/bin/rpm -qa --qf '%{NAME}\n' || fail`;
   const installed = held ? [] : (await runTools(host, rpms, { what: 'rpm -qa' })).stdout.toString().trim().split('\n');

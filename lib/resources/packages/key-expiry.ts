@@ -1,6 +1,6 @@
 import type { KeyPart, PublicKey } from './openpgp.ts';
 
-// When a repository key is renewed, and by what. Hosts and bundles follow the same rules. Times are seconds since the epoch.
+// The renewal rules for repository keys, shared by hosts and bundles. Times are seconds since the epoch.
 
 /** A key is fetched again from 30 days before it expires. */
 export const renewalPeriod = 30 * 24 * 60 * 60;
@@ -12,7 +12,7 @@ const signingParts = (key: PublicKey): readonly KeyPart[] =>
     .filter(({ canSign }) => canSign)
     .map((part) => ({ ...part, expires: Math.min(part.expires, key.expires) }));
 
-/** When the last of these keys can no longer sign; Infinity when there are none. */
+/** Returns when the last signing key expires, or Infinity if there is none. */
 export function latestExpiry(keys: Keys): number {
   const times = keys.flatMap(signingParts).map(({ expires }) => expires);
   return times.length === 0 ? Infinity : Math.max(...times);
@@ -21,20 +21,20 @@ export function latestExpiry(keys: Keys): number {
 export const isRenewalDue = (keys: Keys, now: number): boolean =>
   keys.flatMap(signingParts).some(({ expires }) => expires < now + renewalPeriod);
 
-/** Fingerprints in `offered` that `trusted` does not have. */
+/** Returns the fingerprints in `offered` that are not in `trusted`. */
 export const unknownFingerprints = (trusted: Keys, offered: Keys): readonly string[] =>
-  listFingerprints(offered).filter((each) => !listFingerprints(trusted).includes(each));
+  listFingerprints(offered).filter((fingerprint) => !listFingerprints(trusted).includes(fingerprint));
 
 export const listFingerprints = (keys: Keys): readonly string[] => keys.map(({ fingerprint }) => fingerprint);
 
-/** `offered` has only trusted fingerprints, and a signing key or subkey in it is valid for longer than in `trusted`. */
+/** Returns true if `offered` has only trusted fingerprints and extends the validity of a signing key or subkey. */
 export function isExtension(trusted: Keys, offered: Keys, now: number): boolean {
   if (unknownFingerprints(trusted, offered).length > 0 || latestExpiry(offered) < latestExpiry(trusted)) return false;
   const before = new Map(trusted.flatMap(signingParts).map((part) => [part.fingerprint, part.expires]));
   return offered.flatMap(signingParts).some((part) => part.expires > Math.max(now, before.get(part.fingerprint) ?? 0));
 }
 
-/** `expired on 2024-11-02`, `expires on 2026-12-29` or `never expires` */
+/** Returns `expired on 2024-11-02`, `expires on 2026-12-29` or `never expires`. */
 export function describeExpiry(keys: Keys, now: number): string {
   const expires = latestExpiry(keys);
   if (expires === Infinity) return 'never expires';
@@ -42,4 +42,4 @@ export function describeExpiry(keys: Keys, now: number): string {
 }
 
 export const expiredKeyFix =
-  "set the key's URL to a copy that the publisher has extended. For Kubernetes that is the var kubernetesKeyUrl: all minor versions share one key, so use deb/Release.key of the newest one. With a bundle, make the bundle again";
+  "set the key's URL to a copy that the publisher has extended. For Kubernetes that is the var kubernetesKeyUrl: all minor versions share one key, so use deb/Release.key of the newest one. With a bundle, rebuild the bundle";

@@ -17,19 +17,19 @@ import { keyChange } from './repo-key.ts';
 
 /** What a host reports about the expiry of a repository's key. */
 export interface ExpiryState {
-  /** the host's clock, which is the one that apt and rpm use; seconds since the epoch */
+  /** The host's clock, which apt and rpm use, in seconds since the epoch. */
   readonly now: number;
-  /** what the key's URL returned, or the error of curl or wget; empty = not fetched */
+  /** The response from the key's URL, or the error from curl or wget. Empty if nothing was downloaded. */
   readonly offered: Buffer;
-  /** false for rpm before 4.18, which accepts expired keys (https://github.com/rpm-software-management/rpm/issues/1598) */
+  /** False for rpm before 4.18, which accepts expired keys (https://github.com/rpm-software-management/rpm/issues/1598) */
   readonly enforced: boolean;
-  /** the keys in rpm's database, by package name */
+  /** The keys in the rpm database, by package name. */
   readonly imported: ReadonlyMap<string, readonly PublicKey[]>;
 }
 
 /**
- * Exits 0 when a key or subkey in the armored file expires before `limit`. This only spares a valid key the download;
- * openpgp.ts reads the dates that decide.
+ * An awk program that exits 0 if a key or subkey in the armored file expires before `limit`. It only avoids needless
+ * downloads; decisions are based on the dates that openpgp.ts reads.
  */
 const expiresBefore = `
 function number(at, size,  n) { for (n = 0; size-- > 0; at++) n = n * 256 + b[at]; return n }
@@ -68,13 +68,13 @@ END {
   exit 1
 }`;
 
-export const expiryMark = '\n# key expiry\n';
+export const expiryMarker = '\n# key expiry\n';
 
 /** A key that is given as text or pinned by its sha256 changes only with the vars. */
 const renewalUrl = ({ key }: RepoLayout): string | undefined =>
   'url' in key && key.sha256 === undefined ? key.url : undefined;
 
-/** Downloads the key only when the installed one is about to expire, so that `--check` knows whether there is a newer one. */
+/** Downloads the key only if the installed one expires soon, so that `--check` can report an available renewal. */
 export function expiryScript(layout: RepoLayout): Script {
   const url = renewalUrl(layout);
   const download = sh`
@@ -84,14 +84,14 @@ if awk -v limit="$((now + ${renewalPeriod}))" ${expiresBefore} ${layout.keyPath}
 fi`;
   const rpm = sh`rpm --version; rpm -q gpg-pubkey --qf '# %{NAME}-%{VERSION}-%{RELEASE}\n%{DESCRIPTION}\n'`;
   return lines(
-    sh`now=$(date +%s); printf '%s%s\n' ${expiryMark} "$now"`,
+    sh`now=$(date +%s); printf '%s%s\n' ${expiryMarker} "$now"`,
     url === undefined ? sh`:` : download,
     sh`echo`,
     layout.manager === 'dnf' ? rpm : sh`:`,
   );
 }
 
-/** Parses what follows `expiryMark`. */
+/** Parses the output after `expiryMarker`. */
 export function parseExpiry(text: string): ExpiryState {
   const [head = '', ...packages] = text.split(/^# (?=gpg-pubkey-)/m);
   const [now = '', offered = '', rpmVersion = ''] = head.split('\n');
@@ -99,35 +99,36 @@ export function parseExpiry(text: string): ExpiryState {
     now: Number(now),
     offered: Buffer.from(offered, 'base64'),
     enforced: !/ 4\.(?:\d|1[0-7])\./.test(rpmVersion),
-    imported: new Map(packages.map((each) => [each.slice(0, each.indexOf('\n')), readKeys(Buffer.from(each))])),
+    imported: new Map(packages.map((entry) => [entry.slice(0, entry.indexOf('\n')), readKeys(Buffer.from(entry))])),
   };
 }
 
-/** What a run does about the expiry of a repository's key. */
+/** The actions needed to renew a repository's key. */
 export interface Renewal {
-  /** of the key file */
+  /** Changes to the key file. */
   readonly changes: readonly Change[];
-  /** the downloaded key, armored, when its fingerprint was checked: install this one rather than download it again */
+  /** The armored key whose fingerprint was checked. It is installed instead of being downloaded again. */
   readonly checkedKey?: string;
-  /** rpm's copies of the key that are about to expire and older than the key file, by package name */
+  /** Keys in the rpm database that expire soon and are older than the key file, by package name. */
   readonly staleImports: ReadonlyMap<string, Change>;
   readonly refusal?: KonvergeError;
 }
 
-const nothing: Renewal = { changes: [], staleImports: new Map() };
+const noRenewal: Renewal = { changes: [], staleImports: new Map() };
 
 export function planRenewal(name: string, layout: RepoLayout, file: Buffer | undefined, state?: ExpiryState): Renewal {
-  if (file === undefined || state === undefined) return nothing;
+  if (file === undefined || state === undefined) return noRenewal;
   const { now } = state;
   const installed = readKeys(file);
   const offered = isRenewalDue(installed, now) ? readKeys(state.offered) : [];
   const unknown = unknownFingerprints(installed, offered);
-  if (unknown.length > 0) return { ...nothing, refusal: otherFingerprint(name, layout, installed, unknown, now) };
+  if (unknown.length > 0)
+    return { ...noRenewal, refusal: fingerprintMismatchError(name, layout, installed, unknown, now) };
   const extended = isExtension(installed, offered, now);
   const current = extended ? offered : installed;
   const replaced = keyChange(layout.key, file).length > 0;
   if (latestExpiry(current) <= now && state.enforced && !replaced) {
-    return { ...nothing, refusal: notExtended(name, layout, installed, state) };
+    return { ...noRenewal, refusal: expiredKeyError(name, layout, installed, state) };
   }
   const change = (path: string, from: readonly PublicKey[]): Change => ({
     path,
@@ -135,8 +136,8 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
     to: describeExpiry(current, now),
   });
   const stale = [...state.imported].filter(([, keys]) => {
-    const same = current.filter(({ fingerprint }) => listFingerprints(keys).includes(fingerprint));
-    return isRenewalDue(keys, now) && isExtension(keys, same, now);
+    const matching = current.filter(({ fingerprint }) => listFingerprints(keys).includes(fingerprint));
+    return isRenewalDue(keys, now) && isExtension(keys, matching, now);
   });
   return {
     changes: extended ? [change('key', installed)] : [],
@@ -145,7 +146,7 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
   };
 }
 
-function otherFingerprint(
+function fingerprintMismatchError(
   name: string,
   layout: RepoLayout,
   installed: readonly PublicKey[],
@@ -153,7 +154,7 @@ function otherFingerprint(
   now: number,
 ): KonvergeError {
   return refused(
-    `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has another fingerprint; the installed key was kept`,
+    `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has a different fingerprint; the installed key was kept`,
     {
       said: `installed: ${listFingerprints(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
       fix: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
@@ -161,7 +162,7 @@ function otherFingerprint(
   );
 }
 
-function notExtended(
+function expiredKeyError(
   name: string,
   layout: RepoLayout,
   installed: readonly PublicKey[],
@@ -177,6 +178,6 @@ function notExtended(
   }
   return refused(`${expired}, and ${url} did not return a key`, {
     said: state.offered.toString('utf8', 0, 300).trim(),
-    fix: `open ${url} from the host with curl -v, or ${expiredKeyFix}`,
+    fix: `test ${url} on the host with curl -v, or ${expiredKeyFix}`,
   });
 }

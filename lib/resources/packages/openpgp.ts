@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto';
 
 /** A primary key or a subkey. */
 export interface KeyPart {
-  /** upper-case hex */
+  /** Upper-case hex. */
   readonly fingerprint: string;
-  /** seconds since the epoch; Infinity = never */
+  /** Seconds since the epoch, or Infinity if the key never expires. */
   readonly expires: number;
   readonly canSign: boolean;
 }
@@ -23,9 +23,9 @@ interface Packet {
 
 interface Signature {
   readonly type: number;
-  /** hashed subpackets, by type */
+  /** The hashed subpackets, by type. */
   readonly fields: ReadonlyMap<number, Buffer>;
-  /** key ID or fingerprint, upper-case hex; empty = not stated */
+  /** The key ID or fingerprint in upper-case hex, or empty if the signature has none. */
   readonly issuer: string;
 }
 
@@ -33,10 +33,10 @@ const tags = { signature: 2, secretKey: 5, publicKey: 6, subkey: 14 } as const;
 const fields = { created: 2, keyLifetime: 9, issuerId: 16, keyFlags: 27, issuerFingerprint: 33 } as const;
 const armorStart = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
 
-/** Every key in an armored or binary file; [] when any part of it is not a readable public key. */
+/** Returns every key in an armored or binary file, or [] if any part of it is not a readable public key. */
 export function readKeys(file: Buffer): readonly PublicKey[] {
   try {
-    return blocksOf(file).flatMap((block) => keysOf(packetsOf(block)));
+    return decodeBlocks(file).flatMap((block) => parseKeys(parsePackets(block)));
   } catch (error) {
     // Buffer's readers report truncated data this way too.
     if (error instanceof RangeError) return [];
@@ -44,14 +44,14 @@ export function readKeys(file: Buffer): readonly PublicKey[] {
   }
 }
 
-/** The file as ASCII armor, in the form that repo-apply.ts gives a binary key. */
+/** Converts a key file to ASCII armor, in the same format that repo-apply.ts uses for binary keys. */
 export function toArmored(file: Buffer): string {
   if (file.includes(armorStart)) return file.toString();
   const body = file.toString('base64').replace(/.{1,76}/g, '$&\n');
   return `${armorStart}\n\n${body}-----END PGP PUBLIC KEY BLOCK-----\n`;
 }
 
-function blocksOf(file: Buffer): readonly Buffer[] {
+function decodeBlocks(file: Buffer): readonly Buffer[] {
   if (!file.includes(armorStart)) return [file];
   const blocks = file.toString('latin1').split(armorStart).slice(1);
   return blocks.map((block) => {
@@ -68,54 +68,54 @@ function slice(data: Buffer, start: number, length: number): Buffer {
   return data.subarray(start, start + length);
 }
 
-/** The length that is encoded at `at`, and where the data after it starts (§4.2.1, §5.2.3.7). */
-function lengthAt(data: Buffer, at: number): readonly [length: number, start: number] {
+/** Decodes the length at `at`, and returns it with the offset of the data that follows (§4.2.1, §5.2.3.7). */
+function readLength(data: Buffer, at: number): readonly [length: number, start: number] {
   const first = data.readUInt8(at);
   if (first < 192) return [first, at + 1];
   if (first === 255) return [data.readUInt32BE(at + 1), at + 5];
   return [(first - 192) * 256 + data.readUInt8(at + 1) + 192, at + 2];
 }
 
-function packetsOf(data: Buffer): readonly Packet[] {
+function parsePackets(data: Buffer): readonly Packet[] {
   const packets: Packet[] = [];
   for (let at = 0; at < data.length; ) {
     const header = data.readUInt8(at);
     if (header < 0x80) throw new RangeError('not a packet');
     const legacy = header < 0xc0;
     const size = 2 ** (header & 3);
-    const [length, start] = legacy ? [data.readUIntBE(at + 1, size), at + 1 + size] : lengthAt(data, at + 1);
+    const [length, start] = legacy ? [data.readUIntBE(at + 1, size), at + 1 + size] : readLength(data, at + 1);
     packets.push({ tag: legacy ? (header >> 2) & 15 : header & 63, body: slice(data, start, length) });
     at = start + length;
   }
   return packets;
 }
 
-/** Splits the list before each packet with this tag; what precedes the first one is dropped. */
-function groups(packets: readonly Packet[], tag: number): readonly (readonly [Packet, ...Packet[]])[] {
-  const found: [Packet, ...Packet[]][] = [];
+/** Starts a new group at each packet with this tag. Packets before the first one are dropped. */
+function groupPackets(packets: readonly Packet[], tag: number): readonly (readonly [Packet, ...Packet[]])[] {
+  const result: [Packet, ...Packet[]][] = [];
   for (const packet of packets) {
-    if (packet.tag === tag) found.push([packet]);
-    else found.at(-1)?.push(packet);
+    if (packet.tag === tag) result.push([packet]);
+    else result.at(-1)?.push(packet);
   }
-  return found;
+  return result;
 }
 
-function keysOf(packets: readonly Packet[]): readonly PublicKey[] {
+function parseKeys(packets: readonly Packet[]): readonly PublicKey[] {
   if (packets[0]?.tag !== tags.publicKey || packets.some(({ tag }) => tag === tags.secretKey)) {
     throw new RangeError('not a public key');
   }
-  return groups(packets, tags.publicKey).map(([primary, ...rest]) => {
-    const owner = fingerprintOf(primary.body);
+  return groupPackets(packets, tags.publicKey).map(([primary, ...rest]) => {
+    const owner = computeFingerprint(primary.body);
     const firstSubkey = rest.findIndex(({ tag }) => tag === tags.subkey);
     return {
-      ...partOf(primary, firstSubkey === -1 ? rest : rest.slice(0, firstSubkey), owner),
-      subkeys: groups(rest, tags.subkey).map(([subkey, ...after]) => partOf(subkey, after, owner)),
+      ...parseKeyPart(primary, firstSubkey === -1 ? rest : rest.slice(0, firstSubkey), owner),
+      subkeys: groupPackets(rest, tags.subkey).map(([subkey, ...after]) => parseKeyPart(subkey, after, owner)),
     };
   });
 }
 
-/** §5.5.4 */
-function fingerprintOf(body: Buffer): string {
+/** Computes a key's fingerprint (§5.5.4). */
+function computeFingerprint(body: Buffer): string {
   const version = body.readUInt8(0);
   if (version < 4 || version > 6) throw new RangeError('unknown key version');
   const prefix = Buffer.alloc(version === 4 ? 3 : 5, 0x95 + version);
@@ -124,43 +124,43 @@ function fingerprintOf(body: Buffer): string {
   return hash.update(prefix).update(body).digest('hex').toUpperCase();
 }
 
-/** The newest self-signature decides; a direct key signature that states a value takes precedence, as in GnuPG. */
-function partOf({ body }: Packet, following: readonly Packet[], owner: string): KeyPart {
+/** Uses the newest self-signature. As in GnuPG, a value in a direct key signature takes precedence. */
+function parseKeyPart({ body }: Packet, following: readonly Packet[], owner: string): KeyPart {
   const created = (signature: Signature): number => signature.fields.get(fields.created)?.readUInt32BE() ?? 0;
-  const own = following
-    .flatMap((packet) => (packet.tag === tags.signature ? signatureOf(packet.body) : []))
+  const selfSignatures = following
+    .flatMap((packet) => (packet.tag === tags.signature ? parseSignature(packet.body) : []))
     .filter(({ issuer }) => owner.endsWith(issuer) || owner.startsWith(issuer))
     .toSorted((a, b) => created(a) - created(b));
-  const direct = own.findLast(({ type }) => type === 0x1f);
-  const binding = own.findLast(({ type }) => type >= 0x10 && type <= 0x18);
+  const direct = selfSignatures.findLast(({ type }) => type === 0x1f);
+  const binding = selfSignatures.findLast(({ type }) => type >= 0x10 && type <= 0x18);
   const field = (type: number): Buffer | undefined => direct?.fields.get(type) ?? binding?.fields.get(type);
   const lifetime = field(fields.keyLifetime)?.readUInt32BE() ?? 0;
   return {
-    fingerprint: fingerprintOf(body),
+    fingerprint: computeFingerprint(body),
     expires: lifetime === 0 ? Infinity : body.readUInt32BE(1) + lifetime,
     canSign: ((field(fields.keyFlags)?.[0] ?? 2) & 2) !== 0,
   };
 }
 
-/** §5.2.3; [] for version 3, which has no subpackets. */
-function signatureOf(body: Buffer): readonly Signature[] {
+/** Parses a signature packet (§5.2.3). Returns [] for version 3, which has no subpackets. */
+function parseSignature(body: Buffer): readonly Signature[] {
   const version = body.readUInt8(0);
   if (version < 4) return [];
   const size = version === 6 ? 4 : 2;
   const area = (at: number): Buffer => slice(body, at + size, body.readUIntBE(at, size));
-  const hashed = subpacketsOf(area(4));
-  const all = new Map([...subpacketsOf(area(4 + size + area(4).length)), ...hashed]);
-  const issuer = all.get(fields.issuerFingerprint)?.subarray(1) ?? all.get(fields.issuerId);
+  const hashed = parseSubpackets(area(4));
+  const allSubpackets = new Map([...parseSubpackets(area(4 + size + area(4).length)), ...hashed]);
+  const issuer = allSubpackets.get(fields.issuerFingerprint)?.subarray(1) ?? allSubpackets.get(fields.issuerId);
   return [{ type: body.readUInt8(1), fields: hashed, issuer: issuer?.toString('hex').toUpperCase() ?? '' }];
 }
 
-function subpacketsOf(area: Buffer): ReadonlyMap<number, Buffer> {
-  const found = new Map<number, Buffer>();
+function parseSubpackets(area: Buffer): ReadonlyMap<number, Buffer> {
+  const result = new Map<number, Buffer>();
   for (let at = 0; at < area.length; ) {
-    const [length, start] = lengthAt(area, at);
+    const [length, start] = readLength(area, at);
     const subpacket = slice(area, start, length);
-    found.set(subpacket.readUInt8(0) & 127, subpacket.subarray(1));
+    result.set(subpacket.readUInt8(0) & 127, subpacket.subarray(1));
     at = start + length;
   }
-  return found;
+  return result;
 }

@@ -1,68 +1,84 @@
-import { commandFailed, type KonvergeError } from '../../core/errors.ts';
+import { commandFailed, KonvergeError } from '../../core/errors.ts';
 import { suggestFix } from '../suggest-fix.ts';
-import { packageMissing } from './package-wish.ts';
 
-/** `title` says which program failed and how (`dpkg --configure -a failed (exit 1)`), `said` what it printed. */
-export function toolFailed(title: string, said: string): KonvergeError {
-  const missing = /^No match for argument: (\S+)/m.exec(said)?.[1];
-  if (missing !== undefined) return packageMissing(missing, undefined, [], said);
-  const ran = title.replace(/ failed \(exit \d+\)$/, '');
+/** Builds the error for a failed package tool. `title` is a line such as `dpkg --configure -a failed (exit 1)`. */
+export function packageToolError(title: string, output: string): KonvergeError {
+  const missing = /^No match for argument: (\S+)/m.exec(output)?.[1];
+  if (missing !== undefined) return packageMissing(missing, undefined, [], output);
+  const command = title.replace(/ failed \(exit \d+\)$/, '');
   return commandFailed(title, {
-    ran,
-    said,
-    fix: mendFor(said) ?? `run \`${ran}\` on the host, correct what it reports, then run again`,
+    ran: command,
+    said: output,
+    fix: suggestPackageFix(output) ?? `run \`${command}\` on the host, correct what it reports, then run again`,
   });
 }
 
-function mendFor(said: string): string | undefined {
-  for (const [pattern, words] of mends) {
-    const found = pattern.exec(said)?.[0];
-    if (found !== undefined) return found.replace(pattern, words);
+function suggestPackageFix(output: string): string | undefined {
+  for (const [pattern, fix] of packageFixes) {
+    const match = pattern.exec(output)?.[0];
+    if (match !== undefined) return match.replace(pattern, fix);
   }
-  return suggestFix(said);
+  return suggestFix(output);
 }
 
 /**
- * Since apt 3 (Debian 13) kinds of signatures end on a day: SHA-1 and OpenPGP v3 did on 2026-02-01. pkgs.k8s.io has the latter for
- * minors that had no release since: https://github.com/kubernetes/release/issues/3869
+ * Since apt 3 (Debian 13), signature algorithms have cut-off dates: 2026-02-01 for SHA-1 and OpenPGP v3. pkgs.k8s.io
+ * still has v3 signatures for minor versions without a recent release:
+ * https://github.com/kubernetes/release/issues/3869
  */
 export const outdatedSignature = 'not considered secure since';
 export const outdatedSignatureFix =
-  'take a later version, whose repository is signed anew; or set a later day in a copy of /usr/share/apt/default-sequoia.config as /etc/crypto-policies/back-ends/apt-sequoia.config';
+  'use a newer version, whose repository has a current signature; or copy /usr/share/apt/default-sequoia.config to /etc/crypto-policies/back-ends/apt-sequoia.config and set a later cut-off date in it';
 
-/** What apt, dpkg, dnf 4 and dnf5 say, and what helps; `$1` is what the pattern found. */
-const mends: readonly (readonly [RegExp, string])[] = [
+/** Fixes for known errors of apt, dpkg, dnf 4 and dnf5. `$1` and `$2` refer to capture groups. */
+const packageFixes: readonly (readonly [RegExp, string])[] = [
   [
     /filtered out by exclude filtering for argument: (\S+)|Argument '([^']*)' matches only excluded packages/,
-    '$1$2 is excluded by dnf.conf, by its repository or by dnf versionlock: allow it there',
+    'remove the exclude for $1$2 from dnf.conf, its repository or dnf versionlock',
   ],
   [
     /Malformed [^\n]*?(\/\S+)|Parsing file "?([^"\s]+)/,
-    'correct $1$2: until then no package can be installed on this host',
+    'correct $1$2; no package can be installed on this host until then',
   ],
   [
     /list of sources could not be read|contains no section headers/,
-    'correct the list of repositories that is named: until then no package can be installed on this host',
+    'correct the repository file named in the output; no package can be installed on this host until then',
   ],
   [
     /error processing package (\S+)|scriptlet failed|Error in \S+ scriptlet/,
-    "a package's own script failed: correct what it reports ($1), then run again",
+    'correct the error from the package script ($1), then run again',
   ],
   [
     /unmet dependencies|nothing provides|conflicting requests|held broken packages/,
-    'wish for versions that fit together, or release what is held or excluded',
+    'choose compatible versions, or release the held or excluded packages',
   ],
   [new RegExp(outdatedSignature), outdatedSignatureFix],
   [
     /EXPKEYSIG|Expired on \d{4}-/,
-    "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the key of Kubernetes)",
+    "a repository's key has expired: install the extended key from its publisher (`npx konverge site` renews the Kubernetes key)",
   ],
   [
     /Failed to fetch|Cannot download|Could not resolve|Failed to download|Cannot prepare internal mirrorlist/,
-    'check that the host reaches its package repositories (name server, proxy, firewall), then run again',
+    'check that the host can reach its package repositories (DNS, proxy, firewall), then run again',
   ],
-  [
-    /NO_PUBKEY|is not signed|GPG check FAILED/,
-    'import the key that it is signed with, or take it from a repository whose key the host has',
-  ],
+  [/NO_PUBKEY|is not signed|GPG check FAILED/, 'import the signing key, or use a repository whose key the host trusts'],
 ];
+
+/** @param output the output of the metadata refresh, which often shows an unreachable repository as the cause */
+export function packageMissing(
+  name: string,
+  pin: string | undefined,
+  available: readonly string[],
+  output = '',
+): KonvergeError {
+  const isUnknown = available.length === 0;
+  const desired = pin === undefined ? name : `${name} ${pin}`;
+  const detail = isUnknown ? 'unknown package' : `available versions are ${available.slice(0, 8).join(', ')}`;
+  return new KonvergeError('PackageMissing', `no repository on this host provides ${desired}: ${detail}`, {
+    touched: false,
+    ...(output === '' ? {} : { said: output }),
+    fix: isUnknown
+      ? `configure the repository that provides ${name} (packageRepo), and check that the host can reach it`
+      : `use one of these versions, or configure the repository that provides ${desired}`,
+  });
+}

@@ -3,9 +3,21 @@ import { type Script, sh } from '../../script/sh.ts';
 
 export type PackageManager = 'apt' | 'dnf';
 
+export interface PackageOptions {
+  /**
+   * The upstream version (`1.29.6`) or the full package version (`1.29.6-1.1`). Default: any installed version, or else
+   * the latest.
+   */
+  readonly version?: string;
+  /** True excludes the packages from upgrades, and false releases the hold. Default: unchanged. */
+  readonly hold?: boolean;
+  /** Allows replacing a newer installed version. By default, a downgrade is refused. */
+  readonly allowDowngrade?: boolean;
+}
+
 /**
- * Prints `apt`, `dnf` or `none` as its first line and sets $manager. Debian's dpkg can be installed on RHEL (EPEL) and
- * RPM on Debian, so the one with a filled database of its own decides.
+ * Prints `apt`, `dnf` or `none` and sets $manager. dpkg can be installed on RHEL (EPEL) and RPM on Debian, so a
+ * non-empty dpkg database decides.
  */
 export const detectManager: Script = sh`
 if [ -s /var/lib/dpkg/status ] && command -v apt-get >/dev/null; then manager=apt
@@ -13,22 +25,25 @@ elif command -v dnf >/dev/null; then manager=dnf
 else manager=none; fi
 echo "$manager"`;
 
-/** @throws Refused when the host has neither. */
+/** @throws Refused if the host has neither apt nor dnf */
 export function parseManager(word: string | undefined): PackageManager {
   if (word === 'apt' || word === 'dnf') return word;
   throw refused('this host has neither apt-get nor dnf', {
-    fix: 'take a host of the Debian or of the RHEL family (dnf must be installed, microdnf is not enough)',
+    fix: 'use a host of the Debian or RHEL family; microdnf is not a substitute for dnf',
   });
 }
 
-/** What dpkg and RPM allow in a name, and nothing that dpkg-query or dnf would take as a pattern. */
+/**
+ * Validates and deduplicates names. Allows what dpkg and RPM allow, except for the glob characters of dpkg-query and
+ * dnf.
+ */
 export function packageNames(names: string | readonly string[]): readonly string[] {
   const list = typeof names === 'string' ? [names] : names;
-  if (list.length === 0) throw badInput('no package is named', { fix: 'name one at least' });
+  if (list.length === 0) throw badInput('the package list is empty', { fix: 'specify at least one package' });
   for (const name of list) {
     if (!/^[A-Za-z0-9][A-Za-z0-9+._-]*$/.test(name))
-      throw badInput(`not the name of a package: '${name}'`, {
-        fix: 'write the name alone; a version goes into the option version',
+      throw badInput(`'${name}' is not a valid package name`, {
+        fix: 'specify only the name, and put a version in the version option',
       });
   }
   return [...new Set(list)];

@@ -5,15 +5,15 @@ import { parseDnfExcludes } from './dnf-excludes.ts';
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { newerThan } from './package-version.ts';
 
-/** One package as the host's database has it. */
+/** An entry in the host's package database. */
 export interface InstalledPackage {
   readonly version: string;
-  /** `installed`, or what a killed run left: `half-configured`, `unpacked`, … (dpkg(1), package states) */
+  /** `installed`, or the state after an interrupted run, such as `half-configured` or `unpacked` (dpkg(1)). */
   readonly status: string;
   readonly held: boolean;
-  /** later than the wished version, as the host's own package manager orders them */
+  /** True if the host's package manager orders it after the pinned version. */
   readonly newer: boolean;
-  /** names that it can be asked for by, its own one first */
+  /** The package's own name, followed by the names it provides. */
   readonly provides: readonly string[];
 }
 
@@ -22,25 +22,25 @@ export interface PackageState {
   readonly packages: readonly InstalledPackage[];
 }
 
-/** dpkg's own states of a package whose files are not there. */
-const gone = ['not-installed', 'config-files'];
+/** The dpkg states of a package whose files are not installed. */
+const uninstalledStates = ['not-installed', 'config-files'];
 
-/** Holds are read from dpkg's database and from dnf.conf(5): `apt-mark` and `dnf` take 20 to 500 times as long. */
+/** Reads holds from the dpkg database and dnf.conf(5), because `apt-mark` and `dnf` take 20 to 500 times as long. */
 export function packageProbe(names: readonly string[], pin?: string): Probe<PackageState> {
-  if (pin === undefined) return { script: anyVersion({ names }), parse };
+  if (pin === undefined) return { script: unpinnedQuery({ names }), parse };
   return { script: lines(detectManager, query(names), newerThan(pin), dnfConf), parse };
 }
 
-interface Asked {
+interface PackageQuery {
   readonly names: readonly string[];
 }
 
-/** dpkg-query(1) reads its whole database to tell of one package. Who asks for some finds them among those of others. */
-const anyVersion = batchable<Asked>(
+/** dpkg-query(1) reads its whole database even for one package, so batched probes share one query and its output. */
+const unpinnedQuery = batchable<PackageQuery>(
   ({ names }) => lines(detectManager, query(names), dnfConf),
-  (all) => ({
-    script: lines(detectManager, query([...new Set(all.flatMap(({ names }) => names))]), dnfConf),
-    answers: (out) => all.map(() => out),
+  (queries) => ({
+    script: lines(detectManager, query([...new Set(queries.flatMap(({ names }) => names))]), dnfConf),
+    answers: (out) => queries.map(() => out),
   }),
 );
 
@@ -53,24 +53,24 @@ dnf) rows=$(/usr/bin/rpm -q --whatprovides --qf '%{NAME}\t%{EVR}\tinstalled\t[%{
 esac
 printf '%s\n' "$rows"`;
 
-const mark = '# dnf.conf';
+const dnfConfMarker = '# dnf.conf';
 const dnfConf = sh`
-echo ${mark}
+echo ${dnfConfMarker}
 if [ "$manager" = dnf ] && [ -r /etc/dnf/dnf.conf ]; then cat /etc/dnf/dnf.conf; fi`;
 
 function parse(out: Buffer): PackageState {
   const text = out.toString();
-  const end = text.indexOf(`\n${mark}\n`);
-  const [word, ...rows] = text.slice(0, end).split('\n');
-  const manager = parseManager(word);
-  const isExcluded = parseDnfExcludes(text.slice(end + mark.length + 2));
+  const end = text.indexOf(`\n${dnfConfMarker}\n`);
+  const [managerName, ...rows] = text.slice(0, end).split('\n');
+  const manager = parseManager(managerName);
+  const isExcluded = parseDnfExcludes(text.slice(end + dnfConfMarker.length + 2));
   const packages = rows.flatMap((row) => {
     const [name, version, status, last] = row.split('\t');
     if (name === undefined || version === undefined || status === undefined || last === undefined) return [];
-    if (gone.includes(status)) return [];
+    if (uninstalledStates.includes(status)) return [];
     return {
       version,
-      // Triggers that wait for another package leave this one usable.
+      // A package with pending triggers is usable.
       status: status.startsWith('triggers-') ? 'installed' : status,
       held: manager === 'apt' ? last === 'hold' : isExcluded(name),
       newer: rows.includes(`newer ${name}`),
@@ -80,15 +80,17 @@ function parse(out: Buffer): PackageState {
   return { manager, packages };
 }
 
-/** Those of the named packages that the host has. */
+/** Returns the named packages that are installed. */
 export const listInstalled = (names: readonly string[], state: PackageState) =>
   names.flatMap((name) => {
-    const found = findPackage(state, name, false);
-    return found === undefined ? [] : [{ name, version: found.version }];
+    const installed = findPackage(state, name, false);
+    return installed === undefined ? [] : [{ name, version: installed.version }];
   });
 
-/** The package that a name stands for. Only a wish without a version may be met by another package that provides it. */
+/**
+ * Finds a package by name or, with `byProvides`, by a name it provides. Only unpinned packages may be matched that way.
+ */
 export function findPackage(state: PackageState, name: string, byProvides: boolean): InstalledPackage | undefined {
-  const own = state.packages.find((each) => each.provides[0] === name);
-  return own ?? (byProvides ? state.packages.find((each) => each.provides.includes(name)) : undefined);
+  const exact = state.packages.find((entry) => entry.provides[0] === name);
+  return exact ?? (byProvides ? state.packages.find((entry) => entry.provides.includes(name)) : undefined);
 }

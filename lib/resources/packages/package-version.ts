@@ -2,10 +2,9 @@ import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 
 /**
- * True when an installed or offered `version` is what the operator means by `pin`: the whole of it, the whole without
- * the epoch, or upstream's part alone: `1.29.6` is met by `1.29.6-1.1`, `1.29.6-150500.1.1` and `1.29.6+dfsg-2`, but
- * neither by `1.29.60-1` nor by the pre-release `1.29.6~rc1-1`. Source: deb-version(7), `[epoch:]upstream[-revision]`;
- * RPM's `[epoch:]version-release` has the same form.
+ * Returns true if `pin` is the full version, the version without its epoch, or its upstream part. `1.29.6` matches
+ * `1.29.6-1.1`, `1.29.6-150500.1.1` and `1.29.6+dfsg-2`, but not `1.29.60-1` or the pre-release `1.29.6~rc1-1`. The
+ * format is `[epoch:]upstream[-revision]` (deb-version(7)), and RPM's `[epoch:]version-release` has the same form.
  */
 export function meetsPin(version: string, pin: string): boolean {
   const withoutEpoch = version.slice(version.indexOf(':') + 1);
@@ -14,17 +13,17 @@ export function meetsPin(version: string, pin: string): boolean {
   return [version, withoutEpoch, upstream].includes(pin) || upstream.startsWith(`${pin}+`);
 }
 
-/** @throws BadInput on what neither dpkg nor RPM has as a version */
+/** @throws BadInput if `pin` is not a valid dpkg or RPM version */
 export function checkPin(pin: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9.+~^_:-]*$/.test(pin))
-    throw badInput(`not the version of a package: '${pin}'`, {
-      fix: 'write it as the package manager prints it, such as 1.29.6-1.1',
+    throw badInput(`'${pin}' is not a valid package version`, {
+      fix: 'use an exact version such as 1.29.6 or 1.29.6-1.1; wildcards are not supported',
     });
 }
 
 /**
- * Defines `newer A B`: A is a later version than B, by the word of dpkg or RPM itself (they differ about `~`, `^` and
- * letters). Needs $manager.
+ * Defines `newer A B`, which succeeds if version A is later than B. It calls dpkg or RPM, because they order `~`, `^`
+ * and letters differently. Requires $manager.
  */
 const defineNewer: Script = sh`
 newer() {
@@ -35,8 +34,8 @@ newer() {
 }`;
 
 /**
- * Prints `newer NAME` for each of the `NAME<tab>VERSION…` in $rows that is later than `pin`; of what `pin` does not say
- * (epoch, revision) nothing is compared.
+ * Prints `newer NAME` for each `NAME<tab>VERSION…` row in $rows that is later than `pin`. The epoch and revision are
+ * only compared if `pin` includes them.
  */
 export const newerThan = (pin: string): Script => sh`
 ${defineNewer}
@@ -46,7 +45,7 @@ printf '%s\n' "$rows" | while IFS="$(printf '\t')" read -r name version _; do
   if [ "$version" ] && [ "$version" != ${pin} ] && newer "$version" ${pin}; then echo "newer $name"; fi
 done`;
 
-/** Defines `newest_first ROWS`, which prints rows that end in `|VERSION` in RPM's own order. */
+/** Defines `newest_first ROWS`, which prints rows that end in `|VERSION` in descending RPM version order. */
 export const defineNewestFirst: Script = sh`
 newest_first() {
   /usr/bin/rpm --eval "%{lua:

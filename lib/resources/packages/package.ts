@@ -2,102 +2,107 @@ import { type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { aptHold, aptInstall, aptRemove } from './apt.ts';
 import { dnfHold, dnfInstall, dnfRemove } from './dnf.ts';
+import type { PackageOptions } from './package-manager.ts';
 import { packageNames } from './package-manager.ts';
 import { findPackage, type InstalledPackage, listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
-import type { PackageOptions } from './package-wish.ts';
-
-export type { PackageOptions } from './package-wish.ts';
 
 /**
- * The packages are installed (at this version, held); the host's own apt or dnf does it, in one transaction, without
- * recommended extras. Services that did not run before are not started by it. Without a version any installed one will
- * do, and on RHEL (unless held) a package that provides the name (`iptables-nft` for `iptables`) too.
- * @throws PackageMissing when no repository has it; Refused when it would be a downgrade and `allowDowngrade` is not set
+ * Installs packages with apt or dnf in one transaction, without recommended packages, and optionally pins and holds
+ * them. Stopped services are not started. Without `version`, any installed version is accepted. On RHEL, a package that
+ * provides the name (`iptables-nft` for `iptables`) is also accepted, unless `version` or `hold` is set.
+ * @throws PackageMissing if no repository provides a package; Refused for a downgrade without `allowDowngrade`
  */
-export function pkg(names: string | readonly string[], wish: PackageOptions = {}): Resource<PackageState> {
-  const all = packageNames(names);
-  if (wish.version !== undefined) checkPin(wish.version);
+export function pkg(names: string | readonly string[], desired: PackageOptions = {}): Resource<PackageState> {
+  const packageList = packageNames(names);
+  if (desired.version !== undefined) checkPin(desired.version);
   return {
     kind: 'pkg',
-    id: all.join(' '),
-    probe: packageProbe(all, wish.version),
+    id: packageList.join(' '),
+    probe: packageProbe(packageList, desired.version),
     diff: (state) => [
-      ...all.flatMap((name) => versionChange(name, find(state, name, wish), wish)),
-      ...all.flatMap((name) => holdChange(name, find(state, name, wish), wish)),
+      ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
+      ...packageList.flatMap((name) => holdChange(name, findCurrent(state, name, desired), desired)),
     ],
-    refuse: (state) => downgrade(all, wish, state),
-    apply: (host, state) => install(host, all, wish, state),
-    needs: { packages: all.map((name) => ({ name, version: wish.version })) },
+    refuse: (state) => downgradeError(packageList, desired, state),
+    apply: (host, state) => install(host, packageList, desired, state),
+    needs: { packages: packageList.map((name) => ({ name, version: desired.version })) },
   };
 }
 
-/** None of these packages is installed. Their configuration files and what they depend on stay. */
+/** Removes packages but keeps their configuration files and dependencies. */
 export function pkgAbsent(packages: string | readonly string[]): Resource<PackageState> {
-  const all = packageNames(packages);
+  const packageList = packageNames(packages);
   return {
     kind: 'pkgAbsent',
-    id: all.join(' '),
-    probe: packageProbe(all),
-    diff: (state) => listInstalled(all, state).map(({ name, version }) => ({ path: name, from: version })),
+    id: packageList.join(' '),
+    probe: packageProbe(packageList),
+    diff: (state) => listInstalled(packageList, state).map(({ name, version }) => ({ path: name, from: version })),
     apply: async (host, state) => {
-      const names = listInstalled(all, state).map(({ name }) => name);
+      const names = listInstalled(packageList, state).map(({ name }) => name);
       await (state.manager === 'apt' ? aptRemove : dnfRemove)(host, names);
     },
   };
 }
 
-/** The version that is wholly installed where `version` is wished. What a killed run left half done may be finished at any time. */
+/**
+ * Returns the installed version if it does not match `version`. A partially installed package is not a mismatch,
+ * because an interrupted installation can always be completed.
+ */
 export function findMismatchedVersion(name: string, version: string, state: PackageState): string | undefined {
-  const found = findPackage(state, name, false);
-  return found?.status !== 'installed' || meetsPin(found.version, version) ? undefined : found.version;
+  const current = findPackage(state, name, false);
+  return current?.status !== 'installed' || meetsPin(current.version, version) ? undefined : current.version;
 }
 
-const find = (state: PackageState, name: string, wish: PackageOptions): InstalledPackage | undefined =>
-  findPackage(state, name, wish.version === undefined && wish.hold === undefined);
+const findCurrent = (state: PackageState, name: string, desired: PackageOptions): InstalledPackage | undefined =>
+  findPackage(state, name, desired.version === undefined && desired.hold === undefined);
 
 function versionChange(
   name: string,
-  found: InstalledPackage | undefined,
+  current: InstalledPackage | undefined,
   { version }: PackageOptions,
 ): readonly Change[] {
   const to = version ?? 'installed';
-  if (found === undefined) return [{ path: name, to }];
-  if (found.status !== 'installed') return [{ path: name, from: `${found.version} ${found.status}`, to }];
-  if (version === undefined || meetsPin(found.version, version)) return [];
-  return [{ path: name, from: found.version, to: found.newer ? `${to} (older)` : to }];
+  if (current === undefined) return [{ path: `install ${name}`, ...(version === undefined ? {} : { to }) }];
+  if (current.status !== 'installed') return [{ path: name, from: `${current.version} ${current.status}`, to }];
+  if (version === undefined || meetsPin(current.version, version)) return [];
+  return [{ path: name, from: current.version, to: current.newer ? `${to} (downgrade)` : to }];
 }
 
-function holdChange(name: string, found: InstalledPackage | undefined, { hold }: PackageOptions): readonly Change[] {
-  const held = found?.held ?? false;
+function holdChange(name: string, current: InstalledPackage | undefined, { hold }: PackageOptions): readonly Change[] {
+  const held = current?.held ?? false;
   if (hold === undefined || held === hold) return [];
-  return [{ path: `${name} held`, from: held ? 'yes' : 'no', to: hold ? 'yes' : 'no' }];
+  return [{ path: `${hold ? 'hold' : 'unhold'} ${name}` }];
 }
 
 async function install(
   host: Writer,
   names: readonly string[],
-  wish: PackageOptions,
+  desired: PackageOptions,
   state: PackageState,
 ): Promise<void> {
   const { manager } = state;
-  const differing = names.filter((name) => versionChange(name, find(state, name, wish), wish).length > 0);
-  // All of them, so that packages which require each other's versions move together.
-  const together = wish.version === undefined ? differing : names;
+  const differing = names.filter((name) => versionChange(name, findCurrent(state, name, desired), desired).length > 0);
+  // With a pinned version, install all packages so that those with exact dependencies on each other move together.
+  const toInstall = desired.version === undefined ? differing : names;
   if (differing.length > 0) {
-    await (manager === 'apt' ? aptInstall(host, together, wish) : dnfInstall(host, together, wish));
+    await (manager === 'apt' ? aptInstall(host, toInstall, desired) : dnfInstall(host, toInstall, desired));
   }
-  if (wish.hold !== undefined) await (manager === 'apt' ? aptHold : dnfHold)(host, names, wish.hold);
+  if (desired.hold !== undefined) await (manager === 'apt' ? aptHold : dnfHold)(host, names, desired.hold);
 }
 
-function downgrade(names: readonly string[], wish: PackageOptions, state: PackageState): KonvergeError | undefined {
-  const { version } = wish;
-  if (version === undefined || wish.allowDowngrade === true) return undefined;
+function downgradeError(
+  names: readonly string[],
+  desired: PackageOptions,
+  state: PackageState,
+): KonvergeError | undefined {
+  const { version } = desired;
+  if (version === undefined || desired.allowDowngrade === true) return undefined;
   for (const name of names) {
     const installed = findPackage(state, name, false);
     if (installed === undefined || !installed.newer || meetsPin(installed.version, version)) continue;
-    return refused(`${name} ${installed.version} is installed, which is newer than the wished ${version}`, {
-      fix: `wish for ${installed.version}, or set allowDowngrade where this package is wished for`,
+    return refused(`cannot downgrade ${name} from ${installed.version} to ${version}`, {
+      fix: `set the version to ${installed.version}, or set allowDowngrade for this package`,
     });
   }
   return undefined;

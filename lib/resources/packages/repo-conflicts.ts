@@ -2,48 +2,48 @@ import { type KonvergeError, refused } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import { type Script, sh } from '../../script/sh.ts';
 
-/** A list of apt's that is to stand among others. */
+/** An apt source list to check against the host's other lists. */
 export interface AptList {
-  /** below /etc/apt/sources.list.d */
+  /** A path in /etc/apt/sources.list.d. */
   readonly path: string;
   readonly text: string;
   readonly uris: readonly string[];
-  /** false: /etc/apt/sources.list is replaced together with it */
+  /** Set to false if /etc/apt/sources.list is replaced at the same time. */
   readonly besideMain?: boolean;
 }
 
 /**
- * apt reads all lists or none: one repository with two keys is enough for none. Prints the files that name the same
- * repository and what apt says of all together, or nothing. Only where there is such a file is apt asked at all, by a folder of
- * links in /tmp.
+ * Prints the files that conflict with this list, followed by apt's error, or nothing. A single repository with two
+ * different keys makes apt reject all lists. apt is only run, on a temporary directory of symlinks, if another file
+ * mentions the repository.
  */
 export function aptConflictsScript({ path, text, uris, besideMain = true }: AptList): Script {
   const main = besideMain ? '/etc/apt/sources.list' : '/dev/null';
-  const hosts = uris.flatMap((uri) => ['-e', trimTrailingSlashes(uri.replace(/^[a-z+]+:\/*/, ''))]);
+  const patterns = uris.flatMap((uri) => ['-e', trimTrailingSlashes(uri.replace(/^[a-z+]+:\/*/, ''))]);
   return sh`
-others=$(grep -lsF ${hosts} -- ${main} /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources | grep -vxF -e ${path})
+others=$(grep -lsF ${patterns} -- ${main} /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources | grep -vxF -e ${path})
 if [ "$others" ] && parts=$(mktemp -d); then
-  for each in /etc/apt/sources.list.d/*; do if [ "$each" != ${path} ]; then ln -s "$each" "$parts/"; fi; done
+  for list in /etc/apt/sources.list.d/*; do if [ "$list" != ${path} ]; then ln -s "$list" "$parts/"; fi; done
   printf %s ${text} >"$parts/"${path.slice(path.lastIndexOf('/') + 1)}
-  said=$(apt-get -o Dir::Etc::sourcelist=${main} -o Dir::Etc::sourceparts="$parts" indextargets 2>&1 >/dev/null) ||
-    printf '%s\n' $others '' "$said"
+  error=$(apt-get -o Dir::Etc::sourcelist=${main} -o Dir::Etc::sourceparts="$parts" indextargets 2>&1 >/dev/null) ||
+    printf '%s\n' $others '' "$error"
   rm -rf "$parts"
 fi`;
 }
 
-/** dnf takes the first section of a name and leaves out all others. Prints the other files that have one of `names`. */
+/** Prints the other files that define one of `names`. dnf only uses the first section with a given name. */
 export const dnfConflictsScript = (path: string, names: readonly string[]): Script => sh`
 grep -ls ${names.flatMap((name) => ['-e', `^\\[${name.replaceAll('.', '\\.')}\\]`])} -- /etc/dnf/dnf.conf /etc/yum.repos.d/*.repo /etc/yum/repos.d/*.repo \
   /etc/distro.repos.d/*.repo | grep -vxF -e ${path}`;
 
-/** What the answer of one of these means for what is to be placed; undefined = it stands well among the others. */
-export function repoConflictError(what: string, answer: string): KonvergeError | undefined {
-  const [files = '', said = ''] = answer.trim().split('\n\n');
+/** Converts the output of a conflict script to an error, or returns undefined if there is no conflict. */
+export function repoConflictError(what: string, scriptOutput: string): KonvergeError | undefined {
+  const [files = '', aptError = ''] = scriptOutput.trim().split('\n\n');
   if (files === '') return undefined;
-  const named = files.split('\n').join(' and ');
-  const why = said === '' ? 'dnf takes only one of them' : 'apt can then read no list at all';
-  return refused(`${what} is described in ${named} too, otherwise than here: ${why}`, {
-    ...(said === '' ? {} : { said }),
-    fix: `take it out of ${named} (konverge brings a description of its own), then run again`,
+  const fileList = files.split('\n').join(' and ');
+  const consequence = aptError === '' ? 'dnf would use only one definition' : 'apt would reject all source lists';
+  return refused(`${what} has a conflicting definition in ${fileList}: ${consequence}`, {
+    ...(aptError === '' ? {} : { said: aptError }),
+    fix: `remove it from ${fileList} (konverge writes its own definition), then run again`,
   });
 }

@@ -3,86 +3,103 @@ import { badInput } from '../../core/errors.ts';
 import type { AnyResource, PriorChanges, RestartTrigger } from '../contract.ts';
 import type { ServiceState, StartRecord } from './service-probe.ts';
 
-/** A resource that the running process depends on, and what tells whether it has this very version of it. */
-interface Basis {
+/** A resource that the running process depends on. */
+interface Dependency {
   readonly resource: AnyResource;
   readonly evidence: RestartTrigger;
 }
 
-/** All that one way of acting (restart or reload) is for. */
-export interface Bases {
-  readonly all: readonly Basis[];
-  /** over everything's wished content */
+/** All dependencies of one action, restart or reload. */
+export interface Dependencies {
+  readonly items: readonly Dependency[];
+  /** The combined digest of their desired content. */
   readonly digest: string;
   readonly paths: readonly string[];
 }
 
-/** @throws BadInput on a resource without evidence */
-export function basesOf(unit: string, resources: readonly AnyResource[] = []): Bases {
-  const all = resources.map((resource) => {
+/** @throws BadInput for a resource without a restart trigger */
+export function collectDependencies(unit: string, resources: readonly AnyResource[] = []): Dependencies {
+  const items = resources.map((resource) => {
     const { evidence } = resource;
     if (evidence !== undefined) return { resource, evidence };
-    throw badInput(`service ${unit} cannot depend on ${resource.kind} ${resource.id}: it leaves nothing to compare`, {
-      fix: 'name the file, unit or package that the service reads',
+    throw badInput(`service ${unit} cannot depend on ${resource.kind} ${resource.id}: it has no restart trigger`, {
+      fix: 'list the file, unit or archive that the service reads',
     });
   });
   const hash = createHash('sha256');
-  for (const { evidence } of all) hash.update(`${evidence.digest}\n`);
-  return { all, digest: hash.digest('hex'), paths: all.flatMap(({ evidence }) => evidence.paths) };
+  for (const { evidence } of items) hash.update(`${evidence.digest}\n`);
+  return { items, digest: hash.digest('hex'), paths: items.flatMap(({ evidence }) => evidence.paths) };
 }
 
-/** A unit runs with older versions of these resources. */
-export interface Owed {
-  readonly how: 'restart' | 'reload';
-  /** ids of resources */
-  readonly older: readonly string[];
+/** A restart or reload that a running unit needs. */
+export interface PendingAction {
+  readonly action: 'restart' | 'reload';
+  /** The ids of the resources that changed since the unit loaded them. */
+  readonly outdated: readonly string[];
 }
 
-/** The restart or the reload that is owed to a unit that is up. The state's `modified` follows restart's paths, then reload's. */
-export function owed(state: ServiceState, restart: Bases, reload: Bases, seen: PriorChanges): Owed | undefined {
+/**
+ * Returns the pending restart or reload of an active unit. `state.modified` lists the restart paths, then the reload
+ * paths.
+ */
+export function findPendingAction(
+  state: ServiceState,
+  restart: Dependencies,
+  reload: Dependencies,
+  prior: PriorChanges,
+): PendingAction | undefined {
   const times = state.modified;
-  const restarts = causes(restart, times.slice(0, restart.paths.length), state, state.note?.restartDigest, seen);
-  if (restarts.length > 0) return { how: 'restart', older: restarts };
-  const reloads = causes(reload, times.slice(restart.paths.length), state, state.note?.reloadDigest, seen);
-  return reloads.length > 0 ? { how: 'reload', older: reloads } : undefined;
+  const restarts = findOutdated(
+    restart,
+    times.slice(0, restart.paths.length),
+    state,
+    state.record?.restartDigest,
+    prior,
+  );
+  if (restarts.length > 0) return { action: 'restart', outdated: restarts };
+  const reloads = findOutdated(reload, times.slice(restart.paths.length), state, state.record?.reloadDigest, prior);
+  return reloads.length > 0 ? { action: 'reload', outdated: reloads } : undefined;
 }
 
 type Times = ServiceState['modified'];
 
-/** What the unit runs with an older version of: ids of resources. */
-function causes(
-  bases: Bases,
+/** Returns the ids of the resources that the unit has an outdated version of. */
+function findOutdated(
+  dependencies: Dependencies,
   times: Times,
   state: ServiceState,
-  noted: string | undefined,
-  seen: PriorChanges,
+  recordedDigest: string | undefined,
+  prior: PriorChanges,
 ): readonly string[] {
-  const { note } = state;
-  const newer = newerOf(bases.all, times, state, seen);
-  if (note === undefined || noted === undefined) return newer;
-  if (note.invocation !== state.invocation) return noted === bases.digest && isSettled(times, note, state) ? [] : newer;
-  // A note on this very invocation outweighs times: a file that was broken by hand and mended asks for no restart.
-  if (noted === bases.digest) return [];
-  // The digest does not tell which one differs; when none is known to be new, all may be.
-  return newer.length > 0 ? newer : bases.all.map(({ resource }) => resource.id);
+  const { record } = state;
+  const newer = findNewer(dependencies.items, times, state, prior);
+  if (record === undefined || recordedDigest === undefined) return newer;
+  if (record.invocation !== state.invocation)
+    return recordedDigest === dependencies.digest && isUnchangedSinceStart(times, record, state) ? [] : newer;
+  // A record of this invocation overrides mtimes, so reverting a manual edit does not cause a restart.
+  if (recordedDigest === dependencies.digest) return [];
+  // The digest does not identify the changed resource. If none is known to be newer, report all of them.
+  return newer.length > 0 ? newer : dependencies.items.map(({ resource }) => resource.id);
 }
 
-/** A unit that keeps dying has a new invocation each time; nothing was touched since it was given the wished content. */
-function isSettled(times: Times, note: StartRecord, { started }: ServiceState): boolean {
-  return times.every((time) => time !== undefined && time <= note.at && started !== undefined && time <= started);
+/** Returns true if no file changed since the recorded start. A crash-looping unit keeps getting new invocation ids. */
+function isUnchangedSinceStart(times: Times, record: StartRecord, { started }: ServiceState): boolean {
+  return times.every(
+    (time) => time !== undefined && time <= record.writtenAt && started !== undefined && time <= started,
+  );
 }
 
-function newerOf(
-  all: readonly Basis[],
+function findNewer(
+  items: readonly Dependency[],
   times: Times,
   { started }: ServiceState,
-  seen: PriorChanges,
+  prior: PriorChanges,
 ): readonly string[] {
-  let at = 0;
-  return all.flatMap(({ resource, evidence }) => {
-    const own = times.slice(at, at + evidence.paths.length);
-    at += evidence.paths.length;
-    const isNewer = own.some((time) => time !== undefined && started !== undefined && time > started);
-    return isNewer || seen.changed(resource) ? [resource.id] : [];
+  let offset = 0;
+  return items.flatMap(({ resource, evidence }) => {
+    const resourceTimes = times.slice(offset, offset + evidence.paths.length);
+    offset += evidence.paths.length;
+    const isNewer = resourceTimes.some((time) => time !== undefined && started !== undefined && time > started);
+    return isNewer || prior.changed(resource) ? [resource.id] : [];
   });
 }

@@ -1,7 +1,7 @@
 import { commandFailed } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
-import type { Owed } from './pending-restart.ts';
+import type { PendingAction } from './pending-restart.ts';
 import { type ServiceState, startRecordDir } from './service-probe.ts';
 import { unmask } from './unit.ts';
 
@@ -10,130 +10,134 @@ export interface Digests {
   readonly reload: string;
 }
 
-/** How the unit shall become; undefined = it is so already, or may be as it is. */
-export interface ServiceTodo {
+/** The target value of each property, or undefined if it needs no change. */
+export interface ServicePlan {
   readonly masked: boolean | undefined;
   readonly enabled: boolean | undefined;
   readonly running: boolean | undefined;
-  readonly owed: Owed | undefined;
+  readonly pending: PendingAction | undefined;
 }
 
-export interface ServiceWork {
+export interface ServiceUpdate {
   readonly unit: string;
-  readonly todo: ServiceTodo;
+  readonly plan: ServicePlan;
   readonly state: ServiceState;
-  /** undefined = nothing to compare with, no note is kept */
+  /** Undefined if the service has no dependencies, in which case no start record is written. */
   readonly digests: Digests | undefined;
-  /** false = the unit may die at once again, that is its own affair (kubelet before it is configured) */
+  /** False if the unit may exit right after starting, as the kubelet does before it is configured. */
   readonly mustStayUp: boolean;
 }
 
-/** What the script exits with when systemctl refused; its output then holds the reason and the journal. */
-const refusedCode = 91;
+/** The exit code after a systemctl failure. The output then contains the reason and the journal. */
+const failureExitCode = 91;
 
-/** One round trip. @throws CommandFailed with systemd's words and the unit's last 20 journal lines */
-export async function applyService(host: Writer, work: ServiceWork): Promise<void> {
-  const script = applyScript(work);
-  const result = await host.run(script, { okCodes: [0, refusedCode], what: `systemctl: ${work.unit}` });
+/** Applies the plan in one round trip. @throws CommandFailed with systemd's error and the last 20 journal lines */
+export async function applyService(host: Writer, update: ServiceUpdate): Promise<void> {
+  const script = applyScript(update);
+  const result = await host.run(script, { okCodes: [0, failureExitCode], what: `systemctl: ${update.unit}` });
   if (result.code === 0) return;
-  const [what = '', ...said] = result.stdout.toString().split('\n');
-  throw commandFailed(`${work.unit} ${what}`, {
-    command: `systemctl: ${work.unit}`,
+  const [failure = '', ...output] = result.stdout.toString().split('\n');
+  throw commandFailed(`${update.unit} ${failure}`, {
+    command: `systemctl: ${update.unit}`,
     ran: script.text,
-    said: said.join('\n').trim(),
-    fix: mendFor(work),
+    said: output.join('\n').trim(),
+    fix: suggestServiceFix(update),
     touched: true,
   });
 }
 
-function mendFor({ unit, state }: ServiceWork): string {
+function suggestServiceFix({ unit, state }: ServiceUpdate): string {
   return state.load === 'not-found'
-    ? `install what brings ${unit}, or correct its name`
-    : `mend what the journal names (on the host: journalctl -u ${unit}), then run again`;
+    ? `install the package that provides ${unit}, or correct the unit name`
+    : `fix the error in the journal (journalctl -u ${unit} on the host), then run again`;
 }
 
-function applyScript({ unit, todo, state, digests, mustStayUp }: ServiceWork): Script {
-  const { masked, enabled, running, owed } = todo;
+function applyScript({ unit, plan, state, digests, mustStayUp }: ServiceUpdate): Script {
+  const { masked, enabled, running, pending } = plan;
   const id = state.id || unit;
   return lines(
     prelude(unit),
-    running === false ? sh`systemctl stop -- ${unit} || refuse 'could not be stopped'` : sh``,
-    enabled === false ? sh`{ ${disable(id)}; } || refuse 'could not be disabled'` : sh``,
-    masked === true ? sh`systemctl mask -- ${id} || refuse 'could not be masked'` : sh``,
+    running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
+    enabled === false ? sh`{ ${disableScript(id)}; } || fail 'could not be disabled'` : sh``,
+    masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
     masked === false ? unmaskScript(unit, id) : sh``,
-    enabled === true ? sh`systemctl enable -- ${id} || refuse 'could not be enabled'` : sh``,
+    enabled === true ? sh`systemctl enable -- ${id} || fail 'could not be enabled'` : sh``,
     running === true ? startScript(unit) : sh``,
-    owed?.how === 'restart' ? restartScript(unit) : sh``,
-    owed?.how === 'reload' ? reloadScript(unit) : sh``,
-    digests === undefined ? sh`` : noteScript(unit, digests),
-    (running === true || owed !== undefined) && mustStayUp ? staysUp(unit, owed?.how === 'reload') : sh``,
+    pending?.action === 'restart' ? restartScript(unit) : sh``,
+    pending?.action === 'reload' ? reloadScript(unit) : sh``,
+    digests === undefined ? sh`` : startRecordScript(unit, digests),
+    (running === true || pending !== undefined) && mustStayUp
+      ? stabilityCheck(unit, pending?.action === 'reload')
+      : sh``,
   );
 }
 
 function prelude(unit: string): Script {
   return sh`
-said=$(mktemp) || exit
-trap 'rm -f "$said"' EXIT
-exec 3>&1 >"$said" 2>&1
+log=$(mktemp) || exit
+trap 'rm -f "$log"' EXIT
+exec 3>&1 >"$log" 2>&1
 property() { systemctl show --value -p "$1" -- ${unit} 2>/dev/null; }
-refuse() {
-  { printf '%s\n' "$1"; cat "$said"; journalctl -u ${unit} -n 20 --no-pager; } >&3 2>&1
-  exit ${refusedCode}
+fail() {
+  { printf '%s\n' "$1"; cat "$log"; journalctl -u ${unit} -n 20 --no-pager; } >&3 2>&1
+  exit ${failureExitCode}
 }
 if [ "$(property NeedDaemonReload)" = yes ]; then
-  systemctl daemon-reload || refuse 'could not be loaded anew by systemd'
+  systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'
 fi`;
 }
 
-/** What starts it at each boot, and what does so at this one only; each verb alone leaves the other one. */
-const disable = (id: string): Script =>
+/** Removes both the runtime and the persistent enablement. Each command only removes one of them. */
+const disableScript = (id: string): Script =>
   sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id}`;
 
 const unmaskScript = (unit: string, id: string): Script => sh`
-{ ${unmask(id)}; } || refuse 'could not be unmasked'
+{ ${unmask(id)}; } || fail 'could not be unmasked'
 if [ "$(property LoadState)" = masked ]; then
-  systemctl --no-pager cat -- ${unit}; refuse 'is masked by the package that brings it: another unit is to be used'
+  systemctl --no-pager cat -- ${unit}; fail 'is masked by its package; use a different unit'
 fi`;
 
-// A start limit that was hit before (failed, start-limit-hit) would refuse the start.
+// reset-failed clears a previous start-limit-hit, which would block the start.
 const startScript = (unit: string): Script => sh`
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl start -- ${unit} || refuse 'did not start'`;
+systemctl start -- ${unit} || fail 'failed to start'`;
 
 const restartScript = (unit: string): Script => sh`
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl restart -- ${unit} || refuse 'did not restart'`;
+systemctl restart -- ${unit} || fail 'failed to restart'`;
 
 const reloadScript = (unit: string): Script => sh`
-systemctl reload-or-restart -- ${unit} || refuse 'did not reload'`;
+systemctl reload-or-restart -- ${unit} || fail 'failed to reload'`;
 
 /**
- * After every apply: whatever was owed is done by now, and the next start reads all anew. Written before anything that
- * may still fail, as the next run must know what this invocation was started with. `-` = the unit is not up.
+ * Writes the start record. This happens on every apply, because no restart is pending any more and a later start reads
+ * the current files. It precedes the stability check, which may fail, because the next run must know what this
+ * invocation was started with. The invocation is `-` if the unit is not running.
  */
-function noteScript(unit: string, digests: Digests): Script {
+function startRecordScript(unit: string, digests: Digests): Script {
   const path = `${startRecordDir}/${unit}`;
   return sh`
 invocation=$(property InvocationID)
 mkdir -p ${startRecordDir} && printf '%s %s %s\n' "\${invocation:--}" ${digests.restart} ${digests.reload} > ${path}.new &&
-mv -f ${path}.new ${path} || refuse 'is as wished, but the note of it could not be written'`;
+mv -f ${path}.new ${path} || fail 'was updated, but its start record could not be written'`;
 }
 
 /**
- * Type=simple counts as started once forked; a program that dies at its first line needs a moment to do so. One of Type=notify has
- * said itself that it is ready, and gets the first moment alone: systemd.service(5). After a reload it need not have said so.
+ * Checks that the unit stays active. Type=simple counts as started once it has forked, so an immediate crash takes a
+ * moment to show. Type=notify has reported readiness (systemd.service(5)) and only gets the first check, except after a
+ * reload, where it may not have reported.
  */
-function staysUp(unit: string, isReloaded: boolean): Script {
+function stabilityCheck(unit: string, isReloaded: boolean): Script {
   return sh`
 restarts=$(property NRestarts)
 set -- 0.2 0.3 0.5
 ${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}
-for moment; do
-  sleep "$moment"
+for delay; do
+  sleep "$delay"
   case $(property ActiveState) in
     active | reloading) ;;
-    *) systemctl --no-pager --lines=0 status -- ${unit}; refuse 'did not stay up after its start' ;;
+    *) systemctl --no-pager --lines=0 status -- ${unit}; fail 'exited right after starting' ;;
   esac
 done
-if [ "$(property NRestarts)" != "$restarts" ]; then refuse 'keeps dying and being restarted'; fi`;
+if [ "$(property NRestarts)" != "$restarts" ]; then fail 'is in a restart loop'; fi`;
 }

@@ -1,140 +1,145 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { AnyResource, Change, PriorChanges, Resource } from '../contract.ts';
-import { type Bases, basesOf, owed } from './pending-restart.ts';
-import { applyService, type ServiceTodo } from './service-apply.ts';
+import { collectDependencies, type Dependencies, findPendingAction } from './pending-restart.ts';
+import { applyService, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
 
 export interface ServiceOptions {
-  /** started at boot; a unit that cannot be enabled (static, generated) counts as enabled */
+  /** Starts the unit at boot. A unit that cannot be enabled (static, generated) counts as enabled. */
   readonly enabled?: boolean;
-  /** `any` (the default): left as it is, but what runs is still restarted when that is owed */
+  /** The default, `any`, neither starts nor stops the unit, but still restarts a running one if needed. */
   readonly running?: boolean | 'any';
   readonly masked?: boolean;
-  /** the running process must have been started with these; each needs `evidence` */
+  /** Restarts the unit if it is running with an outdated version of these resources. Each needs a restart trigger. */
   readonly restartOn?: readonly AnyResource[];
-  /** the same, where a reload is enough */
+  /** Like `restartOn`, for changes that only need a reload. */
   readonly reloadOn?: readonly AnyResource[];
 }
 
 /**
- * Afterwards the unit is as said, stays up after its start, and runs with what `restartOn` stands for.
+ * Manages a systemd unit's state, checks that it stays up after starting, and restarts it when `restartOn` changes.
  *
- * Whether a restart is owed is read from the host, so an interrupted run loses nothing: a note says with which digest
- * konverge started this very invocation; without a valid note the file times and this run's changes decide.
- * @throws BadInput on a wish that contradicts itself or on a `restartOn` without evidence
+ * A pending restart is derived from the host, so an interrupted run cannot lose it. A start record stores the digest
+ * that konverge started the current invocation with. Without a valid record, file mtimes and this run's changes decide.
+ * @throws BadInput for contradictory options, or a `restartOn` resource without a restart trigger
  */
-export function service(unit: string, wish: ServiceOptions): Resource<ServiceState> {
-  checkWish(unit, wish);
-  const restart = basesOf(unit, wish.restartOn);
-  const reload = basesOf(unit, wish.reloadOn);
-  const hasBases = restart.all.length + reload.all.length > 0;
-  const digests = hasBases ? { restart: restart.digest, reload: reload.digest } : undefined;
-  const todo = (state: ServiceState, seen: PriorChanges): ServiceTodo => ({
-    masked: masking(state, wish),
-    enabled: enabling(state, wish),
-    running: running(state, wish),
-    // What is not up reads everything anew when it starts, whoever starts it.
-    owed: isUp(state) && wish.running !== false ? owed(state, restart, reload, seen) : undefined,
+export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
+  checkOptions(unit, desired);
+  const restart = collectDependencies(unit, desired.restartOn);
+  const reload = collectDependencies(unit, desired.reloadOn);
+  const hasDependencies = restart.items.length + reload.items.length > 0;
+  const digests = hasDependencies ? { restart: restart.digest, reload: reload.digest } : undefined;
+  const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => ({
+    masked: planMasked(state, desired),
+    enabled: planEnabled(state, desired),
+    running: planRunning(state, desired),
+    // An inactive unit reads the current files whenever it starts.
+    pending: isUp(state) && desired.running !== false ? findPendingAction(state, restart, reload, prior) : undefined,
   });
   return {
     kind: 'service',
     id: unit,
     probe: serviceProbe(unit, [...restart.paths, ...reload.paths]),
-    diff: (state, seen) =>
-      inWords(state, todo(state, seen), hiddenBy(unit, state, [...restart.all, ...reload.all], seen)),
-    refuse: (state) => keptAtBoot(unit, state, wish),
-    apply: (host, state, seen) =>
-      applyService(host, { unit, todo: todo(state, seen), state, digests, mustStayUp: wish.running === true }),
+    diff: (state, prior) =>
+      describePlan(
+        state,
+        buildPlan(state, prior),
+        findUnitProvider(unit, state, [...restart.items, ...reload.items], prior),
+      ),
+    refuse: (state) => generatedUnitError(unit, state, desired),
+    apply: (host, state, prior) =>
+      applyService(host, { unit, plan: buildPlan(state, prior), state, digests, mustStayUp: desired.running === true }),
   };
 }
 
-function checkWish(unit: string, wish: ServiceOptions): void {
+function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
-    throw badInput(`not the name of a systemd unit: ${unit}`, {
-      fix: 'write it as in containerd.service',
+    throw badInput(`${unit} is not a valid systemd unit name`, {
+      fix: 'use a name such as containerd.service',
     });
-  if (wish.masked === true && (wish.enabled === true || wish.running === true)) {
-    throw badInput(`service ${unit}: a masked unit can be neither enabled nor running`, {
-      fix: 'leave masked out, or the other',
+  if (desired.masked === true && (desired.enabled === true || desired.running === true)) {
+    throw badInput(`service ${unit}: a masked unit cannot be enabled or running`, {
+      fix: 'remove masked, or remove enabled and running',
     });
   }
 }
 
 const isMasked = (state: ServiceState): boolean => state.load === 'masked' || state.file.startsWith('masked');
-/** A mask in /run. */
-const untilBoot = 'masked-runtime';
+/** The UnitFileState of a mask in /run, which lasts until the next boot. */
+const runtimeMask = 'masked-runtime';
 const isUp = (state: ServiceState): boolean => state.active === 'active' || state.active === 'reloading';
 
-function masking(state: ServiceState, wish: ServiceOptions): boolean | undefined {
-  const wanted = wish.masked ?? (wish.enabled === true || wish.running === true ? false : isMasked(state));
-  const isLasting = wish.masked !== true || state.file !== untilBoot;
-  return wanted === isMasked(state) && isLasting ? undefined : wanted;
+function planMasked(state: ServiceState, desired: ServiceOptions): boolean | undefined {
+  const shouldMask = desired.masked ?? (desired.enabled === true || desired.running === true ? false : isMasked(state));
+  const isPersistent = desired.masked !== true || state.file !== runtimeMask;
+  return shouldMask === isMasked(state) && isPersistent ? undefined : shouldMask;
 }
 
-// `indirect` and `alias` stay so whatever is enabled; asking again at each run would never end.
+// Enabling does not change the states `indirect` and `alias`, so they must count as enabled to converge.
 const startsAtBoot: ReadonlySet<string> = new Set(['enabled', 'static', 'indirect', 'alias', 'generated', 'transient']);
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 
-/** What systemctl cannot disable: SysV's scripts, and other units that generators make. */
-const keptAtBoot = (
+/** Refuses to disable a generated unit, which systemctl cannot do. */
+const generatedUnitError = (
   unit: string,
-  { madeFrom }: ServiceState,
+  { generatedFrom }: ServiceState,
   { enabled }: ServiceOptions,
 ): KonvergeError | undefined =>
-  enabled !== false || madeFrom === undefined
+  enabled !== false || generatedFrom === undefined
     ? undefined
-    : refused(`${unit} starts at boot by ${madeFrom}, which systemctl cannot disable`, {
-        fix: `take it out of ${madeFrom}, or mask it (masked: true)`,
+    : refused(`${unit} is generated from ${generatedFrom} at boot, so systemctl cannot disable it`, {
+        fix: `remove it from ${generatedFrom}, or set masked: true`,
       });
 
-function enabling(state: ServiceState, { enabled }: ServiceOptions): boolean | undefined {
-  const asWished = enabled ? startsAtBoot.has(state.file) : !canBeDisabled.has(state.file);
-  return asWished ? undefined : enabled;
+function planEnabled(state: ServiceState, { enabled }: ServiceOptions): boolean | undefined {
+  const isUpToDate = enabled ? startsAtBoot.has(state.file) : !canBeDisabled.has(state.file);
+  return isUpToDate ? undefined : enabled;
 }
 
-function running(state: ServiceState, { running: wish = 'any' }: ServiceOptions): boolean | undefined {
-  if (wish === 'any') return undefined;
-  const down = state.active === 'inactive' || state.active === 'failed';
-  return (wish ? isUp(state) : down) ? undefined : wish;
+function planRunning(state: ServiceState, { running: desired = 'any' }: ServiceOptions): boolean | undefined {
+  if (desired === 'any') return undefined;
+  const isDown = state.active === 'inactive' || state.active === 'failed';
+  return (desired ? isUp(state) : isDown) ? undefined : desired;
 }
 
 /**
- * What comes before and brings the unit, or takes its mask off: the links that start it at boot may be there still, and systemd
- * tells of them only then. undefined = it tells now.
+ * Names the earlier step that installs or unmasks the unit, or returns undefined if its state is already known. The
+ * unit's enablement symlinks may still exist, but systemd only reports them after that step.
  */
-function hiddenBy(name: string, state: ServiceState, bases: Bases['all'], seen: PriorChanges): string | undefined {
-  // `bad`: the file was deleted, and systemd still has the unit in memory.
+function findUnitProvider(
+  name: string,
+  state: ServiceState,
+  dependencies: Dependencies['items'],
+  prior: PriorChanges,
+): string | undefined {
+  // `bad` means that the file was deleted while systemd still has the unit in memory.
   if (state.file !== '' && state.file !== 'bad' && !isMasked(state)) return undefined;
-  const unit = bases.find(({ resource }) => resource.kind === 'unit' && seen.changed(resource))?.resource.id;
+  const unit = dependencies.find(({ resource }) => resource.kind === 'unit' && prior.changed(resource))?.resource.id;
   if (unit !== undefined) return `unit ${unit}`;
-  return isMasked(state) ? undefined : `what brings ${name}`;
+  return isMasked(state) ? undefined : `the package that provides ${name}`;
 }
 
-function inWords(
-  state: ServiceState,
-  { masked, enabled, running: run, owed: due }: ServiceTodo,
-  hidden: string | undefined,
-): readonly Change[] {
+function describePlan(state: ServiceState, plan: ServicePlan, dependsOn: string | undefined): readonly Change[] {
+  const { masked, enabled, running, pending } = plan;
   const changes: Change[] = [];
-  const depends = hidden === undefined ? {} : { dependsOn: hidden };
+  const dependency = dependsOn === undefined ? {} : { dependsOn };
+  const fileState = state.file || 'not installed';
   if (masked !== undefined) {
-    const from = state.file === untilBoot ? 'until the next boot' : masked ? 'no' : 'yes';
-    changes.push({ path: 'masked', from, to: masked ? 'yes' : 'no', ...depends });
+    const mask = state.file === runtimeMask ? 'mask permanently' : 'mask';
+    changes.push({ path: masked ? mask : 'unmask', ...dependency });
   }
-  if (enabled !== undefined) {
-    const from = state.file || 'no such unit';
-    changes.push({ path: 'enabled', from, to: enabled ? 'enabled' : 'disabled', ...depends });
-  }
-  if (run !== undefined) {
-    changes.push({ path: 'running', from: describeActive(state), to: run ? 'active' : 'inactive' });
-  }
-  if (due !== undefined) {
-    changes.push({ path: due.how, from: `runs with older ${due.older.join(', ')}`, to: `${due.how}ed` });
-  }
+  if (enabled !== undefined)
+    changes.push({ path: describeAction(enabled ? 'enable' : 'disable', fileState), ...dependency });
+  if (running !== undefined) changes.push({ path: describeAction(running ? 'start' : 'stop', describeActive(state)) });
+  if (pending !== undefined) changes.push({ path: `${pending.action} to load ${pending.outdated.join(', ')}` });
   return changes;
 }
 
+/** Adds the current state to the verb, unless the verb already implies it. */
+const describeAction = (verb: string, current: string): string =>
+  ['enabled', 'disabled', 'active', 'inactive'].includes(current) ? verb : `${verb} (currently ${current})`;
+
 const describeActive = ({ load, active, sub }: ServiceState): string => {
-  if (load === 'not-found') return 'no such unit';
+  if (load === 'not-found') return 'not installed';
   return active === 'activating' || active === 'deactivating' ? `${active} (${sub})` : active;
 };

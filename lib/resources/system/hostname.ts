@@ -4,21 +4,21 @@ import type { Change, Resource } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 
 export interface HostnameState {
-  /** what the kernel says now */
+  /** The kernel's current hostname. */
   readonly live: string;
-  /** first line of /etc/hostname that is no comment, hostname(5) */
+  /** The first line of /etc/hostname that is not a comment (hostname(5)). */
   readonly saved: string;
 }
 
 /**
- * Afterwards the kernel and /etc/hostname have this name. Both are set directly: hostnamectl(1) needs D-Bus and polkit,
- * and cannot replace a bind-mounted /etc/hostname.
- * @throws BadInput on what is no lower-case RFC 1123 name, or longer than the kernel's 64 bytes
+ * Sets the kernel hostname and /etc/hostname. Both are set directly, because hostnamectl(1) needs D-Bus and polkit and
+ * cannot replace a bind-mounted /etc/hostname.
+ * @throws BadInput unless the name is a lower-case RFC 1123 name within the kernel's limit of 64 bytes
  */
 export function hostname(name: string): Resource<HostnameState> {
   const label = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
   if (name.length > 64 || !new RegExp(`^${label}(\\.${label})*$`).test(name)) {
-    throw badInput(`not a host name: ${name}`, { fix: "use lower case letters, digits and '-', at most 64" });
+    throw badInput(`${name} is not a valid hostname`, { fix: "use at most 64 lower-case letters, digits and '-'" });
   }
   return {
     kind: 'hostname',
@@ -35,14 +35,14 @@ done </etc/hostname`,
         return { live: live.trim(), saved: saved.trim() };
       },
     },
-    diff: (state) => changesTo(name, state),
+    diff: (state) => hostnameChanges(name, state),
     async apply(host, { live, saved }) {
       if (saved !== name) {
         await atomicWrite(host, '/etc/hostname', { content: `${name}\n`, mode: 0o644, owner: 'root', group: 'root' });
       }
       if (live !== name) {
         await host.run(sh`{ printf '%s\n' ${name} >/proc/sys/kernel/hostname; } 2>/dev/null || hostname ${name}`, {
-          what: `host name ${name}`,
+          what: `set hostname ${name}`,
         });
       }
     },
@@ -50,9 +50,9 @@ done </etc/hostname`,
   };
 }
 
-function changesTo(name: string, { live, saved }: HostnameState): readonly Change[] {
+function hostnameChanges(name: string, { live, saved }: HostnameState): readonly Change[] {
   const changes: Change[] = [];
   if (saved !== name) changes.push({ path: '/etc/hostname', from: saved || undefined, to: name });
-  if (live !== name) changes.push({ path: 'live', from: live, to: name });
+  if (live !== name) changes.push({ path: 'kernel hostname', from: live, to: name });
   return changes;
 }

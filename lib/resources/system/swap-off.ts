@@ -1,28 +1,27 @@
 import { commandFailed } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
-import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/text-edit.ts';
+import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/edit.ts';
 import { mapLines } from '../files/text-lines.ts';
 import { probeWithFile, type WithFile } from '../files/with-file.ts';
-import { parseSections } from '../sections.ts';
-import { commentOutSwap } from './fstab.ts';
+import { parseSections } from '../parse.ts';
 
 export interface SwapState {
-  /** names in /proc/swaps */
+  /** The names in /proc/swaps. */
   readonly active: readonly string[];
   readonly fstab: TextState;
-  /** swap units that systemd would still start: neither masked nor gone */
+  /** The swap units that systemd has loaded and would still start. */
   readonly units: readonly string[];
-  /** services that make swap at each boot, and are enabled */
-  readonly makers: readonly string[];
-  /** zram-generator is installed and would make a swap device at boot: zram-generator(8) */
+  /** The enabled services that create swap at boot. */
+  readonly services: readonly string[];
+  /** True if zram-generator(8) is installed and would create a swap device at boot. */
   readonly zram: boolean;
 }
 
 /**
- * Afterwards no swap is active and none comes back: the swap lines of fstab are comments, swap units are masked (systemd
- * makes them for GPT partitions too: systemd-gpt-auto-generator(8)), services that make swap are disabled, and all lines of
- * zram-generator's configuration are comments.
+ * Turns swap off, now and after a reboot. Comments out the swap lines in fstab and the zram-generator configuration,
+ * disables services that create swap, and masks swap units, which systemd also generates for GPT partitions
+ * (systemd-gpt-auto-generator(8)).
  */
 export function swapOff(): Resource<SwapState> {
   const probe = probeWithFile({ probe: textProbe('/etc/fstab') }, probeScript);
@@ -37,17 +36,19 @@ export function swapOff(): Resource<SwapState> {
 
 const zramConf = '/etc/systemd/zram-generator.conf';
 
-/** Of the packages dphys-swapfile, zram-config and zram-tools: each makes its swap by itself, and no unit of systemd's tells of it. */
-const swapMakers = ['dphys-swapfile', 'zram-config', 'zramswap'] as const;
+/**
+ * The services of dphys-swapfile, zram-config and zram-tools. They create swap directly, without a systemd swap unit.
+ */
+const swapServices = ['dphys-swapfile', 'zram-config', 'zramswap'] as const;
 
-// An empty or comment-only file in /etc hides the one in /usr/lib and makes no device.
+// An empty or comment-only zram-generator.conf in /etc overrides the one in /usr/lib and creates no device.
 const probeScript = sh`
 echo '#active'
 { read -r head; while read -r swap; do printf '%s\n' "$swap"; done; } 2>/dev/null </proc/swaps
 echo '#units'
 systemctl list-units --type swap --all --plain --no-legend 2>/dev/null
-echo '#makers'
-for name in ${swapMakers}; do
+echo '#services'
+for name in ${swapServices}; do
   for link in /etc/systemd/system/*.wants/"$name.service"; do if [ -h "$link" ]; then echo "$name"; fi; done
 done
 echo '#zram'
@@ -58,27 +59,30 @@ for generator in /usr/lib/systemd/system-generators/zram-generator /lib/systemd/
 done
 exit 0`;
 
-function parseSwap({ file, more }: WithFile<TextState>): SwapState {
-  const part = parseSections(more.join('\n'));
+function parseSwap({ file, extra }: WithFile<TextState>): SwapState {
+  const section = parseSections(extra.join('\n'));
   return {
-    active: part('active').map((line) => unescaped(line.replace(/\s.*$/, ''))),
-    units: part('units').flatMap((line) => {
+    active: section('active').map((line) => unescapeOctal(line.replace(/\s.*$/, ''))),
+    units: section('units').flatMap((line) => {
       const [name = '', load = ''] = line.split(/\s+/);
       return load === 'loaded' ? [name] : [];
     }),
-    makers: [...new Set(part('makers'))],
-    zram: part('zram').includes('on'),
+    services: [...new Set(section('services'))],
+    zram: section('zram').includes('on'),
     fstab: file,
   };
 }
 
-/** Blanks, tabs, line feeds and backslashes are octal in the kernel's tables: proc(5). */
-const unescaped = (name: string): string =>
+/** Decodes the octal escapes that the kernel uses for spaces, tabs, newlines and backslashes (proc(5)). */
+const unescapeOctal = (name: string): string =>
   name.replaceAll(/\\([0-7]{3})/g, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 
-const fstabWish: Edit = { edit: (before) => mapLines(before, commentOutSwap) };
+const fstabEdit: Edit = {
+  action: 'comment out swap in /etc/fstab',
+  edit: (before) => mapLines(before, commentOutSwap),
+};
 
-const zramWish: Edit = {
+const zramEdit: Edit = {
   edit: (before) =>
     before === ''
       ? '# empty on purpose: no swap on zram\n'
@@ -86,36 +90,32 @@ const zramWish: Edit = {
   create: 0o644,
 };
 
-function swapChanges({ active, units, makers, zram, fstab }: SwapState): readonly Change[] {
+function swapChanges({ active, units, services, zram, fstab }: SwapState): readonly Change[] {
   return [
-    ...active.map((name) => ({ path: 'active', from: name, to: undefined })),
+    ...active.map((name) => ({ path: `turn off ${name}` })),
     ...fstabChanges(fstab),
-    ...units.map((name) => ({ path: 'unit', from: name, to: 'masked' })),
-    ...makers.map((name) => ({ path: 'service', from: `${name} makes swap at boot`, to: 'disabled' })),
-    ...(zram ? [{ path: 'zram-generator', from: 'makes swap at boot', to: 'empty configuration' }] : []),
+    ...units.map((name) => ({ path: `mask ${name}` })),
+    ...services.map((name) => ({ path: `disable ${name}` })),
+    ...(zram ? [{ path: 'disable zram-generator' }] : []),
   ];
 }
 
-/** A link is left alone: what systemd makes of the lines behind it are units, and these are masked. */
+/** A symlinked fstab is not edited. The swap units that systemd generates from it are masked instead. */
 const fstabChanges = (fstab: TextState): readonly Change[] =>
-  (fstab.type === 'file' ? editChanges(fstab, '/etc/fstab', fstabWish) : []).map((change) => ({
-    ...change,
-    from: 'has swap lines',
-    to: 'comments',
-  }));
+  fstab.type === 'file' ? editChanges(fstab, fstabEdit) : [];
 
-async function turnOff(host: Writer, { active, fstab, units, makers, zram }: SwapState): Promise<void> {
+async function turnOff(host: Writer, { active, fstab, units, services, zram }: SwapState): Promise<void> {
   const hasLines = fstabChanges(fstab).length > 0;
-  // First what would bring it back, so that a swapoff that fails (not enough memory) leaves the boot right.
-  if (hasLines) await applyEdit(host, '/etc/fstab', fstabWish, fstab);
-  if (zram) await editFile(host, zramConf, zramWish);
-  if (makers.length > 0)
-    await host.run(sh`systemctl disable --quiet -- ${makers}`, { what: 'disable what makes swap' });
-  if (active.length + units.length > 0 || hasLines) await stop(host, active, units);
+  // Change the boot configuration first, so that it is correct even if swapoff fails for lack of memory.
+  if (hasLines) await applyEdit(host, '/etc/fstab', fstabEdit, fstab);
+  if (zram) await editFile(host, zramConf, zramEdit);
+  if (services.length > 0)
+    await host.run(sh`systemctl disable --quiet -- ${services}`, { what: 'disable swap services' });
+  if (active.length + units.length > 0 || hasLines) await deactivate(host, active, units);
 }
 
-async function stop(host: Writer, active: readonly string[], units: readonly string[]): Promise<void> {
-  // Units made from fstab are gone after the reload; the others are masked.
+async function deactivate(host: Writer, active: readonly string[], units: readonly string[]): Promise<void> {
+  // Units generated from fstab disappear with the reload. The remaining ones are masked.
   const script = sh`
 for name in ${active}; do
   swapoff "$name" || exit 65
@@ -128,12 +128,17 @@ for unit in ${units}; do
 done`;
   const result = await host.run(script, { okCodes: [0, 65], timeout: 1800, what: 'swapoff' });
   if (result.code === 0) return;
-  throw commandFailed('swap cannot be turned off', {
+  throw commandFailed('cannot turn off swap', {
     ran: `swapoff ${active.join(' ')}`,
     said: result.stderr.toString().trim(),
     fix:
-      'free memory and run again; in a container /proc/swaps is that of the machine: run swapoff -a there, ' +
-      'or let kubelet live with it (failSwapOn: false)',
+      'free memory and run again; in a container, /proc/swaps belongs to the container host, so run swapoff -a there ' +
+      'or set failSwapOn: false for the kubelet',
     touched: true,
   });
 }
+
+/** Matches an active fstab(5) line whose third field, the type, is `swap`. */
+const swapLine = /^[ \t]*[^# \t][^ \t]*[ \t]+[^ \t]+[ \t]+swap([ \t]|$)/;
+
+export const commentOutSwap = (line: string): string => (swapLine.test(line) ? `#${line}` : line);

@@ -4,81 +4,85 @@ import type { Writer } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { type SysctlSetting, sameSysctl } from './sysctl-values.ts';
 
-/** What `apply` found out: keys that this host cannot set, each with the reason in words. */
+/** The result of `apply`: the keys that this host cannot set, each with the reason. */
 export interface SysctlOutcome {
   readonly notSettable: readonly string[];
 }
 
-/** `KEY=VALUE REASON` of what was tried in vain, so that it is no change again at the next run. */
+/** Records failed attempts as `KEY=VALUE REASON`, so that the next run does not report them as changes. */
 export const unsettableFile = '/var/lib/konverge/sysctl-unsettable';
 
 /**
- * Afterwards the kernel has these values, but for those that cannot be set from here: these are returned in words.
- * @throws CommandFailed naming each value that the kernel does not take, or takes for another one
+ * Sets kernel parameters, and returns a description of each one that this host cannot set.
+ * @throws CommandFailed listing the values that the kernel rejected or altered
  */
-export async function setSysctls(host: Writer, wishes: readonly SysctlSetting[]): Promise<readonly string[]> {
-  const { stdout } = await host.run(setScript(wishes), { what: `set ${wishes.length} kernel parameters` });
-  const answers = stdout
+export async function setSysctls(host: Writer, settings: readonly SysctlSetting[]): Promise<readonly string[]> {
+  const { stdout } = await host.run(setScript(settings), { what: `set ${settings.length} kernel parameters` });
+  const results = stdout
     .toString()
     .split('\n')
-    .flatMap((row): readonly Answer[] => {
-      const [, at, word = '', said = ''] = /^(\d+) (\w+) ?(.*?) *$/.exec(row) ?? [];
-      const wish = wishes[Number(at)];
-      return wish === undefined ? [] : [{ ...wish, word, said }];
+    .flatMap((row): readonly SetResult[] => {
+      const [, index, status = '', detail = ''] = /^(\d+) (\w+) ?(.*?) *$/.exec(row) ?? [];
+      const setting = settings[Number(index)];
+      return setting === undefined ? [] : [{ ...setting, status, detail }];
     });
-  const unsettable = answers.filter(isUnsettable);
-  await record(host, unsettable);
-  const wrong = answers.filter((each) => !isUnsettable(each)).flatMap(misfit);
-  if (wrong.length > 0) throw notTaken(wrong);
-  return unsettable.map(({ key, value, word }) => `${key} = ${value}: ${inWords[word === 'absent' ? word : 'denied']}`);
+  const unsettable = results.filter(isUnsettable);
+  await recordUnsettable(host, unsettable);
+  const rejected = results.filter((result) => !isUnsettable(result)).flatMap(describeRejection);
+  if (rejected.length > 0) throw rejectedError(rejected);
+  return unsettable.map(
+    ({ key, value, status }) => `${key} = ${value}: ${unsettableReasons[status === 'absent' ? status : 'denied']}`,
+  );
 }
 
-interface Answer extends SysctlSetting {
-  /** `absent`, `refused` (`said` is why) or `now` (`said` is the value) */
-  readonly word: string;
-  readonly said: string;
+interface SetResult extends SysctlSetting {
+  /** `absent`, `refused` (`detail` is the error) or `now` (`detail` is the new value). */
+  readonly status: string;
+  readonly detail: string;
 }
 
-const inWords = { absent: 'the kernel has no such key', denied: 'the kernel lets nobody set it from here' } as const;
+const unsettableReasons = { absent: 'the kernel has no such key', denied: 'permission denied by the kernel' } as const;
 
-/** printf(1), not the shell's own, which keeps the kernel's reason to itself. What was written is read again. */
-function setScript(wishes: readonly SysctlSetting[]): Script {
-  const each = wishes.map(({ path, value }, i) => sh`put ${i} ${`/proc/sys/${path}`} ${value}`);
+/**
+ * Writes each value and reads it back. It uses printf(1), because the shell builtin does not report the kernel's error.
+ */
+function setScript(settings: readonly SysctlSetting[]): Script {
+  const writes = settings.map(({ path, value }, i) => sh`put ${i} ${`/proc/sys/${path}`} ${value}`);
   return lines(
     sh`
 put() {
   if [ ! -e "$2" ]; then echo "$1 absent"
-  elif said=$( { env printf '%s\n' "$3" >"$2"; } 2>&1); then echo "$1 now $(tr '\n' ' ' <"$2")"
-  else echo "$1 refused \${said##*: }"; fi
+  elif error=$( { env printf '%s\n' "$3" >"$2"; } 2>&1); then echo "$1 now $(tr '\n' ' ' <"$2")"
+  else echo "$1 refused \${error##*: }"; fi
 }`,
-    ...each,
+    ...writes,
     sh`exit 0`,
   );
 }
 
-/** Containers may not set what belongs to the whole machine, whatever the mode of the file says. */
-const isUnsettable = ({ word, said }: Answer): boolean =>
-  word === 'absent' || (word === 'refused' && /permission denied|not permitted|read-only/i.test(said));
+/** A container cannot set host-wide parameters, regardless of the file mode. */
+const isUnsettable = ({ status, detail }: SetResult): boolean =>
+  status === 'absent' || (status === 'refused' && /permission denied|not permitted|read-only/i.test(detail));
 
-function misfit({ key, value, word, said }: Answer): readonly string[] {
-  if (word === 'refused') return [`${key} = ${value}: ${said}`];
-  return sameSysctl(key, said, value) ? [] : [`${key} = ${value}: the kernel makes ${said} of it`];
+function describeRejection({ key, value, status, detail }: SetResult): readonly string[] {
+  if (status === 'refused') return [`${key} = ${value}: ${detail}`];
+  return sameSysctl(key, detail, value) ? [] : [`${key} = ${value}: reads back as ${detail}`];
 }
 
-const notTaken = (wrong: readonly string[]): KonvergeError =>
-  commandFailed(`the kernel does not take ${wrong.join('; ')}`, {
-    fix: 'write a value that this kernel takes: its documentation (admin-guide/sysctl, networking/ip-sysctl) has them',
+const rejectedError = (rejected: readonly string[]): KonvergeError =>
+  commandFailed(`the kernel rejected ${rejected.join('; ')}`, {
+    fix: 'use a value that this kernel accepts; see admin-guide/sysctl and networking/ip-sysctl in its documentation',
     touched: true,
   });
 
-/** Replaces what was recorded of these keys, keeps the others (another file's). */
-async function record(host: Writer, failed: readonly Answer[]): Promise<void> {
+/** Replaces the recorded attempts for these keys and keeps the others, which may belong to another sysctl.d file. */
+async function recordUnsettable(host: Writer, failed: readonly SetResult[]): Promise<void> {
   if (failed.length === 0) return;
-  const kept = (await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read what could not be set' })).stdout
+  const kept = (await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read unsettable sysctls' })).stdout
     .toString()
     .split('\n')
     .filter((line) => line !== '' && !failed.some(({ key }) => line.startsWith(`${key}=`)));
-  const added = failed.map(({ key, value, word }) => `${key}=${value} ${word === 'absent' ? word : 'denied'}`);
+  const added = failed.map(({ key, value, status }) => `${key}=${value} ${status === 'absent' ? status : 'denied'}`);
   const content = [...kept, ...added].map((line) => `${line}\n`).join('');
   await atomicWrite(host, unsettableFile, { content, mode: 0o644, owner: 'root', group: 'root' });
 }

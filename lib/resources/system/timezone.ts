@@ -6,23 +6,26 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 
 export interface TimezoneState {
-  /** what /etc/localtime leads to, below zoneinfo/: `Asia/Shanghai`; empty = no link, or elsewhere */
+  /** The zone that /etc/localtime links to, such as `Asia/Shanghai`. Empty if it is not a symlink into zoneinfo/. */
   readonly link: string;
-  /** /etc/timezone, where it is in use (Debian, but since 13 only where it was before); its readers are not told by the link */
-  readonly named: string | undefined;
+  /**
+   * The content of /etc/timezone, or undefined if the host does not use it. Debian does, but since 13 only if the file
+   * already existed. Programs that read it ignore the symlink.
+   */
+  readonly timezoneFile: string | undefined;
 }
 
 /**
- * Afterwards /etc/localtime leads to this zone (localtime(5)), and /etc/timezone names it where that file is in use.
- * @throws BadInput for what is no name of a zone, and for one that tzdata spells otherwise (`Asia/shanghai`)
+ * Links /etc/localtime to the zone (localtime(5)), and writes /etc/timezone if the host uses it.
+ * @throws BadInput for an invalid zone name, or one that tzdata spells differently (`Asia/shanghai`)
  */
 export function timezone(name: string): Resource<TimezoneState> {
   if (!/^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/.test(name))
-    throw badInput(`not the name of a time zone: ${name}`, {
-      fix: 'write it as in Europe/Berlin',
+    throw badInput(`${name} is not a valid time zone name`, {
+      fix: 'use a name such as Europe/Berlin',
     });
-  const right = suggestTimeZone(name);
-  if (right !== undefined) throw badInput(`there is no time zone ${name}`, { fix: `it is spelt ${right}` });
+  const suggestion = suggestTimeZone(name);
+  if (suggestion !== undefined) throw badInput(`unknown time zone ${name}`, { fix: `use ${suggestion}` });
   return {
     kind: 'timezone',
     id: name,
@@ -34,49 +37,50 @@ if [ -f /etc/timezone ] && { read -r zone || [ "$zone" ]; } </etc/timezone; then
 exit 0`,
       parse: parseTimezone,
     },
-    diff: (state) => changesTo(name, state),
+    diff: (state) => timezoneChanges(name, state),
     apply: (host, state) => setTimezone(host, name, state),
     evidence: { paths: ['/etc/localtime'], digest: name },
   };
 }
 
 function parseTimezone(out: Buffer): TimezoneState {
-  const [target = '', debian, named = ''] = out.toString().split('\n');
+  const [target = '', debian, timezoneFile = ''] = out.toString().split('\n');
   return {
     link: /\/zoneinfo\/(.+)$/.exec(target)?.[1] ?? '',
-    named: debian === 'debian' ? named.trim() : undefined,
+    timezoneFile: debian === 'debian' ? timezoneFile.trim() : undefined,
   };
 }
 
-function changesTo(name: string, { link, named }: TimezoneState): readonly Change[] {
+function timezoneChanges(name: string, { link, timezoneFile }: TimezoneState): readonly Change[] {
   const changes: Change[] = [];
   if (link !== name) changes.push({ path: '/etc/localtime', from: link || undefined, to: name });
-  if (named !== undefined && named !== name)
-    changes.push({ path: '/etc/timezone', from: named || undefined, to: name });
+  if (timezoneFile !== undefined && timezoneFile !== name)
+    changes.push({ path: '/etc/timezone', from: timezoneFile || undefined, to: name });
   return changes;
 }
 
-async function setTimezone(host: Writer, name: string, { named }: TimezoneState): Promise<void> {
+async function setTimezone(host: Writer, name: string, { timezoneFile }: TimezoneState): Promise<void> {
   const zone = `/usr/share/zoneinfo/${name}`;
-  // ln -sf would unlink first; a rename leaves no moment without a time zone. Not all that lies there is a zone: tzfile(5).
+  // Not every file in zoneinfo is a zone (tzfile(5)). The link is renamed into place, because ln -sf would briefly
+  // leave the host without a time zone.
   const script = sh`
 if [ "$(head -c 4 ${zone} 2>/dev/null)" != TZif ]; then
-  (cd /usr/share/zoneinfo 2>/dev/null && find . ! -type d) | grep -ixF ${`./${name}`} | sed 's/^../there is /' >&2
+  (cd /usr/share/zoneinfo 2>/dev/null && find . ! -type d) | grep -ixF ${`./${name}`} | sed 's/^../did you mean /' >&2
   exit 66
 fi
 trap 'rm -f /etc/.localtime.konverge' EXIT
 ln -sfn ${`..${zone}`} /etc/.localtime.konverge && mv -fT /etc/.localtime.konverge /etc/localtime || exit 71`;
-  await runWithExitCodes(host, script, stagesOf(name, zone), { what: `time zone ${name}` });
-  if (named !== undefined && named !== name) {
+  await runWithExitCodes(host, script, exitCodeErrors(name, zone), { what: `set time zone ${name}` });
+  if (timezoneFile !== undefined && timezoneFile !== name) {
     await atomicWrite(host, '/etc/timezone', { content: `${name}\n`, mode: 0o644, owner: 'root', group: 'root' });
   }
 }
 
-const stagesOf = (name: string, zone: string): ExitCodeErrors => ({
+const exitCodeErrors = (name: string, zone: string): ExitCodeErrors => ({
   66: {
-    message: `the host does not know the time zone ${name}: there is no ${zone}`,
-    fix: 'install tzdata, or correct the name: capitals count (timedatectl list-timezones)',
+    message: `time zone ${name} is not installed: ${zone} is missing`,
+    fix: 'install tzdata, or correct the case-sensitive name (timedatectl list-timezones)',
     touched: false,
   },
-  71: { message: '/etc/localtime cannot be replaced by a link; it is as it was', touched: false },
+  71: { message: 'cannot replace /etc/localtime with a symlink; it is unchanged', touched: false },
 });

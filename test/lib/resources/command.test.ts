@@ -5,7 +5,7 @@ import { asKonvergeError, refused } from '../../../lib/core/errors.ts';
 import { isSecret, redact, secret } from '../../../lib/core/secret.ts';
 import { command } from '../../../lib/resources/command.ts';
 import type { WriteOptions, Writer } from '../../../lib/resources/contract.ts';
-import { output } from '../../../lib/resources/output.ts';
+import { output } from '../../../lib/resources/command.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import {
   changedOnly,

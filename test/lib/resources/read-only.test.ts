@@ -12,7 +12,7 @@ import { download } from '../../../lib/resources/files/download.ts';
 import { file } from '../../../lib/resources/files/file.ts';
 import { line } from '../../../lib/resources/files/line.ts';
 import { symlink } from '../../../lib/resources/files/symlink.ts';
-import { output } from '../../../lib/resources/output.ts';
+import { output } from '../../../lib/resources/command.ts';
 import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { noPriorChanges, probeOn, runOn, shells, tempDir } from '../../support/resource-harness.ts';

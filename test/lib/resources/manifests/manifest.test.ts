@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { compareObjects } from '../../../../lib/resources/manifests/kube-compare.ts';
 import { isRecord, type KubeObject, parseKubeObjects } from '../../../../lib/resources/manifests/kube-object.ts';
-import { prepareForApply } from '../../../../lib/resources/manifests/kube-wish.ts';
+import { prepareForApply } from '../../../../lib/resources/manifests/manifest-apply.ts';
 import { manifest } from '../../../../lib/resources/manifests/manifest.ts';
 import {
   converge,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commentOutSwap } from '../../../../lib/resources/system/fstab.ts';
+import { commentOutSwap } from '../../../../lib/resources/system/swap-off.ts';
 
 test.each([
   ['/dev/sda2\tnone swap sw 0 0', true],

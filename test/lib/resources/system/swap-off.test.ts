@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { editFile } from '../../../../lib/resources/files/text-edit.ts';
+import { editFile } from '../../../../lib/resources/files/edit.ts';
 import { swapOff } from '../../../../lib/resources/system/swap-off.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { fakeSystemd } from '../../../support/fake-systemctl.ts';

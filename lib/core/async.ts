@@ -1,28 +1,30 @@
-/** `work`, or the signal's reason as soon as it is aborted; what `work` does then is nobody's concern any more. */
+/** Settles like `work`, or rejects with the signal's reason as soon as it aborts. A later result is ignored. */
 export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
-    const waiting = waitingFor(signal).add(reject);
+    const waiters = getWaiters(signal).add(reject);
     if (signal.aborted) reject(signal.reason);
-    void work.then(resolve, reject).then(() => waiting.delete(reject));
+    void work.then(resolve, reject).then(() => waiters.delete(reject));
   });
 }
 
-type Waiting = Set<(reason: unknown) => void>;
-const bySignal = new WeakMap<AbortSignal, Waiting>();
+type Waiters = Set<(reason: unknown) => void>;
+const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
 
-/** One listener for all: Node goes through those that a signal has whenever one is added, and hundreds of hosts wait for the same. */
-function waitingFor(signal: AbortSignal): Waiting {
-  const known = bySignal.get(signal);
-  if (known !== undefined) return known;
-  const waiting: Waiting = new Set();
-  bySignal.set(signal, waiting);
+/**
+ * Shares one listener per signal: Node scans all listeners whenever one is added, and hundreds of hosts use one signal.
+ */
+function getWaiters(signal: AbortSignal): Waiters {
+  const existing = waitersBySignal.get(signal);
+  if (existing !== undefined) return existing;
+  const waiters: Waiters = new Set();
+  waitersBySignal.set(signal, waiters);
   signal.addEventListener('abort', () => {
-    for (const reject of waiting) reject(signal.reason);
+    for (const reject of waiters) reject(signal.reason);
   });
-  return waiting;
+  return waiters;
 }
 
-/** `work`, or undefined after `ms`, or when it fails. */
+/** Resolves to the result of `work`, or to undefined if it rejects or takes longer than `ms`. */
 export function resolveWithin<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms, undefined);

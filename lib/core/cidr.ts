@@ -1,19 +1,19 @@
-/** IPv4 only, RFC 4632. An address is its unsigned 32-bit number. */
+/** An IPv4 network (RFC 4632). Addresses are unsigned 32-bit numbers. */
 export interface Cidr {
-  /** as written */
+  /** The original notation. */
   readonly text: string;
   readonly prefix: number;
-  /** the network address */
+  /** The network address. */
   readonly first: number;
-  /** the broadcast address */
+  /** The broadcast address. */
   readonly last: number;
-  /** the written address is not the network address: `10.96.0.0/8` */
+  /** Whether the notation has host bits set, as in `10.96.0.0/8`. */
   readonly hostBits: boolean;
 }
 
 const octet = /^(?:0|[1-9]\d{0,2})$/;
 
-/** undefined when `text` is not four decimal octets; leading zeros are refused, as inet_aton(3) would read them as octal. */
+/** Parses four decimal octets, or returns undefined. Rejects leading zeros, which inet_aton(3) reads as octal. */
 export function parseAddress(text: string): number | undefined {
   const parts = text.split('.');
   if (parts.length !== 4) return undefined;
@@ -29,11 +29,11 @@ export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join('.');
 }
 
-/** undefined when `text` is not `a.b.c.d/0…32`. Host bits are reported, not refused. */
+/** Parses `a.b.c.d/0…32`, or returns undefined. Host bits are reported, not rejected. */
 export function parseCidr(text: string): Cidr | undefined {
-  const [written, bits, ...more] = text.split('/');
-  if (written === undefined || bits === undefined || more.length > 0) return undefined;
-  const address = parseAddress(written);
+  const [addressText, bits, ...extra] = text.split('/');
+  if (addressText === undefined || bits === undefined || extra.length > 0) return undefined;
+  const address = parseAddress(addressText);
   if (address === undefined || !/^(?:\d|[12]\d|3[0-2])$/.test(bits)) return undefined;
   const prefix = Number(bits);
   const size = 2 ** (32 - prefix);
@@ -54,12 +54,12 @@ export function cidrsOverlap(a: Cidr, b: Cidr): boolean {
   return a.first <= b.last && b.first <= a.last;
 }
 
-/** The network or the broadcast address, which no host can have; /31 and /32 have neither (RFC 3021). */
+/** Whether this is the network or broadcast address. /31 and /32 networks have neither (RFC 3021). */
 export function isReservedAddress(cidr: Cidr, address: number): boolean {
   return cidr.prefix < 31 && (address === cidr.first || address === cidr.last);
 }
 
-/** The nth address counted from the network address: 10 is the cluster's DNS in the service network. */
+/** Returns the address at an offset from the network address, or undefined if it is outside the network. */
 export function addressAt(cidr: Cidr, index: number): string | undefined {
   const address = cidr.first + index;
   return cidrContains(cidr, address) ? formatAddress(address) : undefined;

@@ -1,37 +1,37 @@
 import { type OptionalFix, withBothFixNames } from '../compat/mend.ts';
 import { redact } from './secret.ts';
 
-/** Where a failure happened, as far as it is known; each level of the engine adds what it knows. */
+/** Where a failure happened. Each layer of the engine adds the fields that it can supply. */
 export interface ErrorLocation {
   readonly host?: string;
   readonly role?: string;
-  /** kind and id, as in `file /etc/chrony.conf` */
+  /** The kind and id, as in `file /etc/chrony.conf`. */
   readonly resource?: string;
-  /** the caller's `file:line` */
+  /** The source location, as `file:line`. */
   readonly at?: string;
 }
 
 export interface ErrorDetails extends OptionalFix {
   readonly place?: ErrorLocation;
-  /** a short name for `ran`, such as `kubeadm init`; text output shows it in place of a script */
+  /** A short name for `ran`, such as `kubeadm init`. Text output shows it instead of the script. */
   readonly command?: string;
-  /** what was run, already free of secrets */
+  /** The script that was run. It contains no secrets. */
   readonly ran?: string;
-  /** what it printed */
+  /** The output of the script. */
   readonly said?: string;
-  /** whether anything on the host may have changed; undefined = not known */
+  /** Whether the host may have been modified, or undefined if that is unknown. */
   readonly touched?: boolean;
   readonly cause?: unknown;
 }
 
-/** Something that was written wrongly, by whomever: never told without what to write instead. */
+/** A problem and how to correct it. */
 export interface Diagnostic {
   readonly message: string;
-  /** imperative mood */
+  /** In the imperative mood. */
   readonly fix: string;
 }
 
-/** Every failure that is expected to happen in the field. It prints without a stack unless `--verbose`. */
+/** An expected operational failure. Its stack is printed only with `--verbose`. */
 export class KonvergeError extends Error {
   readonly code: string;
   readonly details: ErrorDetails;
@@ -43,12 +43,12 @@ export class KonvergeError extends Error {
     this.details = withBothFixNames(details);
   }
 
-  /** The same failure with more known about its place; what is known already is kept. */
+  /** Returns a copy with the missing location fields filled in from `place`. */
   at(place: ErrorLocation): KonvergeError {
     return this.with({ place: { ...place, ...this.details.place } });
   }
 
-  /** The same failure with these details. */
+  /** Returns a copy with `details` merged in. */
   with(details: ErrorDetails): KonvergeError {
     const copy = new KonvergeError(this.code, this.message, { ...this.details, ...withBothFixNames(details) });
     if (this.stack !== undefined) copy.stack = this.stack;
@@ -56,15 +56,15 @@ export class KonvergeError extends Error {
   }
 }
 
-/** Flags, vars, inventory: nothing was contacted, and who wrote it is told what to write instead. Exit code 3. */
+/** Invalid flags, vars or inventory, detected before any host is contacted. Exit code 3. */
 export const badInput = (message: string, details: ErrorDetails & Pick<Diagnostic, 'fix'>): KonvergeError =>
   new KonvergeError('BadInput', message, { touched: false, ...details });
 
-/** The host cannot be reached or does not let us in. Exit code 4. */
+/** The host cannot be reached, or authentication failed. Exit code 4. */
 export const unreachable = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Unreachable', message, details);
 
-/** The connection broke after it had been made. Probes are repeated, an apply is probed again, never blindly repeated. */
+/** An established connection was lost. Probes are retried; an apply is retried only after probing again. */
 export const connectionLost = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('ConnectionLost', message, details);
 
@@ -77,18 +77,18 @@ export const timedOut = (message: string, details?: ErrorDetails): KonvergeError
 export const probeFailed = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('ProbeFailed', message, { touched: false, ...details });
 
-/** After `apply` the resource's own diff was not empty. */
+/** The resource's diff was not empty after `apply`. */
 export const didNotConverge = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('DidNotConverge', message, { touched: true, ...details });
 
-/** A role's own refusal: the state of the world is such that going on would do harm. */
+/** A role refuses to continue because doing so would be unsafe in the current state. */
 export const refused = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Refused', message, { touched: false, ...details });
 
 export const interrupted = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Interrupted', message, details);
 
-/** Any thrown value as one of ours; what is not ours is a bug or a surprise and keeps its stack. */
+/** Converts any thrown value to a KonvergeError. Other errors get the code `Unexpected` and keep their stack. */
 export function asKonvergeError(thrown: unknown): KonvergeError {
   if (thrown instanceof KonvergeError) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);
@@ -97,15 +97,18 @@ export function asKonvergeError(thrown: unknown): KonvergeError {
   return error;
 }
 
-const noWayIn: ReadonlySet<string> = new Set(['Unreachable', 'ConnectionLost', 'BecomeFailed']);
+const unreachableCodes: ReadonlySet<string> = new Set(['Unreachable', 'ConnectionLost', 'BecomeFailed']);
 
 /**
- * The host could not be reached or would not let us in, as against: it was reached and something failed. A role may also
- * fail because it could not reach another host: that says nothing of this one.
+ * Whether `host` itself could not be reached or logged in to. A role can also fail to reach another host, which does
+ * not make this one unreachable.
  */
 export const isUnreachable = ({ code, details }: KonvergeError, host: string): boolean =>
-  noWayIn.has(code) && (details.place?.host ?? host) === host;
+  unreachableCodes.has(code) && (details.place?.host ?? host) === host;
 
-/** The error tells of a host (it is away, lets nobody in, is locked), and not of a mistake here or of an interrupted run. */
+/**
+ * Whether a host caused the error (it is unreachable or locked, for example), rather than bad input, a bug or an
+ * interrupt.
+ */
 export const isHostError = (error: unknown): boolean =>
   error instanceof KonvergeError && !['Interrupted', 'BadInput', 'Unexpected'].includes(error.code);

@@ -1,33 +1,34 @@
 import type { Duplex } from 'node:stream';
 
-const waiting: (() => void)[] = [];
+const queue: (() => void)[] = [];
 
 /**
- * Resolves in a turn of the event loop in which no other caller's does. What hundreds of hosts have to do at the same
- * moment is then done host after host, and between two of them the loop serves sockets, timers, signals and the display.
+ * Resolves in a later event loop iteration, one caller per iteration. When hundreds of hosts have work at the same
+ * moment, the loop can then serve sockets, timers, signals and the display between them.
  */
 export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => {
-    if (waiting.push(resolve) === 1) setImmediate(next);
+    if (queue.push(resolve) === 1) setImmediate(resumeNext);
   });
 }
 
-function next(): void {
-  waiting.shift()?.();
-  if (waiting.length > 0) setImmediate(next);
+function resumeNext(): void {
+  queue.shift()?.();
+  if (queue.length > 0) setImmediate(resumeNext);
 }
 
 /**
- * Once its reader lets the stream flow, each `data` of it comes in a turn of its own. Else all sockets on which something has come are
- * read in one turn, and twenty handshakes hold the loop for as long as twenty take. What is written in answer leaves as one packet.
+ * Makes a flowing stream emit each `data` event in a separate event loop iteration. Otherwise all readable sockets are
+ * read in one iteration, and twenty handshakes block the loop together. The stream is corked during a read, so the
+ * reply is sent as one packet.
  */
 export function readCooperatively(stream: Duplex): void {
   const read = (): void => {
     stream.cork();
-    // After all promises that go on from what is read.
+    // Runs after the promise callbacks that the read triggers.
     process.nextTick(() => stream.uncork());
     stream.read();
   };
-  // With a listener for `readable` a stream does not flow, and says `data` when it is read.
+  // A `readable` listener stops the stream from flowing; it then emits `data` on each read().
   stream.once('resume', () => stream.on('readable', () => void yieldToEventLoop().then(read)));
 }

@@ -1,70 +1,71 @@
-type Part = 'any' | ((sign: string) => boolean);
+type Token = 'any' | ((char: string) => boolean);
 
 /**
- * Whether a whole name fits the glob: fnmatch(3) as far as names need it, `*`, `?`, `[a-c]`, `[!abc]`, `\*`. A bracket that is
- * never closed stands for itself, a range that runs backwards for nothing. `not`: what turns a set round; that of the C library takes
- * `^` too, Python's does not. No regular expression is made of it: those of somebody else's text may be none, or take for ever.
+ * Returns a predicate that matches a whole name against an fnmatch(3) glob: `*`, `?`, `[a-c]`, `[!abc]`, `\*`. An
+ * unclosed bracket is a literal, and a reversed range matches nothing. The glob is not translated to a regular
+ * expression, which for untrusted input could be invalid or backtrack exponentially.
+ * @param negations - the characters that negate a set; the C library also accepts `^`, Python does not
  */
-export function globMatcher(glob: string, not: '!' | '!^' = '!'): (name: string) => boolean {
-  const parts = partsOf(Array.from(glob), not);
-  return (name) => fits(parts, Array.from(name));
+export function globMatcher(glob: string, negations: '!' | '!^' = '!'): (name: string) => boolean {
+  const tokens = tokenize(Array.from(glob), negations);
+  return (name) => matches(tokens, Array.from(name));
 }
 
-function partsOf(glob: readonly string[], not: string): readonly Part[] {
-  const parts: Part[] = [];
-  const lastEnd = glob.lastIndexOf(']');
-  for (let at = 0; at < glob.length; at++) {
-    const sign = glob[at];
-    const isNot = not.includes(glob[at + 1] ?? ' ');
-    const first = isNot ? at + 2 : at + 1;
-    // The first sign of a set may be the bracket itself.
-    const end = sign === '[' && first < lastEnd ? glob.indexOf(']', first + 1) : -1;
+function tokenize(glob: readonly string[], negations: string): readonly Token[] {
+  const tokens: Token[] = [];
+  const lastBracket = glob.lastIndexOf(']');
+  for (let i = 0; i < glob.length; i++) {
+    const char = glob[i];
+    const isNegated = negations.includes(glob[i + 1] ?? ' ');
+    const first = isNegated ? i + 2 : i + 1;
+    // `]` is a literal when it is the first character of a set.
+    const end = char === '[' && first < lastBracket ? glob.indexOf(']', first + 1) : -1;
     if (end >= 0) {
-      const set = setOf(glob.slice(first, end));
-      parts.push((each) => set(each) !== isNot);
-      at = end;
-    } else if (sign === '*') parts.push('any');
-    else if (sign === '?') parts.push(() => true);
+      const set = parseSet(glob.slice(first, end));
+      tokens.push((candidate) => set(candidate) !== isNegated);
+      i = end;
+    } else if (char === '*') tokens.push('any');
+    else if (char === '?') tokens.push(() => true);
     else {
-      if (sign === '\\' && at + 1 < glob.length) at += 1;
-      const itself = glob[at];
-      parts.push((each) => each === itself);
+      if (char === '\\' && i + 1 < glob.length) i += 1;
+      const literal = glob[i];
+      tokens.push((candidate) => candidate === literal);
     }
   }
-  return parts;
+  return tokens;
 }
 
-function setOf(signs: readonly string[]): (sign: string) => boolean {
+function parseSet(chars: readonly string[]): (char: string) => boolean {
   const ranges: (readonly [string, string])[] = [];
-  for (let at = 0; at < signs.length; at++) {
-    const from = signs[at] ?? '';
-    const to = signs[at + 1] === '-' ? signs[at + 2] : undefined;
+  for (let i = 0; i < chars.length; i++) {
+    const from = chars[i] ?? '';
+    const to = chars[i + 1] === '-' ? chars[i + 2] : undefined;
     ranges.push([from, to ?? from]);
-    if (to !== undefined) at += 2;
+    if (to !== undefined) i += 2;
   }
-  return (sign) => ranges.some(([from, to]) => from <= sign && sign <= to);
+  return (char) => ranges.some(([from, to]) => from <= char && char <= to);
 }
 
-/** Only the last `*` is ever gone back to, so the time is at most the product of both lengths. */
-function fits(parts: readonly Part[], name: readonly string[]): boolean {
-  let part = 0;
-  let at = 0;
+/** Backtracks only to the last `*`, so the time is bounded by the product of both lengths. */
+function matches(tokens: readonly Token[], name: readonly string[]): boolean {
+  let tokenIndex = 0;
+  let i = 0;
   let star = -1;
   let from = 0;
-  while (at < name.length) {
-    const wished = parts[part];
-    if (wished === 'any') {
-      star = part;
-      from = at;
-      part += 1;
-    } else if (wished?.(name[at] ?? '') === true) {
-      part += 1;
-      at += 1;
+  while (i < name.length) {
+    const token = tokens[tokenIndex];
+    if (token === 'any') {
+      star = tokenIndex;
+      from = i;
+      tokenIndex += 1;
+    } else if (token?.(name[i] ?? '') === true) {
+      tokenIndex += 1;
+      i += 1;
     } else if (star >= 0) {
       from += 1;
-      at = from;
-      part = star + 1;
+      i = from;
+      tokenIndex = star + 1;
     } else return false;
   }
-  return parts.slice(part).every((each) => each === 'any');
+  return tokens.slice(tokenIndex).every((token) => token === 'any');
 }

@@ -1,21 +1,21 @@
-const kept = 64;
+const cacheSize = 64;
 
 /**
- * The same pure function, but what it has lately made of an input is not made again: hundreds of hosts mostly have the same.
- * Two inputs are the same when their keys are.
+ * Wraps a pure function in an LRU cache. Inputs with the same key share a result, which saves work because most hosts
+ * have the same inputs.
  */
 export function memoize<In, Out extends string | object>(
-  make: (input: In) => Out,
-  keyOf: (input: In) => unknown = (input) => input,
+  compute: (input: In) => Out,
+  toKey: (input: In) => unknown = (input) => input,
 ): (input: In) => Out {
-  const made = new Map<unknown, Out>();
+  const cache = new Map<unknown, Out>();
   return (input) => {
-    const key = keyOf(input);
-    const out = made.get(key) ?? make(input);
-    // A Map keeps its order: the first is the one that nobody has asked for the longest.
-    made.delete(key);
-    made.set(key, out);
-    if (made.size > kept) made.delete(made.keys().next().value);
-    return out;
+    const key = toKey(input);
+    const result = cache.get(key) ?? compute(input);
+    // A Map iterates in insertion order, so its first key is the least recently used.
+    cache.delete(key);
+    cache.set(key, result);
+    if (cache.size > cacheSize) cache.delete(cache.keys().next().value);
+    return result;
   };
 }

@@ -1,37 +1,43 @@
-/** A text that is looked for in every way in which a program may write it. */
+/** Finds one string in the encodings in which a program may print it. */
 export interface SecretMatcher {
   readonly length: number;
-  /** one of them stands in each of its spellings: where none is, there is no need to look further */
+  /** Every encoding contains one of these substrings, so text without them needs no further search. */
   readonly anchors: readonly string[];
-  /** made when it is first needed: most are never met */
+  /** Compiled on first use, because most secrets never appear in any output. */
   readonly pattern: () => RegExp;
 }
 
-/** Longer lines are looked for in pieces. */
-const longest = 4096;
-/** Of something longer in base64 this beginning is looked for; as many signs as the rest has go with it. */
-const longestBase64 = 256;
-/** Lines of base64 have 64 signs (PEM) or 76 (MIME), so that of two words within fewer one is on one line. */
-const shortestLine = 60;
+/** Longer text is matched in chunks of this size. */
+const chunkSize = 4096;
+/** Only this prefix of longer base64 text is matched exactly; the rest is masked by its length. */
+const base64PrefixLength = 256;
+/** Base64 lines have 64 (PEM) or 76 (MIME) characters, so one of two anchors within this span is never split. */
+const anchorSpan = 60;
 
 /**
- * `text` as it is, and within quotes of a shell (`sh -x`, `%q`), JSON (Go's and Python's too), YAML, CSV, units of systemd, HTML,
- * XML, URLs, forms, also one in another; and in base64, on one line or several, whatever stands before it there (`user:TEXT`).
+ * Builds matchers for `text` as a literal; quoted for a shell (`sh -x`, `%q`), JSON (including Go's and Python's),
+ * YAML, CSV, systemd units, HTML, XML, URLs or forms, also nested; and in base64, wrapped or not, after any prefix
+ * (`user:TEXT`).
  */
 export function buildSecretMatchers(text: string): readonly SecretMatcher[] {
-  const pieces = text.match(new RegExp(`[^]{1,${longest}}`, 'g')) ?? [];
-  const plain = text.length > longest && text.includes('\n') ? [] : pieces.map((piece) => seek(piece, patternOf));
-  return [...plain, ...[0, 1, 2].map((before) => base64Of(text, before))];
+  const chunks = text.match(new RegExp(`[^]{1,${chunkSize}}`, 'g')) ?? [];
+  const plain =
+    text.length > chunkSize && text.includes('\n') ? [] : chunks.map((chunk) => createMatcher(chunk, textPattern));
+  return [...plain, ...[0, 1, 2].map((offset) => createBase64Matcher(text, offset))];
 }
 
-function seek(text: string, patternFor: (text: string) => string, anchors = [longestWord(text)]): SecretMatcher {
-  let made: RegExp | undefined;
+function createMatcher(
+  text: string,
+  buildPattern: (text: string) => string,
+  anchors = [longestWord(text)],
+): SecretMatcher {
+  let compiled: RegExp | undefined;
   return {
     length: text.length,
     anchors,
     pattern: () => {
-      made ??= new RegExp(patternFor(text), 'gu');
-      return made;
+      compiled ??= new RegExp(buildPattern(text), 'gu');
+      return compiled;
     },
   };
 }
@@ -39,47 +45,47 @@ function seek(text: string, patternFor: (text: string) => string, anchors = [lon
 const longestWord = (text: string): string =>
   (text.match(/[A-Za-z0-9]+/g) ?? []).reduce((best, word) => (word.length > best.length ? word : best), '');
 
-const base64Sign = '[A-Za-z0-9+\\/_=\\-]';
+const base64Char = '[A-Za-z0-9+\\/_=\\-]';
 /** The next line may be indented, and the end of a line may be written as `\n`. */
-const maybeNextLine = '(?:(?:\\r?\\n|(?:\\\\{1,3}r)?\\\\{1,3}n)[ \\t]*)?';
+const optionalLineBreak = '(?:(?:\\r?\\n|(?:\\\\{1,3}r)?\\\\{1,3}n)[ \\t]*)?';
 
-/** With so many bytes before it: of what base64 makes then, the signs that depend on `text` alone, and its neighbours. */
-function base64Of(text: string, before: number): SecretMatcher {
-  const bytes = Buffer.concat([Buffer.alloc(before), Buffer.from(text)]);
-  const own = bytes.toString('base64').slice(Math.ceil((before * 4) / 3), Math.floor((bytes.length * 4) / 3));
-  const rest = Math.max(0, own.length - longestBase64);
-  const half = Math.ceil(Math.min(own.length, shortestLine) / 2);
-  const anchors = [own.slice(0, half), own.slice(half, 2 * half)].map(longestWord);
-  const patternFor = (beginning: string): string =>
+/** Matches the base64 characters that depend only on `text` when `offset` bytes precede it, and their neighbours. */
+function createBase64Matcher(text: string, offset: number): SecretMatcher {
+  const bytes = Buffer.concat([Buffer.alloc(offset), Buffer.from(text)]);
+  const encoded = bytes.toString('base64').slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3));
+  const rest = Math.max(0, encoded.length - base64PrefixLength);
+  const half = Math.ceil(Math.min(encoded.length, anchorSpan) / 2);
+  const anchors = [encoded.slice(0, half), encoded.slice(half, 2 * half)].map(longestWord);
+  const buildPattern = (prefix: string): string =>
     [
-      before === 0 ? '' : `(?:${base64Sign}${maybeNextLine})?`,
-      Array.from(beginning, spelledBase64).join(maybeNextLine),
-      rest === 0 ? '' : `(?:${maybeNextLine}${base64Sign}){0,${rest}}`,
-      `${base64Sign}*`,
+      offset === 0 ? '' : `(?:${base64Char}${optionalLineBreak})?`,
+      Array.from(prefix, base64CharPattern).join(optionalLineBreak),
+      rest === 0 ? '' : `(?:${optionalLineBreak}${base64Char}){0,${rest}}`,
+      `${base64Char}*`,
     ].join('');
-  return seek(own.slice(0, longestBase64), patternFor, anchors);
+  return createMatcher(encoded.slice(0, base64PrefixLength), buildPattern, anchors);
 }
 
-function spelledBase64(sign: string): string {
-  if (sign === '+') return `(?:[+\\-]|${patternOf('+')})`;
-  return sign === '/' ? `(?:[\\/_]|${patternOf('/')})` : sign;
+function base64CharPattern(char: string): string {
+  if (char === '+') return `(?:[+\\-]|${textPattern('+')})`;
+  return char === '/' ? `(?:[\\/_]|${textPattern('/')})` : char;
 }
 
-/** Letters and digits are the same everywhere; every other sign has its spellings. */
-const patternOf = (text: string): string =>
+/** Letters and digits are never escaped; every other character has several encodings. */
+const textPattern = (text: string): string =>
   (text.match(/[A-Za-z0-9]+|\\+|'+|[^]/gu) ?? [])
-    .map((part) => (/^[A-Za-z0-9]/.test(part) ? part : signs(part)))
+    .map((part) => (/^[A-Za-z0-9]/.test(part) ? part : symbolPattern(part)))
     .join('');
 
-function signs(part: string): string {
-  const many = part.length;
-  const one = spelledOut(part[0] === '\\' || part[0] === "'" ? part[0] : part);
-  // Each quoting doubles backslashes; busybox puts apostrophes that follow each other into one pair of quotes.
-  if (part.startsWith('\\')) return `(?:\\\\{${many},${many * 4}}|(?:${one.slice(0, -1).join('|')}){${many}})`;
-  return part.startsWith("'") ? `(?:'"'{${many}}"'|(?:${one.join('|')}){${many}})` : `(?:${one.join('|')})`;
+function symbolPattern(part: string): string {
+  const count = part.length;
+  const patterns = charPatterns(part[0] === '\\' || part[0] === "'" ? part[0] : part);
+  // Each level of quoting doubles backslashes. busybox puts consecutive apostrophes into one pair of quotes.
+  if (part.startsWith('\\')) return `(?:\\\\{${count},${count * 4}}|(?:${patterns.slice(0, -1).join('|')}){${count}})`;
+  return part.startsWith("'") ? `(?:'"'{${count}}"'|(?:${patterns.join('|')}){${count}})` : `(?:${patterns.join('|')})`;
 }
 
-const names: ReadonlyMap<string, readonly string[]> = new Map([
+const namedEscapes: ReadonlyMap<string, readonly string[]> = new Map([
   ['&', ['&amp;']],
   ['<', ['&lt;']],
   ['>', ['&gt;']],
@@ -92,23 +98,27 @@ const names: ReadonlyMap<string, readonly string[]> = new Map([
   ['\t', ['\\\\{1,3}t']],
 ]);
 
-/** Patterns for one character, itself (with up to three backslashes that quote it) last: `&` is also how `&amp;` begins. */
-function spelledOut(char: string): readonly string[] {
+/**
+ * Returns the patterns for one character. The literal, with up to three backslashes, is last because `&` is a prefix of
+ * `&amp;`.
+ */
+function charPatterns(char: string): readonly string[] {
   const code = char.codePointAt(0) ?? 0;
   const units = Array.from({ length: char.length }, (_, i) => char.charCodeAt(i));
   const bytes = [...Buffer.from(char)];
-  const each = (numbers: readonly number[], spell: (number: number) => string): string => numbers.map(spell).join('');
+  const encodeAll = (numbers: readonly number[], encode: (number: number) => string): string =>
+    numbers.map(encode).join('');
   return [
-    ...(names.get(char) ?? []),
-    each(units, (unit) => `\\\\{1,3}u${hex(unit, 4)}`),
-    each(bytes, (byte) => `\\\\{1,3}(?:x${hex(byte, 2)}|0?${byte.toString(8).padStart(3, '0')})`),
-    each(bytes, (byte) => `%(?:25){0,2}${hex(byte, 2)}`),
+    ...(namedEscapes.get(char) ?? []),
+    encodeAll(units, (unit) => `\\\\{1,3}u${hex(unit, 4)}`),
+    encodeAll(bytes, (byte) => `\\\\{1,3}(?:x${hex(byte, 2)}|0?${byte.toString(8).padStart(3, '0')})`),
+    encodeAll(bytes, (byte) => `%(?:25){0,2}${hex(byte, 2)}`),
     `&(?:amp;)?#(?:0{0,4}${code}|[xX]0{0,4}${hex(code, 1)});`,
     `\\\\{0,3}\\u{${code.toString(16)}}`,
   ];
 }
 
-/** In small letters or capitals. */
+/** Returns a pattern for the hexadecimal number in either case. */
 function hex(number: number, digits: number): string {
   const text = number.toString(16).padStart(digits, '0');
   return text.replaceAll(/[a-f]/g, (digit) => `[${digit}${digit.toUpperCase()}]`);

@@ -2,12 +2,12 @@ import { z } from 'zod';
 import type { Diagnostic } from './errors.ts';
 import { konvergeVersion } from './package-version.ts';
 
-/** The format version that konverge writes, which is also the newest that it reads: docs/formats.md. */
+/** The version of each format that konverge writes, which is also the newest that it reads. See docs/formats.md. */
 export const formatVersions = { plan: 1, journal: 1, backup: 1, bundle: 1 } as const;
 
 type Format = keyof typeof formatVersions;
 
-/** The JSON fields that hold the version of the format and that of the konverge that wrote it. They never change. */
+/** The JSON fields that hold the format version and the version of the writing konverge. These names never change. */
 const versionFields = {
   plan: { format: 'konvergePlan', writer: 'konverge' },
   journal: { format: 'v', writer: 'version' },
@@ -19,23 +19,23 @@ const versionFields = {
 export const bundleMetadataName = 'konverge-bundle.json';
 
 /**
- * Why this konverge cannot read `subject`, whose metadata is `json`; undefined = its format is not newer than ours.
- * Call it before any other validation: the rest of a newer format may look like anything.
+ * Returns a problem if the metadata `json` of `subject` has a newer format than this version can read. Call it before
+ * any other validation, because a newer format may have any structure.
  */
 export function checkFormatVersion(format: Format, subject: string, json: string): Diagnostic | undefined {
-  const stored = objectIn(json);
-  const found = stored[versionFields[format].format];
-  if (typeof found !== 'number' || found <= formatVersions[format]) return undefined;
+  const stored = parseObject(json);
+  const storedVersion = stored[versionFields[format].format];
+  if (typeof storedVersion !== 'number' || storedVersion <= formatVersions[format]) return undefined;
   const writer = stored[versionFields[format].writer];
   const name = typeof writer === 'string' ? `konverge ${writer}` : 'a newer konverge';
   return {
-    message: `${subject} was written by ${name} in ${format} format ${found}; konverge ${konvergeVersion} reads formats up to ${formatVersions[format]}`,
+    message: `${subject} was written by ${name} in ${format} format ${storedVersion}; konverge ${konvergeVersion} reads formats up to ${formatVersions[format]}`,
     fix: typeof writer === 'string' ? `update konverge to ${writer} or later` : 'update konverge',
   };
 }
 
-/** Malformed text has no version: the reader of each format reports it in its own terms. */
-function objectIn(json: string): Readonly<Record<string, unknown>> {
+/** Treats malformed text as having no version, so that the reader of each format reports its own error. */
+function parseObject(json: string): Readonly<Record<string, unknown>> {
   try {
     return z.record(z.string(), z.unknown()).parse(JSON.parse(json));
   } catch {
@@ -43,7 +43,7 @@ function objectIn(json: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** "… was made by konverge A, and this is konverge B"; undefined = `writer` is this version. */
+/** Returns "… was made by konverge A, and this is konverge B", or undefined if `writer` is this version. */
 export function describeVersionChange(subject: string, writer: string | undefined): string | undefined {
   if (writer === konvergeVersion) return undefined;
   // 0.1.0 is the only release that did not always record its version.

@@ -1,36 +1,38 @@
 /**
- * The candidate that `word` was most likely meant to be, or undefined when none is near. Case does not count against a
- * candidate, and neither does a missing prefix or suffix: `WN2` finds `wn2`, `wn02` finds `k8s-wn02`.
+ * Returns the candidate most similar to `word`, or undefined if none is close. Ignores case and tolerates a missing
+ * prefix or suffix: `WN2` finds `wn2`, and `wn02` finds `k8s-wn02`.
  */
 export function closest(word: string, candidates: Iterable<string>): string | undefined {
-  const wished = word.toLowerCase();
-  if (wished === '' || wished.length > longestName) return undefined;
-  const limit = Math.max(1, Math.floor(wished.length / 3));
+  const query = word.toLowerCase();
+  if (query === '' || query.length > maxNameLength) return undefined;
+  const limit = Math.max(1, Math.floor(query.length / 3));
   let best: { name: string; distance: number } | undefined;
   for (const name of candidates) {
-    const distance = distanceTo(wished, name.toLowerCase(), limit);
+    const distance = distanceTo(query, name.toLowerCase(), limit);
     if (distance <= limit && (best === undefined || distance < best.distance)) best = { name, distance };
   }
   return best?.name;
 }
 
-/** `did you mean 'x'?`, or undefined when nothing is near. */
+/** Returns `did you mean 'x'?`, or undefined if no candidate is close. */
 export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
   const name = closest(word, candidates);
   return name === undefined ? undefined : `did you mean '${name}'?`;
 }
 
-/** Of a DNS name (RFC 1035). What is longer is no slip of the keyboard, and would be compared for minutes. */
-const longestName = 255;
+/** The maximum length of a DNS name (RFC 1035). Longer input is not a typo and would take minutes to compare. */
+const maxNameLength = 255;
 
-function distanceTo(wished: string, name: string, limit: number): number {
-  if (name.length > longestName) return Infinity;
-  // Part of a name is a worse hit than the name with one typo, but still a hit.
-  if (wished !== name && wished.length >= 3 && name.includes(wished)) return limit;
-  return editDistance(wished, name);
+function distanceTo(query: string, name: string, limit: number): number {
+  if (name.length > maxNameLength) return Infinity;
+  // A substring counts as a match, but ranks below a name with one typo.
+  if (query !== name && query.length >= 3 && name.includes(query)) return limit;
+  return editDistance(query, name);
 }
 
-/** Insertions, deletions, substitutions and swaps of neighbours that turn `a` into `b` (optimal string alignment). */
+/**
+ * Counts the insertions, deletions, substitutions and transpositions that turn `a` into `b` (optimal string alignment).
+ */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, j) => j);
@@ -49,5 +51,5 @@ export function editDistance(a: string, b: string): number {
   return at(last, b.length);
 }
 
-// A typed array would say `number | undefined` too; NaN would spoil every test if an index were ever wrong.
+// Indexing yields `number | undefined` even for typed arrays. A wrong index gives NaN, which the tests would catch.
 const at = (row: readonly number[], index: number): number => Number(row[index]);

@@ -11,21 +11,21 @@ import {
 } from 'yaml';
 import { badInput } from './errors.ts';
 
-/** Nobody writes deeper. Each level takes a part of the stack, and where that ends the whole process may end. */
-const deepest = 200;
+/** Each nesting level uses stack space, and a stack overflow can crash the process. */
+const maxDepth = 200;
 
 export type YamlOptions = ParseOptions & SchemaOptions & { readonly merge?: boolean };
 
-/** Every document of the text. What is wrong with one is in its `errors`: nothing is thrown, whatever the text. */
-function yamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
+/** Parses all documents. Never throws: problems are in each document's `errors`. */
+function parseYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
   const composer = new Composer({ version: '1.2', logLevel: 'error', ...options });
-  return [...composer.compose(tokensOf(text, options.lineCounter), true, text.length)];
+  return [...composer.compose(tokenize(text, options.lineCounter), true, text.length)];
 }
 
-/** The only document of the text; a further one is an error of it. */
+/** Parses a single document. A second document is reported in its `errors`. */
 export function parseYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
-  const [first, second] = yamlDocuments(text, options);
-  if (first === undefined) throw new TypeError('unreachable: a text is at least one document');
+  const [first, second] = parseYamlDocuments(text, options);
+  if (first === undefined) throw new TypeError('internal error: the YAML composer returned no document');
   if (second !== undefined) {
     const [start, end] = second.range;
     first.errors.push(new YAMLParseError([start, end], 'MULTIPLE_DOCS', 'there is more than one document'));
@@ -33,27 +33,30 @@ export function parseYamlDocument(text: string, options: YamlOptions = {}): Docu
   return first;
 }
 
-/** The plain value of a document without errors. @throws BadInput for aliases of nothing, of themselves, or of far too much */
+/** Converts a document without errors to plain data. @throws BadInput for unresolved, circular or excessive aliases */
 export function yamlToValue(document: Document): unknown {
   try {
     const value: unknown = document.toJS();
-    // What holds itself is told here, and not by whoever walks through it.
+    // Detects circular aliases here, before other code recurses into them.
     JSON.stringify(value);
     return value;
   } catch (cause) {
-    const why = cause instanceof Error ? (cause.message.split('\n', 1)[0] ?? '') : String(cause);
-    throw badInput(`its aliases (*name) cannot be followed: ${why}`, { cause, fix: 'write out what they stand for' });
+    const reason = cause instanceof Error ? (cause.message.split('\n', 1)[0] ?? '') : String(cause);
+    throw badInput(`cannot resolve YAML aliases (*name): ${reason}`, {
+      cause,
+      fix: 'replace the aliases with their values',
+    });
   }
 }
 
-/** What is nested too deeply ends in an error token, before anybody walks into it. */
-function* tokensOf(text: string, lineCounter: LineCounter | undefined): Generator<CST.Token> {
+/** Yields the tokens of `text`, ending with an error token if the nesting is too deep. */
+function* tokenize(text: string, lineCounter: LineCounter | undefined): Generator<CST.Token> {
   lineCounter?.addNewLine(0);
   const parser = new Parser(lineCounter?.addNewLine);
   for (const lexeme of new Lexer().lex(text)) {
     yield* parser.next(lexeme);
-    if (parser.stack.length <= deepest) continue;
-    const message = `more than ${deepest} levels, one in another`;
+    if (parser.stack.length <= maxDepth) continue;
+    const message = `nested more than ${maxDepth} levels deep`;
     yield { type: 'error', offset: parser.offset, source: '', message };
     return;
   }

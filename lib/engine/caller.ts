@@ -3,30 +3,30 @@ import { fileURLToPath } from 'node:url';
 import type { KonvergeError } from '../core/errors.ts';
 import { mapStackToSources } from '../core/stack.ts';
 
-const house = fileURLToPath(new URL('../..', import.meta.url));
-const engine = fileURLToPath(new URL('..', import.meta.url));
+const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
+const libDir = fileURLToPath(new URL('..', import.meta.url));
 
-/** Where a call came from, in words, for whoever wants to know. */
+/** Returns the `file:line` of a call, if it is known. */
 export type Caller = () => string | undefined;
 
 /**
- * `roles/chrony/index.ts:22`: where the role called `fn`, relative to the working directory. V8 puts a stack into words when
- * it is read, which takes the source maps of all its files; most are never read.
+ * Captures where `fn` was called from, such as `roles/chrony/index.ts:22`, relative to the working directory. The
+ * result is lazy because formatting a stack trace loads the source maps of all its files.
  */
 export function captureCaller(fn: (...args: never) => unknown): Caller {
   const holder: { stack?: string } = {};
   Error.captureStackTrace(holder, fn);
   return () => {
-    const frames = framesOf(holder.stack);
-    const frame = frames.find(({ path }) => !path.startsWith(engine)) ?? frames[0];
-    return frame === undefined ? undefined : inWords(frame);
+    const frames = parseFrames(holder.stack);
+    const frame = frames.find(({ path }) => !path.startsWith(libDir)) ?? frames[0];
+    return frame === undefined ? undefined : formatFrame(frame);
   };
 }
 
-/** The error with the line of the role or playbook that it comes from, where its place names none and its stack does. */
+/** Adds the role or playbook line from the error's stack, unless the error already has a source location. */
 export function withSourceLocation(error: KonvergeError): KonvergeError {
-  const frame = framesOf(error.stack).find(({ path }) => !isEngine(path));
-  return frame === undefined ? error : error.at({ at: inWords(frame) });
+  const frame = parseFrames(error.stack).find(({ path }) => !isLibraryFile(path));
+  return frame === undefined ? error : error.at({ at: formatFrame(frame) });
 }
 
 interface Frame {
@@ -34,17 +34,17 @@ interface Frame {
   readonly line: string;
 }
 
-/** The frames of a stack of V8's that are in files: `at fn (file:///a/b.ts:22:5)`, `at async /a/b.ts:22:5`. */
-function framesOf(stack = ''): readonly Frame[] {
-  const found = mapStackToSources(stack).matchAll(/^ +at (?:async )?(?:.* \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm);
-  return [...found].map(([, path = '', line = '']) => ({
+/** Parses the frames of a V8 stack trace that name a file: `at fn (file:///a/b.ts:22:5)`, `at async /a/b.ts:22:5`. */
+function parseFrames(stack = ''): readonly Frame[] {
+  const matches = mapStackToSources(stack).matchAll(/^ +at (?:async )?(?:.* \()?((?:file:\/\/)?\/.*?):(\d+):\d+\)?$/gm);
+  return [...matches].map(([, path = '', line = '']) => ({
     path: path.startsWith('file:') ? fileURLToPath(path) : path,
     line,
   }));
 }
 
-const inWords = ({ path, line }: Frame): string => `${relative(process.cwd(), path)}:${line}`;
+const formatFrame = ({ path, line }: Frame): string => `${relative(process.cwd(), path)}:${line}`;
 
-// konverge itself may live in somebody's node_modules, its roles with it.
-const isEngine = (path: string): boolean =>
-  path.startsWith(engine) || path.replace(house, '/').includes('/node_modules/');
+// konverge may itself be installed in node_modules, and its roles must still count as roles.
+const isLibraryFile = (path: string): boolean =>
+  path.startsWith(libDir) || path.replace(packageRoot, '/').includes('/node_modules/');

@@ -1,31 +1,28 @@
-import { asKonvergeError, type ErrorLocation, type KonvergeError } from '../core/errors.ts';
+import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle } from '../play/role.ts';
-import { templatesOf } from '../play/template.ts';
+import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type { AnyResource, Change, Outcome, Outcomes } from '../resources/contract.ts';
-import { factsOfAll } from './all-facts.ts';
-import type { EnsureContext } from './ensure.ts';
 import { type Caller, captureCaller } from './caller.ts';
-import { ensureAll } from './ensure.ts';
-import { type UnderWay, underWayIn } from './guards.ts';
-import type { ConnectedHost, HostPool } from './host-pool.ts';
-import type { ProbeCache } from './prefetch/probe-cache.ts';
-import { askingAnew, type Inquiry } from './prefetch/probe-source.ts';
-import { parseProbeResult } from './results.ts';
 import type { Emit } from './emit.ts';
-import { twinGuard } from './twins.ts';
+import { type EnsureContext, ensureAll } from './ensure.ts';
+import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
+import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
+import type { ProbeCache } from './prefetch/probe-cache.ts';
+import { liveProbes, type ProbeSource } from './prefetch/probe-source.ts';
+import { parseProbeResult } from './results.ts';
 
-/** One resource that a role wants to change. */
+/** Identifies a resource that a role is about to change. */
 export interface ResourceChange {
   readonly host: string;
-  /** the host it happens on, where the role reaches another one */
+  /** The target host, if the role acts on another host. */
   readonly on?: string | undefined;
   readonly role: string;
   readonly kind: string;
   readonly id: string;
 }
 
-/** What all roles of a run share. */
+/** The state that all roles of a run share. */
 export interface RunState {
   readonly check: boolean;
   readonly pool: HostPool;
@@ -33,113 +30,125 @@ export interface RunState {
   readonly failedHosts: ReadonlySet<string>;
   readonly emit: Emit;
   readonly probeCache: ProbeCache;
-  /** resources changed so far, or that would be */
+  /** The resources that have changed so far, or would have with `--check`. */
   readonly changed: WeakSet<AnyResource>;
-  /** with `--plan`: @throws Refused for a change that is not in it */
+  /** Set with `--plan`. @throws Refused if the change is not in the plan */
   readonly assertPlanned?: (change: ResourceChange) => void;
-  /** @throws Interrupted once the operator has asked to stop */
+  /** @throws Interrupted once the operator has requested a stop */
   throwIfInterrupted(): void;
 }
 
-/** A Context for one role on one host, and what the role has set going with it. */
-export interface RoleContext {
-  readonly context: Context;
-  readonly underWay: UnderWay;
-}
-
-/** Who works here: the role, the host whose turn it is, and how its questions are answered. */
-interface Worker {
-  readonly role: string;
-  readonly home: HostView;
-  readonly inquiry: Inquiry;
-  readonly underWay: UnderWay;
-}
-
-export function contextFor(
-  run: RunState,
-  opened: ConnectedHost,
-  { role, dir }: { readonly role: string; readonly dir: string | undefined },
-  inquiry: Inquiry = askingAnew,
-): RoleContext {
-  const underWay = underWayIn();
-  const reach = (to: ConnectedHost): HostHandle => reachOf(run, to, { role, home: opened.host, inquiry, underWay });
-  const context: Context = {
-    ...reach(opened),
-    check: run.check,
-    inventory: run.inventory,
-    failedHosts: run.failedHosts,
-    on: (name) => underWay.track({ kind: 'on', host: name }, async () => reach(await run.pool.open(name))),
-    factsOfAll: () =>
-      underWay.track({ kind: 'factsOfAll', host: opened.host.name }, () => factsOfAll(run.pool, run.inventory)),
-    ...templatesOf(dir),
-    note: (text, options) =>
-      run.emit({ type: options?.summary ? 'summary' : 'note', host: opened.host.name, role, text }),
+/** Builds the context for one pass over a role: offline, prefetch or live. The passes differ in `operations`. */
+export function buildContext(
+  { check, inventory, failedHosts }: Pick<RunState, 'check' | 'inventory' | 'failedHosts'>,
+  { dir = '.' }: { readonly dir: string | undefined },
+  operations: HostHandle & Pick<Context, 'on' | 'factsOfAll' | 'note'>,
+): Context {
+  return {
+    ...operations,
+    check,
+    inventory,
+    failedHosts,
+    lost: failedHosts,
+    template: (name, data) => renderTemplate(dir, name, data),
+    secretTemplate: (name, data) => renderSecretTemplate(dir, name, data),
   };
-  return { context, underWay };
 }
 
-function reachOf(run: RunState, to: ConnectedHost, worker: Worker): HostHandle {
-  const { role, inquiry, underWay } = worker;
-  const host = to.host.name;
-  const bench = benchFor(run, to, worker);
-  const place = (error: unknown, by?: Caller): KonvergeError => {
-    const at = by?.();
-    const where: ErrorLocation = { host, role, ...(at === undefined ? {} : { at }) };
-    return asKonvergeError(error).at(where);
-  };
-  const refuseTwins = twinGuard();
+/** Gives `handler` the typed signature of `ensure`. The handler also receives `ensure` itself, for `captureCaller`. */
+export function createEnsure(
+  handler: (resources: readonly AnyResource[], ensure: HostHandle['ensure']) => Promise<readonly Outcome<unknown>[]>,
+): HostHandle['ensure'] {
   function ensure<const Rs extends readonly AnyResource[]>(...resources: Rs): Promise<Outcomes<Rs>>;
   function ensure(...resources: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-    const by = captureCaller(ensure);
-    return underWay.track({ kind: 'ensure', host, by }, async () => {
-      try {
-        refuseTwins(resources);
-        return await ensureAll(bench, resources);
-      } catch (error) {
-        throw place(error, by);
-      }
-    });
+    return handler(resources, ensure);
   }
+  return ensure;
+}
+
+/** One execution of a role for `host`. */
+interface RoleExecution {
+  readonly role: string;
+  readonly host: string;
+  readonly probes: ProbeSource;
+  readonly calls: CallTracker;
+}
+
+/** Creates the context in which a role acts on real hosts, and the tracker of its calls. */
+export function createLiveContext(
+  run: RunState,
+  connected: ConnectedHost,
+  step: { readonly role: string; readonly dir: string | undefined },
+  probes: ProbeSource = liveProbes,
+): { readonly context: Context; readonly calls: CallTracker } {
+  const { role } = step;
+  const host = connected.host.name;
+  const calls = createCallTracker();
+  const toHandle = (target: ConnectedHost): HostHandle => createHandle(run, target, { role, host, probes, calls });
+  const context = buildContext(run, step, {
+    ...toHandle(connected),
+    on: (name) => calls.track({ kind: 'on', host: name }, async () => toHandle(await run.pool.open(name))),
+    factsOfAll: () => calls.track({ kind: 'factsOfAll', host }, () => gatherAllFacts(run.pool, run.inventory)),
+    note: (text, options) => run.emit({ type: options?.summary ? 'summary' : 'note', host, role, text }),
+  });
+  return { context, calls };
+}
+
+function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecution): HostHandle {
+  const { role, probes, calls } = execution;
+  const host = target.host.name;
+  const ensureContext = createEnsureContext(run, target, execution);
+  const assertNoConflicts = createConflictCheck();
+  const locate = (error: unknown, caller?: Caller): KonvergeError => {
+    const at = caller?.();
+    return asKonvergeError(error).at({ host, role, ...(at === undefined ? {} : { at }) });
+  };
   return {
-    host: to.host,
-    facts: to.facts,
-    ensure,
+    host: target.host,
+    facts: target.facts,
+    ensure: createEnsure((resources, ensure) => {
+      const caller = captureCaller(ensure);
+      return calls.track({ kind: 'ensure', host, caller }, async () => {
+        try {
+          assertNoConflicts(resources);
+          return await ensureAll(ensureContext, resources);
+        } catch (error) {
+          throw locate(error, caller);
+        }
+      });
+    }),
     read: (probe) =>
-      underWay.track({ kind: 'read', host }, () =>
-        inquiry
-          .read(to, probe.script)
+      calls.track({ kind: 'read', host }, () =>
+        probes
+          .read(target, probe.script)
           .then((result) => parseProbeResult(probe, result, 'read'))
-          .catch((error: unknown) => Promise.reject(place(error))),
+          .catch((error: unknown) => Promise.reject(locate(error))),
       ),
   };
 }
 
-function benchFor(run: RunState, to: ConnectedHost, { role, home, inquiry }: Worker): EnsureContext {
-  const host = home.name;
-  const on = to.host.name === host ? {} : { on: to.host.name };
+function createEnsureContext(run: RunState, target: ConnectedHost, execution: RoleExecution): EnsureContext {
+  const { role, host, probes } = execution;
+  const on = target.host.name === host ? {} : { on: target.host.name };
   return {
-    session: to.session,
+    session: target.session,
     check: run.check,
-    probe: (scripts) => inquiry.ask(to, scripts),
+    probe: (scripts) => probes.probe(target, scripts),
     async beforeApply() {
-      await inquiry.beforeApply();
-      run.probeCache.wrote(host, to.host.name);
+      await probes.beforeApply();
+      run.probeCache.recordWrite(host, target.host.name);
     },
-    afterApply: () => run.probeCache.wrote(host, to.host.name),
+    afterApply: () => run.probeCache.recordWrite(host, target.host.name),
     changed: run.changed,
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }) => run.assertPlanned?.({ host, role, ...on, kind, id }),
-    report: (resource, status, changes, ms) => {
-      const { kind, id } = resource;
-      const told = status === 'changed' ? changes.map(done) : changes;
-      run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: told, ms });
+    report: ({ kind, id }, status, changes, ms) => {
+      const reported = status === 'changed' ? changes.map(withoutDependency) : changes;
+      run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: reported, ms });
     },
     reportOutput: (what, line) => run.emit({ type: 'output', host, role, what, line }),
   };
 }
 
-/** What was changed depends on nothing any more. */
-function done(change: Change): Change {
-  const { dependsOn: _, ...rest } = change;
-  return rest;
-}
+/** `dependsOn` qualifies a prediction, so it is dropped once the change has been applied. */
+const withoutDependency = ({ dependsOn: _, ...change }: Change): Change => change;

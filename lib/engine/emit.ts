@@ -2,10 +2,10 @@ import type { RunEvent } from '../report/events.ts';
 
 type WithoutTime<E> = E extends unknown ? Omit<E, 'at'> : never;
 
-/** Says one event; the time is added here. */
 export type Emit = (event: WithoutTime<RunEvent>) => void;
 
-export function createEmitter(show: (event: RunEvent) => void): Emit {
-  const began = performance.now();
-  return (event) => show({ ...event, at: Math.round(performance.now() - began) });
+/** Returns a function that adds the elapsed time to each event and passes it to `listener`. */
+export function createEmitter(listener: (event: RunEvent) => void): Emit {
+  const startedAt = performance.now();
+  return (event) => listener({ ...event, at: Math.round(performance.now() - startedAt) });
 }

@@ -1,166 +1,165 @@
-import type { Session } from '../connection/session.ts';
 import { guardPriorChanges, refuseLegacyApply } from '../compat/apply-signature.ts';
+import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
 import { parseStates, resourceTitle } from './results.ts';
-import { writerFor } from './writer.ts';
+import { createWriter } from './writer.ts';
 
-/** What one `ensure` needs to know about the host it works on. */
+/** Connects `ensure` to one host and to the run. */
 export interface EnsureContext {
   readonly session: Session;
   readonly check: boolean;
-  /** Read-only questions, one result each. @throws as `Session.run` */
+  /** Runs read-only scripts and returns one result for each. @throws like `Session.run` */
   probe(scripts: readonly Script[]): Promise<readonly CommandResult[]>;
-  /** Resolves when something may be applied; whatever was known of the host is old from here on. */
+  /** Resolves when the apply may start, and invalidates the host's cached probe results. */
   beforeApply(): Promise<void>;
   afterApply(): void;
-  /** resources of this run that were changed, or would be */
+  /** The resources that have changed in this run, or would have with `--check`. */
   readonly changed: WeakSet<AnyResource>;
-  /** throws when the run has been interrupted: between two resources, never within one */
+  /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;
-  /** throws when this run may not change the resource: it is not in the plan */
+  /** Throws if the run applies a plan that does not include the resource. */
   assertPlanned(resource: AnyResource): void;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
-  reportOutput(what: string, line: string): void;
+  reportOutput(command: string, line: string): void;
 }
+
 /**
- * All probes go in ONE round trip. Under `--check` it ends with the diffs; otherwise what differs is applied in order,
- * and everything up to the next difference is probed again in the same trip as the apply, because the apply may have
- * changed it. After its apply a resource's own diff must be empty.
+ * Probes all resources in one round trip and, unless `--check` is set, applies those that differ, in order. An apply may
+ * affect later resources, so everything up to the next difference is probed again in the same round trip as the apply.
+ * A resource's diff must be empty after its apply.
  * @throws KonvergeError Refused, ProbeFailed, CommandFailed, DidNotConverge, ConnectionLost, TimedOut, Interrupted
  */
 export async function ensureAll(
-  bench: EnsureContext,
+  context: EnsureContext,
   resources: readonly AnyResource[],
 ): Promise<readonly Outcome<unknown>[]> {
-  bench.throwIfInterrupted();
-  const seen: PriorChanges = { changed: (resource) => bench.changed.has(resource) };
-  const states = await statesOf(bench, resources);
+  context.throwIfInterrupted();
+  const prior: PriorChanges = { changed: (resource) => context.changed.has(resource) };
+  const states = await probeStates(context, resources);
   for (const [i, resource] of resources.entries()) refuseLegacyApply(resource, { state: states[i] });
-  for (const [i, resource] of resources.entries()) refuseOn(bench, resource, states[i]);
+  for (const [i, resource] of resources.entries()) throwIfRefused(context, resource, states[i]);
   const outcomes: Outcome<unknown>[] = [];
   for (const [i, resource] of resources.entries()) {
-    const began = performance.now();
-    refuseOn(bench, resource, states[i]);
+    const startedAt = performance.now();
+    throwIfRefused(context, resource, states[i]);
     try {
-      const changes = bench.check && resource.gate === true ? [] : resource.diff(states[i], seen);
-      outcomes.push(await settle(bench, resources, states, i, changes, seen));
-      if (resource.gate !== true && changes.length > 0) bench.changed.add(resource);
-      bench.report(resource, statusOf(bench, resource, changes), changes, performance.now() - began);
+      const changes = context.check && resource.gate === true ? [] : resource.diff(states[i], prior);
+      outcomes.push(await converge(context, resources, states, i, changes, prior));
+      if (resource.gate !== true && changes.length > 0) context.changed.add(resource);
+      context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
     } catch (error) {
-      const known = asKonvergeError(error).at({ resource: resourceTitle(resource) });
-      bench.report(resource, 'failed', [], performance.now() - began);
-      throw known;
+      context.report(resource, 'failed', [], performance.now() - startedAt);
+      throw asKonvergeError(error).at({ resource: resourceTitle(resource) });
     }
   }
   return outcomes;
 }
 
-/** Under `--check` nobody waits for a gate, and so nobody asks for it. */
-export const isAsked = (resource: AnyResource, check: boolean): boolean =>
+/** `--check` never waits, so it probes a wait only if that resource can also refuse. */
+export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
   !check || resource.gate !== true || resource.refuse !== undefined;
 
-async function statesOf(bench: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
-  const asked = resources.filter((each) => isAsked(each, bench.check));
-  const states = asked.length === 0 ? [] : parseStates(asked, await bench.probe(scriptsOf(asked)));
-  return resources.map((each) => states[asked.indexOf(each)]);
+async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
+  const probed = resources.filter((resource) => needsProbe(resource, context.check));
+  const states = probed.length === 0 ? [] : parseStates(probed, await context.probe(probeScripts(probed)));
+  return resources.map((resource) => states[probed.indexOf(resource)]);
 }
 
-/** @throws Refused when the resource says that this host is to be left alone */
-function refuseOn(bench: EnsureContext, resource: AnyResource, state: unknown): void {
+function throwIfRefused(context: EnsureContext, resource: AnyResource, state: unknown): void {
   const refusal = resource.refuse?.(state);
   if (refusal === undefined) return;
-  bench.report(resource, 'failed', [], 0);
+  context.report(resource, 'failed', [], 0);
   throw refusal.at({ resource: resourceTitle(resource) });
 }
 
-function statusOf(bench: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
+function resourceStatus(context: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {
   if (changes.length === 0 || resource.gate === true) return 'ok';
-  return bench.check ? 'would-change' : 'changed';
+  return context.check ? 'would-change' : 'changed';
 }
 
-async function settle(
-  bench: EnsureContext,
+/** Applies `resources[i]` if it has changes, and updates `states` with the new probe results. */
+async function converge(
+  context: EnsureContext,
   resources: readonly AnyResource[],
   states: unknown[],
   i: number,
   changes: readonly Change[],
-  seen: PriorChanges,
+  prior: PriorChanges,
 ): Promise<Outcome<unknown>> {
   const resource = resources[i];
   if (resource === undefined || changes.length === 0) return { status: 'ok', out: undefined };
-  if (bench.check) return { status: 'would-change', out: undefined };
-  bench.throwIfInterrupted();
-  await bench.beforeApply();
-  if (resource.gate !== true) bench.assertPlanned(resource);
-  const after: PriorChanges = { changed: (other) => other === resource || seen.changed(other) };
-  const next = resources.findIndex((later, k) => k > i && later.diff(states[k], after).length > 0);
-  const again = resources.slice(i, next === -1 ? resources.length : next + 1);
-  const applied = await applyOnce(bench, resource, states[i], seen, again).finally(() => bench.afterApply());
+  if (context.check) return { status: 'would-change', out: undefined };
+  context.throwIfInterrupted();
+  await context.beforeApply();
+  if (resource.gate !== true) context.assertPlanned(resource);
+  const afterApply: PriorChanges = { changed: (other) => other === resource || prior.changed(other) };
+  const next = resources.findIndex((later, k) => k > i && later.diff(states[k], afterApply).length > 0);
+  const toReprobe = resources.slice(i, next === -1 ? resources.length : next + 1);
+  const applied = await apply(context, resource, states[i], prior, toReprobe).finally(() => context.afterApply());
   for (const [k, state] of applied.states.entries()) states[i + k] = state;
-  const left = resource.diff(states[i], after);
-  if (left.length > 0) throw notConverged(resource, left, applied.said);
+  const remaining = resource.diff(states[i], afterApply);
+  if (remaining.length > 0) throw convergenceError(resource, remaining, applied.output);
   return applied.outcome;
 }
 
 const unchanged = { status: 'ok', out: undefined } as const;
 
-interface Applied {
-  /** what the last command of the apply printed */
-  readonly said: string;
+interface ApplyResult {
+  /** The output of the last command. */
+  readonly output: string;
   readonly outcome: Outcome<unknown>;
   readonly states: readonly unknown[];
 }
 
-async function applyOnce(
-  bench: EnsureContext,
+async function apply(
+  context: EnsureContext,
   resource: AnyResource,
   state: unknown,
-  seen: PriorChanges,
-  again: readonly AnyResource[],
-  retried = false,
-): Promise<Applied> {
-  const writer = writerFor(bench, again);
+  prior: PriorChanges,
+  toReprobe: readonly AnyResource[],
+  isRetry = false,
+): Promise<ApplyResult> {
+  const writer = createWriter(context.session, toReprobe, (command, line) => context.reportOutput(command, line));
   try {
-    const out = await resource.apply(writer, state, guardPriorChanges(resource, seen, state));
-    const states = writer.states() ?? (await probeAgain(bench, again));
+    const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
+    const states = writer.states() ?? (await reprobe(context, toReprobe));
     const outcome = resource.gate === true ? unchanged : ({ status: 'changed', out } as const);
-    return { outcome, states, said: writer.said() };
-  } catch (error) {
-    const known = asKonvergeError(error);
-    if (known.code !== 'ConnectionLost' || retried) throw touchedBy(known, writer.wrote());
-    // The apply may or may not have happened: ask the host, and apply only what is still missing, once.
-    const states = await probeAgain(bench, again);
-    const left = resource.diff(states[0], seen);
-    if (left.length === 0) return { outcome: unchanged, states, said: '' };
-    return applyOnce(bench, resource, states[0], seen, again, true);
+    return { outcome, states, output: writer.lastOutput() };
+  } catch (thrown) {
+    const error = asKonvergeError(thrown);
+    if (error.code !== 'ConnectionLost' || isRetry) {
+      throw error.details.touched === undefined ? error.with({ touched: writer.hasWritten() }) : error;
+    }
+    // The apply may or may not have taken effect. Probe again, and retry once if there is still a difference.
+    const states = await reprobe(context, toReprobe);
+    if (resource.diff(states[0], prior).length === 0) return { outcome: unchanged, states, output: '' };
+    return apply(context, resource, states[0], prior, toReprobe, true);
   }
 }
 
-function touchedBy(error: KonvergeError, wrote: boolean): KonvergeError {
-  return error.details.touched === undefined ? error.with({ touched: wrote }) : error;
+const probeScripts = (resources: readonly AnyResource[]): Script[] => resources.map(({ probe }) => probe.script);
+
+/** Probes the host directly, bypassing the cache. */
+async function reprobe({ session }: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
+  return parseStates(resources, await session.run(probeScripts(resources), { repeatable: true }));
 }
 
-const scriptsOf = (resources: readonly AnyResource[]): readonly Script[] => resources.map(({ probe }) => probe.script);
-
-/** Never from what is remembered. */
-async function probeAgain({ session }: EnsureContext, resources: readonly AnyResource[]): Promise<unknown[]> {
-  return parseStates(resources, await session.run(scriptsOf(resources), { repeatable: true }));
-}
-
-function notConverged(resource: AnyResource, left: readonly Change[], said: string): KonvergeError {
-  const still = left.map((change) => `${change.path} is ${change.from ?? 'absent'}, wished ${change.to ?? 'absent'}`);
-  const isCommand = resource.kind === 'command';
-  const message = isCommand
-    ? 'it was run, exited 0, and its `unless` still does not hold'
-    : `it was changed and is still not as wished: ${still.join('; ')}`;
-  return didNotConverge(message, {
-    ...(said === '' ? {} : { said }),
-    fix: isCommand
-      ? '`unless` must exit 0 once `run` has done its work: see what it said, and try both by hand'
-      : 'something else on the host changes it back, or the host cannot do it; see what it said',
-    place: { resource: resourceTitle(resource) },
+function convergenceError(resource: AnyResource, remaining: readonly Change[], output: string): KonvergeError {
+  const details = { ...(output === '' ? {} : { said: output }), place: { resource: resourceTitle(resource) } };
+  if (resource.kind === 'command') {
+    return didNotConverge('the command exited 0, but its `unless` check still fails', {
+      ...details,
+      fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
+    });
+  }
+  const differences = remaining.map(
+    ({ path, from, to }) => `${path} is ${from ?? 'absent'}, expected ${to ?? 'absent'}`,
+  );
+  return didNotConverge(`still differs from the desired state after apply: ${differences.join('; ')}`, {
+    ...details,
+    fix: 'check whether another process on the host reverts the change, or the host does not support it',
   });
 }

@@ -1,50 +1,72 @@
-import { KonvergeError } from '../core/errors.ts';
-import type { Caller } from './caller.ts';
+// Run-time checks for two common mistakes in roles: a missing `await` and conflicting resources.
 
-/** What a role has set going and not yet seen the end of. */
-export interface UnderWay {
-  /** @throws Unexpected for an ensure while another on the same host is under way: what comes first would be left to chance */
-  track<T>(what: What, work: () => Promise<T>): Promise<T>;
-  /** Nothing is under way any more. @throws Unexpected when something was, as the role has ended without it */
-  ended(): Promise<void>;
+import { badInput, KonvergeError } from '../core/errors.ts';
+import type { AnyResource } from '../resources/contract.ts';
+import type { Caller } from './caller.ts';
+import { resourceTitle } from './results.ts';
+
+/** Tracks the calls that a role has started and that have not settled yet. */
+export interface CallTracker {
+  /** @throws Unexpected if two `ensure` calls overlap on one host, because their order would be undefined */
+  track<T>(call: Call, work: () => Promise<T>): Promise<T>;
+  /** Waits for all pending calls after the role has returned. @throws Unexpected if there were any */
+  finish(): Promise<void>;
 }
 
-export interface What {
+interface Call {
   readonly kind: 'ensure' | 'read' | 'on' | 'factsOfAll';
   readonly host: string;
-  readonly by?: Caller;
+  readonly caller?: Caller;
 }
 
-/**
- * Finds the `await` that is missing before an `ensure`. Without it a failure would be nobody's, end the whole process and
- * with it the work on all other hosts.
- */
-export function underWayIn(): UnderWay {
-  const going = new Map<Promise<unknown>, What>();
-  const ensureOn = (name: string): What | undefined =>
-    [...going.values()].find(({ kind, host }) => kind === 'ensure' && host === name);
+/** Detects a missing `await`, whose unhandled rejection would end the process and the work on all other hosts. */
+export function createCallTracker(): CallTracker {
+  const pending = new Map<Promise<unknown>, Call>();
+  const findEnsure = (name: string): Call | undefined =>
+    [...pending.values()].find(({ kind, host }) => kind === 'ensure' && host === name);
   return {
-    track<T>(what: What, work: () => Promise<T>): Promise<T> {
-      // A read may be a part of the ensure: an apply that asks for what it needs, as for a signature.
-      const earlier = what.kind === 'ensure' ? ensureOn(what.host) : undefined;
-      if (earlier !== undefined) return Promise.reject(unawaited(earlier, 'ensure was called'));
-      const promise = work().finally(() => going.delete(promise));
-      going.set(promise, what);
+    track<T>(call: Call, work: () => Promise<T>): Promise<T> {
+      // A read may overlap an ensure: an apply can read what it needs, such as a signature.
+      const earlier = call.kind === 'ensure' ? findEnsure(call.host) : undefined;
+      if (earlier !== undefined) return Promise.reject(missingAwait(earlier, 'ensure was called'));
+      const promise = work().finally(() => pending.delete(promise));
+      pending.set(promise, call);
       return promise;
     },
-    async ended() {
-      const [left] = going.values();
-      // It may be in the middle of a change, and only its end leaves the host in a state that is known.
-      await Promise.allSettled(going.keys());
-      if (left !== undefined) throw unawaited(left, 'the role ended');
+    async finish() {
+      const [unsettled] = pending.values();
+      // The call may be in the middle of a change. Let it finish, so that the host is in a known state.
+      await Promise.allSettled(pending.keys());
+      if (unsettled !== undefined) throw missingAwait(unsettled, 'the role returned');
     },
   };
 }
 
-function unawaited({ kind, by }: What, when: string): KonvergeError {
-  const at = by?.();
-  return new KonvergeError('Unexpected', `an await is missing: ${when} while an earlier ${kind} was still under way`, {
+function missingAwait({ kind, caller }: Call, event: string): KonvergeError {
+  const at = caller?.();
+  return new KonvergeError('Unexpected', `missing await: ${event} while an earlier ${kind} was still running`, {
     ...(at === undefined ? {} : { place: { at } }),
-    fix: `write \`await\` before this ${kind}; what is to be done together goes into one ensure`,
+    fix: `add \`await\` before this ${kind}; to batch resources, pass them to one ensure call`,
   });
+}
+
+/**
+ * Returns a check to call on each `ensure` of one role on one host. Two different contents for one file would overwrite
+ * each other and report a change in every run. @throws BadInput
+ */
+export function createConflictCheck(): (resources: readonly AnyResource[]) => void {
+  const digests = new Map<string, string>();
+  return (resources) => {
+    for (const resource of resources) {
+      const digest = resource.evidence?.digest;
+      if (digest === undefined) continue;
+      const title = resourceTitle(resource);
+      if ((digests.get(title) ?? digest) !== digest) {
+        throw badInput(`${title} is declared twice in this role, with different content`, {
+          fix: 'declare it once; otherwise every run writes both versions',
+        });
+      }
+      digests.set(title, digest);
+    }
+  };
 }

@@ -3,43 +3,42 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError } from '../core/errors.ts';
 
-export interface Patience {
-  /** told once, with what holds the lock, when there is something to wait for */
-  readonly waiting: (text: string) => void;
-  /** true = the operator wants to stop, give up */
-  readonly stopped: () => boolean;
-  /** default 10 minutes */
+export interface LockOptions {
+  /** Called once, with a message, if the lock has to be waited for. */
+  readonly onWaiting: (text: string) => void;
+  readonly isStopRequested: () => boolean;
+  /** Default: 10 minutes. */
   readonly maxMs?: number;
 }
 
 /**
- * The host's lock is ours. Another run's lock is a refusal at once. But a run of this very machine that was killed has
- * left a command at work on the host, which holds the lock until it is through: that one is waited for, so that the same
- * command can simply be given again. @throws Refused naming the holder
+ * Acquires the host's lock. A lock held by another run fails immediately. However, a killed run from this machine may
+ * have left a command that holds the lock until it exits; that is waited for, so the operator can simply rerun.
+ * @throws Refused with the holder of the lock
  */
 export async function waitForHostLock(
   session: Pick<Session, 'lock'>,
-  { waiting, stopped, maxMs = 600_000 }: Patience,
+  { onWaiting, isStopRequested, maxMs = 600_000 }: LockOptions,
 ): Promise<void> {
-  const until = performance.now() + maxMs;
+  const deadline = performance.now() + maxMs;
   for (let isFirst = true; ; isFirst = false) {
     try {
-      return await session.lock(ourName());
+      return await session.lock(holderName());
     } catch (thrown) {
       const error = asKonvergeError(thrown);
-      const left = pidOfOurs(error.details.said ?? '');
-      if (left === undefined || isAlive(left) || stopped() || performance.now() > until) throw error;
-      if (isFirst) waiting(`waits for what a run that was killed (pid ${left}) has left at work here`);
+      const pid = parseLocalPid(error.details.said ?? '');
+      if (pid === undefined || isAlive(pid) || isStopRequested() || performance.now() > deadline) throw error;
+      if (isFirst) onWaiting(`waiting for a command left running by a killed run (pid ${pid})`);
       await sleep(500);
     }
   }
 }
 
-const ourName = (): string =>
+const holderName = (): string =>
   `konverge pid ${process.pid} of ${userInfo().username}@${hostname()} since ${new Date(performance.timeOrigin).toISOString()}`;
 
-/** The pid in a holder's name, when that holder ran on this machine. */
-function pidOfOurs(holder: string): number | undefined {
+/** Returns the pid from a lock holder's name, if the holder ran on this machine. */
+function parseLocalPid(holder: string): number | undefined {
   const [, pid, host] = /^konverge pid (\d+) of \S+@([^\s@]+) since /.exec(holder) ?? [];
   return pid !== undefined && host === hostname() ? Number(pid) : undefined;
 }
@@ -48,7 +47,7 @@ function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
-    // EPERM: another user's process
+    // EPERM means that the process exists but belongs to another user.
     return error instanceof Error && 'code' in error && error.code !== 'ESRCH';
   }
 }

@@ -2,43 +2,45 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { type ConnectOptions, connect, connectLocal } from '../connection/index.ts';
 import type { Session } from '../connection/session.ts';
 import { resolveWithin } from '../core/async.ts';
-import { asKonvergeError, type KonvergeError, refused } from '../core/errors.ts';
+import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
-import type { Host } from '../inventory/types.ts';
+import type { Host, HostView } from '../inventory/types.ts';
+import type { HostFacts } from '../play/role.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { factsProbe, parseFacts } from '../resources/facts/probe.ts';
 import { waitForHostLock } from './host-lock.ts';
 
-/** A host that we are connected to, with its lock held (unless `--check`) and its facts read. */
+/** A host with an open session and its facts. Its lock is held, except with `--check`. */
 export interface ConnectedHost {
   readonly host: Host;
   readonly session: Session;
   readonly facts: Facts;
 }
 
-/** The hosts of a run; each is connected to once, when it is first needed. */
+/** The connections of a run. Each host is connected once, on first use. */
 export interface HostPool {
   /** @throws KonvergeError Unreachable, ConnectionLost, BecomeFailed, Refused (locked by another run) */
   open(name: string): Promise<ConnectedHost>;
-  /** connected so far */
+  /** Returns the sessions opened so far. */
   sessions(): readonly Session[];
   close(): Promise<void>;
 }
 
-/** A burst of handshakes overruns a bastion's MaxStartups, sshd_config(5), and buys nothing. */
+/** A larger burst of handshakes is no faster, and can exceed a bastion's MaxStartups (sshd_config(5)). */
 export const maxConcurrentConnects = 20;
-/** Milliseconds after which a host that has not answered no longer keeps others from being called. */
-const callMs = 2000;
-/** So many more for one that has, and is slow to let us in: what makes it slow may be shared by all, and more calls only add to it. */
-const loginMs = 8000;
+/** How long a host that has not responded occupies a connection slot. */
+const responseSlotMs = 2000;
+/**
+ * Extra time for a host that responds but logs in slowly. The cause may be shared, so more connections would add to it.
+ */
+const loginSlotMs = 8000;
 
 export interface HostPoolOptions {
   readonly check: boolean;
   readonly connection?: ConnectOptions;
   onConnected(host: string, ms: number): void;
-  /** something that a killed run left on the host must end first */
+  /** Called when a command left behind by a killed run must finish first. */
   onWaiting?(host: string, text: string): void;
-  /** the operator wants to stop */
   isStopRequested?(): boolean;
 }
 
@@ -47,27 +49,27 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const sessions: Session[] = [];
   const limit = pLimit(maxConcurrentConnects);
   const open = async (host: Host): Promise<ConnectedHost> => {
-    const began = performance.now();
+    const startedAt = performance.now();
     const { name } = host;
-    const session = await inTurn(limit, (answered) =>
+    const session = await withSlot(limit, (answered) =>
       openHostSession(host, { ...options.connection, onHostKey: answered }),
     );
     sessions.push(session);
     if (!options.check) {
-      const waiting = (text: string): void => options.onWaiting?.(name, text);
-      await waitForHostLock(session, { waiting, stopped: () => options.isStopRequested?.() ?? false });
+      const onWaiting = (text: string): void => options.onWaiting?.(name, text);
+      await waitForHostLock(session, { onWaiting, isStopRequested: () => options.isStopRequested?.() ?? false });
     }
     const facts = await readFacts(session);
-    options.onConnected(host.name, performance.now() - began);
+    options.onConnected(host.name, performance.now() - startedAt);
     return { host, session, facts };
   };
   return {
     open(name) {
-      const known = pending.get(name);
-      if (known !== undefined) return known;
-      const host = hosts.find((each) => each.name === name);
-      if (host === undefined) return Promise.reject(refused(`there is no host '${name}' in the inventory`));
-      const opening = open(host).catch((error: unknown) => Promise.reject(placed(error, name)));
+      const existing = pending.get(name);
+      if (existing !== undefined) return existing;
+      const host = hosts.find((candidate) => candidate.name === name);
+      if (host === undefined) return Promise.reject(refused(`host '${name}' is not in the inventory`));
+      const opening = open(host).catch((error: unknown) => Promise.reject(asKonvergeError(error).at({ host: name })));
       pending.set(name, opening);
       return opening;
     },
@@ -79,16 +81,16 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   };
 }
 
-/** Does it when the limit lets it begin; what takes long goes on outside the limit. */
-function inTurn<T>(limit: LimitFunction, work: (answered: () => void) => Promise<T>): Promise<T> {
+/** Starts `work` in a slot of `limit`. Slow work releases the slot early and continues outside the limit. */
+function withSlot<T>(limit: LimitFunction, work: (answered: () => void) => Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     void limit(async () => {
-      let more = 0;
+      let extraMs = 0;
       const done = work(() => {
-        more = loginMs;
+        extraMs = loginSlotMs;
       }).then(resolve, reject);
-      await resolveWithin(done, callMs);
-      await resolveWithin(done, more);
+      await resolveWithin(done, responseSlotMs);
+      await resolveWithin(done, extraMs);
     });
   });
 }
@@ -102,9 +104,27 @@ async function readFacts(session: Session): Promise<Facts> {
   const sentAt = Date.now();
   const [result] = await session.run([factsProbe.script], { repeatable: true });
   if (result === undefined || result.code !== 0) {
-    throw refused('the facts of the host could not be read', { said: result?.stderr.toString('utf8') ?? '' });
+    throw refused('cannot gather facts from the host', { said: result?.stderr.toString('utf8') ?? '' });
   }
   return parseFacts(result.stdout, { sentAt, receivedAt: Date.now() });
 }
 
-const placed = (error: unknown, host: string): KonvergeError => asKonvergeError(error).at({ host });
+const factsByPool = new WeakMap<HostPool, Promise<readonly HostFacts[]>>();
+
+/** Implements `Context.factsOfAll`. The list is built once per run, because one per host would be quadratic. */
+export async function gatherAllFacts(pool: HostPool, inventory: readonly HostView[]): Promise<readonly HostFacts[]> {
+  const facts = factsByPool.get(pool) ?? Promise.all(inventory.map((host) => gatherFacts(pool, host)));
+  factsByPool.set(pool, facts);
+  // Otherwise all callers would resume in the same event loop iteration.
+  await facts.then(yieldToEventLoop);
+  return facts;
+}
+
+async function gatherFacts(pool: HostPool, { name, address }: HostView): Promise<HostFacts> {
+  try {
+    return { name, address, facts: (await pool.open(name)).facts };
+  } catch (error) {
+    if (isHostError(error)) return { name, address, facts: undefined };
+    throw error;
+  }
+}

@@ -2,55 +2,62 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../core/errors.ts';
 import type { HostPool } from './host-pool.ts';
 
-interface Way {
+interface RunMode {
   readonly check: boolean;
   readonly plan: string | undefined;
 }
 
-/** What each host is left with that was still to do something. */
-export const interruptedByUser = ({ check, plan }: Way): KonvergeError =>
-  interrupted('stopped on request', { fix: mendOf(check, plan) });
+/** Returns the error for a host that still had work when the run was interrupted. */
+export const interruptedByUser = ({ check, plan }: RunMode): KonvergeError =>
+  interrupted('interrupted by the user', { fix: suggestRestart(check, plan) });
 
-function mendOf(check: boolean, plan: string | undefined): string {
-  if (check) return 'the same command begins again; --check has changed nothing';
-  return plan === undefined ? '--resume goes on from here; so does the same command' : 'make a new plan';
+function suggestRestart(check: boolean, plan: string | undefined): string {
+  if (check) return 'run the command again; --check changed nothing';
+  return plan === undefined
+    ? 'run with --resume, or run the same command again'
+    : 'create a new plan with --check --out FILE';
 }
 
 export interface InterruptHandler {
   isRequested(): boolean;
-  /** as a first Ctrl-C would */
+  /** Requests a stop, like the first Ctrl-C. */
   request(): void;
-  /** Aborted when nothing that still goes on may be waited for any longer. */
+  /** Aborted when the run must stop waiting for running roles. */
   readonly abandoned: AbortSignal;
-  /** Gives the signals back. */
+  /** Removes the signal handlers. */
   dispose(): void;
 }
 
-/** Milliseconds for roles to end, once what they waited for on a host has been stopped. */
+/** How long roles may take to return after their remote commands have been stopped. */
 const graceMs = 1000;
 
 /**
- * First Ctrl-C: every host finishes the resource it is at, nothing new begins. Second: what runs on the hosts is
- * stopped, with its children, and a role that waits for something else is left alone. Third: the end, at once. A terminal
- * that is closed counts as the first. `tell` is told what happens and what one more would do.
+ * Handles Ctrl-C in three stages. The first lets every host finish its current resource. The second kills the remote
+ * commands and their children, and abandons roles that wait for anything else. The third exits immediately. A closed
+ * terminal counts as the first. `notify` receives a message for each stage.
  */
-export function handleInterrupts(fleet: Pick<HostPool, 'sessions'>, tell: (text: string) => void): InterruptHandler {
+export function handleInterrupts(pool: Pick<HostPool, 'sessions'>, notify: (text: string) => void): InterruptHandler {
   let count = 0;
   const abandon = new AbortController();
-  const signal = (): void => {
+  const onSignal = (): void => {
     count += 1;
-    if (count === 1) return tell('stopping: every host finishes what it is at; Ctrl-C again stops it there');
+    if (count === 1)
+      return notify(
+        'stopping after the current resource on each host; press Ctrl-C again to abort the running commands',
+      );
     if (count > 2) process.exit(130);
-    tell('stopping what runs on the hosts; Ctrl-C again leaves it behind');
+    notify('aborting the running commands; press Ctrl-C again to exit without waiting for them');
     // A session that cannot be interrupted is closed with the others when the run ends.
-    void Promise.allSettled(fleet.sessions().map((session) => session.interrupt()))
+    void Promise.allSettled(pool.sessions().map((session) => session.interrupt()))
       .then(() => sleep(graceMs))
-      .then(() => abandon.abort(interrupted('stopped on request', { fix: 'the same command goes on from here' })));
+      .then(() =>
+        abandon.abort(interrupted('interrupted by the user', { fix: 'run the same command again to continue' })),
+      );
   };
-  const hangUp = (): void => {
-    if (count === 0) signal();
+  const onHangUp = (): void => {
+    if (count === 0) onSignal();
   };
-  process.on('SIGINT', signal).on('SIGTERM', signal).on('SIGHUP', hangUp);
+  process.on('SIGINT', onSignal).on('SIGTERM', onSignal).on('SIGHUP', onHangUp);
   return {
     isRequested: () => count > 0,
     request: () => {
@@ -58,7 +65,7 @@ export function handleInterrupts(fleet: Pick<HostPool, 'sessions'>, tell: (text:
     },
     abandoned: abandon.signal,
     dispose: () => {
-      process.off('SIGINT', signal).off('SIGTERM', signal).off('SIGHUP', hangUp);
+      process.off('SIGINT', onSignal).off('SIGTERM', onSignal).off('SIGHUP', onHangUp);
     },
   };
 }

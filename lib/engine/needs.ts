@@ -6,33 +6,33 @@ import type { Needs } from '../resources/needs.ts';
 import { assumedFacts, type OfflineRun, runOffline } from './offline.ts';
 import { stepsFor } from './select-plays.ts';
 
-/** What tells one kind of machine from another where packages and programs are chosen. */
-export type Machine = Pick<Facts, 'arch'> & Pick<Facts['os'], 'family'>;
+/** The facts that determine which packages and binaries a host needs. */
+export type Platform = Pick<Facts, 'arch'> & Pick<Facts['os'], 'family'>;
 
 /**
- * What these plays take from beyond the hosts, were all of them such machines: every role is rehearsed, nothing is contacted. A role that
- * refuses such a machine takes nothing there: only a host of Debian serves a bundle.
+ * Collects the external artifacts that these plays need if all hosts are of this platform. Roles run offline. A role
+ * that refuses the platform needs nothing: for example, only Debian hosts can serve a bundle.
  */
 export async function collectNeeds(
   plays: readonly Play[],
   inventory: readonly HostView[],
-  { arch, family }: Machine,
+  { arch, family }: Platform,
 ): Promise<readonly Needs[]> {
-  const found: Needs[] = [];
+  const collected: Needs[] = [];
   for (const play of plays) {
     for (const host of play.hosts) {
       const facts = { ...assumedFacts(family, host), arch };
       for (const step of stepsFor(play, host)) {
         const prepared = step.prepare(host, inventory);
-        const { resources } = await runOffline(facts, prepared, step.dir, host, inventory).catch(nothingWhereRefused);
-        found.push(...resources.flatMap(({ needs }) => needs ?? []));
+        const { resources } = await runOffline(facts, prepared, step.dir, host, inventory).catch(ignoreRefusal);
+        collected.push(...resources.flatMap(({ needs }) => needs ?? []));
       }
     }
   }
-  return found;
+  return collected;
 }
 
-function nothingWhereRefused(error: unknown): Pick<OfflineRun, 'resources'> {
+function ignoreRefusal(error: unknown): Pick<OfflineRun, 'resources'> {
   if (asKonvergeError(error).code === 'Refused') return { resources: [] };
   throw error;
 }

@@ -1,29 +1,30 @@
+// Runs roles without a host, against assumed facts, to find errors before the first connection.
+
 import { refuseLegacyApply } from '../compat/apply-signature.ts';
 import { asKonvergeError, badInput } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
-import { templatesOf } from '../play/template.ts';
-import type { AnyResource, Outcome, Outcomes } from '../resources/contract.ts';
+import type { AnyResource } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { captureCaller } from './caller.ts';
-import { underWayIn } from './guards.ts';
-import { twinGuard } from './twins.ts';
+import { buildContext, createEnsure } from './context.ts';
+import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 
-/** What a role would do first, on a host with these facts, as far as that can be told without the host. */
+/** What a role declares before its first call that needs a real host. */
 export interface OfflineRun {
   readonly resources: readonly AnyResource[];
   readonly notes: readonly string[];
-  /** false = the role never looked at the facts: it does the same on every system */
-  readonly byFacts: boolean;
-  /** false = it never looked at which host it is on */
-  readonly byHost: boolean;
+  /** Whether the role read the facts. If not, it behaves the same on every OS. */
+  readonly usesFacts: boolean;
+  /** Whether the role read anything that identifies the host. */
+  readonly usesHost: boolean;
 }
 
 /**
- * Runs the role with nothing behind `ensure`, once for each OS family that makes a difference to it, up to the first thing that only a real host can
- * answer. Finds templates that do not render and resources that cannot be made. @throws BadInput, or what the role threw
- * @returns whether that holds for every host with the same vars
+ * Runs the role offline, once per OS family if it reads the facts. This finds broken templates and invalid resources.
+ * @returns whether the result holds for every host with the same vars
+ * @throws BadInput, or the error that the role threw
  */
 export async function validateOffline(
   prepared: PreparedStep,
@@ -31,25 +32,26 @@ export async function validateOffline(
   host: HostView,
   inventory: readonly HostView[],
 ): Promise<boolean> {
-  let isForAll = true;
+  let isHostIndependent = true;
   for (const facts of [assumedFacts('debian', host), assumedFacts('rhel', host)]) {
     try {
-      const { byFacts, byHost } = await runOffline(facts, prepared, step.dir, host, inventory);
-      isForAll &&= !byHost;
-      if (!byFacts) break;
+      const { usesFacts, usesHost } = await runOffline(facts, prepared, step.dir, host, inventory);
+      isHostIndependent &&= !usesHost;
+      if (!usesFacts) break;
     } catch (error) {
-      // A refusal depends on the facts, and these are only assumed.
+      // A refusal depends on the facts, which are only assumed here.
       if (asKonvergeError(error).code !== 'Refused') throw error;
-      isForAll = false;
+      isHostIndependent = false;
     }
   }
-  return isForAll;
+  return isHostIndependent;
 }
 
-// One for all: V8 takes longer to note where an error was made than a small role takes to run.
-const over = new Error('the rehearsal ends here');
+// A shared instance, because capturing a stack trace takes longer than running a small role.
+const needsRealHost = new Error('the offline run ends here');
+const stop = (): Promise<never> => Promise.reject(needsRealHost);
 
-/** The resources that a role would ensure on a host of these facts. */
+/** Collects the resources and notes that a role declares for a host with these facts. */
 export async function runOffline(
   facts: Facts,
   prepared: PreparedStep,
@@ -59,78 +61,65 @@ export async function runOffline(
 ): Promise<OfflineRun> {
   const resources: AnyResource[] = [];
   const notes: string[] = [];
-  const { ensure, ended } = ensureInto(resources, host);
-  const looked = new Set<PropertyKey>();
-  const context: Context = {
+  const accessed = new Set<PropertyKey>();
+  const calls = createCallTracker();
+  const run = { check: true, inventory, failedHosts: new Set<string>() };
+  const operations = {
     host,
-    facts: watched(facts, looked),
-    ensure,
-    read: () => Promise.reject(over),
-    check: true,
-    inventory,
-    failedHosts: new Set(),
-    on: () => Promise.reject(over),
-    factsOfAll: () => Promise.reject(over),
-    ...templatesOf(dir),
-    note: (text) => notes.push(text),
+    facts: trackAccess(facts, accessed),
+    ensure: createCollectingEnsure(resources, host.name, calls),
+    read: stop,
+    on: stop,
+    factsOfAll: stop,
+    note: (text: string) => notes.push(text),
   };
   try {
-    await inTime(prepared.run(watched(context, looked)));
-    await ended();
+    await withDeadline(prepared.run(trackAccess(buildContext(run, { dir }, operations), accessed)));
+    await calls.finish();
   } catch (error) {
-    if (error !== over) throw error;
+    if (error !== needsRealHost) throw error;
   }
-  return { resources, notes, byFacts: looked.has('facts'), byHost: ofOneHost.some((name) => looked.has(name)) };
+  const usesHost = hostSpecificKeys.some((key) => accessed.has(key));
+  return { resources, notes, usesFacts: accessed.has('facts'), usesHost };
 }
 
-/** What differs from host to host, in a context and in `assumedFacts`. */
-const ofOneHost: readonly (keyof Context | keyof Facts)[] = ['host', 'hostname', 'interfaces'];
+/** The keys of the context and of `assumedFacts` whose values differ between hosts. */
+const hostSpecificKeys: readonly (keyof Context | keyof Facts)[] = ['host', 'hostname', 'interfaces'];
 
-const watched = <T extends object>(whole: T, looked: Set<PropertyKey>): T =>
-  new Proxy(whole, {
-    get(target, name) {
-      looked.add(name);
-      return Reflect.get(target, name);
+const trackAccess = <T extends object>(object: T, accessed: Set<PropertyKey>): T =>
+  new Proxy(object, {
+    get(target, key) {
+      accessed.add(key);
+      return Reflect.get(target, key);
     },
   });
 
-/** An `ensure` that only notes what is wished. `ended` @throws Unexpected when one of its calls was not awaited */
-function ensureInto(
-  resources: AnyResource[],
-  host: HostView,
-): { readonly ensure: HostHandle['ensure']; readonly ended: () => Promise<void> } {
-  const underWay = underWayIn();
-  const refuseTwins = twinGuard();
-  function ensure<const Rs extends readonly AnyResource[]>(...wished: Rs): Promise<Outcomes<Rs>>;
-  function ensure(...wished: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-    const by = captureCaller(ensure);
-    return underWay.track({ kind: 'ensure', host: host.name, by }, async () => {
-      refuseTwins(wished);
-      for (const resource of wished) refuseLegacyApply(resource);
-      resources.push(...wished);
-      // As a real one it takes its time, so that a missing await shows.
+function createCollectingEnsure(collected: AnyResource[], host: string, calls: CallTracker): HostHandle['ensure'] {
+  const assertNoConflicts = createConflictCheck();
+  return createEnsure((resources, ensure) =>
+    calls.track({ kind: 'ensure', host, caller: captureCaller(ensure) }, async () => {
+      assertNoConflicts(resources);
+      for (const resource of resources) refuseLegacyApply(resource);
+      collected.push(...resources);
+      // Settle later, like a real ensure, so that a missing await is detected.
       await yieldToEventLoop();
-      return wished.map(() => ({ status: 'would-change', out: undefined }));
-    });
-  }
-  return { ensure, ended: () => underWay.ended() };
+      return resources.map(() => ({ status: 'would-change', out: undefined }));
+    }),
+  );
 }
 
-/** No host is asked anything here, so a role that takes long waits for something that has no place in a role. */
-async function inTime(rehearsed: Promise<void>, seconds = 10): Promise<void> {
+/** No host is contacted offline, so a slow role is waiting for something that it should not use. */
+async function withDeadline(work: Promise<void>, seconds = 10): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(endless(seconds)), seconds * 1000);
+  const deadline = new Promise<never>((_, reject) => {
+    const fix = 'check the role for endless loops, and await only ensure, read, on and factsOfAll';
+    const message = `the role did not finish within ${seconds} s during offline validation`;
+    timer = setTimeout(() => reject(badInput(message, { fix })), seconds * 1000);
   });
-  await Promise.race([rehearsed, late]).finally(() => clearTimeout(timer));
+  await Promise.race([work, deadline]).finally(() => clearTimeout(timer));
 }
 
-const endless = (seconds: number): Error =>
-  badInput(`the role had not ended after ${seconds} s, and nothing on a host was waited for`, {
-    fix: 'a role waits for nothing but ensure, read and on: see what it awaits, and its loops',
-  });
-
-/** Facts of an ordinary machine of this family. */
+/** Returns the facts of a typical machine of this OS family. */
 export function assumedFacts(family: Facts['os']['family'], host: Pick<HostView, 'name' | 'address'>): Facts {
   return {
     os:

@@ -26,7 +26,7 @@ export interface PreparedPlay {
   stepsOn(host: HostView): readonly HostStep[];
 }
 
-/** The same mistake on 500 hosts is one mistake. */
+/** One error and all hosts on which it occurs. */
 interface Problem {
   readonly error: KonvergeError;
   readonly hosts: readonly string[];
@@ -34,37 +34,37 @@ interface Problem {
 
 type Problems = Map<string, Problem>;
 
-/** Every var of a host, with the place that it comes from. */
+/** Returns every var of a host with its origin. */
 export type VarLookup = (host: string) => readonly ShownVar[] | undefined;
 
 interface Preparation {
   readonly inventory: readonly HostView[];
-  readonly varsOf: VarLookup;
+  readonly lookupVars: VarLookup;
   readonly validate: boolean;
   readonly problems: Problems;
-  /** each step as it was prepared for the host before */
+  /** The result of preparing each step for the previous host. */
   readonly last: Map<Step, Prepared>;
 }
 
 interface Prepared {
   readonly ready: HostStep;
-  /** its rehearsal holds for every host with these vars */
-  readonly isForAll: boolean;
+  /** Whether the offline validation holds for every host with these vars. */
+  readonly isHostIndependent: boolean;
 }
 
 /**
- * Everything that can be known to be wrong before the first connection: the vars of every role for every host, and,
- * by rehearsing each role against assumed facts, its templates. @throws BadInput with all problems at once
- * @param options.rehearsed - false where nothing will run: a rehearsal takes longer than all the rest
+ * Parses the vars of every role for every host, and validates each role offline, before the first connection.
+ * @param options.validate - false skips the offline validation, which is the slowest part, when nothing will run
+ * @throws BadInput with all problems
  */
 export async function preparePlays(
   plays: readonly Play[],
   inventory: readonly HostView[],
-  varsOf: VarLookup = () => undefined,
-  { validate: rehearsed }: Pick<Preparation, 'validate'> = { validate: true },
+  lookupVars: VarLookup = () => undefined,
+  { validate }: Pick<Preparation, 'validate'> = { validate: true },
 ): Promise<readonly PreparedPlay[]> {
   const problems: Problems = new Map();
-  const preparation: Preparation = { inventory, varsOf, validate: rehearsed, problems, last: new Map() };
+  const preparation: Preparation = { inventory, lookupVars, validate, problems, last: new Map() };
   const prepared: PreparedPlay[] = [];
   for (const play of plays) {
     const steps = new Map<string, readonly HostStep[]>();
@@ -74,62 +74,65 @@ export async function preparePlays(
     const { title, hosts, options } = play;
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
   }
-  throwAll([...problems.values()]);
+  throwIfProblems([...problems.values()]);
   return prepared;
 }
 
 async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly HostStep[]> {
-  const { varsOf, problems } = preparation;
+  const { lookupVars, problems } = preparation;
   const ready: HostStep[] = [];
   for (const step of stepsFor(play, host)) {
     try {
       ready.push(await prepareStep(step, host, preparation));
     } catch (error) {
-      const known = located(asKonvergeError(error).at({ host: host.name, role: step.role }), varsOf(host.name));
-      const same = problems.get(known.message);
-      problems.set(known.message, { error: same?.error ?? known, hosts: [...(same?.hosts ?? []), host.name] });
+      const located = addLocation(
+        asKonvergeError(error).at({ host: host.name, role: step.role }),
+        lookupVars(host.name),
+      );
+      const existing = problems.get(located.message);
+      problems.set(located.message, {
+        error: existing?.error ?? located,
+        hosts: [...(existing?.hosts ?? []), host.name],
+      });
     }
   }
   return ready;
 }
 
-/** Hundreds of hosts mostly have the same vars: these are kept once, and what cannot turn out otherwise is rehearsed once. */
-async function prepareStep(
-  step: Step,
-  host: HostView,
-  { inventory, validate: rehearsed, last }: Preparation,
-): Promise<HostStep> {
+/** Most hosts have identical vars, so they share one prepared step and, where possible, one offline validation. */
+async function prepareStep(step: Step, host: HostView, { inventory, validate, last }: Preparation): Promise<HostStep> {
   const prepared = step.prepare(host, inventory);
-  const before = last.get(step);
-  const same = isSameData(before?.ready.prepared.vars, prepared.vars) ? before : undefined;
-  const ready = same?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
-  const isForAll = same?.isForAll === true || (rehearsed && (await validateOffline(prepared, step, host, inventory)));
-  last.set(step, { ready, isForAll });
+  const previous = last.get(step);
+  const shared = isSameData(previous?.ready.prepared.vars, prepared.vars) ? previous : undefined;
+  const ready = shared?.ready ?? { role: step.role, dir: step.dir, tags: step.tags, prepared };
+  const isHostIndependent =
+    shared?.isHostIndependent === true || (validate && (await validateOffline(prepared, step, host, inventory)));
+  last.set(step, { ready, isHostIndependent });
   return ready;
 }
 
-/** With the line of the var that it complains of, else with that of the role or playbook. */
-function located(error: KonvergeError, vars: readonly ShownVar[] = []): KonvergeError {
+/** Adds the location of the var that the error mentions, or else the line of the role or playbook. */
+function addLocation(error: KonvergeError, vars: readonly ShownVar[] = []): KonvergeError {
   const { role = '' } = error.details.place ?? {};
-  const blamed = error.code === 'BadInput' ? findVarInMessage(vars, role, error.message) : undefined;
-  const { fix = 'correct what the role or the playbook does there' } = error.details;
-  if (blamed === undefined) return withSourceLocation(error.with({ fix }));
-  return error.at({ at: blamed.origin }).with({ fix: `correct ${blamed.path} there: ${fix}` });
+  const culprit = error.code === 'BadInput' ? findVarInMessage(vars, role, error.message) : undefined;
+  const { fix = 'correct the role or playbook at that line' } = error.details;
+  if (culprit === undefined) return withSourceLocation(error.with({ fix }));
+  return error.at({ at: culprit.origin }).with({ fix: `correct ${culprit.path} at that line: ${fix}` });
 }
 
-function throwAll(problems: readonly Problem[]): void {
+function throwIfProblems(problems: readonly Problem[]): void {
   const [first] = problems;
   if (first === undefined) return;
-  if (problems.length === 1) throw inWords(first);
-  const texts = problems.map((each) => formatFailure(inWords(each)));
-  throw badInput(`${problems.length} problems, nothing was contacted:\n${texts.join('\n')}`, {
+  if (problems.length === 1) throw toError(first);
+  const texts = problems.map((problem) => formatFailure(toError(problem)));
+  throw badInput(`${problems.length} problems found; no host was contacted:\n${texts.join('\n')}`, {
     fix: 'correct them and run again',
   });
 }
 
-function inWords({ error, hosts }: Problem): KonvergeError {
-  // That no host was touched goes without saying here.
+function toError({ error, hosts }: Problem): KonvergeError {
+  // No host has been contacted yet, so `touched` adds no information.
   const { touched: _, ...details } = error.details;
-  const more = hosts.length > 1 ? `; the same on ${formatCount(hosts.length - 1, 'more host')}` : '';
-  return new KonvergeError('BadInput', `${error.message}${more}`, { ...details, cause: error });
+  const otherHosts = hosts.length > 1 ? ` (also on ${formatCount(hosts.length - 1, 'other host')})` : '';
+  return new KonvergeError('BadInput', `${error.message}${otherHosts}`, { ...details, cause: error });
 }

@@ -1,18 +1,18 @@
 import { isUnreachable } from '../core/errors.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 
-interface Count {
+interface Row {
   ok: number;
   changed: number;
   failed: number;
   unreachable: boolean;
   skipped: number;
   ms: number;
-  /** when the role that is under way began */
-  since: number | undefined;
+  /** The start time of the running role. */
+  roleStartedAt: number | undefined;
 }
 
-/** Counts what is said, per host. */
+/** Aggregates the events of a run per host. */
 export interface RecapCounter {
   show(event: RunEvent): void;
   skip(host: string, count: number): void;
@@ -20,53 +20,53 @@ export interface RecapCounter {
 }
 
 export function createRecapCounter(): RecapCounter {
-  const counts = new Map<string, Count>();
-  const of = (host: string): Count => {
-    const known = counts.get(host) ?? {
+  const counts = new Map<string, Row>();
+  const getRow = (host: string): Row => {
+    const row = counts.get(host) ?? {
       ok: 0,
       changed: 0,
       failed: 0,
       unreachable: false,
       skipped: 0,
       ms: 0,
-      since: undefined,
+      roleStartedAt: undefined,
     };
-    counts.set(host, known);
-    return known;
+    counts.set(host, row);
+    return row;
   };
   return {
-    show: (event) => count(event, of),
-    skip: (host, number) => {
-      of(host).skipped += Math.max(0, number);
+    show: (event) => countEvent(event, getRow),
+    skip: (host, roles) => {
+      getRow(host).skipped += Math.max(0, roles);
     },
     recap: (hosts, trips) =>
       hosts.map((host) => {
-        const { since: _, ...counted } = of(host);
+        const { roleStartedAt: _, ...counted } = getRow(host);
         return { host, ...counted, trips: trips.get(host) ?? 0 };
       }),
   };
 }
 
-function count(event: RunEvent, of: (host: string) => Count): void {
+function countEvent(event: RunEvent, getRow: (host: string) => Row): void {
   if (event.type === 'resource') {
     const { status } = event;
-    // A change on another host's behalf (`ctx.on`) is counted where it happened.
-    const where = of(event.on ?? event.host);
-    if (status === 'ok') where.ok += 1;
-    if (status === 'changed' || status === 'would-change') where.changed += 1;
+    // A change made through `context.on` counts for the host on which it happened.
+    const row = getRow(event.on ?? event.host);
+    if (status === 'ok') row.ok += 1;
+    if (status === 'changed' || status === 'would-change') row.changed += 1;
   }
-  if (event.type === 'role-start') of(event.host).since = event.at;
-  if (event.type === 'role-end') end(of(event.host), event.ms);
+  if (event.type === 'role-start') getRow(event.host).roleStartedAt = event.at;
+  if (event.type === 'role-end') endRole(getRow(event.host), event.ms);
   if (event.type === 'host-failed') {
-    const host = of(event.host);
-    end(host, event.at - (host.since ?? event.at));
+    const host = getRow(event.host);
+    endRole(host, event.at - (host.roleStartedAt ?? event.at));
     if (isUnreachable(event.error, event.host)) host.unreachable = true;
     else host.failed += 1;
   }
 }
 
-/** A role that failed took its time too. */
-function end(row: Count, ms: number): void {
+/** Also called for a failed role, whose time counts too. */
+function endRole(row: Row, ms: number): void {
   row.ms += ms;
-  row.since = undefined;
+  row.roleStartedAt = undefined;
 }

@@ -2,18 +2,18 @@ import type { Session } from '../connection/session.ts';
 import { asKonvergeError, commandFailed, type KonvergeError, probeFailed } from '../core/errors.ts';
 import type { AnyResource, CommandResult, Probe } from '../resources/contract.ts';
 import { parseOrThrow } from '../resources/parse.ts';
-import type { Script } from '../script/sh.ts';
 import { suggestScriptFix } from './script-fix.ts';
 
-export const resourceTitle = (resource: AnyResource): string => `${resource.kind} ${resource.id}`;
+/** Returns the kind and id, as in `file /etc/chrony.conf`. */
+export const resourceTitle = ({ kind, id }: Pick<AnyResource, 'kind' | 'id'>): string => `${kind} ${id}`;
 
-/** A read-only question: one round trip. @throws ProbeFailed */
+/** Runs one probe in one round trip. @throws ProbeFailed */
 export async function runProbe<State>(session: Session, probe: Probe<State>): Promise<State> {
   const [result] = await session.run([probe.script], { repeatable: true });
   return parseProbeResult(probe, result, 'read');
 }
 
-/** The states that `resources` have according to the results of their probes. @throws ProbeFailed */
+/** Parses the state of each resource from the result of its probe. @throws ProbeFailed */
 export function parseStates(resources: readonly AnyResource[], results: readonly CommandResult[]): unknown[] {
   return resources.map((resource, i) => {
     try {
@@ -24,43 +24,41 @@ export function parseStates(resources: readonly AnyResource[], results: readonly
   });
 }
 
-/** What a probe's script has said, understood. @throws ProbeFailed */
-export function parseProbeResult<State>(probe: Probe<State>, result: CommandResult | undefined, what: string): State {
-  if (result === undefined) throw probeFailed(`${what}: no answer`);
-  const { stdout } = result;
-  if (result.code === 0) return parseOrThrow(() => probe.parse(stdout), notUnderstood(probe.script, stdout));
-  const said = result.stderr.toString('utf8').trim() || result.stdout.toString('utf8').trim();
-  throw probeFailed(`its state could not be read (exit ${result.code})`, {
-    ran: probe.script.text,
-    said,
-    fix: suggestScriptFix(result.code, said),
+/** @throws ProbeFailed if the probe failed or its output cannot be parsed */
+export function parseProbeResult<State>(probe: Probe<State>, result: CommandResult | undefined, title: string): State {
+  if (result === undefined) throw probeFailed(`${title}: the probe returned no result`);
+  const { code, stdout, stderr } = result;
+  const ran = probe.script.text;
+  const parseError = (cause: unknown): KonvergeError =>
+    probeFailed(`cannot parse the probe output (${stdout.length} bytes)`, {
+      cause,
+      ran,
+      fix: 'run the command on the host and check its output: an alias, a wrapper or a broken binary may be altering it',
+    });
+  if (code === 0) return parseOrThrow(() => probe.parse(stdout), parseError);
+  const output = stderr.toString('utf8').trim() || stdout.toString('utf8').trim();
+  throw probeFailed(`cannot read the current state (exit ${code})`, {
+    ran,
+    said: output,
+    fix: suggestScriptFix(code, output),
   });
 }
 
-const notUnderstood =
-  ({ text }: Script, { length }: Buffer) =>
-  (cause: unknown): KonvergeError =>
-    probeFailed(`its state could not be read: nobody here understands the answer (${length} bytes)`, {
-      cause,
-      ran: text,
-      fix: 'run the command on the host and see what it prints: an alias, a wrapper or a broken program may be in between',
-    });
-
-/** stderr first: there it says why. */
+/** Joins stderr and stdout. stderr comes first because it usually holds the reason for a failure. */
 export const combinedOutput = ({ stderr, stdout }: CommandResult): string =>
   [stderr, stdout]
-    .map((out) => out.toString('utf8').trim())
+    .map((buffer) => buffer.toString('utf8').trim())
     .filter((text) => text !== '')
     .join('\n');
 
-/** A command's result, or the error that says what was run and what it said. */
-export function assertExitCode(result: CommandResult, ok: readonly number[], what: string, ran: string): CommandResult {
-  if (ok.includes(result.code)) return result;
-  const said = combinedOutput(result);
-  throw commandFailed(`${what} failed (exit ${result.code}, ${(result.ms / 1000).toFixed(1)} s)`, {
-    command: what,
+/** @throws CommandFailed with the script and its output, unless the exit code is one of `okCodes` */
+export function assertExitCode(result: CommandResult, okCodes: readonly number[], command: string, ran: string): void {
+  if (okCodes.includes(result.code)) return;
+  const output = combinedOutput(result);
+  throw commandFailed(`${command} failed (exit ${result.code}, ${(result.ms / 1000).toFixed(1)} s)`, {
+    command,
     ran,
-    said,
-    fix: suggestScriptFix(result.code, said),
+    said: output,
+    fix: suggestScriptFix(result.code, output),
   });
 }

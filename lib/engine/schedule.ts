@@ -4,133 +4,168 @@ import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
-import type { RunState } from './context.ts';
-import { lookAhead, type Now } from './prefetch/prefetch.ts';
+import { withSourceLocation } from './caller.ts';
+import { createLiveContext, type RunState } from './context.ts';
+import type { Emit } from './emit.ts';
+import type { ConnectedHost } from './host-pool.ts';
+import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
+import { cachedProbes, type ProbeSource } from './prefetch/probe-source.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
-import { nothingToDo, runRole } from './run-role.ts';
 
-/** What the operator says to a role of a play, where he is asked. */
+/** The operator's answer to a `--step` prompt. */
 export type StepAnswer = 'run' | 'skip' | 'quit';
 
-/** A run under way: what all its plays share, and the hosts it has lost. */
+/** A run in progress. */
 export interface Run extends RunState {
   readonly forks: number;
-  /** aborted when the operator will not wait for a role's end */
+  /** Aborted when the run must stop waiting for running roles. */
   readonly abandoned: AbortSignal;
   readonly failedHosts: Set<string>;
   fail(host: string, play: string | undefined, error: KonvergeError): void;
-  /** with `--step`: what the operator says of this role */
+  /** Set with `--step`. Prompts the operator before a role runs. */
   readonly confirmRole?: (play: string, role: string) => Promise<StepAnswer>;
-  /** roles that were not reached, or not wanted */
+  /** Counts roles that were not reached or that the operator declined. */
   skip(host: string, count: number): void;
 }
 
 /**
- * Plays in order, batches in order, the hosts of a batch in parallel, roles in order on each host. A host that fails
- * leaves the run; the others go on. The run stops when a whole batch is lost, or more of it than the play allows.
+ * Runs plays, batches and each host's roles in order, and the hosts of a batch in parallel. A host that fails is dropped
+ * and the others continue. The run stops when a whole batch fails, or more of it than the play allows.
  */
 export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promise<void> {
   for (const [i, play] of plays.entries()) {
-    const began = performance.now();
+    const startedAt = performance.now();
     const hosts = play.hosts.filter((host) => !run.failedHosts.has(host.name));
     if (hosts.every((host) => play.stepsOn(host).length === 0)) continue;
     run.emit({ type: 'play-start', play: play.title, hosts: hosts.map((host) => host.name) });
-    const goOn = await runPlay(run, { play, later: plays.slice(i + 1) }, hosts);
-    run.emit({ type: 'play-end', play: play.title, ms: performance.now() - began });
-    if (!goOn) return skipRest(run, plays.slice(i + 1));
+    const canContinue = await runPlay(run, { play, later: plays.slice(i + 1) }, hosts);
+    run.emit({ type: 'play-end', play: play.title, ms: performance.now() - startedAt });
+    if (!canContinue) return skipPlays(run, plays.slice(i + 1));
   }
 }
 
-/** false = the run stops here */
-async function runPlay(run: Run, now: Now, hosts: readonly HostView[]): Promise<boolean> {
-  const { serial, throttle, oneByOne, anyErrorsFatal = false } = now.play.options;
+/** Runs the `oneByOne` hosts and the other hosts as two concurrent lanes. Returns false if the run must stop. */
+async function runPlay(run: Run, position: PlayPosition, hosts: readonly HostView[]): Promise<boolean> {
+  const { serial, throttle, oneByOne, anyErrorsFatal = false } = position.play.options;
   const names = new Set(oneByOne?.hosts.map(({ name }) => name));
-  const single = hosts.filter(({ name }) => names.has(name));
+  const sequential = hosts.filter(({ name }) => names.has(name));
   const others = hosts.filter(({ name }) => !names.has(name));
   const limit = pLimit(Math.min(run.forks, throttle ?? run.forks));
   const isFatal = (): boolean => anyErrorsFatal && hosts.some(({ name }) => run.failedHosts.has(name));
-  const lanes = await Promise.all([
-    // They keep one slot among them: else each would wait behind all the others.
-    limit(() => runBatches(run, now, splitIntoBatches(single, 1), { limit: pLimit(1), isFatal, beside: 0 })),
-    runBatches(run, now, splitIntoBatches(others, serial), {
-      limit,
-      isFatal,
-      beside: serial === undefined ? single.length : 0,
-    }),
+  const extraHosts = serial === undefined ? sequential.length : 0;
+  const results = await Promise.all([
+    // This lane holds one slot throughout; otherwise each of its hosts would queue behind all other hosts.
+    limit(() => runLane(run, position, { batches: splitIntoBatches(sequential, 1), limit: pLimit(1), isFatal })),
+    runLane(run, position, { batches: splitIntoBatches(others, serial), limit, isFatal, extraHosts }),
   ]);
-  return lanes.every(Boolean);
+  return results.every(Boolean);
 }
 
-/** How the batches of a play go. */
-interface Pace {
+interface Lane {
+  readonly batches: readonly (readonly HostView[])[];
   readonly limit: LimitFunction;
-  /** no batch begins any more */
+  /** Whether a failure forbids starting another batch. */
   readonly isFatal: () => boolean;
-  /** hosts of the other lane that count as part of each batch: an only worker that fails is not all of a play */
-  readonly beside: number;
+  /** Hosts of the other lane that count towards the batch size, so that a lone failed worker does not stop the play. */
+  readonly extraHosts?: number;
 }
 
-async function runBatches(run: Run, now: Now, lane: readonly (readonly HostView[])[], pace: Pace): Promise<boolean> {
-  const { play } = now;
+async function runLane(run: Run, position: PlayPosition, lane: Lane): Promise<boolean> {
+  const { play } = position;
   const { maxFailPercent = 100 } = play.options;
-  for (const batch of lane) {
+  const { batches, limit, isFatal, extraHosts = 0 } = lane;
+  for (const batch of batches) {
     await Promise.all(
       batch.map(async (host) => {
-        if (run.confirmRole === undefined && play.stepsOn(host).length > 0) await call(run, host);
-        await pace.limit(() => runHost(run, now, host));
+        if (run.confirmRole === undefined && play.stepsOn(host).length > 0) await preconnect(run, host);
+        await limit(() => runHost(run, position, host));
       }),
     );
     const failed = batch.filter((host) => run.failedHosts.has(host.name)).length;
-    if (pace.isFatal() || exceedsFailureLimit(failed, batch.length + pace.beside, maxFailPercent)) return false;
+    if (isFatal() || exceedsFailureLimit(failed, batch.length + extraHosts, maxFailPercent)) return false;
   }
   return true;
 }
 
-/** Who does not answer keeps nobody from working. Why it does not is told when it is its turn. */
-async function call(run: Run, host: HostView): Promise<void> {
+/** Connects before taking a slot, so that an unresponsive host does not block others. `runHost` reports any error. */
+async function preconnect(run: Run, host: HostView): Promise<void> {
   try {
     run.throwIfInterrupted();
     await abortable(run.pool.open(host.name), run.abandoned);
   } catch {}
 }
 
-/** Never rejects: p-limit would leave the other hosts running unseen. */
-async function runHost(run: Run, now: Now, host: HostView): Promise<void> {
-  const { play } = now;
+/** Never rejects, because the other hosts would keep running unobserved. */
+async function runHost(run: Run, position: PlayPosition, host: HostView): Promise<void> {
+  const { play } = position;
   const steps = play.stepsOn(host);
-  let done = 0;
+  let completed = 0;
   try {
     run.throwIfInterrupted();
-    if (run.confirmRole === undefined) await lookAhead(run, now, host);
+    if (run.confirmRole === undefined) await prefetch(run, position, host);
     for (const step of steps) {
       await abortable(runStep(run, play.title, host, step), run.abandoned);
-      done += 1;
+      completed += 1;
     }
-  } catch (error) {
-    const known = asKonvergeError(error);
-    if (known.code === 'Interrupted') run.failedHosts.add(host.name);
-    run.skip(host.name, steps.length - done - 1);
-    run.fail(host.name, play.title, known.at({ host: host.name }));
+  } catch (thrown) {
+    const error = asKonvergeError(thrown);
+    if (error.code === 'Interrupted') run.failedHosts.add(host.name);
+    run.skip(host.name, steps.length - completed - 1);
+    run.fail(host.name, play.title, error.at({ host: host.name }));
   }
 }
 
-async function runStep(run: Run, play: string, host: HostView, step: HostStep): Promise<void> {
-  const consent = await run.confirmRole?.(play, step.role);
-  // To quit is to ask for a stop.
-  if (consent === 'quit') run.throwIfInterrupted();
-  if (consent !== undefined && consent !== 'run') return run.skip(host.name, 1);
-  const opened = await run.pool.open(host.name);
-  // A play begins on all its hosts at once.
+async function runStep(run: Run, play: string, { name: host }: HostView, step: HostStep): Promise<void> {
+  const { role } = step;
+  const answer = await run.confirmRole?.(play, role);
+  // Answering `quit` has already requested a stop.
+  if (answer === 'quit') run.throwIfInterrupted();
+  if (answer !== undefined && answer !== 'run') return run.skip(host, 1);
+  const connected = await run.pool.open(host);
+  // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();
-  const began = performance.now();
-  const trips = opened.session.trips;
-  run.emit({ type: 'role-start', host: host.name, play, role: step.role });
-  if (!(await nothingToDo(run, opened, step))) await runRole(run, opened, step);
-  const ms = performance.now() - began;
-  run.emit({ type: 'role-end', host: host.name, play, role: step.role, ms, trips: opened.session.trips - trips });
+  const startedAt = performance.now();
+  const tripsBefore = connected.session.trips;
+  run.emit({ type: 'role-start', host, play, role });
+  if (!(await tryRoleFromCache(run, connected, step))) await runRole(run, connected, step);
+  const ms = performance.now() - startedAt;
+  run.emit({ type: 'role-end', host, play, role, ms, trips: connected.session.trips - tripsBefore });
 }
 
-function skipRest(run: Run, plays: readonly PreparedPlay[]): void {
+/** @throws the role's error, with its location */
+async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, probes?: ProbeSource): Promise<void> {
+  const { context, calls } = createLiveContext(run, connected, step, probes);
+  try {
+    await step.prepared.run(context);
+    await calls.finish();
+  } catch (error) {
+    await calls.finish().catch(() => undefined);
+    throw withSourceLocation(asKonvergeError(error).at({ host: connected.host.name, role: step.role }));
+  }
+}
+
+/**
+ * Runs the role against prefetched results. If it completes, emits its events and returns true. If it needs to apply a
+ * change, fails or polls, returns false without writing or emitting anything; it must then run with live probes.
+ */
+async function tryRoleFromCache(run: RunState, connected: ConnectedHost, step: HostStep): Promise<boolean> {
+  const { probeCache } = run;
+  const prefetched = probeCache.prefetched.get(connected.host.name);
+  if (prefetched === undefined || probeCache.isWritten(connected.host.name)) return false;
+  const buffered: Parameters<Emit>[0][] = [];
+  const emit: Emit = (event) => void buffered.push(event);
+  const isComplete = await new Promise<boolean>((resolve) => {
+    const probes = cachedProbes(probeCache, prefetched.generation, () => resolve(false));
+    runRole({ ...run, emit }, connected, step, probes).then(
+      () => resolve(true),
+      () => resolve(false),
+    );
+  });
+  if (isComplete) for (const event of buffered) run.emit(event);
+  return isComplete;
+}
+
+function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
   for (const play of plays) {
     for (const host of play.hosts) run.skip(host.name, play.stepsOn(host).length);
   }

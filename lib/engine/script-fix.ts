@@ -1,26 +1,26 @@
 import { redact } from '../core/secret.ts';
 import { suggestFileSystemFix } from '../resources/suggest-fix.ts';
 
-/** The fix for a failed script, chosen by its exit code and output. */
-export function suggestScriptFix(code: number, printed: string): string {
+/** Suggests a fix for a failed script from its exit code and output. */
+export function suggestScriptFix(code: number, rawOutput: string): string {
   // A fix may quote a word of the output, and part of a secret would not be masked later.
-  const output = redact(printed);
+  const output = redact(rawOutput);
   if (output === '')
-    return 'it printed no reason: run the command on the host to find one (--verbose shows it in full)';
+    return 'the command printed no output: run it on the host to find the cause (--verbose shows the full command)';
   return (
     preflightFixes(output) ??
     suggestFileSystemFix(output) ??
     (code === 127 ? missingProgram(output) : undefined) ??
-    'correct what the output reports, then run again; finished steps are not repeated'
+    'correct the error in the output, then run again; completed steps are not repeated'
   );
 }
 
 function missingProgram(output: string): string | undefined {
-  const program = /: ([^\s:]+): (?:command )?not found$/m.exec(output)?.[1];
-  return program === undefined ? undefined : `install ${program} on the host, or add its folder to root's PATH`;
+  const program = /: ([^\s:]+): (?:command )?not entry$/m.exec(output)?.[1];
+  return program === undefined ? undefined : `install ${program} on the host, or add its directory to root's PATH`;
 }
 
-/** One line for each failed preflight check of kubeadm; checks with the same fix share a line. */
+/** Returns one line per failed kubeadm preflight check. Checks with the same fix share a line. */
 function preflightFixes(output: string): string | undefined {
   if (!output.includes('[preflight]')) return undefined;
   const checks = [...output.matchAll(/^[ \t]*\[ERROR ([^\]\n]+)\]: /gm)].map(([, check = '']) => check);
@@ -28,16 +28,18 @@ function preflightFixes(output: string): string | undefined {
 }
 
 function checkFix(check: string): string {
-  const found = checkFixes.find(([pattern]) => pattern.test(check));
-  return found === undefined
-    ? `correct what ${check} reports; if it does not apply to this host, add ${check} to kubeadm.ignorePreflightErrors`
-    : check.replace(...found);
+  const entry = checkFixes.find(([pattern]) => pattern.test(check));
+  return entry === undefined
+    ? `correct the problem that ${check} reports; if it does not apply to this host, add ${check} to kubeadm.ignorePreflightErrors`
+    : check.replace(...entry);
 }
 
 const sysctlFix = (name: string): string =>
   `run \`npx konverge site --tags sysctl\`; if ${name} is still not 1, set it to 1 under \`sysctl\` in group_vars`;
 
-/** By the name that kubeadm gives the check (cmd/kubeadm/app/preflight/checks.go). Each pattern matches the whole name. */
+/**
+ * Fixes by the name of the kubeadm check (cmd/kubeadm/app/preflight/checks.go). Each pattern matches the whole name.
+ */
 const checkFixes: readonly (readonly [RegExp, string])[] = [
   [/^FileContent--proc-sys-net-ipv4-ip_forward$/, sysctlFix('net.ipv4.ip_forward')],
   [/^FileContent--proc-sys-net-ipv6-conf-default-forwarding$/, sysctlFix('net.ipv6.conf.default.forwarding')],

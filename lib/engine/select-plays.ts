@@ -5,11 +5,11 @@ import { matchesTags } from '../select/tags.ts';
 export interface Selection {
   readonly tags: readonly string[];
   readonly skipTags: readonly string[];
-  /** undefined = every host */
+  /** Undefined selects every host. */
   readonly hosts: ReadonlySet<string> | undefined;
 }
 
-/** What there is to do: the selected hosts and steps of each play, without plays that have none. */
+/** Restricts each play to the selected hosts and steps, and drops plays that become empty. */
 export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, hosts }: Selection): readonly Play<V>[] {
   const selected = plays.map((play) => ({
     ...play,
@@ -19,7 +19,7 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
   return dropEmptyPlays(selected);
 }
 
-/** Only steps that are for some host, only hosts that some step is for, and only plays that have both. */
+/** Drops steps that apply to no host, hosts without steps, and plays that become empty. */
 export function dropEmptyPlays<V>(plays: readonly Play<V>[]): readonly Play<V>[] {
   return plays.flatMap((play) => {
     const hosts = play.hosts.filter((host) => stepsFor(play, host).length > 0);

@@ -1,50 +1,54 @@
+import type { Session } from '../connection/session.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import type { EnsureContext } from './ensure.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
-/** A Writer that asks the probes of `again` in the same round trip as each write. */
-export interface PiggybackWriter extends Writer {
-  /** what the last write's round trip found; undefined when nothing was run */
+/** A Writer that probes resources again in the same round trip as each command. */
+export interface ProbingWriter extends Writer {
+  /** Returns the states probed after the last command, or undefined if there are none. */
   states(): readonly unknown[] | undefined;
-  /** what the last command printed, secret ones excepted */
-  said(): string;
-  /** whether anything was sent that may have changed the host */
-  wrote(): boolean;
+  /** Returns the output of the last command, unless it is secret. */
+  lastOutput(): string;
+  /** Whether anything was sent that may have changed the host. */
+  hasWritten(): boolean;
 }
 
-const defaultSeconds = 300;
+const defaultTimeoutSeconds = 300;
 
-export function writerFor(bench: EnsureContext, again: readonly AnyResource[]): PiggybackWriter {
+export function createWriter(
+  session: Session,
+  toReprobe: readonly AnyResource[],
+  onOutput: (command: string, line: string) => void,
+): ProbingWriter {
   let probed: readonly CommandResult[] | undefined;
-  let wrote = false;
-  let said = '';
-  const probes = again.map((resource) => resource.probe.script);
+  let hasWritten = false;
+  let output = '';
+  const probes = toReprobe.map((resource) => resource.probe.script);
   return {
-    host: bench.session.host,
-    wrote: () => wrote,
-    said: () => said,
-    states: () => (probed === undefined ? undefined : parseStates(again, probed)),
+    host: session.host,
+    hasWritten: () => hasWritten,
+    lastOutput: () => output,
+    states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
     async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
-      const what = options.what ?? firstLine(script);
-      wrote = true;
-      const [result, ...rest] = await bench.session.run([script, ...probes], {
-        timeoutMs: (options.timeout ?? defaultSeconds) * 1000,
-        ...(options.secret === true ? {} : { onLine: (line: string) => bench.reportOutput(what, line) }),
+      const command = options.what ?? firstLine(script);
+      hasWritten = true;
+      const [result, ...rest] = await session.run([script, ...probes], {
+        timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
+        ...(options.secret === true ? {} : { onLine: (line: string) => onOutput(command, line) }),
         ...(options.stdin === undefined ? {} : { stdin: toBuffer(options.stdin) }),
       });
-      if (result === undefined) throw new Error('the session answered nothing');
+      if (result === undefined) throw new Error('the session returned no result');
       probed = rest;
-      said = options.secret === true ? '' : combinedOutput(result);
-      const told = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
-      assertExitCode(told, options.okCodes ?? [0], what, script.text);
+      output = options.secret === true ? '' : combinedOutput(result);
+      const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
+      assertExitCode(reportable, options.okCodes ?? [0], command, script.text);
       return result;
     },
     async upload(localPath, remotePath) {
-      wrote = true;
+      hasWritten = true;
       probed = undefined;
-      await bench.session.upload(localPath, remotePath);
+      await session.upload(localPath, remotePath);
     },
   };
 }

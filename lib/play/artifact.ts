@@ -3,34 +3,32 @@ import { refused } from '../core/errors.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { baseUrl, sha256 } from '../schema/fields.ts';
 
-/** Not a role: how the roles that install release files are told where these come from. */
-
 const source = z.strictObject({
-  urls: z.array(baseUrl).min(1).describe('tried in order'),
-  sha256: sha256.describe('64 hex digits'),
+  urls: z.array(baseUrl).min(1).describe('download URLs, tried in order'),
+  sha256: sha256.describe('sha256 checksum of the file'),
 });
 
-/** A program as its makers publish it: what a role knows of its own download. */
+/** Describes an upstream release that a role downloads. */
 export interface Release {
-  /** in keys of the var `checksums`: `containerd` of `containerd-1.6.33` */
+  /** The prefix of its keys in the var `checksums`: `containerd` in `containerd-1.6.33`. */
   readonly name: string;
-  /** on GitHub: `containerd/containerd` */
+  /** The GitHub repository, such as `containerd/containerd`. */
   readonly repository: string;
-  /** the file's name there */
+  /** Returns the name of the release asset. */
   readonly file: (version: string, arch: Facts['arch']) => string;
-  /** version → sha256 of its files, where no list of releases that go together has them */
+  /** Checksums by version and architecture, for releases that are not in the table of compatible releases. */
   readonly sums?: Readonly<Record<string, Readonly<Partial<Record<Facts['arch'], string>>>>>;
 }
 
-/** One file for each CPU architecture that hosts may have. */
+/** The download source for each CPU architecture. */
 export const artifact = z.strictObject({ amd64: source.optional(), arm64: source.optional() });
 
 export type Artifact = z.output<typeof artifact>;
 
-/** @throws Refused when there is nothing for the host's architecture */
-export function sourceFor(facts: Facts, name: string, { [facts.arch]: found }: Artifact): z.output<typeof source> {
-  if (found !== undefined) return found;
-  throw refused(`${name}: no file is known for ${facts.arch}`, {
+/** Returns the source for the host's architecture. @throws Refused if there is none */
+export function sourceFor(facts: Facts, name: string, { [facts.arch]: selected }: Artifact): z.output<typeof source> {
+  if (selected !== undefined) return selected;
+  throw refused(`${name}: no download is configured for ${facts.arch}`, {
     fix: `add the sha256 of the ${facts.arch} file to checksums in group_vars`,
   });
 }

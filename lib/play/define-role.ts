@@ -8,12 +8,12 @@ import type { HostView } from '../inventory/types.ts';
 import type { Context, PreparedStep, Role, RoleDefinition, Step } from './role.ts';
 
 /**
- * A role: a typed function whose only way to touch a host is `ensure`. `role(vars)` and `role.for(host => vars)` make a
- * step of a play; its vars are parsed for every host before the first connection.
+ * Defines a role: a typed function that changes hosts only through `ensure`. `role(vars)` and `role.for(host => vars)`
+ * create a step of a play. The vars are parsed for every host before the first connection.
  */
 export function defineRole<S extends ZodType>(definition: RoleDefinition<S>): Role<S> {
   const bind = <V>(select: (host: HostView<V>) => z.input<S>): Step<V> =>
-    step({ definition, select, tags: [definition.name], conditions: [] });
+    createStep({ definition, select, tags: [definition.name], conditions: [] });
   const role = (vars: z.input<S>): Step => bind(() => vars);
   return Object.assign(role, {
     for: bind,
@@ -23,23 +23,23 @@ export function defineRole<S extends ZodType>(definition: RoleDefinition<S>): Ro
   });
 }
 
-interface Bound<S extends ZodType, V> {
+interface Binding<S extends ZodType, V> {
   readonly definition: RoleDefinition<S>;
   readonly select: (host: HostView<V>) => z.input<S>;
   readonly tags: readonly string[];
   readonly conditions: readonly ((host: HostView<V>) => boolean)[];
 }
 
-function step<S extends ZodType, V>(bound: Bound<S, V>): Step<V> {
-  const { definition, select, tags, conditions } = bound;
+function createStep<S extends ZodType, V>(binding: Binding<S, V>): Step<V> {
+  const { definition, select, tags, conditions } = binding;
   return {
     role: definition.name,
     dir: definition.dir,
     tags,
-    tagged: (...more) => step({ ...bound, tags: [...tags, ...more] }),
-    when: <W extends V>(holds: (host: HostView<W>) => boolean) =>
-      step<S, W>({ ...bound, conditions: [...conditions, holds] }),
-    isFor: (host) => conditions.every((holds) => holds(host)),
+    tagged: (...extraTags) => createStep({ ...binding, tags: [...tags, ...extraTags] }),
+    when: <W extends V>(condition: (host: HostView<W>) => boolean) =>
+      createStep<S, W>({ ...binding, conditions: [...conditions, condition] }),
+    isFor: (host) => conditions.every((condition) => condition(host)),
     prepare: (host, inventory) => prepare(definition, select(host), host, inventory),
   };
 }
@@ -53,22 +53,22 @@ function prepare<S extends ZodType>(
   const parsed = definition.vars.safeParse(input);
   const { name } = definition;
   if (!parsed.success) {
-    const found = schemaProblems(parsed.error.issues, toVarTree(input, { file: name }), definition.vars, host.name);
-    const named = ({ path, message, fix }: LocatedProblem): Diagnostic => ({
+    const problems = schemaProblems(parsed.error.issues, toVarTree(input, { file: name }), definition.vars, host.name);
+    const toDiagnostic = ({ path, message, fix }: LocatedProblem): Diagnostic => ({
       message: `vars of role ${name}: ${[path.join('.'), message].filter(Boolean).join(': ')}`,
       fix,
     });
-    throw refusal(found.map(named), { host: host.name, role: name });
+    throw invalidVars(problems.map(toDiagnostic), { host: host.name, role: name });
   }
   const vars = parsed.data;
-  const faults = (definition.refuse?.(vars, host, inventory) ?? []).map((fault) => asFault(name, fault));
-  if (faults.length > 0) throw refusal(faults, { host: host.name, role: name });
+  const diagnostics = (definition.refuse?.(vars, host, inventory) ?? []).map((refusal) => asFault(name, refusal));
+  if (diagnostics.length > 0) throw invalidVars(diagnostics, { host: host.name, role: name });
   return { vars, run: (context: Context) => definition.run(context, vars) };
 }
 
-/** All that is wrong at once, and below it how to mend each. */
-const refusal = (faults: readonly Diagnostic[], place: ErrorLocation): KonvergeError =>
-  badInput(faults.map(({ message }) => message).join('\n'), {
+/** Combines all problems and their fixes into one error. */
+const invalidVars = (diagnostics: readonly Diagnostic[], place: ErrorLocation): KonvergeError =>
+  badInput(diagnostics.map(({ message }) => message).join('\n'), {
     place,
-    fix: [...new Set(faults.map(({ fix }) => fix))].join('\n'),
+    fix: [...new Set(diagnostics.map(({ fix }) => fix))].join('\n'),
   });

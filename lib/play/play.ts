@@ -6,13 +6,13 @@ export type { Cluster } from '../inventory/types.ts';
 
 export interface PlayOptions {
   readonly tags?: readonly string[];
-  /** hosts at a time, batch after batch; the last entry of a list repeats. Default: all at once, within `--forks`. */
+  /** The batch size; the last entry of a list repeats. Default: all hosts at once, limited by `--forks`. */
   readonly serial?: BatchSize | readonly BatchSize[];
-  /** these hosts go as with `serial: 1`, while the other hosts of the play work beside them */
+  /** These hosts run as with `serial: 1`, concurrently with the other hosts of the play. */
   readonly oneByOne?: Pick<HostSet<unknown>, 'hosts'>;
-  /** hosts that run at once at most, without batches */
+  /** The maximum number of hosts that run at once, without batching. */
   readonly throttle?: number;
-  /** the play stops when more than this share of a batch has failed or is unreachable. Default 100. */
+  /** The play stops when more than this percentage of a batch has failed or is unreachable. Default: 100. */
   readonly maxFailPercent?: number;
   readonly anyErrorsFatal?: boolean;
 }
@@ -26,19 +26,19 @@ export interface Play<V = unknown> {
 
 export interface Playbook<G extends string = string, V = unknown> {
   readonly name: string;
-  /** shown by `--help`; its first line is the summary that `konverge --help` lists */
+  /** Shown by `--help`. The first line is the summary that `konverge --help` lists. */
   readonly description?: string;
-  /** groups that an inventory need not have: a play on one that is not there has no hosts */
+  /** Groups that the inventory may omit. A play on a missing group has no hosts. */
   readonly optional?: readonly G[];
-  /** What to do next; printed after a successful run of the whole playbook, but not with `--check` or `--json`. */
+  /** Returns next steps to print after the whole playbook succeeds, except with `--check` or `--json`. */
   readonly epilogue?: (run: FinishedRun) => string;
   build(cluster: Cluster<G, V>): readonly Play<V>[];
 }
 
 export interface FinishedRun {
-  /** the directory of the inventory */
+  /** The directory of the inventory. */
   readonly folder: string;
-  /** the value of `--inventory`, if it was given */
+  /** The value of `--inventory`, if it was passed. */
   readonly inventoryFlag: string | undefined;
 }
 
@@ -52,8 +52,8 @@ export function play<V>(
 }
 
 /**
- * `playbook<typeof inventory>('site', ({ group }) => [ … ])`: groups and vars are those of that inventory's type. Groups that
- * an inventory need not have are named twice, for the compiler and for the run:
+ * Defines a playbook. In `playbook<typeof inventory>('site', ({ group }) => [ … ])`, the inventory's type determines
+ * the groups and vars. Optional groups are listed twice, for the compiler and for the run:
  * `playbook<typeof inventory, 'etcd'>('site', …, { optional: ['etcd'] })`.
  */
 export function playbook<I extends InventoryDefinition<never>, Optional extends string = never>(

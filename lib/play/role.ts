@@ -5,84 +5,94 @@ import type { HostView } from '../inventory/types.ts';
 import type { AnyResource, Outcomes, Probe } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 
-/** Reaches one host: all that a role can do to it. */
+/** A role's access to one host. */
 export interface HostHandle {
   readonly host: HostView;
   readonly facts: Facts;
-  /** One round trip when all is as wished. See docs/engine.md for what it does when not. */
+  /** Brings the resources to their desired state, in order. Takes one round trip if they are all up to date. */
   readonly ensure: <const Rs extends readonly AnyResource[]>(...resources: Rs) => Promise<Outcomes<Rs>>;
-  /** A read-only question, one round trip; works under `--check` too. */
+  /** Runs a read-only probe in one round trip. Also works with `--check`. */
   readonly read: <State>(probe: Probe<State>) => Promise<State>;
 }
 
-/** What is known of one host of the inventory. */
+/** The facts of one inventory host. */
 export interface HostFacts extends Pick<HostView, 'name' | 'address'> {
-  /** undefined = it is away, lets nobody in, or is locked by another run */
+  /** Undefined if the host is unreachable, rejects the login or is locked by another run. */
   readonly facts: Facts | undefined;
 }
 
-/** What a role is given. */
+/** The environment in which a role runs. */
 export interface Context extends HostHandle {
-  /** true under `--check`: `ensure` changes nothing, values made on a host are undefined */
+  /** True with `--check`: `ensure` changes nothing, and values that an apply would produce are undefined. */
   readonly check: boolean;
-  /** every host of the inventory that is there to stay, in order, whether or not this run was limited */
+  /** All inventory hosts except leaving ones, in order, regardless of `--limit`. */
   readonly inventory: readonly HostView[];
-  /** names of hosts that this run has lost (unreachable or failed) */
+  /** The names of the hosts that have failed or been unreachable in this run. */
   readonly failedHosts: ReadonlySet<string>;
-  /** another host of the inventory; connects when needed. @throws Unreachable */
+  /** @deprecated Use `failedHosts`. */
+  readonly lost: ReadonlySet<string>;
+  /** Returns a handle to another inventory host, and connects if necessary. @throws Unreachable */
   readonly on: (host: string) => Promise<HostHandle>;
-  /** of every host of `inventory`, this one too; connects to all of them */
+  /** Returns the facts of every host in `inventory`, including this one. Connects to all of them. */
   readonly factsOfAll: () => Promise<readonly HostFacts[]>;
-  /** Renders `templates/NAME` of the role. @throws on undefined, null, objects, and on a Secret (use secretTemplate) */
+  /** Renders the role's `templates/NAME`. @throws on undefined, null, objects and secrets (use `secretTemplate`) */
   readonly template: (name: string, data: object) => string;
-  /** The same where secrets may occur; the text is a secret itself. */
+  /** Renders a template that may contain secrets. The result is itself a secret. */
   readonly secretTemplate: (name: string, data: object) => Secret<string>;
   /**
-   * One line for the operator, shown under the host: a fact worth knowing, not a change.
-   * With `summary` it is shown once at the end instead, when a run of this role alone succeeds without changes.
+   * Shows one informational line under the host. With `summary`, the line is instead shown once at the end, if a run of
+   * only this role succeeds without changes.
    */
   readonly note: (text: string, options?: { readonly summary?: boolean }) => void;
 }
 
 export interface RoleDefinition<S extends ZodType> {
-  /** also its tag; kebab-case */
+  /** In kebab-case. It is also the role's tag. */
   readonly name: string;
-  /** `import.meta.dirname`: where templates/ is looked up. Only needed with templates. */
+  /** `import.meta.dirname`, the directory that contains templates/. Needed only if the role has templates. */
   readonly dir?: string;
   readonly vars: S;
-  /** What is wrong with these vars beyond their schema; reported before the first connection. Strings are deprecated. */
+  /**
+   * Returns problems that the schema cannot express. They are reported before the first connection. Strings are
+   * deprecated.
+   */
   readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Refusal[];
+  /**
+   * The body of the role. It runs SEVERAL TIMES per host: offline with assumed facts (also with `--validate`), to
+   * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`.
+   * An early pass may be abandoned at any `await`, without running `finally` blocks.
+   */
   readonly run: (context: Context, vars: Output<S>) => Promise<void>;
 }
 
-/** One role, with its vars bound, in a play. */
+/** A role with its vars bound, for use in a play. */
 export interface Step<V = unknown> {
   readonly role: string;
-  /** the role's folder, when it has templates */
+  /** The role's directory, if it has templates. */
   readonly dir: string | undefined;
   readonly tags: readonly string[];
-  /** The same step with more tags; `always` and `never` have their usual meaning. */
+  /** Returns a copy with additional tags. `always` and `never` work as in Ansible. */
   tagged(...tags: readonly string[]): Step<V>;
   /**
-   * The same step, only on hosts of which this is true: `calico.for(…).when(({ vars }) => vars.calico.enabled)`. It is asked
-   * before anything is contacted, so that `--list-tasks` knows; on other hosts the role's vars are not even made.
+   * Returns a copy that runs only on hosts that meet the condition: `chrony.for(…).when(({ vars }) => …)`. The
+   * condition is evaluated before any connection, so `--list-tasks` reflects it. Vars are not computed for other hosts.
    */
-  when<W extends V>(holds: (host: HostView<W>) => boolean): Step<W>;
-  /** whether the step is done on this host */
+  when<W extends V>(condition: (host: HostView<W>) => boolean): Step<W>;
+  /** Whether the step applies to this host. */
   isFor(host: HostView<V>): boolean;
   /** Parses the vars for this host. @throws BadInput */
   prepare(host: HostView<V>, inventory: readonly HostView<V>[]): PreparedStep;
 }
 
 export interface PreparedStep {
-  /** as the role will be given them; hosts whose vars are the same may share one prepared step */
+  /** The parsed vars. Hosts with identical vars may share one prepared step. */
   readonly vars: unknown;
   run(context: Context): Promise<void>;
 }
 
 export interface Role<S extends ZodType> {
   (vars: Input<S>): Step;
-  /** vars that depend on the host */
+  /** Creates a step whose vars depend on the host. */
   for<V>(select: (host: HostView<V>) => Input<S>): Step<V>;
   readonly role: string;
   readonly schema: S;

@@ -3,27 +3,20 @@ import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
-import type { Context } from './role.ts';
-
-/** How a role in this folder renders its templates. */
-export const templatesOf = (dir = '.'): Pick<Context, 'template' | 'secretTemplate'> => ({
-  template: (name, data) => renderTemplate(dir, name, data),
-  secretTemplate: (name, data) => renderSecretTemplate(dir, name, data),
-});
 
 const compiled = new Map<string, ejs.TemplateFunction>();
 
-/** `templates/NAME` of a role's folder, rendered. @throws BadInput on undefined, null, objects and Secrets in `<%= %>` */
+/** Renders `templates/NAME` in `dir`. @throws BadInput on undefined, null, objects and secrets in `<%= %>` */
 export function renderTemplate(dir: string, name: string, data: object): string {
   return render(dir, name, data, plainText);
 }
 
-/** The same where Secrets may occur: the text as a whole is then a secret. */
+/** Renders a template that may contain secrets, and returns the whole text as a secret. */
 export function renderSecretTemplate(dir: string, name: string, data: object): Secret<string> {
   return composedSecret(render(dir, name, data, secretText));
 }
 
-// EJS takes the escape function at compile time, so each template is compiled once for each of the two.
+// EJS binds the escape function at compile time, so the cache key includes it.
 function render(dir: string, name: string, data: object, escape: (value: unknown) => string): string {
   const path = join(dir, 'templates', name);
   const key = `${escape.name} ${path}`;
@@ -35,8 +28,8 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
   try {
     return template(data);
   } catch (error) {
-    throw badInput(`template ${name}: ${whatHappened(error)}`, {
-      fix: `fix ${path} or the vars it uses`,
+    throw badInput(`template ${name}: ${describeRenderError(error)}`, {
+      fix: `correct ${path} or the vars it uses`,
       cause: error,
     });
   }
@@ -47,10 +40,10 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
   try {
     return ejs.compile(text, { filename: path, escape, async: false });
   } catch (error) {
-    // The lines that follow advertise a lint program.
-    const [why = ''] = (error instanceof Error ? error.message : String(error)).split('\n', 1);
-    throw badInput(`template ${name} does not compile: ${why.replace(` in ${path} while compiling ejs`, '')}`, {
-      fix: `see the <% … %> of ${path}: each holds a piece of JavaScript, and each bracket is closed`,
+    // The remaining lines only recommend a linter.
+    const [reason = ''] = (error instanceof Error ? error.message : String(error)).split('\n', 1);
+    throw badInput(`template ${name} does not compile: ${reason.replace(` in ${path} while compiling ejs`, '')}`, {
+      fix: `check the JavaScript in the <% … %> tags of ${path} for syntax errors and unclosed brackets`,
       cause: error,
     });
   }
@@ -60,13 +53,16 @@ function readTemplate(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw badInput(`template ${path} cannot be read`, { cause: error, fix: 'templates live in ROLE/templates/' });
+    throw badInput(`template ${path} cannot be read`, {
+      cause: error,
+      fix: "put the file in the role's templates/ directory and set `dir: import.meta.dirname` in defineRole",
+    });
   }
 }
 
-// EJS's own default escapes for HTML and prints undefined as nothing; a configuration file wants neither.
+// By default EJS escapes for HTML and prints undefined as an empty string. Both are wrong for configuration files.
 function plainText(value: unknown): string {
-  if (isSecret(value)) throw new TypeError('a secret in a plain template: use secretTemplate');
+  if (isSecret(value)) throw new TypeError('a plain template cannot contain a secret: use secretTemplate');
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return String(value);
   throw new TypeError(`<%= %> got ${value === null ? 'null' : Array.isArray(value) ? 'an array' : typeof value}`);
 }
@@ -75,9 +71,9 @@ function secretText(value: unknown): string {
   return plainText(isSecret(value) ? reveal(value) : value);
 }
 
-function whatHappened(error: unknown): string {
+function describeRenderError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  // EJS puts `path:line` first, then the lines around it, then the message after an empty line.
+  // An EJS error has `path:line`, the surrounding source lines, an empty line and then the message.
   const line = /^(?:.*[/\\])?([^/\\\n]+:\d+)\n/.exec(error.message)?.[1];
   const message = error.message.split('\n\n').at(-1)?.trim() ?? error.message;
   return line === undefined ? message : `${line}: ${message}`;

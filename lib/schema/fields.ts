@@ -3,177 +3,207 @@ import { z } from 'zod';
 import { formatNetwork, parseAddress, parseCidr } from '../core/cidr.ts';
 import { trimTrailingSlashes } from '../core/paths.ts';
 import { checkDedicatedDirectory } from './system-directories.ts';
-import { pattern, text } from './texts.ts';
 import { isTimeZone, suggestTimeZone } from './time-zones.ts';
 
-export { pattern } from './texts.ts';
+// Schemas for common setting values, shared by the vars of roles and of the cluster.
 
-// The vocabulary of settings: each rule of what a value may look like stands here once, for roles and for the cluster's vars.
+/**
+ * A string schema that `problem` validates. The error shows `fix`, or else the example. Both callbacks may quote the
+ * value, so the issue is marked `repeats` to keep it away from secrets.
+ */
+function text(
+  example: string,
+  problem: (value: string) => string | undefined,
+  fix: (value: string) => string | undefined = () => undefined,
+) {
+  return z
+    .string()
+    .superRefine((value, context) => {
+      const message = problem(value);
+      if (message === undefined) return;
+      context.addIssue({ code: 'custom', message, params: { fix: fix(value), repeats: true } });
+    })
+    .meta({ examples: [example] });
+}
 
-/** `1.29.6`: release tags without their `v`. A moving name such as `master` would make two runs two clusters. */
+/** A string that matches `form`, with an error message and an example. Editors get both from the JSON Schema. */
+export const pattern = (form: RegExp, message: string, example: string) =>
+  z
+    .string()
+    .regex(form, message)
+    .meta({ examples: [example] });
+
+/** A release version without the `v`, such as `1.29.6`. Branch names are rejected because they are not reproducible. */
 export const version = (example: string) =>
   text(
     `'${example}'`,
     (value) => {
-      if (/^v\d/.test(value)) return `'${value}' begins with v`;
-      return /^\d+\.\d+\.\d+$/.test(value) ? undefined : `'${value}' is no released version`;
+      if (/^v\d/.test(value)) return `'${value}' must not start with v`;
+      return /^\d+\.\d+\.\d+$/.test(value) ? undefined : `'${value}' is not a release version`;
     },
     (value) => (/^v\d/.test(value) ? `write '${value.slice(1)}'` : undefined),
   );
 
 export const address = text('192.168.10.11', (value) =>
-  parseAddress(value) === undefined ? `'${value}' is no IPv4 address` : undefined,
+  parseAddress(value) === undefined ? `'${value}' is not a valid IPv4 address` : undefined,
 );
 
-/** An IPv4 network. Host bits are refused: kubeadm accepts them, and `10.96.0.0/8` quietly becomes all of 10.0.0.0/8. */
+/** An IPv4 network. Host bits are rejected because kubeadm silently widens `10.96.0.0/8` to all of 10.0.0.0/8. */
 export const network = text(
   '10.244.0.0/16',
   (value) => {
     const cidr = parseCidr(value);
-    if (cidr === undefined) return `'${value}' is no IPv4 network`;
+    if (cidr === undefined) return `'${value}' is not a valid IPv4 network`;
     return cidr.hostBits ? `'${value}' has host bits set` : undefined;
   },
   (value) => {
     const cidr = parseCidr(value);
     if (cidr === undefined) return undefined;
-    return `write ${formatNetwork(cidr)} if that is what you mean, else a network of your own such as 10.244.0.0/16`;
+    return `write ${formatNetwork(cidr)} if you mean that network, or choose another such as 10.244.0.0/16`;
   },
 );
 
-// RFC 1123, lower case as Kubernetes wants it.
+// RFC 1123, in lower case as Kubernetes requires.
 const label = '[a-z0-9](?:[-a-z0-9]*[a-z0-9])?';
 const dnsPattern = new RegExp(`^(?=.{1,253}$)${label}(?:\\.${label})*$`);
 
+const isDnsName = (value: string): boolean => dnsPattern.test(value) && !/^[\d.]+$/.test(value);
+
 export const dnsName = text(
   'k8s.example.com',
-  (value) => (dnsPattern.test(value) && !/^[\d.]+$/.test(value) ? undefined : `'${value}' is no DNS name`),
+  (value) => (isDnsName(value) ? undefined : `'${value}' is not a valid DNS name`),
   () => 'use lower case letters, digits, - and dots',
 );
 
-const isAddressOrName = (value: string): boolean =>
-  parseAddress(value) !== undefined || (dnsPattern.test(value) && !/^[\d.]+$/.test(value));
+const isAddressOrName = (value: string): boolean => parseAddress(value) !== undefined || isDnsName(value);
 
-const writeEither = (): string =>
+const addressOrNameFix = (): string =>
   'write an address such as 192.168.10.11, or a name in lower case letters, digits, - and dots';
 
 export const addressOrName = text(
   '192.168.10.11',
   (value) => (isAddressOrName(value) ? undefined : `'${value}' is neither an IPv4 address nor a DNS name`),
-  writeEither,
+  addressOrNameFix,
 );
 
-/** What kubeadm takes for a certificate: an address of either kind, or a name that may begin with `*.`, RFC 6125. */
+/** A certificate SAN for kubeadm: an IPv4 or IPv6 address, or a DNS name that may start with `*.` (RFC 6125). */
 export const certificateName = text(
   'k8s.example.com',
   (value) =>
     isIPv6(value) || isAddressOrName(value) || (value.startsWith('*.') && dnsPattern.test(value.slice(2)))
       ? undefined
       : `'${value}' is neither an address nor a DNS name`,
-  writeEither,
+  addressOrNameFix,
 );
 
-/** A URL of one of these protocols, without the trailing slash. */
-const urlOf = (wished: string, ...protocols: readonly string[]) =>
+/** A URL with one of these protocols. Trailing slashes are removed. */
+const urlSchema = (description: string, ...protocols: readonly string[]) =>
   text('http://mirror.example.com:3128/path', (value) => {
-    // Stands between quotes in TOML, YAML and unit files as it is.
+    // The value is written unescaped between quotes in TOML, YAML and unit files.
     const url = URL.canParse(value) && !/[\s"'\\]/.test(value) ? new URL(value) : undefined;
-    return url !== undefined && protocols.includes(url.protocol) ? undefined : `'${value}' is no ${wished} URL`;
+    return url !== undefined && protocols.includes(url.protocol)
+      ? undefined
+      : `'${value}' is not a valid ${description} URL`;
   }).overwrite((value) => trimTrailingSlashes(value));
 
-export const baseUrl = urlOf('http(s)', 'http:', 'https:');
+export const baseUrl = urlSchema('http(s)', 'http:', 'https:');
 
-/** Where a package manager finds packages: also `file:/media/dvd`. */
-export const packagesUrl = urlOf('http(s) or file:', 'http:', 'https:', 'file:');
+/** A package repository URL, which may also be local: `file:/media/dvd`. */
+export const packagesUrl = urlSchema('http(s) or file:', 'http:', 'https:', 'file:');
 
-/** `registry.k8s.io` or `host:5000/path`: what stands before `/name:tag` of an image. */
+/** The part of an image reference before `/name:tag`, such as `registry.k8s.io` or `host:5000/path`. */
 export const imagePrefix = text(
   'mirror.example.com:5000/k8s',
   (value) =>
     /^[a-z0-9][-a-z0-9.]*(?::\d+)?(?:\/[a-z0-9][-_.a-z0-9]*)*$/.test(value)
       ? undefined
-      : `'${value}' is no image repository`,
+      : `'${value}' is not a valid image repository`,
   () => 'write host[:port][/path], without https:// and without a trailing slash',
 );
 
-/** Of a file, as sha256sum(1) prints it. */
+/** Whether `value` is a checksum as sha256sum(1) prints it. */
 export const isSha256 = (value: string): boolean => /^[0-9a-f]{64}$/.test(value);
 
 export const sha256 = text(
-  // Of nothing at all.
+  // The checksum of empty input.
   'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855',
-  (value) => (isSha256(value) ? undefined : 'is no sha256: 64 hexadecimal digits in lower case'),
-  () => 'take it from the release page of the artifact',
+  (value) => (isSha256(value) ? undefined : 'is not a valid sha256 checksum (64 lower-case hexadecimal digits)'),
+  () => 'copy it from the release page of the artifact',
 );
 
 export const port = z.int().min(1).max(65_535);
 
-/** Flags of a program, without their dashes. */
+/** Command-line flags, keyed by name without the leading dashes. */
 export const flags = (value = z.string()) =>
-  z.record(pattern(/^[a-z][a-z0-9-]*$/, 'is not a flag without its dashes', 'max-pods'), value).default({});
+  z.record(pattern(/^[a-z][a-z0-9-]*$/, 'is not a flag name without leading dashes', 'max-pods'), value).default({});
 
-/** A value that may stand in a unit or a shell line as it is. */
-export const plainWord = pattern(/^[\w./:,@=+-]*$/, 'holds more than letters, digits and ./:,@=+-_', 'a-word');
+/** A value that needs no quoting in a unit file or a shell command. */
+export const plainWord = pattern(/^[\w./:,@=+-]*$/, 'may contain only letters, digits and ./:,@=+-_', 'a-word');
 
-/** Letters, digits and `. _ / -`: such a path needs no quoting anywhere, be it in YAML, TOML or a unit. */
-export const absolutePath = pattern(/^\/[\w./-]+$/, 'is no absolute path', '/data/etcd');
+/** An absolute path of letters, digits and `. _ / -`, which needs no quoting in YAML, TOML or unit files. */
+export const absolutePath = pattern(/^\/[\w./-]+$/, 'is not a valid absolute path', '/data/etcd');
 
-/** A folder that a role makes its own: owner, mode and everything in it. */
+/** A directory whose owner, mode and contents a role manages. */
 export const ownFolder = absolutePath.superRefine((value, context) => {
   const message = checkDedicatedDirectory(value);
   if (message === undefined) return;
-  context.addIssue({ code: 'custom', message, params: { fix: 'name a folder of its own, such as /data/etcd' } });
+  context.addIssue({ code: 'custom', message, params: { fix: 'use a dedicated directory, such as /data/etcd' } });
 });
 
-/** Of a user of the host: useradd(8). */
-export const userName = pattern(/^[a-z_][a-z0-9_-]*$/, 'is not a user name', 'root');
+/** A user name on a host, as in useradd(8). */
+export const userName = pattern(/^[a-z_][a-z0-9_-]*$/, 'is not a valid user name', 'root');
 
-/** `docker.io`, `mirror:5000`, or `_default`: a folder of containerd's certs.d. */
+/** A directory name in containerd's certs.d: `docker.io`, `mirror:5000` or `_default`. */
 export const registryName = pattern(
   /^(?:[a-z0-9][-a-z0-9.]*(?::\d+)?|_default)$/,
-  'is not the name of a registry',
+  'is not a valid registry name',
   'docker.io',
 );
 
 /** `registry.k8s.io/pause:3.9` */
 export const taggedImage = pattern(
   /^[a-z0-9][\w.-]*(?::\d+(?=\/))?(?:\/[a-z0-9][\w.-]*)*:\w[\w.-]*(?:@sha256:[0-9a-f]{64})?$/,
-  'is not an image with its tag',
+  'is not an image reference with a tag',
   'registry.k8s.io/pause:3.9',
 );
 
-/** The kubelet's, unless told otherwise. */
+/** Defaults to the namespace that the kubelet uses. */
 export const containerdNamespace = pattern(
   /^[A-Za-z0-9][A-Za-z0-9._-]*$/,
-  'is not a containerd namespace',
+  'is not a valid containerd namespace',
   'k8s.io',
 ).default('k8s.io');
-export const cniPlugin = pattern(/^[a-z][a-z0-9-]*$/, 'is not the name of a plugin', 'bridge');
+export const cniPlugin = pattern(/^[a-z][a-z0-9-]*$/, 'is not a valid plugin name', 'bridge');
 export const kernelModuleName = pattern(
   /^[A-Za-z0-9][A-Za-z0-9_-]*$/,
-  'is not the name of a kernel module',
+  'is not a valid kernel module name',
   'br_netfilter',
 );
 
 /** `9100/tcp`, `5000-5010/udp` */
-export const portRange = pattern(/^\d{1,5}(-\d{1,5})?\/(tcp|udp|sctp)$/, 'is not a port with its protocol', '9100/tcp');
+export const portRange = pattern(
+  /^\d{1,5}(-\d{1,5})?\/(tcp|udp|sctp)$/,
+  'is not a port or port range with a protocol',
+  '9100/tcp',
+);
 
 /** Whole seconds. */
 export const seconds = z.int().min(1);
 
-/** `Asia/Shanghai`: a name of the IANA time zone database. */
+/** A name from the IANA time zone database, such as `Asia/Shanghai`. */
 export const timezone = text(
   'Europe/Berlin',
-  (value) => (isTimeZone(value) ? undefined : `'${value}' is no time zone`),
+  (value) => (isTimeZone(value) ? undefined : `'${value}' is not a valid time zone`),
   (value) => {
-    const right = suggestTimeZone(value);
-    return right === undefined ? 'see: timedatectl list-timezones' : `write ${right}`;
+    const suggestion = suggestTimeZone(value);
+    return suggestion === undefined ? 'choose one from `timedatectl list-timezones`' : `write ${suggestion}`;
   },
 );
 
-/** A setting that is said otherwise now: refused, with what to write instead. */
+/** A setting that has been replaced. Any value is rejected with a pointer to the replacement. */
 export const movedTo = (instead: string) =>
   z
     .unknown()
     .optional()
-    .refine((value) => value === undefined, { error: 'is said otherwise now', params: { fix: `write ${instead}` } })
-    .describe(`gone: write ${instead}`);
+    .refine((value) => value === undefined, { error: 'has been replaced', params: { fix: `write ${instead}` } })
+    .describe(`removed: write ${instead}`);

@@ -1,26 +1,26 @@
 const scriptBrand: unique symbol = Symbol('script');
 
-/** A piece of POSIX sh whose every value has been quoted. Only `sh` makes one, so a string can never become a command. */
+/** POSIX shell code in which every value is quoted. Only `sh` creates one, so a string can never become a command. */
 export interface Script {
   readonly text: string;
-  /** of a question that can be asked together with others like it: see joint.ts */
+  /** Set on probes that can be combined with others of the same kind. See batch.ts. */
   readonly kind?: (questions: readonly Script[]) => ProbeBatch;
   readonly [scriptBrand]: true;
 }
 
-/** Several questions as one script, which starts each program once for all of them. */
+/** Several probes combined into one script, which starts each command once for all of them. */
 export interface ProbeBatch {
   readonly script: Script;
-  /** What each of them alone would have printed, in their order; undefined = that cannot be told, of all or of one: it is asked alone. */
-  readonly answers: (out: Buffer) => readonly (Buffer | undefined)[] | undefined;
+  /** Splits the output into that of each probe, in order. Probes with an undefined result are repeated alone. */
+  readonly answers: (output: Buffer) => readonly (Buffer | undefined)[] | undefined;
 }
 
-/** A secret is deliberately absent: secrets travel on stdin (see `Writer.run`), never in the text of a command. */
+/** Deliberately excludes secrets, which are passed on stdin (see `Writer.run`) and never in the text of a command. */
 export type ShellValue = string | number | Script | readonly (string | number)[];
 
 /**
  * Quotes one word for POSIX sh (XCU 2.2.2): dash, bash --posix and busybox read back exactly `word`.
- * @throws TypeError when the word holds a NUL, which no shell can carry.
+ * @throws TypeError if the word contains a NUL, which shells cannot represent
  */
 export function quote(word: string): string {
   if (word.includes('\0')) throw new TypeError('a NUL byte cannot be part of a shell word');
@@ -29,51 +29,54 @@ export function quote(word: string): string {
 }
 
 /**
- * The only way to write remote text. Values are quoted, a `Script` is inserted as it is, an array becomes its quoted
- * words. Backslashes reach the shell as typed; only `\${` and `` \` `` are unescaped, as the template literal needs them.
+ * Builds a script. Values are quoted, a `Script` is inserted verbatim, and an array becomes its quoted words.
+ * Backslashes reach the shell as typed; only `\${` and `` \` `` are unescaped, because template literals require them.
  */
 export function sh(parts: TemplateStringsArray, ...values: readonly ShellValue[]): Script {
-  const literals = literalsOf(parts);
+  const literals = getLiterals(parts);
   return script(
     literals.reduce((text, literal, i) => text + literal + (i < values.length ? render(values[i], literal) : ''), ''),
   );
 }
 
-const known = new WeakMap<TemplateStringsArray, readonly string[]>();
+const literalCache = new WeakMap<TemplateStringsArray, readonly string[]>();
 
-/** A place in the sources passes the same `parts` each time, however many hosts it writes a script for. */
-function literalsOf(parts: TemplateStringsArray): readonly string[] {
-  const read = known.get(parts) ?? parts.raw.map((part) => part.replaceAll('\\${', '${').replaceAll('\\`', '`'));
-  if (!known.has(parts)) known.set(parts, read);
-  return read;
+/** Caches by `parts`, which is the same object for every evaluation of one template literal. */
+function getLiterals(parts: TemplateStringsArray): readonly string[] {
+  const literals =
+    literalCache.get(parts) ?? parts.raw.map((part) => part.replaceAll('\\${', '${').replaceAll('\\`', '`'));
+  if (!literalCache.has(parts)) literalCache.set(parts, literals);
+  return literals;
 }
 
-/** One script after the other, each on its own lines. */
+/** Joins scripts with newlines. */
 export function lines(...scripts: readonly Script[]): Script {
-  return script(scripts.map((each) => each.text).join('\n'));
+  return script(scripts.map(({ text }) => text).join('\n'));
 }
 
 function script(text: string): Script {
   return { text, [scriptBrand]: true };
 }
 
-/** What the compiler cannot see (an index past the end, `any`) must not become nothing: `rm -rf ${dir}/*` would be `/*`. */
+/**
+ * Rejects missing values that escape the type check (an index out of range, `any`): `rm -rf ${dir}/*` would be `/*`.
+ */
 function render(value: ShellValue | undefined, before: string): string {
   if (typeof value === 'string') return quote(value);
-  if (typeof value === 'number') return numberWord(value, before);
+  if (typeof value === 'number') return renderNumber(value, before);
   if (typeof value === 'object' && value !== null && 'text' in value) return value.text;
-  if (Array.isArray(value)) return value.map((word) => wordOf(word, before)).join(' ');
+  if (Array.isArray(value)) return value.map((word) => renderWord(word, before)).join(' ');
   if (value === undefined || value === null) throw new TypeError(`sh: the value after '${tail(before)}' is ${value}`);
-  throw new TypeError('only words, numbers, lists of them and scripts can be part of a command; secrets go on stdin');
+  throw new TypeError('sh: a value must be a string, a number, an array of these or a script; pass secrets on stdin');
 }
 
-function wordOf(word: unknown, before: string): string {
+function renderWord(word: unknown, before: string): string {
   if (typeof word === 'string') return quote(word);
-  if (typeof word === 'number') return numberWord(word, before);
-  throw new TypeError(`sh: the list after '${tail(before)}' holds ${String(word)}, which is no word`);
+  if (typeof word === 'number') return renderNumber(word, before);
+  throw new TypeError(`sh: the list after '${tail(before)}' contains ${String(word)}, which is not a string or number`);
 }
 
-function numberWord(value: number, before: string): string {
+function renderNumber(value: number, before: string): string {
   if (Number.isFinite(value)) return quote(String(value));
   throw new TypeError(`sh: the number after '${tail(before)}' is ${value}`);
 }

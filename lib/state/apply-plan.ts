@@ -1,29 +1,75 @@
-import type { PreparedPlay } from '../engine/prepare.ts';
+import { type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
+import { describeVersionChange } from '../core/stored-format.ts';
+import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
+import type { PreparedPlay } from '../engine/prepare.ts';
+import { resourceTitle } from '../engine/results.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import type { RunEvent } from '../report/events.ts';
-import { driftOf, planGuard } from './plan-drift.ts';
-import { collectPlannedChanges, type Plan } from './plan-file.ts';
+import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 
 /**
- * Runs exactly the plan. First every host is checked once more, under its lock: where one cannot be, or has drifted from the
- * plan, that is said of each such host and nothing is changed on any. Then the plays run, and a change that is not in the
- * plan is refused before it is made.
+ * Applies exactly the plan. Every host is first checked again under its lock; if any host fails or has drifted, no host
+ * is changed. The plays then run, and any change that is not in the plan is refused before it is applied.
  */
 export async function applyPlan(run: Run, plays: readonly PreparedPlay[], plan: Plan): Promise<void> {
   const events: RunEvent[] = [];
-  const say = createEmitter((event) => events.push(event));
-  const lost = new Set<string>();
+  const emit = createEmitter((event) => events.push(event));
+  const failedHosts = new Set<string>();
   const fail: Run['fail'] = (host, play, error) => {
-    lost.add(host);
+    failedHosts.add(host);
     run.fail(host, play, error);
   };
-  await runPlays(
-    { ...run, check: true, emit: say, failedHosts: lost, fail, changed: new WeakSet(), skip: () => undefined },
-    plays,
-  );
-  const drift = [...driftOf(plan, collectPlannedChanges(events))].filter(([host]) => !lost.has(host));
+  await runPlays({ ...run, check: true, emit, failedHosts, fail, changed: new WeakSet(), skip: () => {} }, plays);
+  const drift = [...findDrift(plan, collectPlannedChanges(events))].filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
-  if (lost.size > 0 || drift.length > 0) return;
-  await runPlays({ ...run, assertPlanned: planGuard(plan) }, plays);
+  if (failedHosts.size > 0 || drift.length > 0) return;
+  await runPlays({ ...run, assertPlanned: createPlanGuard(plan) }, plays);
 }
+
+/** Returns, for each host that has drifted, an error for the first difference between the plan and a new check. */
+function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): ReadonlyMap<string, KonvergeError> {
+  const drift = new Map<string, KonvergeError>();
+  const addDrift = (change: PlannedChange, planned: string, current: string): void => {
+    const place = { host: change.host, role: change.role, resource: resourceTitle(change) };
+    const message = `drifted from the plan (planned: ${planned}; now: ${current})`;
+    if (!drift.has(change.host)) drift.set(change.host, planError(plan, message, { place }));
+  };
+  for (const planned of plan.changes) {
+    const current = currentChanges.find((change) => toKey(change) === toKey(planned));
+    if (current === undefined) addDrift(planned, describe(planned), 'no change');
+    else if (describe(current) !== describe(planned)) addDrift(planned, describe(planned), describe(current));
+  }
+  for (const current of currentChanges) {
+    if (!plan.changes.some((change) => toKey(change) === toKey(current)))
+      addDrift(current, 'no change', describe(current));
+  }
+  return drift;
+}
+
+/**
+ * Allows each planned change once. Compares resources and not values, because some values, such as join tokens, exist
+ * only during the apply. @throws Refused
+ */
+function createPlanGuard(plan: Plan): (change: ResourceChange) => void {
+  const remaining = plan.changes.map(toKey);
+  return (change) => {
+    const index = remaining.indexOf(toKey(change));
+    if (index < 0) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
+    remaining.splice(index, 1);
+  };
+}
+
+/** After an update the cause may be konverge and not the host, so the message names both versions. */
+function planError({ konverge }: Plan, message: string, details: Pick<ErrorDetails, 'place'> = {}): KonvergeError {
+  const versionChange = describeVersionChange('the plan', konverge);
+  const [fullMessage, action] =
+    versionChange === undefined
+      ? [message, 'review what changed on the host, then create a new plan']
+      : [`${message}; ${versionChange}`, 'create a new plan with this version'];
+  return refused(fullMessage, { ...details, fix: `${action}: --check --out FILE`, touched: false });
+}
+
+const toKey = ({ host, on, role, kind, id }: ResourceChange): string => JSON.stringify([host, on, role, kind, id]);
+const describe = ({ changes }: PlannedChange): string =>
+  changes.map(({ path, from, to }) => `${path} ${from ?? 'absent'} → ${to ?? 'absent'}`).join(', ');

@@ -4,73 +4,74 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { tryReadFile } from '../core/paths.ts';
 
-const house = fileURLToPath(new URL('../..', import.meta.url));
-const isInstalled = house.includes('/node_modules/');
+const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
+const isInstalled = packageRoot.includes('/node_modules/');
 
 /**
- * A fingerprint of the code that a run is made of: `program`, what it imports by a path, what that imports, and so on, and
- * all that is in the folders of the roles (templates). Two runs of unchanged files have the same. Other packages are not
- * read. konverge itself is, because two commits can have one version: its sources in a clone, its build when installed.
+ * Hashes the code of a run: `program`, everything that it imports by path, transitively, and all files in the role
+ * directories (templates). Other packages are not read. konverge itself is included, because two commits can have the
+ * same version: its sources in a clone, or its bundle when installed.
  */
-export function fingerprintCode(program: string, roleFolders: Iterable<string>): string {
-  const found = new Map<string, string>();
-  follow(program, found);
-  if (isInstalled) addFile(join(house, 'dist/built.cjs'), found);
-  for (const folder of new Set(roleFolders)) addFolder(folder, found);
+export function fingerprintCode(program: string, roleDirectories: Iterable<string>): string {
+  const digests = new Map<string, string>();
+  addModule(program, digests);
+  if (isInstalled) addFile(join(packageRoot, 'dist/built.cjs'), digests);
+  for (const directory of new Set(roleDirectories)) addDirectory(directory, digests);
   const hash = createHash('sha256');
-  for (const [path, digest] of [...found].toSorted(([a], [b]) => (a < b ? -1 : 1))) hash.update(`${path}\0${digest}\n`);
+  for (const [path, digest] of [...digests].toSorted(([a], [b]) => (a < b ? -1 : 1)))
+    hash.update(`${path}\0${digest}\n`);
   return hash.digest('hex');
 }
 
-/** false = there is no such file */
-function follow(path: string, found: Map<string, string>): boolean {
-  if (found.has(path)) return true;
+/** Adds a module and its imports. Returns false if the file does not exist. */
+function addModule(path: string, digests: Map<string, string>): boolean {
+  if (digests.has(path)) return true;
   const text = tryReadFile(path);
   if (text === undefined) return false;
-  found.set(path, digestOf(text));
-  for (const specifier of pathsIn(text.toString('utf8'))) followImport(specifier, dirname(path), found);
+  digests.set(path, sha256(text));
+  for (const specifier of findImports(text.toString('utf8'))) addImport(specifier, dirname(path), digests);
   return true;
 }
 
-/** A loader of TypeScript takes `./x.js` and `./x` for `./x.ts` too. */
-function followImport(specifier: string, folder: string, found: Map<string, string>): void {
-  const path = pathOf(specifier, folder);
+/** TypeScript loaders also resolve `./x.js` and `./x` to `./x.ts`. */
+function addImport(specifier: string, directory: string, digests: Map<string, string>): void {
+  const path = resolveSpecifier(specifier, directory);
   if (path === undefined) return;
   const candidates = [path, path.replace(/\.([cm]?)js$/, '.$1ts'), `${path}.ts`, join(path, 'index.ts')];
-  candidates.some((each) => follow(each, found));
+  candidates.some((candidate) => addModule(candidate, digests));
 }
 
-function pathOf(specifier: string, folder: string): string | undefined {
+function resolveSpecifier(specifier: string, directory: string): string | undefined {
   if (specifier.startsWith('file:')) return fileURLToPath(specifier);
-  if (!specifier.startsWith('konverge')) return resolve(folder, specifier);
-  return isInstalled ? undefined : join(house, specifier.replace(/^konverge\/?/, '') || 'lib');
+  if (!specifier.startsWith('konverge')) return resolve(directory, specifier);
+  return isInstalled ? undefined : join(packageRoot, specifier.replace(/^konverge\/?/, '') || 'lib');
 }
 
-/** What is named in quotes after `from`, `import` and `import(`, when it is a path or konverge. One in a comment does no harm. */
-function pathsIn(source: string): readonly string[] {
+/** Finds the import specifiers that are paths or name konverge. A match inside a comment is harmless. */
+function findImports(source: string): readonly string[] {
   const quoted = source.matchAll(
     /\b(?:from|import)\s*\(?\s*(['"])((?:(?:\.{0,2}|konverge)\/|file:)[^'"\n]+|konverge)\1/g,
   );
   return [...quoted].map(([, , specifier = '']) => specifier);
 }
 
-function addFolder(folder: string, found: Map<string, string>): void {
-  const files = filesOf(folder).filter((each) => !each.includes('/node_modules/') && !found.has(each));
-  for (const file of files) addFile(file, found);
+function addDirectory(directory: string, digests: Map<string, string>): void {
+  const files = listFiles(directory).filter((file) => !file.includes('/node_modules/') && !digests.has(file));
+  for (const file of files) addFile(file, digests);
 }
 
-function addFile(file: string, found: Map<string, string>): void {
+function addFile(file: string, digests: Map<string, string>): void {
   const content = tryReadFile(file);
-  if (content !== undefined) found.set(file, digestOf(content));
+  if (content !== undefined) digests.set(file, sha256(content));
 }
 
-function filesOf(folder: string): readonly string[] {
+function listFiles(directory: string): readonly string[] {
   try {
-    const entries = readdirSync(folder, { withFileTypes: true, recursive: true });
+    const entries = readdirSync(directory, { withFileTypes: true, recursive: true });
     return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   } catch {
     return [];
   }
 }
 
-const digestOf = (content: Buffer): string => createHash('sha256').update(content).digest('hex');
+const sha256 = (content: Buffer): string => createHash('sha256').update(content).digest('hex');

@@ -1,24 +1,41 @@
 import { createHmac, randomBytes } from 'node:crypto';
+import { konvergeVersion } from '../core/package-version.ts';
 import { isSecret, reveal } from '../core/secret.ts';
+import type { HostStep } from '../engine/prepare.ts';
+import type { HostView } from '../inventory/types.ts';
 
-/** A new key for the fingerprints of one file. */
-export const newSalt = (): string => randomBytes(16).toString('hex');
+/** Creates the key for the fingerprints of one file. */
+export const createSalt = (): string => randomBytes(16).toString('hex');
 
-/**
- * Two values have one fingerprint when they are the same, secrets in them included. Keyed (HMAC-SHA-256), so that nobody
- * can look a short secret up in a table.
- */
+/** Hashes a value, including its secrets. HMAC-SHA-256 prevents looking up a short secret in a precomputed table. */
 export function fingerprint(salt: string, value: unknown): string {
   return createHmac('sha256', salt)
-    .update(JSON.stringify(opened(value)) ?? 'undefined')
+    .update(JSON.stringify(canonicalize(value)) ?? 'undefined')
     .digest('hex');
 }
 
-// JSON.stringify would ask a secret for its mask before any replacer saw it.
-function opened(value: unknown): unknown {
-  if (isSecret(value)) return { secret: opened(reveal(value)) };
-  if (Array.isArray(value)) return value.map(opened);
+/** Sorts keys and reveals secrets. A replacer would not work: JSON.stringify calls a secret's `toJSON` first. */
+function canonicalize(value: unknown): unknown {
+  if (isSecret(value)) return { secret: canonicalize(reveal(value)) };
+  if (Array.isArray(value)) return value.map(canonicalize);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, each]) => [key, opened(each)]));
+  return Object.fromEntries(entries.map(([key, item]) => [key, canonicalize(item)]));
+}
+
+/** The inputs that all roles of a run share. */
+export interface SharedInputs {
+  readonly inventory: readonly HostView[];
+  /** The result of `fingerprintCode`. */
+  readonly code: string;
+}
+
+/**
+ * Returns a function that fingerprints everything that determines a step's behaviour: its vars, the inventory (which
+ * `/etc/hosts` and the etcd members derive from), the code and konverge's version.
+ */
+export function createStepFingerprinter(salt: string, { inventory, code }: SharedInputs): (step: HostStep) => string {
+  const hosts = inventory.map(({ name, address, groups, state }) => ({ name, address, groups, state }));
+  const shared = fingerprint(salt, { version: konvergeVersion, hosts, code });
+  return ({ prepared }) => fingerprint(salt, [shared, prepared.vars]);
 }

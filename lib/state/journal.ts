@@ -21,36 +21,36 @@ const headerSchema = z.object({
   inventory: z.string(),
   selection: selectionSchema,
   at: z.string(),
-  /** konverge's own */
+  /** The version of konverge. */
   version: z.string(),
   hosts: z.array(z.string()).readonly(),
-  /** it applied this plan, and nothing that is not in it */
+  /** The plan file, if the run applied one. */
   plan: z.string().optional(),
   salt: z.string(),
 });
-const doneSchema = z.object({
+const roleSchema = z.object({
   type: z.literal('role'),
   host: z.string(),
   play: z.string(),
   role: z.string(),
-  /** a role may stand in a play twice: 0 is the first */
+  /** Distinguishes repeated uses of a role in one play, starting at 0. */
   nth: z.number(),
-  /** fingerprint of all that the role is given on this host */
+  /** The fingerprint of the role's inputs on this host. */
   inputs: z.string(),
 });
 const lineSchema = z.discriminatedUnion('type', [
   headerSchema,
-  doneSchema,
+  roleSchema,
   z.object({ type: z.literal('end'), at: z.string() }),
 ]);
 
 export type JournalHeader = z.infer<typeof headerSchema>;
-/** A role that is done on a host. */
-export type CompletedRole = Omit<z.infer<typeof doneSchema>, 'type'>;
+/** A role that has completed on a host. */
+export type CompletedRole = Omit<z.infer<typeof roleSchema>, 'type'>;
 
 export interface PastRun extends JournalHeader {
   readonly done: readonly CompletedRole[];
-  /** when everything was done; undefined = the run broke off */
+  /** The completion time, or undefined if the run did not complete. */
   readonly completed: string | undefined;
 }
 
@@ -59,36 +59,40 @@ export interface Journal {
   end(): void;
 }
 
-const kept = 20;
+const maxJournals = 20;
 
-/** `.konverge` beside the inventory. */
+/** Journals are stored in `.konverge` next to the inventory. */
 export const journalDirectory = (inventoryFile: string): string => join(dirname(inventoryFile), '.konverge', 'runs');
 
 /**
- * The journal of a run that begins: one line a role that is done, written at once, so that whatever kills the run loses the
- * role under way and nothing else. Readable for its owner alone; git never sees it. @throws what the file system says
+ * Creates the journal of a new run. Each completed role is appended immediately, so a killed run loses only the running
+ * role. The file is readable only by its owner and is ignored by git. @throws file system errors
  */
-export function createJournal(folder: string, header: JournalHeader, carried: readonly CompletedRole[]): Journal {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(join(folder, '..', '.gitignore'), '*\n', { mode: 0o600 });
-  const path = join(folder, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${process.pid}.jsonl`);
+export function createJournal(
+  directory: string,
+  header: JournalHeader,
+  carriedOver: readonly CompletedRole[],
+): Journal {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  writeFileSync(join(directory, '..', '.gitignore'), '*\n', { mode: 0o600 });
+  const path = join(directory, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${process.pid}.jsonl`);
   closeSync(openSync(path, 'wx', 0o600));
   const add = (line: object): void => appendFileSync(path, `${JSON.stringify(line)}\n`);
   add(header);
-  for (const done of carried) add({ type: 'role', ...done });
-  for (const old of files(folder).slice(0, -kept)) rmSync(join(folder, old), { force: true });
+  for (const done of carriedOver) add({ type: 'role', ...done });
+  for (const old of listJournals(directory).slice(0, -maxJournals)) rmSync(join(directory, old), { force: true });
   return {
     add: (done) => add({ type: 'role', ...done }),
     end: () => add({ type: 'end', at: new Date().toISOString() }),
   };
 }
 
-/** The last run of this playbook on this inventory; undefined = there is no journal of one. @throws BadInput for a newer format */
-export function readLastRun(folder: string, playbook: string, inventory: string): PastRun | undefined {
-  for (const name of files(folder).toReversed()) {
-    const path = join(folder, name);
+/** Returns the last run of this playbook on this inventory, if there is one. @throws BadInput for a newer format */
+export function readLastRun(directory: string, playbook: string, inventory: string): PastRun | undefined {
+  for (const name of listJournals(directory).toReversed()) {
+    const path = join(directory, name);
     const text = readFileSync(path, 'utf8');
-    // It may be of this playbook, and then an older journal no longer tells what is done.
+    // The newer journal may belong to this playbook, in which case older ones are out of date.
     const newer = checkFormatVersion('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
     if (newer !== undefined) throw badInput(newer.message, { fix: `${newer.fix}, or run without --resume` });
     const run = parseRun(text);
@@ -112,10 +116,10 @@ function parseRun(text: string): PastRun | undefined {
   return { ...header, done, completed: lines.find((line) => line.type === 'end')?.at };
 }
 
-/** Oldest first. */
-function files(folder: string): readonly string[] {
+/** Lists the journal files, oldest first. */
+function listJournals(directory: string): readonly string[] {
   try {
-    return readdirSync(folder)
+    return readdirSync(directory)
       .filter((name) => name.endsWith('.jsonl'))
       .toSorted();
   } catch {

@@ -8,15 +8,15 @@ import { checkFormatVersion, describeVersionChange, formatVersions } from '../co
 import { printableJson } from '../core/terminal.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { RunEvent } from '../report/events.ts';
-import { fingerprint, newSalt } from './fingerprint.ts';
+import { createSalt, fingerprint } from './fingerprint.ts';
 import { type SelectionFlags, selectionSchema } from './selection.ts';
 
 const changeSchema = z.object({ path: z.string(), from: z.string().optional(), to: z.string().optional() });
 
-/** One resource that is to change, and how. What was a secret is masked already. */
+/** The planned changes of one resource. Secrets are already masked. */
 const plannedSchema = z.object({
   host: z.string(),
-  /** the host it happens on, where the role reaches another one */
+  /** The target host, if the role acts on another host. */
   on: z.string().optional(),
   role: z.string(),
   kind: z.string(),
@@ -27,13 +27,13 @@ export type PlannedChange = z.infer<typeof plannedSchema>;
 
 const planSchema = z.object({
   konvergePlan: z.literal(1),
-  /** the version that wrote it; 0.1.0 did not record one */
+  /** The version that wrote the plan. Early releases did not record it. */
   konverge: z.string().optional(),
   playbook: z.string(),
   made: z.string(),
   selection: selectionSchema,
   salt: z.string(),
-  /** host → fingerprint of its vars */
+  /** The fingerprint of each host's vars. */
   vars: z.record(z.string(), z.string()),
   changes: z.array(plannedSchema),
 });
@@ -45,7 +45,7 @@ export interface PlanOrigin {
   readonly hosts: readonly HostView[];
 }
 
-/** Gathers what a `--check` says would change. */
+/** Collects the changes that a `--check` run predicts. */
 export function collectPlannedChanges(events: readonly RunEvent[]): readonly PlannedChange[] {
   return events.flatMap((event) => {
     if (event.type !== 'resource' || event.status !== 'would-change') return [];
@@ -59,28 +59,28 @@ export function collectPlannedChanges(events: readonly RunEvent[]): readonly Pla
   });
 }
 
-/** Nobody wants to learn after the check that its plan cannot be kept. @throws BadInput */
+/** Fails before the check, rather than after it, if the plan file cannot be written. @throws BadInput */
 export function assertPlanWritable(path: string): void {
   try {
-    const known = statSync(path, { throwIfNoEntry: false });
-    if (known?.isDirectory() === true) throw new Error('it is a directory');
-    accessSync(known === undefined ? dirname(path) : path, constants.W_OK);
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.isDirectory() === true) throw new Error('it is a directory');
+    accessSync(stats === undefined ? dirname(path) : path, constants.W_OK);
   } catch (cause) {
-    throw unwritable(path, cause);
+    throw unwritableError(path, cause);
   }
 }
 
-function unwritable(path: string, cause: unknown): Error {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return badInput(`--out ${path} cannot be written: ${why}`, {
+function unwritableError(path: string, cause: unknown): Error {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return badInput(`--out ${path} cannot be written: ${reason}`, {
     cause,
-    fix: 'name a file in a folder that you may write to: --check --out plan.json',
+    fix: 'choose a file in a writable directory: --check --out plan.json',
   });
 }
 
-/** Writes the plan, for its owner alone (0600). @throws BadInput when it cannot be written */
+/** Writes the plan with mode 0600. @throws BadInput if it cannot be written */
 export function writePlan(path: string, origin: PlanOrigin, changes: readonly PlannedChange[]): void {
-  const salt = newSalt();
+  const salt = createSalt();
   const { playbook, selection, hosts } = origin;
   const vars = Object.fromEntries(hosts.map((host) => [host.name, fingerprint(salt, host.vars)]));
   const plan: Plan = {
@@ -96,51 +96,53 @@ export function writePlan(path: string, origin: PlanOrigin, changes: readonly Pl
   try {
     writeFileSync(path, `${printableJson(JSON.stringify(plan, undefined, 2))}\n`, { mode: 0o600 });
   } catch (error) {
-    throw unwritable(path, error);
+    throw unwritableError(path, error);
   }
 }
 
-/** @throws BadInput when it is not a plan, has a newer format, or is for another playbook */
+/** @throws BadInput if the file is not a plan, has a newer format or belongs to another playbook */
 export function readPlan(path: string, playbook: string): Plan {
-  const { text, json } = parse(path);
+  const { text, json } = readJson(path);
   const newer = checkFormatVersion('plan', `--plan ${path}`, text);
   if (newer !== undefined)
-    throw badInput(newer.message, { fix: `${newer.fix}, or make a new plan: --check --out FILE` });
+    throw badInput(newer.message, { fix: `${newer.fix}, or create a new plan: --check --out FILE` });
   const plan = planSchema.safeParse(json);
   if (!plan.success) {
-    throw badInput(`--plan ${path} is no plan that this version can read`, { fix: `make one: --check --out ${path}` });
+    throw badInput(`--plan ${path} is not a valid plan file`, { fix: `create one: --check --out ${path}` });
   }
   if (plan.data.playbook !== playbook) {
-    throw badInput(`--plan ${path} was made for the playbook '${plan.data.playbook}', this is '${playbook}'`, {
-      fix: `run npx konverge ${plan.data.playbook}, or make a plan with this one`,
+    throw badInput(`--plan ${path} was created for playbook '${plan.data.playbook}', not '${playbook}'`, {
+      fix: `run npx konverge ${plan.data.playbook}, or create a plan with this playbook`,
     });
   }
   return plan.data;
 }
 
-function parse(path: string): { readonly text: string; readonly json: unknown } {
+function readJson(path: string): { readonly text: string; readonly json: unknown } {
   try {
     const text = readFileSync(path, 'utf8');
     return { text, json: JSON.parse(text) };
   } catch (error) {
-    const why = error instanceof SyntaxError ? 'is no JSON' : 'cannot be read';
-    throw badInput(`--plan ${path} ${why}`, { cause: error, fix: 'make one with --check --out FILE' });
+    const reason = error instanceof SyntaxError ? 'is not valid JSON' : 'cannot be read';
+    throw badInput(`--plan ${path} ${reason}`, { cause: error, fix: 'create one with --check --out FILE' });
   }
 }
 
-/** The plan speaks of these hosts with these vars. @throws BadInput naming the hosts */
+/** @throws BadInput if the hosts or their vars differ from those in the plan */
 export function assertPlanVarsMatch({ salt, vars, konverge }: Plan, hosts: readonly HostView[]): void {
-  const other = hosts
+  const changed = hosts
     .filter((host) => getOwn(vars, host.name) !== fingerprint(salt, host.vars))
     .map((host) => host.name);
-  const gone = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
-  if (other.length + gone.length === 0) return;
-  const message = `the vars of ${[...other, ...gone].join(', ')} are not those that the plan was made with`;
-  const updated = describeVersionChange('the plan', konverge);
-  if (updated === undefined) {
-    throw badInput(message, { fix: 'give the same -e as then, or make a new plan with --check --out FILE' });
+  const removed = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
+  if (changed.length + removed.length === 0) return;
+  const message = `the vars of ${[...changed, ...removed].join(', ')} have changed since the plan was created`;
+  const versionChange = describeVersionChange('the plan', konverge);
+  if (versionChange === undefined) {
+    throw badInput(message, {
+      fix: 'pass the same -e options as for the plan, or create a new plan with --check --out FILE',
+    });
   }
-  throw badInput(`${updated}: ${message} (they include defaults, which an update can change)`, {
-    fix: 'make a new plan with this version: --check --out FILE',
+  throw badInput(`${versionChange}: ${message} (they include defaults, which an update can change)`, {
+    fix: 'create a new plan with this version: --check --out FILE',
   });
 }

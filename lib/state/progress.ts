@@ -1,43 +1,26 @@
-/** Where a host stands: the role that was under way, and what is left to do there, that role included. */
+/** How far an interrupted or failed run got on one host. */
 export interface HostProgress {
   readonly host: string;
   readonly currentRole: string | undefined;
+  /** The roles that have not completed, including `currentRole` and excluding `skipped`. */
   readonly remaining: readonly string[];
-  /** roles that the operator did not want; they are not among those that are left */
+  /** The roles that the operator declined at a `--step` prompt. */
   readonly skipped: readonly string[];
 }
 
-interface Due {
-  readonly play: string;
-  readonly role: string;
-}
-
-export function standings(
-  due: ReadonlyMap<string, readonly Due[]>,
-  underWay: ReadonlyMap<string, string>,
-  isLeftOut: (due: Due) => boolean,
-): readonly HostProgress[] {
-  return [...due].map(([host, roles]) => ({
-    host,
-    currentRole: underWay.get(host),
-    remaining: roles.filter((each) => !isLeftOut(each)).map(({ role }) => role),
-    skipped: roles.filter(isLeftOut).map(({ role }) => role),
-  }));
-}
-
-/** A line for all hosts that stand alike, in the order of the first of them: `mn01, mn02: in chrony; left: chrony, runc` */
-export function formatHostProgress(all: readonly HostProgress[]): string {
-  const alike = new Map<string, string[]>();
-  for (const standing of all) {
-    const words = wordsOf(standing);
-    alike.set(words, [...(alike.get(words) ?? []), standing.host]);
+/** Formats one line per group of hosts with equal progress: `mn01, mn02: stopped in chrony; remaining: chrony, runc`. */
+export function formatHostProgress(progress: readonly HostProgress[]): string {
+  const hostsByText = new Map<string, string[]>();
+  for (const entry of progress) {
+    const text = describeProgress(entry);
+    hostsByText.set(text, [...(hostsByText.get(text) ?? []), entry.host]);
   }
-  return [...alike].map(([words, hosts]) => `${hosts.join(', ')}: ${words}\n`).join('');
+  return [...hostsByText].map(([text, hosts]) => `${hosts.join(', ')}: ${text}\n`).join('');
 }
 
-function wordsOf({ currentRole: underWay, remaining: left, skipped: leftOut }: HostProgress): string {
-  const out = leftOut.length === 0 ? '' : `; left out: ${leftOut.join(', ')}`;
-  if (left.length === 0) return `done${out}`;
-  const at = underWay === undefined ? `before ${left[0]}` : `in ${underWay}`;
-  return `${at}; left: ${left.join(', ')}${out}`;
+function describeProgress({ currentRole, remaining, skipped }: HostProgress): string {
+  const suffix = skipped.length === 0 ? '' : `; skipped: ${skipped.join(', ')}`;
+  if (remaining.length === 0) return `done${suffix}`;
+  const position = currentRole === undefined ? `before ${remaining[0]}` : `in ${currentRole}`;
+  return `stopped ${position}; remaining: ${remaining.join(', ')}${suffix}`;
 }

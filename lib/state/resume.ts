@@ -2,93 +2,83 @@ import { badInput } from '../core/errors.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
 import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
-import { inputsWith, type Surroundings } from './inputs.ts';
+import { formatCount } from '../report/format.ts';
+import { createStepFingerprinter, type SharedInputs } from './fingerprint.ts';
 import type { CompletedRole, PastRun } from './journal.ts';
 
-/** @throws BadInput when there is nothing to go on with */
+/** @throws BadInput if there is no run to resume */
 export function requireResumableRun(run: PastRun | undefined, playbook: string): PastRun {
   if (run === undefined) {
-    throw badInput(`--resume: no run of ${playbook} on this inventory is known here`, {
-      fix: 'run it without --resume: what is as wished is left alone anyway',
+    throw badInput(`--resume: found no previous run of ${playbook} for this inventory`, {
+      fix: 'run without --resume; resources that are up to date are not changed',
     });
   }
   if (run.completed !== undefined) {
-    throw badInput(`--resume: the last run of ${playbook} did all it was to do, at ${run.completed}`, {
-      fix: 'run it without --resume',
+    throw badInput(`--resume: the last run of ${playbook} completed at ${run.completed}`, {
+      fix: 'run without --resume',
     });
   }
   if (run.plan !== undefined) {
-    throw badInput(
-      `--resume: the last run of ${playbook} applied the plan ${run.plan}, and only a plan may go on there`,
-      {
-        fix: 'make one of what is left (--check --out FILE), and apply that; or run it without --resume',
-      },
-    );
+    throw badInput(`--resume: the last run of ${playbook} applied the plan ${run.plan} and cannot be resumed`, {
+      fix: 'create a plan for the remaining changes (--check --out FILE) and apply it, or run without --resume',
+    });
   }
   return run;
 }
 
 export interface RemainingWork {
   readonly plays: readonly PreparedPlay[];
-  /** what the last run did, and is not done again */
+  /** The roles of the last run that are not repeated. */
   readonly completedRoles: readonly CompletedRole[];
-  /** host → its first role that is given something else now: from that role on everything runs */
+  /** For each host, the first role whose inputs have changed. That role and all later ones run again. */
   readonly firstChangedRoles: ReadonlyMap<string, string>;
 }
 
-/** What the last run has left to do: all but the roles that are done, given the same and none before them altered. */
-export function findRemainingWork(
-  plays: readonly PreparedPlay[],
-  run: PastRun,
-  surroundings: Surroundings,
-): RemainingWork {
-  const carried: CompletedRole[] = [];
-  const altered = new Map<string, string>();
-  const inputsOf = inputsWith(run.salt, surroundings);
-  const rest = plays.map((play) => {
+/** Removes from the plays the roles that `run` completed, up to the first role on each host whose inputs changed. */
+export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, shared: SharedInputs): RemainingWork {
+  const completedRoles: CompletedRole[] = [];
+  const firstChangedRoles = new Map<string, string>();
+  const fingerprintStep = createStepFingerprinter(run.salt, shared);
+  const remainingPlays = plays.map((play) => {
     const steps = new Map<string, readonly HostStep[]>();
     for (const host of play.hosts) {
-      const left = numbered(play.stepsOn(host)).filter(({ step, nth }) => {
-        const inputs = inputsOf(step);
-        const key = { host: host.name, play: play.title, role: step.role, nth };
-        const before = run.done.find((done) => isSame(done, key));
-        const isOther = before !== undefined && (run.version !== konvergeVersion || before.inputs !== inputs);
-        if (isOther && !altered.has(host.name)) altered.set(host.name, step.role);
-        if (before === undefined || altered.has(host.name)) return true;
-        carried.push({ ...key, inputs });
-        return false;
+      const remaining = numberSteps(play.stepsOn(host)).flatMap(({ step, nth }) => {
+        const entry = { host: host.name, play: play.title, role: step.role, nth, inputs: fingerprintStep(step) };
+        const previous = run.done.find((completed) => isSameStep(completed, entry));
+        const hasChanged =
+          previous !== undefined && (run.version !== konvergeVersion || previous.inputs !== entry.inputs);
+        if (hasChanged && !firstChangedRoles.has(host.name)) firstChangedRoles.set(host.name, step.role);
+        if (previous === undefined || firstChangedRoles.has(host.name)) return [step];
+        completedRoles.push(entry);
+        return [];
       });
-      steps.set(
-        host.name,
-        left.map(({ step }) => step),
-      );
+      steps.set(host.name, remaining);
     }
     return { ...play, stepsOn: (host: { readonly name: string }) => steps.get(host.name) ?? [] };
   });
-  return { plays: rest, completedRoles: carried, firstChangedRoles: altered };
+  return { plays: remainingPlays, completedRoles, firstChangedRoles };
 }
 
-/** What `--resume` tells of each host that the last run got somewhere with. */
+/** Builds the `--resume` note for each host on which the last run made progress. */
 export function buildResumeNotes({
-  completedRoles: carried,
-  firstChangedRoles: altered,
+  completedRoles,
+  firstChangedRoles,
   run,
 }: Omit<RemainingWork, 'plays'> & { readonly run: PastRun }): readonly { host: string; text: string }[] {
-  const updated = describeVersionChange('the last run', run.version);
-  const counts = new Map([...altered.keys()].map((host) => [host, 0]));
-  for (const { host } of carried) counts.set(host, (counts.get(host) ?? 0) + 1);
+  const versionChange = describeVersionChange('the last run', run.version);
+  const counts = new Map([...firstChangedRoles.keys()].map((host) => [host, 0]));
+  for (const { host } of completedRoles) counts.set(host, (counts.get(host) ?? 0) + 1);
   return [...counts].map(([host, count]) => {
-    if (updated !== undefined) return { host, text: `${updated}: every role runs again` };
-    const role = altered.get(host);
-    const other =
-      role === undefined ? '' : `; ${role} is given other vars, hosts or code now: it runs again, and all after it`;
-    return { host, text: `${count} ${count === 1 ? 'role is' : 'roles are'} done already${other}` };
+    if (versionChange !== undefined) return { host, text: `${versionChange}: every role runs again` };
+    const role = firstChangedRoles.get(host);
+    const rerun = role === undefined ? '' : `; vars, hosts or code changed, so ${role} and all later roles run again`;
+    return { host, text: `${formatCount(count, 'role')} already completed${rerun}` };
   });
 }
 
-/** Each step with how many of the same role stand before it. */
-export const numbered = (steps: readonly HostStep[]) =>
+/** Pairs each step with the number of earlier steps of the same role. */
+export const numberSteps = (steps: readonly HostStep[]): readonly { step: HostStep; nth: number }[] =>
   steps.map((step, i) => ({ step, nth: steps.slice(0, i).filter(({ role }) => role === step.role).length }));
 
-const isSame = (a: Omit<CompletedRole, 'inputs'>, b: Omit<CompletedRole, 'inputs'>): boolean =>
+const isSameStep = (a: CompletedRole, b: CompletedRole): boolean =>
   a.host === b.host && a.play === b.play && a.role === b.role && a.nth === b.nth;

@@ -1,52 +1,48 @@
+import { createEnsure } from '../engine/context.ts';
 import type { Context, HostHandle, Step } from '../play/role.ts';
-import type { AnyResource, Outcome, Outcomes, PriorChanges } from '../resources/contract.ts';
+import type { AnyResource, PriorChanges } from '../resources/contract.ts';
 
 /**
- * The same step for hosts that only say what they are told, and so never show what was done: each change that did not fail counts
- * as made. All else is as ever: the engine asks, refuses, compares and applies.
+ * Wraps a step for fake hosts, whose probe output does not reflect changes: a resource counts as up to date once its
+ * apply has succeeded. The engine still probes, refuses, compares and applies as usual.
  */
-export function believing(step: Step): Step {
+export function assumeApplied(step: Step): Step {
   return {
     ...step,
     prepare(host, inventory) {
       const prepared = step.prepare(host, inventory);
-      return { ...prepared, run: (context) => prepared.run(withBelief(context)) };
+      return { ...prepared, run: (context) => prepared.run(wrapContext(context)) };
     },
   };
 }
 
-function withBelief(context: Context): Context {
+/** A resource of the role, and the wrapper that the engine receives in its place. */
+type Pair = readonly [original: AnyResource, wrapper: AnyResource];
+
+function wrapContext(context: Context): Context {
   const pairs: Pair[] = [];
-  const reach = <To extends HostHandle>(to: To): To => ({ ...to, ensure: believingEnsure(to, pairs) });
-  return { ...reach(context), on: async (name) => reach(await context.on(name)) };
-}
-
-function believingEnsure(to: HostHandle, pairs: Pair[]): HostHandle['ensure'] {
-  function ensure<const Rs extends readonly AnyResource[]>(...wished: Rs): Promise<Outcomes<Rs>>;
-  function ensure(...wished: readonly AnyResource[]): Promise<readonly Outcome<unknown>[]> {
-    return to.ensure(...wished.map((each) => believed(each, pairs)));
-  }
-  return ensure;
-}
-
-/** A resource of the role, and the one that the engine was given for it. */
-type Pair = readonly [wished: AnyResource, given: AnyResource];
-
-function believed(resource: AnyResource, pairs: Pair[]): AnyResource {
-  let isMade = false;
-  // A service asks after the very file that the role has named.
-  const as = (seen: PriorChanges): PriorChanges => ({
-    changed: (other) => pairs.some(([wished, given]) => wished === other && seen.changed(given)),
+  const wrapHandle = <Handle extends HostHandle>(handle: Handle): Handle => ({
+    ...handle,
+    ensure: createEnsure((resources) => handle.ensure(...resources.map((resource) => wrapResource(resource, pairs)))),
   });
-  const given: AnyResource = {
+  return { ...wrapHandle(context), on: async (name) => wrapHandle(await context.on(name)) };
+}
+
+function wrapResource(resource: AnyResource, pairs: Pair[]): AnyResource {
+  let isApplied = false;
+  // A service refers to its files by the role's original objects, not by their wrappers.
+  const translate = (prior: PriorChanges): PriorChanges => ({
+    changed: (other) => pairs.some(([original, wrapped]) => original === other && prior.changed(wrapped)),
+  });
+  const wrapper: AnyResource = {
     ...resource,
-    diff: (state, seen) => (isMade ? [] : resource.diff(state, as(seen))),
-    async apply(host, state, seen) {
-      const out = await resource.apply(host, state, as(seen));
-      isMade = true;
-      return out;
+    diff: (state, prior) => (isApplied ? [] : resource.diff(state, translate(prior))),
+    async apply(host, state, prior) {
+      const result = await resource.apply(host, state, translate(prior));
+      isApplied = true;
+      return result;
     },
   };
-  pairs.push([resource, given]);
-  return given;
+  pairs.push([resource, wrapper]);
+  return wrapper;
 }

@@ -7,30 +7,34 @@ import type { Facts } from '../resources/facts/facts.ts';
 import type { Script } from '../script/sh.ts';
 import { fakeFacts } from './hosts.ts';
 
-/** Hosts that do nothing and say what the test tells them to. */
+/** Scripted output for hosts that execute nothing. */
 export interface FakeResponses {
   /**
-   * What a host prints when it is asked, by a `read` or by the probe of a resource. The script is empty when it is connected to;
-   * undefined = it cannot be reached.
+   * Returns the output of a probe or `read`, or undefined if the host is unreachable. It is also called with an empty
+   * script on connecting.
    */
   readonly answer: (host: string, script: string) => string | undefined;
-  /** What a host prints when something is done on it; by default nothing. To throw is to let it fail. */
+  /** Returns the output of a script that an apply runs, by default nothing. Throw to make the script fail. */
   readonly reply?: (host: string, script: string) => string;
-  /** where a host is no ordinary Debian */
+  /** Returns overrides for the facts of a typical Debian host. */
   readonly facts?: (host: string) => Partial<Facts>;
 }
 
-export function openFakeHost(self: HostView, told: FakeResponses): ConnectedHost {
-  if (told.answer(self.name, '') === undefined) throw silent(self.name);
-  const host = { ...self, ssh: {}, become: { method: 'none' as const }, local: false };
-  return { host, session: toldSession(self.name, told), facts: fakeFacts(self, 'debian', told.facts?.(self.name)) };
+export function openFakeHost(view: HostView, responses: FakeResponses): ConnectedHost {
+  if (responses.answer(view.name, '') === undefined) throw unreachableError(view.name);
+  const host = { ...view, ssh: {}, become: { method: 'none' as const }, local: false };
+  return {
+    host,
+    session: createFakeSession(view.name, responses),
+    facts: fakeFacts(view, 'debian', responses.facts?.(view.name)),
+  };
 }
 
-function toldSession(host: string, { answer, reply = () => '' }: FakeResponses): Session {
-  const asked = ({ text }: Script): CommandResult => {
-    const said = answer(host, text);
-    if (said === undefined) throw silent(host);
-    return saying(said);
+function createFakeSession(host: string, { answer, reply = () => '' }: FakeResponses): Session {
+  const runProbe = ({ text }: Script): CommandResult => {
+    const output = answer(host, text);
+    if (output === undefined) throw unreachableError(host);
+    return toResult(output);
   };
   let trips = 0;
   return {
@@ -40,8 +44,8 @@ function toldSession(host: string, { answer, reply = () => '' }: FakeResponses):
     },
     async run(scripts, { repeatable = false } = {}) {
       trips += 1;
-      // What may not be repeated writes, and only its first script does.
-      return scripts.map((script, i) => (repeatable || i > 0 ? asked(script) : saying(reply(host, script.text))));
+      // In a request that is not repeatable, the first script writes and the rest are probes.
+      return scripts.map((script, i) => (repeatable || i > 0 ? runProbe(script) : toResult(reply(host, script.text))));
     },
     upload: () => Promise.resolve(),
     lock: () => Promise.resolve(),
@@ -50,9 +54,9 @@ function toldSession(host: string, { answer, reply = () => '' }: FakeResponses):
   };
 }
 
-const silent = (host: string): Error => unreachable(`${host} is silent`);
+const unreachableError = (host: string): Error => unreachable(`${host} is unreachable`);
 
-const saying = (text: string): CommandResult => ({
+const toResult = (text: string): CommandResult => ({
   code: 0,
   stdout: Buffer.from(text),
   stderr: Buffer.alloc(0),

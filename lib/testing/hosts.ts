@@ -2,7 +2,7 @@ import { assumedFacts } from '../engine/offline.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 
-/** A host of an inventory that a test makes up. */
+/** Creates an inventory host for a test. */
 export const host = (name: string, address: string, ...groups: readonly string[]): HostView => ({
   name,
   address,
@@ -10,16 +10,20 @@ export const host = (name: string, address: string, ...groups: readonly string[]
   vars: {},
 });
 
-/** Facts of an ordinary Debian or RHEL, but for what the test says. */
-export const fakeFacts = (on: HostView, family: Facts['os']['family'] = 'debian', but: Partial<Facts> = {}): Facts => ({
+/** Returns the facts of a typical Debian or RHEL host, with overrides. */
+export const fakeFacts = (
+  on: HostView,
+  family: Facts['os']['family'] = 'debian',
+  overrides: Partial<Facts> = {},
+): Facts => ({
   ...assumedFacts(family, on),
-  ...but,
+  ...overrides,
 });
 
-/** @throws when the inventory of the test has no such host */
+/** @throws if there is no host with this name */
 export function requireHost(hosts: readonly HostView[], name: string): HostView {
-  const found = hosts.find((each) => each.name === name);
-  if (found === undefined)
-    throw new Error(`the test has no host ${name}, only ${hosts.map((each) => each.name).join(', ')}`);
-  return found;
+  const match = hosts.find((candidate) => candidate.name === name);
+  if (match === undefined)
+    throw new Error(`unknown test host ${name}; available: ${hosts.map((candidate) => candidate.name).join(', ')}`);
+  return match;
 }

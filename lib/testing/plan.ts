@@ -1,4 +1,5 @@
 import { type OfflineRun, runOffline } from '../engine/offline.ts';
+import { resourceTitle } from '../engine/results.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Step } from '../play/role.ts';
 import type { AnyResource, PriorChanges } from '../resources/contract.ts';
@@ -6,56 +7,57 @@ import type { Facts, OsFamily } from '../resources/facts/facts.ts';
 import { fileSectionMarker } from '../resources/files/with-file.ts';
 import { fakeFacts, host, requireHost } from './hosts.ts';
 
-/** What a role would ensure, in order, and what it would tell the operator. */
+/** The resources that a role declares, in order, and its notes. */
 export type Plan = Pick<OfflineRun, 'resources' | 'notes'>;
 
 export interface PlanOptions {
-  /** the inventory; default: one host */
+  /** The inventory. Default: one host. */
   readonly hosts?: readonly HostView[];
-  /** name of the host that the role is for; default: the first */
+  /** The name of the host to run the role for. Default: the first. */
   readonly on?: string;
-  /** default `debian` */
+  /** Default: `debian`. */
   readonly family?: OsFamily;
-  /** where the host is no ordinary one of its family */
+  /** Overrides for the typical facts of the family. */
   readonly facts?: Partial<Facts>;
 }
 
-const alone = [host('host1', '192.0.2.11')];
+const defaultInventory = [host('host1', '192.0.2.11')];
 
 /**
- * What a role would ensure on a host of which nothing is known but its facts: up to the first `read` or `on`, as only a real
- * host can answer these (see `world`). The same is done before every run. @throws BadInput, or what the role throws
+ * Runs a role offline, as konverge does before every run, and returns what it declares up to its first `read` or `on`.
+ * Use `fakeHosts` to test beyond that point. @throws BadInput, or the error that the role throws
  */
 export async function planRole(
   step: Step,
-  { hosts = alone, on = hosts[0]?.name ?? '', family, facts }: PlanOptions = {},
+  { hosts = defaultInventory, on = hosts[0]?.name ?? '', family, facts }: PlanOptions = {},
 ): Promise<Plan> {
-  const self = requireHost(hosts, on);
-  const known = fakeFacts(self, family, facts);
-  const { resources, notes } = await runOffline(known, step.prepare(self, hosts), step.dir, self, hosts);
+  const target = requireHost(hosts, on);
+  const hostFacts = fakeFacts(target, family, facts);
+  const { resources, notes } = await runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts);
   return { resources, notes };
 }
 
-/** `file /etc/chrony.conf` */
-const titleOf = ({ kind, id }: AnyResource): string => `${kind} ${id}`;
+/** Returns titles such as `file /etc/chrony.conf`. */
+export const resourceTitles = ({ resources }: Pick<Plan, 'resources'>): readonly string[] =>
+  resources.map(resourceTitle);
 
-export const resourceTitles = ({ resources }: Pick<Plan, 'resources'>): readonly string[] => resources.map(titleOf);
-
-/** The resource of this title. @throws when there is none */
+/** Returns the resource with this title. @throws if there is none */
 export function findResource(plan: Pick<Plan, 'resources'>, title: string): AnyResource {
-  const found = plan.resources.find((each) => titleOf(each) === title);
-  if (found === undefined) throw new Error(`no ${title} in the plan: ${resourceTitles(plan).join(', ')}`);
-  return found;
+  const resource = plan.resources.find((candidate) => resourceTitle(candidate) === title);
+  if (resource === undefined) throw new Error(`no ${title} in the plan: ${resourceTitles(plan).join(', ')}`);
+  return resource;
 }
 
 const nothingChanged: PriorChanges = { changed: () => false };
 
-/** What a file, block or unit (`/etc/chrony.conf`) holds afterwards on a host that had none. @throws for what shows no text */
+/**
+ * Returns the text that a file, block or unit would write on a host that lacks it. @throws if the resource has no text
+ */
 export function plannedContent(plan: Pick<Plan, 'resources'>, id: string): string {
-  const resource = plan.resources.find((each) => each.id === id);
+  const resource = plan.resources.find((candidate) => candidate.id === id);
   if (resource === undefined) throw new Error(`no ${id} in the plan: ${resourceTitles(plan).join(', ')}`);
-  const nothing = resource.kind === 'unit' ? `${fileSectionMarker}\nabsent\n` : 'absent\n';
-  const text = resource.diff(resource.probe.parse(Buffer.from(nothing)), nothingChanged)[0]?.text?.after;
-  if (text === undefined) throw new Error(`${id} shows no text`);
+  const absentOutput = resource.kind === 'unit' ? `${fileSectionMarker}\nabsent\n` : 'absent\n';
+  const text = resource.diff(resource.probe.parse(Buffer.from(absentOutput)), nothingChanged)[0]?.text?.after;
+  if (text === undefined) throw new Error(`${id} has no text content`);
   return text;
 }

@@ -3,18 +3,18 @@ import type { Emit } from '../engine/emit.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
 
-/** A resource that was not as wished, or a gate that had to be waited for. */
+/** A resource that differed from its desired state, or a wait whose condition was not met at first. */
 export interface AppliedChange {
-  /** where it was done */
+  /** The host on which the change happened. */
   readonly host: string;
-  /** the host whose role did it, which may have reached another one */
+  /** The host whose role made the change. It differs from `host` when the role uses `on`. */
   readonly by: string;
-  /** `file /etc/chrony.conf` */
+  /** The resource title, such as `file /etc/chrony.conf`. */
   readonly name: string;
-  /** `changed`, `would-change`, `failed`; `ok` of a gate, which changes nothing */
+  /** `changed`, `would-change` or `failed`; `ok` for a wait, which changes nothing. */
   readonly status: ResourceStatus;
   readonly changes: readonly Change[];
-  /** what was run to change it; under `check` nothing */
+  /** The scripts that the apply ran. Empty with `check`. */
   readonly ran: readonly ExecutedScript[];
 }
 
@@ -25,37 +25,44 @@ export interface ExecutedScript {
 
 export interface RunResult {
   readonly appliedChanges: readonly AppliedChange[];
-  /** what the operator was told */
+  /** @deprecated Use `appliedChanges`. */
+  readonly deeds: readonly AppliedChange[];
+  /** The notes that the role emitted. */
   readonly notes: readonly string[];
-  /** `mn01: file /etc/chrony.conf`, one a deed */
+  /** Returns one line per change, such as `mn01: file /etc/chrony.conf`. */
   said(): readonly string[];
 }
 
-/** Writes down what a run does, from the events that it says and from what its sessions carry. */
-export interface Ledger {
-  readonly done: RunResult;
-  readonly hear: Emit;
-  /** The same session, whose writes are noted. */
-  watched(session: Session): Session;
+/** Records a run from its events and from the scripts that its sessions execute. */
+interface Recorder {
+  readonly result: RunResult;
+  readonly record: Emit;
+  /** Wraps a session to record its writes. */
+  watch(session: Session): Session;
 }
 
-export function ledger(): Ledger {
-  const deeds: AppliedChange[] = [];
+export function createRecorder(): Recorder {
+  const appliedChanges: AppliedChange[] = [];
   const notes: string[] = [];
   const written = new Map<string, ExecutedScript[]>();
   return {
-    done: { appliedChanges: deeds, notes, said: () => deeds.map(({ host, name }) => `${host}: ${name}`) },
-    hear(event) {
+    result: {
+      appliedChanges,
+      deeds: appliedChanges,
+      notes,
+      said: () => appliedChanges.map(({ host, name }) => `${host}: ${name}`),
+    },
+    record(event) {
       if (event.type === 'note') notes.push(event.text);
       if (event.type !== 'resource') return;
       const { host: by, on: host = by, kind, id, status, changes } = event;
       const ran = written.get(host) ?? [];
       written.delete(host);
-      // A gate is never a change, and one that failed has no changes to tell of.
-      const isDeed = ran.length > 0 || status === 'changed' || status === 'would-change';
-      if (isDeed) deeds.push({ host, by, name: `${kind} ${id}`, status, changes, ran });
+      // Waits and failed resources are not reported as changed, but they count if they ran a script.
+      const isApplied = ran.length > 0 || status === 'changed' || status === 'would-change';
+      if (isApplied) appliedChanges.push({ host, by, name: `${kind} ${id}`, status, changes, ran });
     },
-    watched: (session) => ({
+    watch: (session) => ({
       host: session.host,
       get trips() {
         return session.trips;

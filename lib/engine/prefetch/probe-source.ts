@@ -3,45 +3,45 @@ import type { Script } from '../../script/sh.ts';
 import type { ConnectedHost } from '../host-pool.ts';
 import type { ProbeCache } from './probe-cache.ts';
 
-/** How the questions of one role are answered. */
-export interface Inquiry {
-  /** the states of an `ensure` */
-  ask(to: ConnectedHost, scripts: readonly Script[]): Promise<readonly CommandResult[]>;
-  /** undefined = the host answered nothing */
-  read(to: ConnectedHost, script: Script): Promise<CommandResult | undefined>;
-  /** Resolves when the role may go on to change something. */
+/** Supplies the probe results for one execution of a role. */
+export interface ProbeSource {
+  /** Returns the results for an `ensure`. */
+  probe(target: ConnectedHost, scripts: readonly Script[]): Promise<readonly CommandResult[]>;
+  /** Returns the result for a `read`, or undefined if the host returned none. */
+  read(target: ConnectedHost, script: Script): Promise<CommandResult | undefined>;
+  /** Resolves when the role may apply a change. */
   beforeApply(): Promise<void>;
 }
 
-/** Every question is asked when it is put. */
-export const askingAnew: Inquiry = {
-  ask: (to, scripts) => to.session.run(scripts, { repeatable: true }),
-  read: async (to, script) => (await to.session.run([script], { repeatable: true }))[0],
+/** Runs every probe on the host. */
+export const liveProbes: ProbeSource = {
+  probe: (target, scripts) => target.session.run(scripts, { repeatable: true }),
+  read: async (target, script) => (await target.session.run([script], { repeatable: true }))[0],
   beforeApply: () => Promise.resolve(),
 };
 
 /**
- * Answers from what the run remembers of `since` and later. That is good for finding that there is nothing to do, and for
- * nothing else: before a change, and when the same is read again (as who waits for something does), `giveUp` is called and
- * the role hears no more.
+ * Serves cached results from `generation` or later. These may only be used to find that nothing needs to change. Before
+ * an apply, or when a read is repeated (as in polling), `onAbandon` is called and the role's promise never settles.
  */
-export function remembering(memory: ProbeCache, since: number, giveUp: () => void): Inquiry {
-  const heard = new Set<string>();
-  let isOver = false;
-  const end = (): Promise<never> => {
-    isOver = true;
-    giveUp();
+export function cachedProbes(cache: ProbeCache, generation: number, onAbandon: () => void): ProbeSource {
+  const reads = new Set<string>();
+  let isAbandoned = false;
+  const abandon = (): Promise<never> => {
+    isAbandoned = true;
+    onAbandon();
     return new Promise(() => undefined);
   };
-  const ask: Inquiry['ask'] = (to, scripts) => (isOver ? end() : memory.ask(to, scripts, since));
+  const probe: ProbeSource['probe'] = (target, scripts) =>
+    isAbandoned ? abandon() : cache.fetch(target, scripts, generation);
   return {
-    ask,
-    async read(to, script) {
-      const question = `${to.host.name} ${script.text}`;
-      if (heard.has(question)) return end();
-      heard.add(question);
-      return (await ask(to, [script]))[0];
+    probe,
+    async read(target, script) {
+      const key = `${target.host.name} ${script.text}`;
+      if (reads.has(key)) return abandon();
+      reads.add(key);
+      return (await probe(target, [script]))[0];
     },
-    beforeApply: end,
+    beforeApply: abandon,
   };
 }

@@ -19,14 +19,14 @@ function held(holder: string, tries: number): Pick<Session, 'lock'> & { readonly
     },
   };
 }
-const patience = { waiting: vi.fn<(text: string) => void>(), stopped: () => false };
+const patience = { onWaiting: vi.fn<(text: string) => void>(), isStopRequested: () => false };
 
 it('waits for what a killed run of this machine has left at work, and says so once', async () => {
-  const waiting = vi.fn<(text: string) => void>();
+  const onWaiting = vi.fn<(text: string) => void>();
   const host = held(`konverge pid ${dead} of root@${hostname()} ${since}`, 2);
-  await waitForHostLock(host, { ...patience, waiting });
+  await waitForHostLock(host, { ...patience, onWaiting });
   expect(host.asked()).toBe(3);
-  expect(waiting.mock.calls).toEqual([[`waits for what a run that was killed (pid ${dead}) has left at work here`]]);
+  expect(onWaiting.mock.calls).toEqual([[`waits for what a run that was killed (pid ${dead}) has left at work here`]]);
 });
 
 it.each([
@@ -46,6 +46,6 @@ it('does not wait for ever, nor when the operator wants to stop', async () => {
     code: 'Refused',
   });
   const host = held(holder, 99);
-  await expect(waitForHostLock(host, { ...patience, stopped: () => true })).rejects.toMatchObject({ code: 'Refused' });
+  await expect(waitForHostLock(host, { ...patience, isStopRequested: () => true })).rejects.toMatchObject({ code: 'Refused' });
   expect(host.asked()).toBe(1);
 });

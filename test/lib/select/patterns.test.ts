@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { parsePattern } from '../../../lib/select/pattern-items.ts';
-import { type PatternContext, selectHosts } from '../../../lib/select/patterns.ts';
+import { type PatternContext, parsePattern, selectHosts } from '../../../lib/select/patterns.ts';
 
 const files: Record<string, string> = {
   'retry.txt': 'b\n# the rest is fine\n\n  c  # slow\n',

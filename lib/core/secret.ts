@@ -3,7 +3,7 @@ import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
 import { visibleText } from './terminal.ts';
 
 const mask = '•••••';
-/** Masking shorter values would wrap unrelated text throughout the output. */
+/** Masking shorter values would hide unrelated text throughout the output. */
 const minRedactedLength = 6;
 
 const values = new WeakMap<object, unknown>();

@@ -21,7 +21,7 @@ export default defineConfig({
       'test/roles/{artifact,kube-proxy-config}.test.ts',
       'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave}.test.ts',
       'test/roles/kubelet/{fields,flags}.test.ts',
-      'test/lib/engine/{code-of,depends,flags,journal,many-hosts,optimizer,prepare,schedule,template}.test.ts',
+      'test/lib/engine/{code-of,depends,flags,journal,many-hosts,prepare,schedule,template}.test.ts',
       'test/lib/secrets/{put-value,sealed-file}.test.ts',
     ],
     // every-rule is too slow for this selection; the others start programs.

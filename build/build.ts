@@ -1,16 +1,15 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { Script } from 'node:vm';
 import { build, type Plugin, transformSync } from 'esbuild';
-import { isUpToDate, runBuilt } from './load.ts';
+import { isUpToDate, loadBundle } from './load.ts';
 
-// Makes dist/, which `konverge` and `konverge/roles/NAME` are loaded from, when it is older than the sources. See docs/engine.md.
+// Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/engine.md.
 
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
 const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
-const folders = [
+const entryDirectories = [
   'lib',
   'lib/kubernetes',
   'lib/testing',
@@ -19,26 +18,24 @@ const folders = [
   ...roles.map(({ name }) => `roles/${name}`),
 ];
 
-/** `import.meta` still speaks of the source: templates are beside it, and a message names its line. */
-const inPlace: Plugin = {
-  name: 'in place',
+/** Makes `import.meta` refer to the source file, because templates are read next to it and errors cite its path. */
+const sourceLocations: Plugin = {
+  name: 'source-locations',
   setup(bundler) {
     bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const text = readFileSync(path, 'utf8');
-      const url = (of: string): string => `new URL(${JSON.stringify(relative(dist, of))}, here)`;
-      const contents = text.replaceAll(/import\.meta\.(url|dirname)/g, (_, what) =>
-        what === 'url' ? `${url(path)}.href` : `pathOf(${url(dirname(path))})`,
-      );
-      // On the first line, so that the others keep their numbers.
-      const needs = contents === text ? '' : `import { fileURLToPath as pathOf } from 'node:url'; `;
-      return { contents: needs + contents, loader: 'ts' };
+      const locate = (target: string): string =>
+        `require('node:path').join(__dirname, ${JSON.stringify(relative(dist, target))})`;
+      const contents = readFileSync(path, 'utf8')
+        .replaceAll('import.meta.dirname', () => locate(dirname(path)))
+        .replaceAll('import.meta.url', () => `require('node:url').pathToFileURL(${locate(path)}).href`);
+      return { contents, loader: 'ts' };
     });
   },
 };
 
-/** What a package has compiled for this machine stays where it is. */
-const compiled: Plugin = {
-  name: 'compiled',
+/** Keeps native add-ons out of the bundle; they are loaded from their packages. */
+const nativeAddons: Plugin = {
+  name: 'native-addons',
   setup(bundler) {
     bundler.onResolve({ filter: /\.node$/ }, ({ path, resolveDir }) => {
       const [, inPackage = ''] = join(resolveDir, path).split('/node_modules/');
@@ -47,12 +44,12 @@ const compiled: Plugin = {
   },
 };
 
-/** What is large and seldom needed, or has parts that no bundler sees. All other packages come along: a file costs more than its lines. */
+/** Packages that are large and rarely used, or cannot be bundled. Bundling the others saves resolving many small files. */
 const external = ['age-encryption', 'cpu-features', 'listr2', 'shell-escape', 'tsx'];
 
-/** lib, cluster and all roles as one function: see `loadBuilt` in load.ts. */
+/** Bundles lib, cluster and all roles into one file, so that a program has a single copy of each module. */
 async function bundle(): Promise<void> {
-  const contents = folders.map((folder) => `export * as '${folder}' from './${folder}/index.ts';`).join('\n');
+  const contents = entryDirectories.map((folder) => `export * as '${folder}' from './${folder}/index.ts';`).join('\n');
   const { metafile, outputFiles } = await build({
     stdin: { contents, resolveDir: root, loader: 'ts' },
     absWorkingDir: root,
@@ -62,38 +59,34 @@ async function bundle(): Promise<void> {
     platform: 'node',
     target: 'node20',
     external,
-    banner: { js: '(function (require, requireLater, here, bring, __dirname) { const module = { exports: {} };' },
-    footer: { js: 'return module.exports; })' },
     metafile: true,
-    sourcemap: 'linked',
+    // lib/core/stack.ts reads the map on demand.
+    sourcemap: 'external',
     sourcesContent: false,
-    plugins: [inPlace, compiled],
+    plugins: [sourceLocations, nativeAddons],
     write: false,
   });
-  for (const { path, text } of outputFiles) writeFileSync(path, withOurLoaders(text));
-  writeFileSync(join(dist, 'LICENSES'), licensesOf(Object.keys(metafile.inputs)));
+  // Code compiled by node:vm can use `import()` only through an experimental option, so `loadBundle` passes in a function.
+  for (const { path, text } of outputFiles) writeFileSync(path, text.replaceAll(/\bimport\(/g, 'importModule('));
+  writeFileSync(join(dist, 'LICENSES'), collectLicenses(Object.keys(metafile.inputs)));
 }
 
-/** `import()`, and named imports from Node's own modules, go by what `runBuilt` gives to the function. */
-const withOurLoaders = (text: string): string =>
-  text.replaceAll(/\bimport\(/g, 'bring(').replaceAll(/(?<=\bimport_\w+ = )require(?=\("node:)/g, 'requireLater');
-
-/** The licences of the packages that these files are from, as each of them asks for. */
-function licensesOf(files: readonly string[]): string {
+/** Returns the licence texts of the packages that the bundled files belong to, which redistribution requires. */
+function collectLicenses(files: readonly string[]): string {
   const packages = new Set(files.flatMap((file) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []));
-  return [...packages].toSorted().map(licenseOf).join('\n');
+  return [...packages].toSorted().map(readLicense).join('\n');
 }
 
-/** @throws when a package has none */
-function licenseOf(name: string): string {
+/** @throws Error if the package has no licence file */
+function readLicense(name: string): string {
   const folder = join(root, 'node_modules', name);
-  const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-  if (file === undefined) throw new Error(`${name} has no licence to go with it`);
+  const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
+  if (file === undefined) throw new Error(`${name} has no licence file`);
   return `${name}\n\n${readFileSync(join(folder, file), 'utf8')}`;
 }
 
-/** A module with the exports of a folder's index.ts, wherever `load` takes them from. */
-function door(folder: string, names: readonly string[]): void {
+/** Writes the ES module that re-exports a directory's index.ts through `load`. */
+function writeEntryPoint(folder: string, names: readonly string[]): void {
   const path = join(dist, `${folder === 'lib' ? 'konverge' : folder.replace(/^lib\//, '')}.js`);
   const loader = folder.startsWith('roles/') ? '../load.js' : './load.js';
   const list = names.toSorted().join(', ');
@@ -101,7 +94,7 @@ function door(folder: string, names: readonly string[]): void {
 }
 
 /** The deprecated entry points are separate modules, so that each prints its note only when it is imported. */
-async function deprecatedEntries(): Promise<void> {
+async function buildDeprecatedEntries(): Promise<void> {
   await build({
     entryPoints: ['lib/compat/entries/*.ts'],
     absWorkingDir: root,
@@ -114,22 +107,21 @@ async function deprecatedEntries(): Promise<void> {
   });
 }
 
-async function make(): Promise<void> {
+async function buildPackage(): Promise<void> {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(join(dist, 'roles'), { recursive: true });
   compile('build/load.ts', 'load.js');
-  await deprecatedEntries();
+  await buildDeprecatedEntries();
   await bundle();
-  const file = join(dist, 'built.cjs');
-  const built = runBuilt(new Script(readFileSync(file, 'latin1')), file);
-  for (const folder of folders) door(folder, Object.keys(built[folder] ?? {}));
+  const built = loadBundle();
+  for (const folder of entryDirectories) writeEntryPoint(folder, Object.keys(built[folder] ?? {}));
 }
 
 /**
- * `konverge/playbooks/NAME` and the program `konverge`. They load the rest by its names and take no time to make, so they are
- * made anew each time: an edited playbook is no reason to build the rest again.
+ * Compiles `konverge/playbooks/NAME` and the `konverge` program. This is fast and runs every time, so that an edited
+ * playbook does not require a new bundle.
  */
-function programs(): void {
+function compilePrograms(): void {
   mkdirSync(join(dist, 'playbooks'), { recursive: true });
   for (const name of playbooks) compile(join('playbooks', name), join('playbooks', name.replace(/ts$/, 'js')));
   compile('build/program.ts', 'program.js');
@@ -138,9 +130,9 @@ function programs(): void {
 
 function compile(source: string, target: string): void {
   const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
-  // A playbook that imports its neighbour gets the compiled one.
+  // Point imports between playbooks at the compiled files.
   writeFileSync(join(dist, target), code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js'));
 }
 
-if (!isUpToDate()) await make();
-programs();
+if (!isUpToDate()) await buildPackage();
+compilePrograms();

@@ -9,45 +9,45 @@ import { register } from 'tsx/esm/api';
 
 const inPackage = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
-/** The nearest folder with a hosts.ts, so that a subfolder of a project gets the project's playbooks too. */
-function projectFolder(folder: string): string {
+/** Returns the nearest directory with a hosts.ts, so that a project's playbooks also work from its subdirectories. */
+function findProjectRoot(folder: string): string {
   if (existsSync(join(folder, 'hosts.ts'))) return folder;
-  return folder === dirname(folder) ? process.cwd() : projectFolder(dirname(folder));
+  return folder === dirname(folder) ? process.cwd() : findProjectRoot(dirname(folder));
 }
 
-/** name → file */
-function playbooksIn(folder: string, extension: string): ReadonlyMap<string, string> {
+/** Returns the playbook files in a directory, by name. */
+function listPlaybooks(folder: string, extension: string): ReadonlyMap<string, string> {
   const files = existsSync(folder) ? readdirSync(folder).toSorted() : [];
   return new Map(
     files.flatMap((file) => {
-      const [, name, found] = /^(\w[\w-]*)\.(\w+)$/.exec(file) ?? [];
-      return name !== undefined && found === extension ? [[name, join(folder, file)] as const] : [];
+      const [, name, fileExtension] = /^(\w[\w-]*)\.(\w+)$/.exec(file) ?? [];
+      return name !== undefined && fileExtension === extension ? [[name, join(folder, file)] as const] : [];
     }),
   );
 }
 
-const builtIn = playbooksIn(inPackage('dist/playbooks'), 'js');
-const own = new Map([
-  ...playbooksIn(join(projectFolder(process.cwd()), 'playbooks'), 'ts'),
-  ...playbooksIn(join(process.cwd(), 'playbooks'), 'ts'),
+const builtIn = listPlaybooks(inPackage('dist/playbooks'), 'js');
+const projectPlaybooks = new Map([
+  ...listPlaybooks(join(findProjectRoot(process.cwd()), 'playbooks'), 'ts'),
+  ...listPlaybooks(join(process.cwd(), 'playbooks'), 'ts'),
 ]);
 
-const fieldOf = (value: unknown, key: string): unknown =>
+const getField = (value: unknown, key: string): unknown =>
   typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
 
-/** The first line of the `description` of the module or of a playbook that it exports; `lookAtHosts` calls it `about`. */
-async function summaryOf(file: string): Promise<string> {
+/** Returns the first line of the `description` (for a `ReadCommand`, `about`) of the module or one of its exports. */
+async function loadSummary(file: string): Promise<string> {
   const module: object = await import(pathToFileURL(file).href);
   const texts = [module, ...Object.values(module)].map(
-    (each) => fieldOf(each, 'description') ?? fieldOf(each, 'about'),
+    (value) => getField(value, 'description') ?? getField(value, 'about'),
   );
   return texts.find((text) => typeof text === 'string')?.split('\n')[0] ?? '';
 }
 
-/** The project's own playbooks are listed, not imported: asking for help must not run the user's code. */
-async function usage(): Promise<string> {
+/** The project's own playbooks are listed without importing them, because --help must not run the user's code. */
+async function formatUsage(): Promise<string> {
   const width = Math.max(...[...builtIn.keys()].map((name) => name.length));
-  const lines = [...builtIn].map(async ([name, file]) => `  ${name.padEnd(width)}  ${await summaryOf(file)}`);
+  const lines = [...builtIn].map(async ([name, file]) => `  ${name.padEnd(width)}  ${await loadSummary(file)}`);
   return [
     'Usage: npx konverge NAME [options]',
     '       npx konverge NAME --help',
@@ -55,16 +55,16 @@ async function usage(): Promise<string> {
     '',
     'Built-in playbooks',
     ...(await Promise.all(lines)),
-    ...(own.size === 0
+    ...(projectPlaybooks.size === 0
       ? []
-      : ['', 'Playbooks of this project (they take precedence)', `  ${[...own.keys()].join(', ')}`]),
+      : ['', 'Playbooks of this project (they take precedence)', `  ${[...projectPlaybooks.keys()].join(', ')}`]),
     '',
     `Documentation: ${inPackage('docs')}\n`,
   ].join('\n');
 }
 
 const [name = '--help', ...args] = process.argv.slice(2);
-const file = own.get(name) ?? builtIn.get(name);
+const file = projectPlaybooks.get(name) ?? builtIn.get(name);
 
 register();
 if (file !== undefined) {
@@ -74,13 +74,11 @@ if (file !== undefined) {
   await import(pathToFileURL(file).href);
 } else if (name === '--version' || name === '-V') {
   const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));
-  process.stdout.write(`konverge ${String(fieldOf(manifest, 'version'))}\n`);
+  process.stdout.write(`konverge ${String(getField(manifest, 'version'))}\n`);
 } else if (['--help', '-h', 'help'].includes(name)) {
-  process.stdout.write(await usage());
+  process.stdout.write(await formatUsage());
 } else {
-  const problem = name.startsWith('-')
-    ? `expected a playbook's name before '${name}'`
-    : `there is no playbook '${name}'`;
-  process.stderr.write(`${problem}\n\n${await usage()}`);
+  const problem = name.startsWith('-') ? `expected a playbook name before '${name}'` : `unknown playbook '${name}'`;
+  process.stderr.write(`${problem}\n\n${await formatUsage()}`);
   process.exitCode = 3;
 }

@@ -18,7 +18,7 @@ export {
 } from './cli/commands.ts';
 export { withFlags } from './cli/custom-flags.ts';
 export { main } from './cli/main.ts';
-export { printMain } from './cli/print-main.ts';
+export { printMain } from './cli/program.ts';
 export { secretsMain } from './cli/secrets/main.ts';
 export * from './compat/exports/konverge.ts';
 export { badInput } from './compat/faults.ts';

@@ -3,109 +3,118 @@ import { badInput } from '../core/errors.ts';
 import { getOwn } from '../core/objects.ts';
 import { closest } from '../core/suggest.ts';
 
-/** A flag of a command line, as `parseArgs` takes it, and more. */
-export type FlagSpec = Switch | Valued;
+/** A `parseArgs` option, extended with help text and validation rules. */
+export type FlagSpec = BooleanFlag | StringFlag;
 
-interface Switch {
+interface BooleanFlag {
   readonly type: 'boolean';
-  /** its letter */
   readonly short?: string;
-  /** its line in --help; those that all playbooks have stand in help.ts */
+  /** The description in `--help`. */
   readonly about?: string;
 }
 
-interface Valued {
+interface StringFlag extends Omit<BooleanFlag, 'type'> {
   readonly type: 'string';
-  readonly short?: string;
-  readonly about?: string;
-  /** may be given again, and all of them count */
+  /** The value's name in `--help`. Defaults to the flag's name in upper case. */
+  readonly placeholder?: string;
+  /** Collects the values of a repeated flag. */
   readonly multiple?: boolean;
-  /** given again it is refused: of two selections one would be lost silently */
+  /** Rejects a repeated flag, which would otherwise silently replace the first value. */
   readonly once?: boolean;
-  /** what to type, for whoever mistyped it */
+  /** A valid use of the flag, shown in error messages. */
   readonly example: string;
 }
 
 export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 
-/** Flags as they were given, by name. */
+/** Parsed flag values by name. */
 export type FlagValues = Readonly<Record<string, unknown>>;
 
-interface Token {
-  readonly kind: 'option';
+export type ParsedArguments<S extends FlagSpecs> = ReturnType<typeof parseArguments<S>>;
+
+export const commonFlags = {
+  verbose: { type: 'boolean', short: 'v', about: 'print stack traces' },
+  help: { type: 'boolean', short: 'h', about: 'print this help' },
+} as const satisfies FlagSpecs;
+
+interface OptionToken {
   readonly name: string;
-  /** as typed: `-l`, `--limit` */
+  /** The flag as written: `-l` or `--limit`. */
   readonly rawName: string;
   readonly value?: string | undefined;
-  /** `--limit=x`, `-lx` */
+  /** True for `--limit=x` and `-lx`. */
   readonly inlineValue?: boolean | undefined;
 }
 
-/** The command line by the flags there are. @throws BadInput naming the flag, with what to type instead */
+/** Parses a command line. @throws BadInput that names the flag and shows its correct use */
 export function parseArguments<const S extends FlagSpecs>(args: readonly string[], specs: S) {
   const config = { args: [...args], options: specs, allowPositionals: true } as const;
   const { tokens } = parseArgs({ ...config, strict: false, tokens: true });
   const seen = new Set<string>();
   for (const token of tokens) {
     if (token.kind !== 'option') continue;
-    refuseMisuse(token, specs);
-    if (seen.has(token.name) && isOnce(specs[token.name])) throw givenTwice(token.rawName);
+    const spec = getOwn<FlagSpec>(specs, token.name);
+    if (spec === undefined) throw unknownFlagError(token, specs);
+    validateValue(token, spec);
+    if (seen.has(token.name) && spec.type === 'string' && spec.once === true) {
+      throw badInput(`${token.rawName} cannot be repeated`, { fix: `use ${token.rawName} once` });
+    }
     seen.add(token.name);
   }
   return parseArgs({ ...config, strict: true });
 }
 
-/** The one word of a command that takes one. @throws BadInput with `missing` when there is none, and when there are more */
-export function singleArgument(words: readonly string[], missing: string, fix: string): string {
-  const [word, ...more] = words;
-  if (word !== undefined && more.length === 0) return word;
-  throw badInput(word === undefined ? missing : `unexpected argument '${more.join(' ')}'`, { fix });
+/** Returns the only positional argument. @throws BadInput if there is none (`missingMessage`) or more than one */
+export function singleArgument(positionals: readonly string[], missingMessage: string, fix: string): string {
+  const [argument, ...extra] = positionals;
+  if (argument === undefined) throw badInput(missingMessage, { fix });
+  refuseArguments(extra, fix);
+  return argument;
 }
 
-/** @throws BadInput for a flag that is unknown, lacks its value, or has one where it takes none */
-function refuseMisuse({ name, rawName, value, inlineValue = false }: Token, specs: FlagSpecs): void {
-  const spec = getOwn(specs, name);
-  if (spec === undefined) throw unknownFlag(name, rawName, specs);
+/** @throws BadInput if there are any positional arguments */
+export function refuseArguments(positionals: readonly string[], fix: string): void {
+  if (positionals.length > 0) throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix });
+}
+
+function validateValue({ name, rawName, value, inlineValue = false }: OptionToken, spec: FlagSpec): void {
   if (spec.type === 'boolean') {
-    // What was given is not repeated: after --ask-pass it is a password.
-    if (value !== undefined) throw badInput(`${rawName} takes no value`, { fix: `type ${rawName} alone` });
+    // The error omits the value, which after --ask-pass is a password.
+    if (value !== undefined) throw badInput(`${rawName} takes no value`, { fix: `use ${rawName} without a value` });
     return;
   }
-  const fix = `type for example ${spec.example}`;
+  const fix = `use, for example, ${spec.example}`;
   if (value === undefined) throw badInput(`${rawName} needs a value`, { fix });
   if (value.trim() === '') {
-    throw badInput(`${rawName} is empty: a variable of the shell that is not set?`, {
-      fix: `${fix}, or leave it out`,
-    });
+    throw badInput(`${rawName} is empty; is a shell variable unset?`, { fix: `${fix}, or omit the flag` });
   }
   if (!inlineValue && value.startsWith('-')) {
-    throw badInput(`${rawName} needs a value, and '${value}' looks like a flag`, {
-      fix: `${fix}; a value that begins with a dash: --${name}=${value}`,
+    throw badInput(`${rawName} needs a value, but '${value}' looks like a flag`, {
+      fix: `${fix}; for a value that starts with a dash, use --${name}=${value}`,
     });
   }
 }
 
-function unknownFlag(name: string, rawName: string, specs: FlagSpecs): Error {
-  const near = rawName.startsWith('--') ? closest(name, Object.keys(specs)) : undefined;
+function unknownFlagError({ name, rawName }: OptionToken, specs: FlagSpecs): Error {
+  const suggestion = rawName.startsWith('--') ? closest(name, Object.keys(specs)) : undefined;
   return badInput(`unknown option '${rawName}'`, {
-    fix: getOwn(ansible, name) ?? (near === undefined ? 'see --help' : `did you mean --${near}?`),
+    fix: getOwn(ansibleHints, name) ?? (suggestion === undefined ? 'see --help' : `did you mean --${suggestion}?`),
   });
 }
 
-const isOnce = (spec: FlagSpec | undefined): boolean => spec?.type === 'string' && spec.once === true;
+const becomeHint =
+  'omit it: konverge always becomes root; configure this in hosts.ts with become: { method, password }';
+const userHint = "set ssh: { user: '…' } in hosts.ts, or use ~/.ssh/config";
 
-const givenTwice = (rawName: string): Error =>
-  badInput(`${rawName} is given twice, and only one can count`, { fix: `type ${rawName} once` });
-
-/** Flags of ansible-playbook that are called otherwise here, or stand elsewhere. */
-const ansible: Readonly<Record<string, string>> = {
-  b: 'nothing to type: it becomes root by itself; how, is said in hosts.ts: become: { method, password }',
-  become: 'nothing to type: it becomes root by itself; how, is said in hosts.ts: become: { method, password }',
-  'extra-vars': 'type -e key=value or --var key=value',
-  'list-hosts': 'type npx konverge site --list-hosts with the same --limit',
-  'private-key': "say it in hosts.ts: ssh: { identity: '…' }, or in ~/.ssh/config",
-  'start-at-task': 'type --start-at ROLE',
-  'syntax-check': 'type --validate: vars, roles and templates are checked for every host, and nothing is contacted',
-  u: "say it in hosts.ts: ssh: { user: '…' }, or in ~/.ssh/config",
-  user: "say it in hosts.ts: ssh: { user: '…' }, or in ~/.ssh/config",
+/** The equivalents of ansible-playbook flags that konverge does not have. */
+const ansibleHints: Readonly<Record<string, string>> = {
+  b: becomeHint,
+  become: becomeHint,
+  'extra-vars': 'use -e key=value or --var key=value',
+  'list-hosts': 'run npx konverge site --list-hosts with the same --limit',
+  'private-key': "set ssh: { identity: '…' } in hosts.ts, or use ~/.ssh/config",
+  'start-at-task': 'use --start-at ROLE',
+  'syntax-check': 'use --validate, which checks vars, roles and templates without contacting any host',
+  u: userHint,
+  user: userHint,
 };

@@ -16,91 +16,87 @@ import { createCluster, type HostView, withoutLeavingHosts } from '../inventory/
 import type { Playbook } from '../play/play.ts';
 import { formatCount } from '../report/format.ts';
 import { printToStderr } from '../report/index.ts';
-import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
+import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
+import { formatHelp } from './help.ts';
+import { inventoryFlags } from './host-flags.ts';
 import { loadCliInventory, loadCliInventoryQuietly } from './inventory.ts';
-import { type Command, print, runAsProgram } from './program.ts';
-
-/** One screen: what an operator needs to type. */
-export const bundleHelp = `Usage: npx konverge bundle DIR --for SYSTEM/ARCH
-
-Makes DIR a bundle: all that the hosts of the inventory take from the internet, for a site that has none. Run
-it again after it broke off: it goes on where it was. docs/bundle.md says how hosts come to use it.
-
-      --for SYSTEM/ARCH  what the hosts run, as ${systemNames.join(', ')};
-                         once for each kind
-      --verify           is every byte of DIR as it was when it was made?
-  -i, --inventory FILE   default: the project's hosts.ts
-  -e, --var KEY=VALUE    a var for this once
-  -v, --verbose          stacks of failures
-  -h, --help
-
-Exit codes
-  0 all ok   1 unexpected, or no source had a file   2 --verify: something is not as it was   3 bad input
-`;
+import { type Command, print } from './program.ts';
 
 export const bundleFlags = {
-  for: { type: 'string', multiple: true, example: '--for debian12/amd64' },
-  verify: { type: 'boolean' },
-  inventory: { type: 'string', short: 'i', once: true, example: '--inventory hosts.ts' },
-  var: { type: 'string', short: 'e', multiple: true, example: '-e versions.kubernetes=1.36.4' },
-  verbose: { type: 'boolean', short: 'v' },
-  help: { type: 'boolean', short: 'h' },
+  for: {
+    type: 'string',
+    multiple: true,
+    placeholder: 'SYSTEM/ARCH',
+    example: '--for debian12/amd64',
+    about: `target system (repeatable): ${systemNames.join(', ')}`,
+  },
+  verify: { type: 'boolean', about: 'verify the checksums of the files in DIR' },
+  ...inventoryFlags,
+  ...commonFlags,
 } as const satisfies FlagSpecs;
 
+export const bundleHelp = formatHelp({
+  usage: 'npx konverge bundle DIR --for SYSTEM/ARCH',
+  description: `Download everything the hosts need into DIR, for an air-gapped installation.
+Run it again to resume an interrupted download. See docs/bundle.md.`,
+  options: { Options: bundleFlags },
+  exitCodes: `  0 success   1 unexpected error or failed download
+  2 --verify found damaged files   3 invalid input`,
+});
+
 export interface BundleOptions<G extends string, V> {
-  /** what the hosts will be able to do from the bundle alone */
+  /** The playbooks that must be able to run from the bundle alone. */
   readonly playbooks: readonly Playbook<G, V>[];
-  /** who has it all today, by the hosts as they are, and by where this machine has Debian's packages from */
-  readonly sources: (hosts: readonly HostView<V>[], here: DebianArchives) => Sources;
+  /** Returns the download sources for the hosts, given the Debian archives that this machine uses. */
+  readonly sources: (hosts: readonly HostView<V>[], archives: DebianArchives) => Sources;
 }
 
-/** Makes and verifies bundles. Sets the exit code. */
-export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
-  runAsProgram(meta, bundleCommand(options));
-
-/** What the program does with its arguments. */
+/** Creates the `bundle` command. */
 export const bundleCommand =
-  <G extends string, V>({ playbooks, sources: sourcesFor }: BundleOptions<G, V>): Command =>
+  <G extends string, V>({ playbooks, sources: resolveSources }: BundleOptions<G, V>): Command =>
   async (args, program) => {
     const { values, positionals } = parseArguments(args, bundleFlags);
     if (values.help === true) return print(bundleHelp);
-    const fix = 'type for example npx konverge bundle /srv/bundle --for debian12/amd64';
-    const dir = singleArgument(positionals, 'in which folder?', fix);
+    const fix = 'run, for example, npx konverge bundle /srv/bundle --for debian12/amd64';
+    const dir = singleArgument(positionals, 'missing bundle directory', fix);
     const folder = resolve(dir);
-    if (values.verify === true) return verified(folder);
-    const systems = systemsOf(values.for ?? []);
+    if (values.verify === true) return verify(folder);
+    const systems = parseSystems(values.for ?? []);
     const { inventory: file, var: vars = [] } = values;
     const optional = playbooks.flatMap((book) => book.optional ?? []);
-    const today = await loadCliInventory<G, V>({ inventory: file, vars }, program, optional);
-    const sources = sourcesFor(withoutLeavingHosts(today.hosts), await detectDebianArchives());
-    const bundled = { inventory: file, vars: [...vars, sources.override] };
-    const there = await loadCliInventoryQuietly<G, V>(bundled, program, optional);
-    const plays = playbooks.flatMap((book) => book.build(createCluster(there, book.optional)));
-    const wishes = [];
-    for (const system of systems)
-      wishes.push({ system, needs: await collectNeeds(plays, withoutLeavingHosts(there.hosts), system) });
+    const online = await loadCliInventory<G, V>({ inventory: file, vars }, program, optional);
+    const sources = resolveSources(withoutLeavingHosts(online.hosts), await detectDebianArchives());
+    const offlineFlags = { inventory: file, vars: [...vars, sources.override] };
+    const offline = await loadCliInventoryQuietly<G, V>(offlineFlags, program, optional);
+    const plays = playbooks.flatMap((book) => book.build(createCluster(offline, book.optional)));
+    const hosts = withoutLeavingHosts(offline.hosts);
+    const targets = [];
+    for (const system of systems) targets.push({ system, needs: await collectNeeds(plays, hosts, system) });
     const store = openStore(folder, { warn: printToStderr });
-    const stop = startProgress(folder, process.stderr);
-    await makeBundle(store, wishes, sources).finally(stop);
+    const stopProgress = startProgress(folder, process.stderr);
+    await makeBundle(store, targets, sources).finally(stopProgress);
     return print(
-      `${dir} has all that ${formatCount(withoutLeavingHosts(today.hosts).length, 'host')} need: ${formatCount(store.lock().size, 'file')}.`,
+      `${dir} is complete: ${formatCount(store.lock().size, 'file')} for ${formatCount(hosts.length, 'host')}.`,
     );
   };
 
-/** @throws BadInput: nobody can guess what hosts run that may not be reachable from here */
-function systemsOf(names: readonly string[]) {
-  const fix = 'type for example --for debian12/amd64; npx konverge facts tells what hosts run';
-  if (names.length === 0) throw badInput('for which systems?', { fix });
+/** @throws BadInput if `--for` is missing or invalid. The hosts may be unreachable, so their systems cannot be detected. */
+function parseSystems(names: readonly string[]) {
+  const fix = 'use, for example, --for debian12/amd64; npx konverge facts shows the system of each host';
+  if (names.length === 0) throw badInput('--for is required', { fix });
   return names.map((name) => {
     const system = parseSystem(name);
     if (system !== undefined) return system;
-    throw badInput(`--for ${name}: bundles are made for ${systemNames.join(', ')}, and the same with /arm64`, { fix });
+    throw badInput(
+      `--for ${name}: unsupported system; supported are ${systemNames.join(', ')} and their /arm64 variants`,
+      { fix },
+    );
   });
 }
 
-async function verified(folder: string): Promise<number> {
-  const damages = await verifyBundle(folder);
-  if (damages.length === 0) return print('Every byte is as it was.');
-  printToStderr(damages.join('\n'));
+async function verify(folder: string): Promise<number> {
+  const problems = await verifyBundle(folder);
+  if (problems.length === 0) return print('All checksums match.');
+  printToStderr(problems.join('\n'));
   return 2;
 }

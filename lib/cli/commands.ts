@@ -1,43 +1,41 @@
-import type { execOnHosts as Exec } from './adhoc/exec.ts';
-import type { showFacts as Show } from './adhoc/facts.ts';
-import type { runReadCommand as LookAt } from './adhoc/read-command.ts';
-import type { runBundleCommand as Bundles } from './bundle.ts';
-import type { importKubespray as Import } from './import-kubespray.ts';
-import type { initRepository as Init } from './init.ts';
+import type { z } from 'zod';
+import type { ReadCommand } from './adhoc/read-command.ts';
+import type { BundleOptions } from './bundle.ts';
+import type { importKubespray as runImport } from './import-kubespray.ts';
+import { type Command, runAsProgram } from './program.ts';
 
 export type { Drift } from './adhoc/drift.ts';
 export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.ts';
 
-// A playbook needs none of them: each is loaded by the program that calls it.
+// The entry points of the commands that are not playbooks. Each loads its code on demand and sets the exit code.
 
-/**
- * One command on the hosts that the command line selects. Nothing of it takes a host's lock. `optional`: groups that an
- * inventory need not have. Sets the exit code.
- */
-export const execOnHosts: typeof Exec = async (meta, options) =>
-  (await import('./adhoc/exec.ts')).execOnHosts(meta, options);
+const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promise<void> =>
+  runAsProgram(meta, async (args, file) => (await load())(args, file));
 
-/**
- * Prints the facts of the hosts that the command line selects, in inventory order. `optional`: groups that an
- * inventory need not have. Sets the exit code.
- */
-export const showFacts: typeof Show = async (meta, options) =>
-  (await import('./adhoc/facts.ts')).showFacts(meta, options);
+/** Runs one command on the selected hosts without locking them. `optional` lists groups that the inventory may omit. */
+export const execOnHosts = (
+  meta: ImportMeta,
+  { optional = [] }: { readonly optional?: readonly string[] } = {},
+): Promise<void> => runLazily(meta, async () => (await import('./adhoc/exec.ts')).execCommand(optional));
 
-/**
- * Says what an inventory of Kubespray is in our words, and writes it down with `--into`. `optional`: groups that an
- * inventory need not have. Sets the exit code.
- */
-export const importKubespray: typeof Import = async (meta, options) =>
+/** Prints the facts of the selected hosts in inventory order. `optional` lists groups that the inventory may omit. */
+export const showFacts = (
+  meta: ImportMeta,
+  { optional = [] }: { readonly optional?: readonly string[] } = {},
+): Promise<void> => runLazily(meta, async () => (await import('./adhoc/facts.ts')).factsCommand(optional));
+
+/** Converts a Kubespray inventory; `--into` writes the result. `optional` lists groups that the inventory may omit. */
+export const importKubespray: typeof runImport = async (meta, options) =>
   (await import('./import-kubespray.ts')).importKubespray(meta, options);
 
-/** A program that asks hosts, takes no lock, changes nothing, and prints one answer. Sets the exit code. */
-export const runReadCommand: typeof LookAt = async (meta, look) =>
-  (await import('./adhoc/read-command.ts')).runReadCommand(meta, look);
+/** Runs a read-only command, which probes hosts without locking them and prints one result. */
+export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
+  runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));
 
-/** Makes and verifies bundles: docs/bundle.md. Sets the exit code. */
-export const runBundleCommand: typeof Bundles = async (meta, options) =>
-  (await import('./bundle.ts')).runBundleCommand(meta, options);
+/** Creates or verifies an offline bundle. See docs/bundle.md. */
+export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
+  runLazily(meta, async () => (await import('./bundle.ts')).bundleCommand(options));
 
-/** Begins a repository of the operator's own. Sets the exit code. */
-export const initRepository: typeof Init = async (meta) => (await import('./init.ts')).initRepository(meta);
+/** Creates a new project from the starter files. */
+export const initRepository = (meta: ImportMeta): Promise<void> =>
+  runLazily(meta, async () => (await import('./init.ts')).initCommand);

@@ -1,64 +1,77 @@
 import { type ConnectOptions, findLockedKeys, type LockedKey } from '../connection/index.ts';
+import { cidrContains, parseAddress, parseCidr } from '../core/cidr.ts';
 import { badInput } from '../core/errors.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import type { Host } from '../inventory/types.ts';
 import { hasTerminal, promptSecret } from '../secrets/index.ts';
-import { refuseExampleHosts } from './example-hosts.ts';
+import type { HostFlags } from './host-flags.ts';
 
-export interface PasswordFlags {
-  /** `--ask-pass`, `--ask-become-pass` */
-  readonly askPass: boolean;
-  readonly askBecomePass: boolean;
-}
+type PasswordFlags = Pick<HostFlags, 'askPass' | 'askBecomePass'>;
 
-/** How the hosts are reached, with all that the operator alone knew. */
+/** Hosts and connection options, completed with the passwords and passphrases that the user entered. */
 export interface HostCredentials<H extends Host> {
   readonly hosts: readonly H[];
   readonly options: Pick<ConnectOptions, 'askPassphrase'>;
 }
 
-/** What asks, and whether anybody is there. */
 export interface Prompter {
   readonly isInteractive: () => boolean;
-  readonly ask: (question: string) => Promise<Secret<string>>;
+  readonly ask: (prompt: string) => Promise<Secret<string>>;
 }
 
-const operator: Prompter = { isInteractive: hasTerminal, ask: promptSecret };
+const terminalPrompter: Prompter = { isInteractive: hasTerminal, ask: promptSecret };
+const maxPassphraseAttempts = 3;
+
+/** The documentation network (RFC 5737) that the bundled example inventories use. */
+const exampleNetwork = parseCidr('192.0.2.0/24');
 
 /**
- * Asks, before the first connection, for the passwords that the flags ask for and for the passphrases of the encrypted keys
- * that the hosts of `played` need: each once, not shown. A password goes to every host whose inventory has none.
- * Whatever connects comes through here. @throws BadInput when these are the hosts of the example, or when a flag asks and
- * there is no terminal; Interrupted on Ctrl-C
+ * Prompts once for each password that the flags request and for each encrypted key that the `selected` hosts use.
+ * A password applies to every host that has none in the inventory. Every command calls this before it connects.
+ * @throws BadInput if a host has an example address, or a flag needs a terminal and there is none
+ * @throws Interrupted on Ctrl-C
  */
 export async function collectCredentials<H extends Host>(
   hosts: readonly H[],
-  played: ReadonlySet<string>,
-  asked: PasswordFlags,
-  asker: Prompter = operator,
+  selected: ReadonlySet<string>,
+  flags: PasswordFlags,
+  prompter: Prompter = terminalPrompter,
 ): Promise<HostCredentials<H>> {
   refuseExampleHosts(hosts);
-  const withPasswords = await withAskedPasswords(hosts, asked, asker);
-  if (!asker.isInteractive()) return { hosts: withPasswords, options: {} };
+  const withPasswords = await addPasswords(hosts, flags, prompter);
+  if (!prompter.isInteractive()) return { hosts: withPasswords, options: {} };
   const passphrases = new Map<string, Secret<string>>();
-  for (const key of await findLockedKeys(withPasswords.filter(({ name }) => played.has(name)))) {
-    const passphrase = await askPassphrase(key, asker);
+  for (const key of await findLockedKeys(withPasswords.filter(({ name }) => selected.has(name)))) {
+    const passphrase = await promptPassphrase(key, prompter);
     if (passphrase !== undefined) passphrases.set(key.file, passphrase);
   }
   const options = { askPassphrase: (file: string) => Promise.resolve(passphrases.get(file)) };
   return { hosts: withPasswords, options };
 }
 
-async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: PasswordFlags, asker: Prompter) {
-  const { askPass: pass, askBecomePass: becomePass } = asked;
-  if (!pass && !becomePass) return hosts;
-  if (!asker.isInteractive()) {
-    throw badInput(`${pass ? '--ask-pass' : '--ask-become-pass'} asks on a terminal, and standard input is none`, {
-      fix: `run it on a terminal, or give the password in hosts.ts: ${pass ? 'ssh' : 'become'}.password`,
+function refuseExampleHosts(hosts: readonly Host[]): void {
+  const examples = hosts.filter((host) => {
+    const address = parseAddress(host.address);
+    return exampleNetwork !== undefined && address !== undefined && cidrContains(exampleNetwork, address);
+  });
+  if (examples.length === 0) return;
+  const listed = examples.slice(0, 5).map(({ name, address }) => `${name} ${address}`);
+  const more = examples.length > listed.length ? ` and ${examples.length - listed.length} more` : '';
+  throw badInput(`the inventory still has example addresses: ${listed.join(', ')}${more}`, {
+    fix: 'set the names and addresses of your hosts in hosts.ts, and their network and an unused address (vip) in group_vars/all.yaml',
+  });
+}
+
+async function addPasswords<H extends Host>(hosts: readonly H[], flags: PasswordFlags, prompter: Prompter) {
+  const { askPass, askBecomePass } = flags;
+  if (!askPass && !askBecomePass) return hosts;
+  if (!prompter.isInteractive()) {
+    throw badInput(`${askPass ? '--ask-pass' : '--ask-become-pass'} requires a terminal`, {
+      fix: `run it in a terminal, or set ${askPass ? 'ssh' : 'become'}.password in hosts.ts`,
     });
   }
-  const login = pass ? await answerTo('SSH password: ', asker) : undefined;
-  const become = becomePass ? await becomePassword(login, asker) : undefined;
+  const login = askPass ? await promptPassword('SSH password: ', prompter) : undefined;
+  const become = askBecomePass ? await promptBecomePassword(login, prompter) : undefined;
   return hosts.map((host) => ({
     ...host,
     ssh: login === undefined ? host.ssh : { password: login, ...host.ssh },
@@ -66,30 +79,25 @@ async function withAskedPasswords<H extends Host>(hosts: readonly H[], asked: Pa
   }));
 }
 
-async function becomePassword(login: Secret<string> | undefined, asker: Prompter): Promise<Secret<string>> {
-  if (login === undefined) return answerTo('sudo password: ', asker);
-  const answer = await asker.ask('sudo password (Enter: the same as the SSH password): ');
-  return reveal(answer) === '' ? login : answer;
+async function promptBecomePassword(login: Secret<string> | undefined, prompter: Prompter): Promise<Secret<string>> {
+  if (login === undefined) return promptPassword('sudo password: ', prompter);
+  const password = await prompter.ask('sudo password (Enter to reuse the SSH password): ');
+  return reveal(password) === '' ? login : password;
 }
 
-async function answerTo(question: string, { ask }: Prompter): Promise<Secret<string>> {
-  const answer = await ask(question);
-  if (reveal(answer) !== '') return answer;
-  throw badInput('no password was typed', { fix: 'run it again, or without --ask-pass and --ask-become-pass' });
+async function promptPassword(prompt: string, { ask }: Prompter): Promise<Secret<string>> {
+  const password = await ask(prompt);
+  if (reveal(password) !== '') return password;
+  throw badInput('no password was entered', { fix: 'run it again, or omit --ask-pass and --ask-become-pass' });
 }
 
-const tries = 3;
-
-/** undefined = this key is left out, as it is without a terminal. */
-async function askPassphrase(
-  { file, acceptsPassphrase: opensWith }: LockedKey,
-  { ask }: Prompter,
-): Promise<Secret<string> | undefined> {
-  for (let left = tries; left > 0; left--) {
-    const again = left === tries ? '' : 'That does not open it. ';
-    const answer = await ask(`${again}Passphrase of the key ${file} (Enter: go on without this key): `);
-    if (reveal(answer) === '') return undefined;
-    if (await opensWith(answer)) return answer;
+/** Returns undefined if the key is skipped, which is also what happens without a terminal. */
+async function promptPassphrase(key: LockedKey, { ask }: Prompter): Promise<Secret<string> | undefined> {
+  for (let attempt = 0; attempt < maxPassphraseAttempts; attempt++) {
+    const prefix = attempt === 0 ? '' : 'Incorrect passphrase. ';
+    const passphrase = await ask(`${prefix}Passphrase for key ${key.file} (Enter to skip this key): `);
+    if (reveal(passphrase) === '') return undefined;
+    if (await key.acceptsPassphrase(passphrase)) return passphrase;
   }
   return undefined;
 }

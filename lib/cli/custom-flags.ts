@@ -4,55 +4,69 @@ import type { HostView } from '../inventory/types.ts';
 import type { Playbook } from '../play/play.ts';
 import type { FlagSpec, FlagSpecs, FlagValues } from './arguments.ts';
 
-/** What somebody must have meant. */
+/** The confirmation that a destructive playbook requires. */
 export interface Confirmation {
-  /** the name that is typed: of the cluster, of a host */
+  /** The cluster or host name that the user must type. */
   readonly name: string;
-  /** what happens then, as a sentence without its full stop: “wn02 leaves the cluster, and all that is on it is deleted” */
+  /** The consequence, as a sentence without a full stop: "this removes wn02 from the cluster". */
   readonly what: string;
 }
 
-/** A playbook whose program has flags of its own, or that asks before it destroys. Made by `withFlags`. */
+/** A playbook with custom flags or a confirmation prompt. Created by `withFlags`. */
 export interface PlaybookWithFlags<G extends string = string, V = unknown> {
   readonly specs: FlagSpecs;
   readonly description?: string;
-  /** @throws BadInput for a value that is missing or wrong */
-  book(typed: FlagValues): Playbook<G, V>;
-  consent?(hosts: readonly HostView<V>[], typed: FlagValues, leaving: readonly HostView<V>[]): Confirmation;
+  /** Builds the playbook. @throws BadInput for a missing or invalid value */
+  book(values: FlagValues): Playbook<G, V>;
+  consent?(hosts: readonly HostView<V>[], values: FlagValues, leaving: readonly HostView<V>[]): Confirmation;
 }
 
-interface Parts<S extends z.ZodObject, G extends string, V> {
-  /** shown by `--help`, as for `playbook()`; it belongs here because `book` needs the flags */
+interface WithFlagsOptions<S extends z.ZodObject, G extends string, V> {
+  /** Shown by `--help`. It is set here because the playbook cannot be built without the flags. */
   readonly description?: string;
-  /** a flag each: text, or `z.boolean()`; `.describe()` is its line in --help, `.meta({ examples: ['…'] })` what a mistake is told */
-  readonly flags: S;
-  readonly book: (given: z.output<S>) => Playbook<G, V>;
   /**
-   * What must be typed, or given by `--yes NAME`, before anything is contacted. `hosts`: those that were selected; `leaving`:
-   * those that are marked so in the inventory.
+   * One property per flag. `z.boolean()` makes a switch; any other type takes a value.
+   * `.describe()` sets the help text, and `.meta({ examples: ['…'] })` the example in error messages.
+   */
+  readonly flags: S;
+  readonly book: (options: z.output<S>) => Playbook<G, V>;
+  /**
+   * Returns the confirmation that the user must type, or pass as `--yes NAME`, before any host is contacted.
+   * `hosts` are the selected hosts, and `leaving` those with `state: 'leaving'`.
    */
   readonly consent?: (
     hosts: readonly HostView<V>[],
-    given: z.output<S>,
+    options: z.output<S>,
     leaving: readonly HostView<V>[],
   ) => Confirmation;
 }
 
-const yes: FlagSpec = { type: 'string', once: true, example: '--yes NAME', about: 'what you are asked to type' };
+const yes: FlagSpec = {
+  type: 'string',
+  once: true,
+  placeholder: 'NAME',
+  example: '--yes NAME',
+  about: 'confirm without a prompt; NAME is the host or cluster name',
+};
 
-/** `await main(import.meta, withFlags({ flags: z.strictObject({ from: z.string() }), book: ({ from }) => … }))` */
-export function withFlags<S extends z.ZodObject, G extends string, V>(parts: Parts<S, G, V>): PlaybookWithFlags<G, V> {
-  const { flags, book, consent, description } = parts;
-  const given = (typed: FlagValues): z.output<S> => parseCustomFlags(flags, typed);
+/**
+ * Adds custom flags or a confirmation prompt to a playbook.
+ * @example await main(import.meta, withFlags({ flags: z.strictObject({ from: z.string() }), book: ({ from }) => … }))
+ */
+export function withFlags<S extends z.ZodObject, G extends string, V>(
+  definition: WithFlagsOptions<S, G, V>,
+): PlaybookWithFlags<G, V> {
+  const { flags, book, consent, description } = definition;
+  const parse = (values: FlagValues): z.output<S> => parseCustomFlags(flags, values);
   return {
     specs: { ...toFlagSpecs(flags), ...(consent === undefined ? {} : { yes }) },
     ...(description === undefined ? {} : { description }),
-    book: (typed) => book(given(typed)),
-    ...(consent === undefined ? {} : { consent: (hosts, typed, leaving) => consent(hosts, given(typed), leaving) }),
+    book: (values) => book(parse(values)),
+    ...(consent === undefined ? {} : { consent: (hosts, values, leaving) => consent(hosts, parse(values), leaving) }),
   };
 }
 
-/** What `parseArguments` needs to know of them. */
+/** Converts a zod schema to flag specs. */
 export function toFlagSpecs(flags: z.ZodObject): FlagSpecs {
   const { properties = {} } = z.toJSONSchema(flags, { io: 'input', unrepresentable: 'any' });
   return Object.fromEntries(
@@ -65,25 +79,16 @@ export function toFlagSpecs(flags: z.ZodObject): FlagSpecs {
   );
 }
 
-/** The flags among those that were typed. @throws BadInput for a value that is missing or wrong */
-export function parseCustomFlags<S extends z.ZodObject>(flags: S, typed: FlagValues): z.output<S> {
+/** Picks and validates the values of the custom flags. @throws BadInput for a missing or invalid value */
+export function parseCustomFlags<S extends z.ZodObject>(flags: S, values: FlagValues): z.output<S> {
   const specs = toFlagSpecs(flags);
-  const own = Object.fromEntries(Object.entries(typed).filter(([name]) => Object.hasOwn(specs, name)));
-  const found = flags.safeParse(own);
-  if (found.success) return found.data;
-  const [issue] = found.error.issues;
+  const custom = Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(specs, name)));
+  const result = flags.safeParse(custom);
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
   const name = String(issue?.path[0]);
   const spec = specs[name];
-  throw badInput(own[name] === undefined ? `--${name} is needed` : `--${name}: ${issue?.message}`, {
-    fix: spec?.type === 'string' ? `type for example ${spec.example}` : 'see --help',
+  throw badInput(custom[name] === undefined ? `--${name} is required` : `--${name}: ${issue?.message}`, {
+    fix: spec?.type === 'string' ? `use, for example, ${spec.example}` : 'see --help',
   });
 }
-
-/** Their part of a help text. */
-export const ownLines = (specs: FlagSpecs): string =>
-  Object.entries(specs)
-    .map(([name, spec]) => {
-      const flag = spec.type === 'string' ? `--${name} ${name === 'yes' ? 'NAME' : name.toUpperCase()}` : `--${name}`;
-      return `      ${flag.padEnd(18)} ${spec.about ?? ''}\n`;
-    })
-    .join('');

@@ -5,13 +5,13 @@ import { badInput, KonvergeError } from '../core/errors.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
 import { projectSearchRoot } from './program.ts';
 
-/** `--inventory FILE`, else the hosts.ts nearest above the playbook. @throws BadInput */
-export function findInventory(given: string | undefined, playbookFile: string): string {
-  if (given !== undefined) {
-    const file = resolve(given);
+/** Returns the `--inventory` file, or else the nearest hosts.ts at or above the playbook. @throws BadInput */
+export function findInventory(inventoryFlag: string | undefined, playbookFile: string): string {
+  if (inventoryFlag !== undefined) {
+    const file = resolve(inventoryFlag);
     if (existsSync(file)) return file;
-    throw badInput(`there is no inventory ${given}`, {
-      fix: 'type --inventory path/to/hosts.ts, or an Ansible inventory',
+    throw badInput(`inventory ${inventoryFlag} does not exist`, {
+      fix: 'pass the path of a hosts.ts or an Ansible inventory to --inventory',
     });
   }
   const start = projectSearchRoot(playbookFile);
@@ -20,24 +20,26 @@ export function findInventory(given: string | undefined, playbookFile: string): 
     if (existsSync(file)) return file;
     if (folder === dirname(folder)) break;
   }
-  throw badInput(`no hosts.ts in or above ${start}`, { fix: 'write one, or type --inventory FILE' });
+  throw badInput(`no hosts.ts in or above ${start}`, {
+    fix: 'create one with npx konverge init, or use --inventory FILE',
+  });
 }
 
-/** A module is ours; every other file is taken for an Ansible inventory. */
+/** Whether the inventory file is a module. Any other file is treated as an Ansible inventory. */
 export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/.test(file);
 
-/** The `inventory` that the file exports. @throws BadInput */
+/** Imports the file's `inventory` export. @throws BadInput */
 export async function importInventory<G extends string, V>(file: string): Promise<InventoryDefinition<G, V>> {
   const module: unknown = await import(pathToFileURL(file).href).catch((error: unknown) => {
-    // A file that reads another one says itself what is wrong with it.
+    // An error from a file that the inventory reads already names its cause.
     if (error instanceof KonvergeError) throw error;
-    const why = error instanceof Error ? error.message : String(error);
-    // Without "type": "module" it is a CommonJS module, and those load no ES module that waits for something.
-    const isCommon = /top-level await/i.test(why);
-    const fix = isCommon
-      ? `write { "type": "module" } into ${join(dirname(file), 'package.json')}`
-      : 'correct it there; --verbose shows the line';
-    throw badInput(`${file} cannot be loaded: ${why}`, { cause: error, fix });
+    const reason = error instanceof Error ? error.message : String(error);
+    // Without "type": "module" the file is CommonJS, which cannot load an ES module that uses top-level await.
+    const isCommonJs = /top-level await/i.test(reason);
+    const fix = isCommonJs
+      ? `add "type": "module" to ${join(dirname(file), 'package.json')}`
+      : 'correct the file; --verbose shows the line';
+    throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });
   const inventory: unknown = typeof module === 'object' && module !== null && 'inventory' in module && module.inventory;
   if (isDefinition<G, V>(inventory)) return inventory;
@@ -46,7 +48,7 @@ export async function importInventory<G extends string, V>(file: string): Promis
   });
 }
 
-// That its groups and vars are those the playbook was written for is checked when the playbook asks for them.
+// The groups and vars are validated later, when the playbook uses them.
 function isDefinition<G extends string, V>(value: unknown): value is InventoryDefinition<G, V> {
   return typeof value === 'object' && value !== null && 'hosts' in value && 'groups' in value && 'vars' in value;
 }

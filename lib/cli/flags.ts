@@ -1,127 +1,168 @@
 import { badInput } from '../core/errors.ts';
-import { type FlagSpecs, type FlagValues, parseArguments } from './arguments.ts';
-import { refuseConflictingFlags } from './contradictions.ts';
-import { hostFlags, parseForks, refusePasswordArgument } from './host-flags.ts';
+import { commonFlags, type FlagSpecs, type FlagValues, parseArguments, refuseArguments } from './arguments.ts';
+import { connectionFlags, eventsFlag, type HostFlags, readHostFlags, selectionFlags } from './host-flags.ts';
 
-/** What the command line asked for. */
-export interface Flags {
+/** The parsed command line of a playbook. `playbookFlagGroups` describes each flag. */
+export interface Flags extends HostFlags {
   readonly check: boolean;
   readonly diff: boolean;
   readonly exitCode: boolean;
   readonly tags: readonly string[];
   readonly skipTags: readonly string[];
-  readonly limit: string | undefined;
-  /** the first role to run */
   readonly startAt: string | undefined;
-  /** go on with the last run that broke off */
   readonly resume: boolean;
-  /** ask before each role */
   readonly step: boolean;
-  /** where `--check` leaves its plan */
   readonly out: string | undefined;
-  /** apply exactly this plan */
   readonly plan: string | undefined;
-  /** hosts at work at once */
-  readonly forks: number;
-  readonly inventory: string | undefined;
-  readonly askPass: boolean;
-  readonly askBecomePass: boolean;
-  /** vars of the command line, as typed */
-  readonly vars: readonly string[];
   readonly showVars: string | undefined;
-  /** check all that can be checked without a host, and stop */
   readonly validate: boolean;
   readonly list: 'tasks' | 'hosts' | 'tags' | undefined;
-  readonly json: boolean;
   readonly plain: boolean;
-  readonly verbose: boolean;
   readonly profile: boolean;
-  /** files beside what is printed */
   readonly junit: string | undefined;
   readonly report: string | undefined;
   readonly log: string | undefined;
-  readonly help: boolean;
-  /** flags of this playbook alone */
+  /** The values of the flags that the playbook declares with `withFlags`. */
   readonly custom: FlagValues;
 }
 
-export const playbookFlags = {
-  ...hostFlags,
-  check: { type: 'boolean', short: 'C' },
-  diff: { type: 'boolean', short: 'D' },
-  'exit-code': { type: 'boolean' },
-  tags: { type: 'string', short: 't', multiple: true, example: '--tags chrony,haproxy' },
-  'skip-tags': { type: 'string', multiple: true, example: '--skip-tags preflight,verify' },
-  'start-at': { type: 'string', once: true, example: '--start-at kube-packages' },
-  resume: { type: 'boolean' },
-  step: { type: 'boolean' },
-  out: { type: 'string', once: true, example: '--check --out plan.json' },
-  plan: { type: 'string', once: true, example: '--plan plan.json' },
-  'show-vars': { type: 'string', once: true, example: '--show-vars k8s-mn01' },
-  validate: { type: 'boolean' },
-  'list-tasks': { type: 'boolean' },
-  'list-hosts': { type: 'boolean' },
-  'list-tags': { type: 'boolean' },
-  plain: { type: 'boolean' },
-  profile: { type: 'boolean' },
-  junit: { type: 'string', example: '--junit run.xml' },
-  report: { type: 'string', example: '--report run.html' },
-  log: { type: 'string', example: '--log run.jsonl' },
-} as const satisfies FlagSpecs;
+const fileFlag = { type: 'string', placeholder: 'FILE' } as const;
+const tagsFlag = { type: 'string', multiple: true, placeholder: 'A,B' } as const;
+const singleFlag = { type: 'string', once: true } as const;
 
-/** `own`: what this playbook takes besides. @throws BadInput naming the flag, with what to type instead */
-export function parseFlags(args: readonly string[], own: FlagSpecs = {}): Flags {
-  const { values, positionals } = parseArguments(args, { ...playbookFlags, ...own });
-  refusePasswordArgument(positionals, values);
-  refuseWords(positionals);
-  const lists = (['tasks', 'hosts', 'tags'] as const).filter((what) => values[`list-${what}`] === true);
-  refuseConflictingFlags(values, lists);
-  return {
+/** The flags of every playbook, by `--help` section. */
+export const playbookFlagGroups = {
+  Selection: {
+    tags: {
+      ...tagsFlag,
+      short: 't',
+      example: '--tags chrony,haproxy',
+      about: 'run only roles with these tags or names',
+    },
+    'skip-tags': { ...tagsFlag, example: '--skip-tags preflight,verify', about: 'skip roles with these tags or names' },
+    'start-at': {
+      ...singleFlag,
+      placeholder: 'ROLE',
+      example: '--start-at kube-packages',
+      about: 'skip the roles before this one',
+    },
+    ...selectionFlags,
+  },
+  Mode: {
+    check: { type: 'boolean', short: 'C', about: 'dry run: report changes without making them' },
+    out: {
+      ...fileFlag,
+      once: true,
+      example: '--check --out plan.json',
+      about: 'with --check: save the changes as a plan',
+    },
+    'exit-code': { type: 'boolean', about: 'with --check: exit with 5 if there are changes' },
+    plan: {
+      ...fileFlag,
+      once: true,
+      example: '--plan plan.json',
+      about: 'apply a saved plan; fails if a host has drifted',
+    },
+    resume: { type: 'boolean', about: 'continue the last interrupted run' },
+    step: { type: 'boolean', about: 'prompt before each role' },
+  },
+  'Inspection (contacts no host)': {
+    validate: { type: 'boolean', about: 'validate the vars, roles and templates of every host' },
+    'list-tasks': { type: 'boolean', about: 'list the selected plays and roles' },
+    'list-hosts': { type: 'boolean', about: 'list the selected hosts' },
+    'list-tags': { type: 'boolean', about: 'list the tags of the selected roles' },
+    'show-vars': {
+      ...singleFlag,
+      placeholder: 'HOST',
+      example: '--show-vars k8s-mn01',
+      about: "print a host's SSH settings and vars, with sources",
+    },
+  },
+  Connection: connectionFlags,
+  Output: {
+    diff: { type: 'boolean', short: 'D', about: 'show file changes as unified diffs' },
+    plain: { type: 'boolean', about: 'print plain lines, even on a terminal' },
+    json: eventsFlag,
+    profile: { type: 'boolean', about: 'print the slowest resources and round-trip counts' },
+    report: { ...fileFlag, example: '--report run.html', about: 'write an HTML report' },
+    junit: { ...fileFlag, example: '--junit run.xml', about: 'write a JUnit XML report' },
+    log: { ...fileFlag, example: '--log run.jsonl', about: 'append all events to a file (docs/events.md)' },
+    verbose: { ...commonFlags.verbose, about: 'also print unchanged resources and stack traces' },
+    help: commonFlags.help,
+  },
+} as const satisfies Readonly<Record<string, FlagSpecs>>;
+
+export const playbookFlags = {
+  ...playbookFlagGroups.Selection,
+  ...playbookFlagGroups.Mode,
+  ...playbookFlagGroups['Inspection (contacts no host)'],
+  ...playbookFlagGroups.Connection,
+  ...playbookFlagGroups.Output,
+} as const;
+
+/** Parses a playbook's command line. @throws BadInput that names the flag and shows its correct use */
+export function parseFlags(args: readonly string[], customFlags: FlagSpecs = {}): Flags {
+  const { values, positionals } = parseArguments(args, { ...playbookFlags, ...customFlags });
+  const shared = readHostFlags({ values, positionals });
+  refuseArguments(positionals, 'separate list items with commas: --tags chrony,haproxy');
+  const lists = (['tasks', 'hosts', 'tags'] as const).filter((kind) => values[`list-${kind}`] === true);
+  if (lists.length > 1) throw badInput('the --list-… flags cannot be combined', { fix: `use only --list-${lists[0]}` });
+  const flags: Flags = {
+    ...shared,
     check: values.check ?? false,
     diff: values.diff ?? false,
     exitCode: values['exit-code'] ?? false,
-    tags: words('--tags', values.tags),
-    skipTags: words('--skip-tags', values['skip-tags']),
-    limit: values.limit,
+    tags: parseTags('--tags', values.tags),
+    skipTags: parseTags('--skip-tags', values['skip-tags']),
     startAt: values['start-at'],
     resume: values.resume ?? false,
     step: values.step ?? false,
     out: values.out,
     plan: values.plan,
-    forks: parseForks(values.forks),
-    inventory: values.inventory,
-    askPass: values['ask-pass'] ?? false,
-    askBecomePass: values['ask-become-pass'] ?? false,
-    vars: values.var ?? [],
     showVars: values['show-vars'],
     validate: values.validate ?? false,
     list: lists[0],
-    json: values.json ?? false,
     plain: values.plain ?? false,
-    verbose: values.verbose ?? false,
     profile: values.profile ?? false,
     junit: values.junit,
     report: values.report,
     log: values.log,
-    help: values.help ?? false,
-    custom: Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(own, name))),
+    custom: Object.fromEntries(Object.entries(values).filter(([name]) => Object.hasOwn(customFlags, name))),
   };
+  refuseConflictingModes(flags);
+  refuseConflictingOutput(flags);
+  return flags;
 }
 
-function refuseWords(positionals: readonly string[]): void {
-  if (positionals.length === 0) return;
-  throw badInput(`unexpected argument '${positionals.join(' ')}'`, {
-    fix: 'a list is one word: --tags chrony,haproxy',
-  });
+/** @throws BadInput for an empty list, because `--tags ,` would select everything */
+function parseTags(flag: string, values: readonly string[] | undefined): readonly string[] {
+  if (values === undefined) return [];
+  const tags = values
+    .flatMap((value) => value.split(','))
+    .map((tag) => tag.trim())
+    .filter((tag) => tag !== '');
+  if (tags.length > 0) return tags;
+  throw badInput(`${flag} '${values.join(' ')}' contains no tag`, { fix: `use, for example, ${flag} chrony,haproxy` });
 }
 
-/** @throws BadInput when nothing is in the list: `--tags ,` would mean everything */
-function words(flag: string, given: readonly string[] | undefined): readonly string[] {
-  if (given === undefined) return [];
-  const found = given
-    .flatMap((each) => each.split(','))
-    .map((word) => word.trim())
-    .filter((word) => word !== '');
-  if (found.length > 0) return found;
-  throw badInput(`${flag} '${given.join(' ')}' names no tag`, { fix: `type for example ${flag} chrony,haproxy` });
+function refuseConflictingModes(flags: Flags): void {
+  const { check, out, exitCode, plan, resume } = flags;
+  if (!check && out !== undefined) throw badInput('--out requires --check', { fix: `use --check --out ${out}` });
+  if (!check && exitCode) throw badInput('--exit-code requires --check', { fix: 'use --check --exit-code' });
+  const modes = (['check', 'resume', 'step'] as const).filter((name) => flags[name]).map((name) => `--${name}`);
+  if (plan !== undefined && modes.length > 0) {
+    throw badInput(`--plan cannot be combined with ${modes.join(' and ')}`, { fix: `use only --plan ${plan}` });
+  }
+  if (resume && check) {
+    throw badInput('--resume cannot be combined with --check', { fix: 'use either --resume or --check' });
+  }
+}
+
+function refuseConflictingOutput({ json, plain, step }: Flags): void {
+  if (json && plain) throw badInput('--json cannot be combined with --plain', { fix: 'use either --json or --plain' });
+  if (step && (json || !process.stdin.isTTY)) {
+    throw badInput(json ? '--step cannot be combined with --json' : '--step requires a terminal', {
+      fix: 'run it in a terminal, without --json',
+    });
+  }
 }

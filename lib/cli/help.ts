@@ -1,63 +1,59 @@
-import type { FlagSpecs } from './arguments.ts';
-import { ownLines } from './custom-flags.ts';
+import type { FlagSpec, FlagSpecs } from './arguments.ts';
+import { playbookFlagGroups } from './flags.ts';
 
-interface About {
-  /** how the user starts the playbook */
-  readonly command?: string;
-  readonly description?: string | undefined;
+interface HelpPage {
+  readonly usage: string;
+  readonly description: string;
+  /** Flags by section title. Empty sections are omitted. */
+  readonly options: Readonly<Record<string, FlagSpecs>>;
+  /** Text that follows the options. */
+  readonly notes?: string;
+  /** Indented lines for the "Exit codes" section. */
+  readonly exitCodes?: string;
 }
 
-const defaultDescription = 'Brings the hosts to the state that the playbook describes.';
+const descriptionColumn = 25;
+const pageWidth = 80;
 
-/** The `--help` of a playbook, on one screen. `own`: flags that only this playbook has. */
-export const formatPlaybookHelp = (
+/** Renders a `--help` page. api/flags.ts parses the `Usage` line and the left column. */
+export function formatHelp({ usage, description, options, notes, exitCodes }: HelpPage): string {
+  const sections = Object.entries(options)
+    .filter(([, specs]) => Object.keys(specs).length > 0)
+    .map(([title, specs]) => [title, ...Object.entries(specs).flatMap(formatFlag)].join('\n'));
+  const paragraphs = [`Usage: ${usage}`, description, ...sections, notes, exitCodes && `Exit codes\n${exitCodes}`];
+  return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
+}
+
+function formatFlag([name, spec]: readonly [string, FlagSpec]): readonly string[] {
+  const value = spec.type === 'string' ? ` ${spec.placeholder ?? name.toUpperCase()}` : '';
+  const flag = `  ${spec.short === undefined ? '   ' : `-${spec.short},`} --${name}${value}`;
+  const lines = wrap(spec.about ?? '', pageWidth - descriptionColumn);
+  const first = flag.length + 2 <= descriptionColumn ? (lines.shift() ?? '') : '';
+  return [
+    (flag.padEnd(descriptionColumn) + first).trimEnd(),
+    ...lines.map((line) => ' '.repeat(descriptionColumn) + line),
+  ];
+}
+
+/** Splits text at spaces into lines of at most `width` characters. A longer word gets its own line. */
+const wrap = (text: string, width: number): string[] =>
+  text.match(new RegExp(`\\S.{0,${width - 1}}(?=\\s|$)|\\S+`, 'g')) ?? [];
+
+/** Renders a playbook's `--help`. `command` is how the user starts the playbook. */
+export function formatPlaybookHelp(
   playbook: string,
-  own: FlagSpecs = {},
-  { command = `npx konverge ${playbook}`, description = defaultDescription }: About = {},
-): string =>
-  `Usage: ${command} [options]
-
-${description}
-Every flag with an example: docs/flags.md in the konverge package.
-${Object.keys(own).length === 0 ? '' : `\nOptions of ${playbook}\n${ownLines(own)}`}${flagsText}`;
-
-const flagsText = `
-Selection
-  -t, --tags A,B         only roles with one of these tags (role names are tags)
-      --skip-tags A,B    all but these
-  -l, --limit PATTERN    only these hosts: 'workers:!wn02', 'cp*', 'workers[0]'
-  -i, --inventory FILE   default: the project's hosts.ts
-      --start-at ROLE    leave out the roles before this one
-  -e, --var KEY=VALUE    a var for this run; also '{ yaml }' and @file.yaml
-
-What to do
-  -C, --check            change nothing; say what a run would change
-  -D, --diff             show files as unified diffs
-      --out FILE         with --check: keep what would change, as a plan
-      --plan FILE        apply exactly that plan; refused if a host has drifted
-      --resume           continue the last interrupted run
-      --step             ask before each role
-      --exit-code        with --check: exit 5 when something would change
-      --validate         are vars, roles and templates right for every host?
-                         nothing is contacted
-      --list-tasks, --list-hosts, --list-tags
-                         print the selection and stop; nothing is contacted
-      --show-vars HOST   how it is reached; every var, with its file:line
-
-How
-  -f, --forks N          hosts to run in parallel (default 50)
-  -k, --ask-pass         ask for the SSH password of hosts that have none
-  -K, --ask-become-pass  ask for the sudo password; Enter: the same as -k
-      --plain            plain lines even on a terminal
-      --json             one event a line (docs/events.md)
-  -v, --verbose          also unchanged resources; stack traces
-      --profile          at the end: slowest resources, round trips
-      --report FILE      a page of the run: timeline, diffs, failures (HTML)
-      --junit FILE       the run as JUnit XML
-      --log FILE         every event, appended (docs/events.md)
-  -h, --help
-
-Exit codes
-  0 all ok   1 unexpected   2 a host failed   3 bad input, nothing was contacted
-  4 a host was unreachable   5 --exit-code: changes found   130 interrupted
-`;
+  customFlags: FlagSpecs = {},
+  {
+    command = `npx konverge ${playbook}`,
+    description = 'Bring the hosts to the state that the playbook describes.',
+  }: { readonly command?: string; readonly description?: string | undefined } = {},
+): string {
+  return formatHelp({
+    usage: `${command} [options]`,
+    description: `${description}\nFor examples, see docs/flags.md in the konverge package.`,
+    options: { [`Options of ${playbook}`]: customFlags, ...playbookFlagGroups },
+    exitCodes: `  0 success   1 unexpected error   2 a host failed
+  3 invalid input, no host was contacted   4 a host was unreachable
+  5 changes found with --exit-code   130 interrupted`,
+  });
+}

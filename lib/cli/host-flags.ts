@@ -1,38 +1,93 @@
 import { badInput } from '../core/errors.ts';
-import type { FlagSpecs } from './arguments.ts';
-
-/** The flags of every program that reaches hosts. */
-export const hostFlags = {
-  limit: { type: 'string', short: 'l', once: true, example: "--limit 'workers:!wn02'" },
-  inventory: { type: 'string', short: 'i', once: true, example: '--inventory hosts.ts' },
-  var: { type: 'string', short: 'e', multiple: true, example: '-e timezone=Europe/Berlin' },
-  forks: { type: 'string', short: 'f', example: '--forks 20' },
-  'ask-pass': { type: 'boolean', short: 'k' },
-  'ask-become-pass': { type: 'boolean', short: 'K' },
-  json: { type: 'boolean' },
-  verbose: { type: 'boolean', short: 'v' },
-  help: { type: 'boolean', short: 'h' },
-} as const satisfies FlagSpecs;
+import { commonFlags, type FlagSpecs, type ParsedArguments } from './arguments.ts';
 
 const defaultForks = 50;
 
-/** How many hosts are at work at once. @throws BadInput */
-export function parseForks(given: string | undefined): number {
-  if (given === undefined) return defaultForks;
-  const count = Number(given);
+export const inventoryFlags = {
+  inventory: {
+    type: 'string',
+    short: 'i',
+    once: true,
+    placeholder: 'FILE',
+    example: '--inventory hosts.ts',
+    about: "inventory file (default: the project's hosts.ts)",
+  },
+  var: {
+    type: 'string',
+    short: 'e',
+    multiple: true,
+    placeholder: 'KEY=VALUE',
+    example: '-e timezone=Europe/Berlin',
+    about: "override a var; also '{ yaml }' or @file.yaml",
+  },
+} as const satisfies FlagSpecs;
+
+export const selectionFlags = {
+  limit: {
+    type: 'string',
+    short: 'l',
+    once: true,
+    placeholder: 'PATTERN',
+    example: "--limit 'workers:!wn02'",
+    about: "select hosts: 'workers:!wn02', 'cp*', 'workers[0]'",
+  },
+  ...inventoryFlags,
+} as const satisfies FlagSpecs;
+
+export const connectionFlags = {
+  forks: {
+    type: 'string',
+    short: 'f',
+    placeholder: 'N',
+    example: '--forks 20',
+    about: `number of hosts to run in parallel (default ${defaultForks})`,
+  },
+  'ask-pass': { type: 'boolean', short: 'k', about: 'prompt for the SSH password of hosts that have none' },
+  'ask-become-pass': { type: 'boolean', short: 'K', about: 'prompt for the sudo password (Enter reuses -k)' },
+} as const satisfies FlagSpecs;
+
+export const eventsFlag = { type: 'boolean', about: 'print one JSON event per line (docs/events.md)' } as const;
+
+/** The flags of every command that connects to hosts. */
+export const hostFlags = {
+  ...selectionFlags,
+  ...connectionFlags,
+  json: { type: 'boolean', about: 'print JSON' },
+  ...commonFlags,
+} as const satisfies FlagSpecs;
+
+export interface HostFlags {
+  readonly limit: string | undefined;
+  readonly inventory: string | undefined;
+  /** The unparsed `-e` values. */
+  readonly vars: readonly string[];
+  readonly forks: number;
+  readonly askPass: boolean;
+  readonly askBecomePass: boolean;
+  readonly json: boolean;
+  readonly verbose: boolean;
+  readonly help: boolean;
+}
+
+/** Validates the shared flags and applies their defaults. @throws BadInput */
+export function readHostFlags({
+  values,
+  positionals,
+}: Pick<ParsedArguments<typeof hostFlags>, 'values' | 'positionals'>): HostFlags {
+  const { limit, inventory, var: vars = [], json = false, verbose = false, help = false } = values;
+  const { 'ask-pass': askPass = false, 'ask-become-pass': askBecomePass = false } = values;
+  // A positional argument next to -k or -K is probably a password, so the error must not repeat it.
+  if (positionals.length > 0 && (askPass || askBecomePass)) {
+    throw badInput('passwords are not accepted on the command line, where other users can see them', {
+      fix: 'use -k and -K without a value',
+    });
+  }
+  return { limit, inventory, vars, forks: parseForks(values.forks), askPass, askBecomePass, json, verbose, help };
+}
+
+function parseForks(value: string | undefined): number {
+  if (value === undefined) return defaultForks;
+  const count = Number(value);
   if (Number.isInteger(count) && count > 0) return count;
-  throw badInput(`--forks '${given}' is not a whole number above 0`, { fix: 'type for example --forks 20' });
-}
-
-interface Asking {
-  readonly 'ask-pass'?: boolean;
-  readonly 'ask-become-pass'?: boolean;
-}
-
-/** A word that is no flag beside one that asks: most likely a password. @throws BadInput, not repeating it */
-export function refusePasswordArgument(positionals: readonly string[], asking: Asking): void {
-  if (positionals.length === 0 || !(asking['ask-pass'] || asking['ask-become-pass'])) return;
-  throw badInput('a password is asked for, not given on the command line, where all users of this machine see it', {
-    fix: 'type -k and -K alone',
-  });
+  throw badInput(`--forks '${value}' is not a positive integer`, { fix: 'use, for example, --forks 20' });
 }

@@ -8,20 +8,18 @@ import {
   loadInventory,
   parseOverrides,
 } from '../inventory/index.ts';
+import type { Host } from '../inventory/types.ts';
 import { printToStderr } from '../report/index.ts';
 import { selectHosts } from '../select/patterns.ts';
 import { findInventory, importInventory, isModule } from './find-inventory.ts';
+import type { HostFlags } from './host-flags.ts';
 
-export interface InventoryFlags {
-  readonly inventory: string | undefined;
-  /** `-e`, as typed */
-  readonly vars: readonly string[];
-}
+type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'>;
 
 /**
- * The inventory that the command line names, else the one nearest above the program, with every var of every host
- * checked; notes go to stderr, and so does the path of an inventory that the user did not name. Nothing is contacted.
- * `optional`: groups that it need not have. @throws BadInput
+ * Loads and validates the `--inventory` file, or else the nearest hosts.ts, without contacting any host. Prints the
+ * inventory's notes to stderr, and its path if it was found implicitly. `optional` lists groups that it may omit.
+ * @throws BadInput
  */
 export async function loadCliInventory<G extends string, V>(
   flags: InventoryFlags,
@@ -34,22 +32,24 @@ export async function loadCliInventory<G extends string, V>(
   return inventory;
 }
 
-/** The same, where it has been told already. */
+/** Like `loadCliInventory`, but prints nothing. */
 export async function loadCliInventoryQuietly<G extends string, V>(
   flags: InventoryFlags,
   program: string,
   optional: readonly string[] = [],
 ): Promise<LoadedInventory<G, V>> {
-  const given = findInventory(flags.inventory, program);
-  // An Ansible inventory does not say which groups and vars the playbook needs: the hosts.ts beside the playbook does.
-  const file = isModule(given) ? given : findInventory(undefined, program);
-  const own = await importInventory<G, V>(file);
-  const definition: InventoryDefinition<G, V> = isModule(given) ? own : detectAnsibleInventory(given, own, optional);
+  const path = findInventory(flags.inventory, program);
+  // An Ansible inventory has no schema for groups and vars, so the project's hosts.ts supplies it.
+  const file = isModule(path) ? path : findInventory(undefined, program);
+  const project = await importInventory<G, V>(file);
+  const definition: InventoryDefinition<G, V> = isModule(path)
+    ? project
+    : detectAnsibleInventory(path, project, optional);
   const overrides = await parseOverrides(flags.vars);
   return loadInventory(definition, { file, overrides });
 }
 
-/** The names that `--limit` selects; undefined = no limit. @throws BadInput, also when it selects nobody */
+/** Returns the host names that `--limit` selects, or undefined without a limit. @throws BadInput if it is invalid or matches no host */
 export function resolveLimit<G extends string, V>(
   limit: string | undefined,
   inventory: Inventory<G, V>,
@@ -59,11 +59,17 @@ export function resolveLimit<G extends string, V>(
   const selection = selectHosts(limit, {
     hosts: names,
     groups: inventory.groups,
-    readFile: (path) => readFileSync(path, 'utf8'),
+    readFile: (file) => readFileSync(file, 'utf8'),
   });
   if (selection.hosts !== undefined) return new Set(selection.hosts);
   const [first] = selection.problems;
   throw badInput(`--limit: ${selection.problems.map((problem) => problem.message).join('; ')}`, {
     fix: first?.fix ?? 'see --list-hosts',
   });
+}
+
+/** Returns the hosts that `--limit` selects, in inventory order, or all hosts without a limit. @throws BadInput */
+export function selectLimitedHosts(limit: string | undefined, inventory: Inventory): readonly Host[] {
+  const names = resolveLimit(limit, inventory);
+  return inventory.hosts.filter(({ name }) => names?.has(name) ?? true);
 }

@@ -1,42 +1,80 @@
-import type { HostView } from '../inventory/types.ts';
+import { listConnectionSettings } from '../connection/index.ts';
+import { asKonvergeError, badInput } from '../core/errors.ts';
+import { redact } from '../core/secret.ts';
+import { didYouMean } from '../core/suggest.ts';
+import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
+import type { Host, HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import { formatCount } from '../report/format.ts';
 import { collapseHostRanges } from '../report/host-names.ts';
 
-/** The text of --list-tasks, --list-hosts, --list-tags: exactly what a run with the same selection would do. */
+/** Formats `--list-tasks`, `--list-hosts` or `--list-tags` for the plays that a run with the same flags would execute. */
 export function formatListing<V>(
-  what: 'tasks' | 'hosts' | 'tags',
+  kind: 'tasks' | 'hosts' | 'tags',
   playbook: string,
   plays: readonly Play<V>[],
 ): string {
-  if (what === 'hosts') return unique(plays.flatMap((play) => play.hosts.map((host) => host.name))).join('\n');
-  if (what === 'tags') return unique(plays.flatMap(tagsOf)).toSorted().join('\n');
-  return [`playbook ${playbook}`, ...plays.flatMap(playLines)].join('\n');
+  if (kind === 'hosts') return unique(plays.flatMap((play) => play.hosts.map((host) => host.name))).join('\n');
+  if (kind === 'tags') return unique(plays.flatMap(collectTags)).toSorted().join('\n');
+  return [`playbook ${playbook}`, ...plays.flatMap(formatPlay)].join('\n');
 }
 
-function playLines<V>(play: Play<V>, index: number): readonly string[] {
-  const { serial, oneByOne } = play.options;
-  const single = play.hosts.filter((host) => oneByOne?.hosts.some(({ name }) => name === host.name));
-  const turns = single.length < 2 ? '' : `; one by one: ${hostsText(single)}`;
-  const how = serial === undefined ? '' : `, serial ${[serial].flat().join(', ')}`;
-  const own = play.options.tags ?? [];
-  const width = Math.max(...play.steps.map((step) => step.role.length));
-  const steps = play.steps.map((step) => {
-    const on = play.hosts.filter((host) => step.isFor(host));
-    const only = on.length < play.hosts.length ? `  only ${hostsText(on)}` : '';
-    return `    ${step.role.padEnd(width)}  [${unique([...own, ...step.tags]).join(', ')}]${only}`;
-  });
-  return ['', `  ${index + 1}. ${play.title}${how}`, `     ${hostsText(play.hosts)}${turns}`, ...steps];
-}
-
-function hostsText(hosts: readonly HostView[]): string {
-  const names = collapseHostRanges(hosts.map((host) => host.name));
-  return `${names.join(' ')}${names.length < hosts.length ? `  (${formatCount(hosts.length, 'host')})` : ''}`;
-}
-
-const tagsOf = <V>(play: Play<V>): readonly string[] => [
+/** Returns the tags of a play and of its steps. */
+export const collectTags = <V>(play: Play<V>): readonly string[] => [
   ...(play.options.tags ?? []),
   ...play.steps.flatMap((step) => step.tags),
 ];
 
-const unique = (words: readonly string[]): readonly string[] => [...new Set(words)];
+function formatPlay<V>(play: Play<V>, index: number): readonly string[] {
+  const { serial, oneByOne, tags = [] } = play.options;
+  const sequential = play.hosts.filter((host) => oneByOne?.hosts.some(({ name }) => name === host.name));
+  const sequentialNote = sequential.length < 2 ? '' : `; one by one: ${formatHosts(sequential)}`;
+  const serialNote = serial === undefined ? '' : `, serial ${[serial].flat().join(', ')}`;
+  const width = Math.max(...play.steps.map((step) => step.role.length));
+  const steps = play.steps.map((step) => {
+    const hosts = play.hosts.filter((host) => step.isFor(host));
+    const only = hosts.length < play.hosts.length ? `  only ${formatHosts(hosts)}` : '';
+    return `    ${step.role.padEnd(width)}  [${unique([...tags, ...step.tags]).join(', ')}]${only}`;
+  });
+  return [
+    '',
+    `  ${index + 1}. ${play.title}${serialNote}`,
+    `     ${formatHosts(play.hosts)}${sequentialNote}`,
+    ...steps,
+  ];
+}
+
+function formatHosts(hosts: readonly HostView[]): string {
+  const names = collapseHostRanges(hosts.map((host) => host.name));
+  return `${names.join(' ')}${names.length < hosts.length ? `  (${formatCount(hosts.length, 'host')})` : ''}`;
+}
+
+const unique = (values: readonly string[]): readonly string[] => [...new Set(values)];
+
+/** Formats `--show-vars`: the host's connection settings and vars, each with its source. Secrets are redacted. */
+export async function formatVarsListing(name: string, inventory: LoadedInventory): Promise<string> {
+  const host = inventory.hosts.find((candidate) => candidate.name === name);
+  if (host === undefined) {
+    const names = inventory.hosts.map((candidate) => candidate.name);
+    throw badInput(`--show-vars: unknown host '${name}'`, {
+      fix: didYouMean(name, names) ?? `use one of ${names.join(', ')}`,
+    });
+  }
+  return `${await formatConnectionSettings(host)}\n\n${formatVars(inventory.showVars(name) ?? [])}`;
+}
+
+/** Reports an error as a comment, so that an invalid ssh_config does not hide the vars. */
+async function formatConnectionSettings(host: Host): Promise<string> {
+  try {
+    const settings = await listConnectionSettings(host);
+    return formatVars(settings.map((setting) => ({ ...setting, value: redact(JSON.stringify(setting.value)) })));
+  } catch (error) {
+    const { message, details } = asKonvergeError(error);
+    return `# cannot resolve the connection settings: ${message}; ${details.fix ?? ''}`;
+  }
+}
+
+function formatVars(vars: readonly ShownVar[]): string {
+  const width = Math.max(0, ...vars.map(({ path, value }) => path.length + value.length));
+  return vars.map(({ path, value, origin }) => `${`${path}: ${value}`.padEnd(width + 4)}# ${origin}`).join('\n');
+}

@@ -11,18 +11,17 @@ import { journalDirectory, readLastRun } from '../state/journal.ts';
 import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';
 import { findRemainingWork, requireResumableRun } from '../state/resume.ts';
 import { assertNoSelectionFlags, type SelectionFlags, startAtRole } from '../state/selection.ts';
-import { confirmRun } from './consent.ts';
 import type { PlaybookWithFlags } from './custom-flags.ts';
 import { findInventory } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
 import { loadCliInventory, resolveLimit } from './inventory.ts';
-import { formatListing } from './listing.ts';
+import { collectTags, formatListing, formatVarsListing } from './listing.ts';
 import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
+import { requireConfirmation } from './prompts.ts';
 import { runPlaybook } from './run-playbook.ts';
-import { formatVarsListing } from './vars-listing.ts';
 
-/** Runs the playbook when its file is the program; does nothing when the file is only imported. Sets the exit code. */
+/** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
   meta: ImportMeta,
   book: Playbook<G, V> | PlaybookWithFlags<G, V>,
@@ -30,107 +29,112 @@ export function main<G extends string, V>(
   return runAsProgram(meta, playbookCommand(book));
 }
 
-/** What the playbook's program does with its arguments. */
+/** Creates the command that runs a playbook. */
 export const playbookCommand =
-  <G extends string, V>(given: Playbook<G, V> | PlaybookWithFlags<G, V>): Command =>
+  <G extends string, V>(source: Playbook<G, V> | PlaybookWithFlags<G, V>): Command =>
   async (args, file) => {
-    const own: PlaybookWithFlags<G, V> = 'specs' in given ? given : { specs: {}, book: () => given };
-    const flags = parseFlags(args, own.specs);
-    const about = { command: formatInvocation(file), description: given.description };
-    if (flags.help) return print(formatPlaybookHelp(parse(file).name, own.specs, about));
-    const book = own.book(flags.custom);
+    const definition: PlaybookWithFlags<G, V> = 'specs' in source ? source : { specs: {}, book: () => source };
+    const flags = parseFlags(args, definition.specs);
+    const helpOptions = { command: formatInvocation(file), description: source.description };
+    if (flags.help) return print(formatPlaybookHelp(parse(file).name, definition.specs, helpOptions));
+    const book = definition.book(flags.custom);
     const inventory = await loadCliInventory<G, V>(flags, file, book.optional);
     if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
     const files = { program: file, inventoryFile: findInventory(flags.inventory, file) };
-    return act(book, flags, inventory, { ...files, own });
+    return runSelection(book, flags, inventory, { ...files, definition });
   };
 
-interface Surroundings<G extends string, V> {
+interface PlaybookContext<G extends string, V> {
   readonly program: string;
   readonly inventoryFile: string;
-  readonly own: PlaybookWithFlags<G, V>;
+  readonly definition: PlaybookWithFlags<G, V>;
 }
 
-async function act<G extends string, V>(
+async function runSelection<G extends string, V>(
   book: Playbook<G, V>,
   flags: Flags,
   inventory: LoadedInventory<G, V>,
-  { program, inventoryFile, own }: Surroundings<G, V>,
+  { program, inventoryFile, definition }: PlaybookContext<G, V>,
 ): Promise<number> {
-  const { plan, past, selection } = selectionOf(book.name, flags, inventoryFile);
+  const { plan, lastRun, selection } = resolveSelection(book.name, flags, inventoryFile);
   const plays = book.build(createCluster(inventory, book.optional));
   const hosts = resolveLimit(selection.limit, inventory);
-  checkTags(selection, plays);
+  validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
   if (selected.length === 0) {
-    throw badInput('nothing is selected: no role of this playbook has these tags on these hosts', {
-      fix: 'see --list-tasks, without --tags and --limit',
+    throw badInput('nothing to run: no role matches the selected tags and hosts', {
+      fix: 'run --list-tasks without --tags and --limit to see all roles',
     });
   }
-  const chosen = dropEmptyPlays(startAtRole(selected, selection.startAt));
+  const runnable = dropEmptyPlays(startAtRole(selected, selection.startAt));
   const isList = flags.list !== undefined;
-  const prepared = await preparePlays(chosen, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
+  const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
     validate: !isList,
   });
   if (flags.showVars !== undefined) return 0;
-  if (flags.list !== undefined) return print(formatListing(flags.list, book.name, chosen));
-  if (flags.validate) return print(validated(prepared));
-  const dirs = chosen.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
-  // A check keeps no journal, and so need not know.
-  const surroundings = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, dirs) };
-  const rest = past === undefined ? undefined : findRemainingWork(prepared, past, surroundings);
-  const resumed = past === undefined || rest === undefined ? undefined : { ...rest, run: past };
-  const work = { playbook: book.name, flags, selection, ...surroundings, inventoryFile, plan, resumed };
-  const played = inventory.hosts.filter(({ name }) =>
-    chosen.some((play) => play.hosts.some((host) => host.name === name)),
+  if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
+  if (flags.validate) return print(formatValidationSummary(prepared));
+  const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
+  // Only the journal uses the code fingerprint, and check mode writes no journal.
+  const fingerprint = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, roleDirs) };
+  const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
+  const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
+  const run = { playbook: book.name, flags, selection, ...fingerprint, inventoryFile, plan, resumed };
+  const targets = inventory.hosts.filter(({ name }) =>
+    runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );
-  if (plan !== undefined) assertPlanVarsMatch(plan, played);
+  if (plan !== undefined) assertPlanVarsMatch(plan, targets);
   if (flags.out !== undefined) assertPlanWritable(flags.out);
-  await confirmRun(own, { played, leaving: createCluster(inventory).leaving.hosts }, flags);
-  const exitCode = await runPlaybook({ ...work, plays: rest?.plays ?? prepared });
-  const isWhole = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
-  if (book.epilogue !== undefined && exitCode === 0 && isWhole && !flags.check && !flags.json) {
+  if (definition.consent !== undefined && !flags.check) {
+    const terminal = process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined;
+    const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
+    await requireConfirmation(confirmation, flags.custom['yes'], terminal);
+  }
+  const exitCode = await runPlaybook({ ...run, plays: remaining?.plays ?? prepared });
+  const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
+  if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
     print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
   }
   return exitCode;
 }
 
-/** The selection that was typed, or the one that a plan or a journal brings. @throws BadInput */
-function selectionOf(playbook: string, flags: Flags, inventoryFile: string) {
+/** Returns the selection from the flags, the plan (`--plan`) or the journal (`--resume`). @throws BadInput */
+function resolveSelection(playbook: string, flags: Flags, inventoryFile: string) {
   const { tags, skipTags, limit, startAt } = flags;
-  const typed: SelectionFlags = {
+  const fromFlags: SelectionFlags = {
     tags,
     skipTags,
     ...(limit === undefined ? {} : { limit }),
     ...(startAt === undefined ? {} : { startAt }),
   };
   if (flags.plan !== undefined) {
-    assertNoSelectionFlags('--plan', typed);
+    assertNoSelectionFlags('--plan', fromFlags);
     const plan = readPlan(flags.plan, playbook);
-    return { plan, past: undefined, selection: plan.selection };
+    return { plan, lastRun: undefined, selection: plan.selection };
   }
-  if (!flags.resume) return { plan: undefined, past: undefined, selection: typed };
-  assertNoSelectionFlags('--resume', typed);
-  const past = requireResumableRun(readLastRun(journalDirectory(inventoryFile), playbook, inventoryFile), playbook);
-  return { plan: undefined, past, selection: past.selection };
+  if (!flags.resume) return { plan: undefined, lastRun: undefined, selection: fromFlags };
+  assertNoSelectionFlags('--resume', fromFlags);
+  const lastRun = requireResumableRun(readLastRun(journalDirectory(inventoryFile), playbook, inventoryFile), playbook);
+  return { plan: undefined, lastRun, selection: lastRun.selection };
 }
 
-function validated(plays: readonly PreparedPlay[]): string {
+function formatValidationSummary(plays: readonly PreparedPlay[]): string {
   const hosts = new Set(plays.flatMap((play) => play.hosts.map(({ name }) => name)));
   const roles = new Set(
     plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host).map(({ role }) => role))),
   );
-  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are right. Nothing was contacted.`;
+  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid. No host was contacted.`;
 }
 
-function checkTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {
-  const own = plays.flatMap((play) => [...(play.options.tags ?? []), ...play.steps.flatMap((step) => step.tags)]);
-  const known = [...new Set([...own, 'all', 'always', 'never', 'tagged', 'untagged'])].toSorted();
+function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {
+  const known = [
+    ...new Set([...plays.flatMap(collectTags), 'all', 'always', 'never', 'tagged', 'untagged']),
+  ].toSorted();
   for (const tag of [...selection.tags, ...selection.skipTags]) {
     if (known.includes(tag)) continue;
-    const near = closest(tag, known);
+    const suggestion = closest(tag, known);
     throw badInput(`unknown tag '${tag}'`, {
-      fix: `${near === undefined ? '' : `did you mean '${near}'? `}known tags: ${known.join(', ')}`,
+      fix: `${suggestion === undefined ? '' : `did you mean '${suggestion}'? `}known tags: ${known.join(', ')}`,
     });
   }
 }

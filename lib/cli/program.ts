@@ -1,77 +1,85 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { asKonvergeError } from '../core/errors.ts';
+import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
 import { createPainter, formatFailure, printable } from '../report/index.ts';
-import { withPatientOptimizer } from './optimizer.ts';
+import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
 
-/** What a program does with its arguments, `file` being its own path. What it returns is the exit code. */
+/** Runs with the command-line arguments and the path of the entry file, and returns the exit code. */
 export type Command = (args: readonly string[], file: string) => Promise<number>;
 
-/**
- * Runs the command when the file of `meta` is the program; does nothing when that file is only imported. Sets the exit
- * code; what is thrown is printed as a failure, and is 3 for bad input, 130 for an interrupt and else 1.
- */
+/** Runs the command and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export async function runAsProgram(meta: ImportMeta, command: Command): Promise<void> {
   const file = findEntryFile(meta);
   if (file === undefined) return;
-  // A reader that has gone (`2>&1 | head`), a terminal that was closed: no reason to end in the middle of a change.
+  // A closed pipe (`2>&1 | head`) or terminal must not abort a change halfway.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  process.exitCode = await withPatientOptimizer(() => runForExitCode(command, process.argv.slice(2), file));
-  // A role that was given up may have left a timer, or a connection of its own, that would keep the process alive.
+  process.exitCode = await runForExitCode(command, process.argv.slice(2), file);
+  // An abandoned role may have left a timer or connection that keeps the process alive.
   if (process.exitCode === 130) setTimeout(() => process.exit(), 2000).unref();
 }
 
-/** The path of the module when it is the program that was started; undefined when it is only imported. */
+/** Prints `text()` if `meta` belongs to the entry file. Does nothing if the file is imported. Accepts only `--help`. */
+export const printMain = (meta: ImportMeta, description: string, text: () => string): Promise<void> =>
+  runAsProgram(meta, async (args, file) => {
+    const { values, positionals } = parseArguments(args, { help: commonFlags.help });
+    if (values.help === true) return print(`Usage: ${formatInvocation(file)}\n\n${description}`);
+    refuseArguments(positionals, `run ${formatInvocation(file)} without arguments`);
+    return print(text());
+  });
+
+/** Returns the module's path if it is the entry file, or undefined if it is imported. */
 export function findEntryFile(meta: ImportMeta): string | undefined {
-  const started = process.argv[1];
+  const entry = process.argv[1];
   // After `node --eval`, argv[1] is an argument and need not be a file.
-  if (started === undefined || !existsSync(started)) return undefined;
+  if (entry === undefined || !existsSync(entry)) return undefined;
   const file = fileURLToPath(meta.url);
-  if (realpathSync(started) !== realpathSync(file)) return undefined;
+  if (realpathSync(entry) !== realpathSync(file)) return undefined;
   // Node resolves a linked package to its clone, where the playbook would find the clone's inventory.
-  return started.includes('/node_modules/konverge/') ? started : file;
+  return entry.includes('/node_modules/konverge/') ? entry : file;
 }
 
-/** The top folder of the running konverge package, with links resolved. */
+/** The root directory of the running konverge package, with links resolved. */
 export const packageRoot = resolve(import.meta.dirname, '../..');
 
-/** Whether the playbook came with a package. A linked konverge is outside node_modules, but runs its playbooks from dist/. */
-const isShipped = (program: string): boolean =>
+/** Whether the playbook belongs to a package. A linked konverge is outside node_modules, but runs its playbooks from dist/. */
+const isPackaged = (program: string): boolean =>
   program.includes('/node_modules/') || dirname(program) === join(packageRoot, 'dist/playbooks');
 
-/** The command that starts the program from the current folder. */
+/** Returns the command line that starts the program from the current directory. */
 export function formatInvocation(program: string): string {
   const { name } = parse(program);
-  const isFoundByName = isShipped(program) || program === resolve('playbooks', `${name}.ts`);
+  const isFoundByName = isPackaged(program) || program === resolve('playbooks', `${name}.ts`);
   return isFoundByName ? `npx konverge ${name}` : `npx tsx ${relative(process.cwd(), program)}`;
 }
 
-/** Where what belongs to a program is looked for: beside it and above. One that came in a package has nothing of its own. */
-export const projectSearchRoot = (program: string): string => (isShipped(program) ? process.cwd() : dirname(program));
+/** Returns the directory where the upward search for project files starts. A packaged playbook has no project of its own. */
+export const projectSearchRoot = (program: string): string => (isPackaged(program) ? process.cwd() : dirname(program));
 
-/** The command with its failures printed. */
+/** Runs the command. If it throws, prints the error and returns the matching exit code. */
 export async function runForExitCode(command: Command, args: readonly string[], file: string): Promise<number> {
   try {
     return await command(args, file);
   } catch (error) {
-    const known = asKonvergeError(error);
-    process.stderr.write(
-      `${formatFailure(known, { verbose: isVerbose(args), paint: createPainter(process.stderr) })}\n`,
-    );
-    return known.code === 'Interrupted' ? 130 : known.code === 'BadInput' ? 3 : 1;
+    return printFailure(asKonvergeError(error), isVerbose(args));
   }
 }
 
-/** For a command that is done with printing; the text has no colours. */
+/** Prints an error to stderr and returns its exit code: 3 for bad input, 130 for an interrupt, otherwise 1. */
+export function printFailure(error: KonvergeError, verbose = false): number {
+  process.stderr.write(`${formatFailure(error, { verbose, paint: createPainter(process.stderr) })}\n`);
+  return error.code === 'Interrupted' ? 130 : error.code === 'BadInput' ? 3 : 1;
+}
+
+/** Prints uncoloured text to stdout and returns exit code 0. */
 export function print(text: string): number {
   process.stdout.write(`${printable(text).trimEnd()}\n`);
   return 0;
 }
 
-// Looked for by hand: the flags themselves may be what is wrong.
+/** Scans the raw arguments, because parsing them may be what failed. */
 function isVerbose(args: readonly string[]): boolean {
-  const end = args.indexOf('--');
-  const own = end < 0 ? args : args.slice(0, end);
-  return own.includes('--verbose') || own.includes('-v');
+  const separator = args.indexOf('--');
+  const flags = separator < 0 ? args : args.slice(0, separator);
+  return flags.includes('--verbose') || flags.includes('-v');
 }

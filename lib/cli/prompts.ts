@@ -1,14 +1,15 @@
 import { createInterface } from 'node:readline';
+import { badInput } from '../core/errors.ts';
 import { getOwn } from '../core/objects.ts';
 import type { StepAnswer } from '../engine/schedule.ts';
+import type { Confirmation } from './custom-flags.ts';
 
-/** What `--step` needs of a terminal. */
 export interface Terminal {
   readonly input: NodeJS.ReadableStream;
   readonly output: NodeJS.WritableStream;
 }
 
-const consents: Readonly<Record<string, StepAnswer | 'all'>> = {
+const stepAnswers: Readonly<Record<string, StepAnswer | 'all'>> = {
   y: 'run',
   yes: 'run',
   n: 'skip',
@@ -20,45 +21,57 @@ const consents: Readonly<Record<string, StepAnswer | 'all'>> = {
 };
 
 /**
- * Asks before each role of each play, once for all hosts: those that come later follow the answer. One question at a time;
- * the end of the input is a quit.
+ * Creates the `--step` prompt, which is shown once per role and play; the answer applies to all hosts.
+ * Prompts are queued, and the end of input counts as "quit".
  */
 export function createStepPrompt(terminal: Terminal): (play: string, role: string) => Promise<StepAnswer> {
   const answers = new Map<string, Promise<StepAnswer>>();
-  let last: Promise<StepAnswer> = Promise.resolve('run');
-  let settled: StepAnswer | undefined;
-  const ask = async (play: string, role: string): Promise<StepAnswer> => {
-    if (settled !== undefined) return settled;
+  let queue: Promise<StepAnswer> = Promise.resolve('run');
+  let finalAnswer: StepAnswer | undefined;
+  const prompt = async (play: string, role: string): Promise<StepAnswer> => {
+    if (finalAnswer !== undefined) return finalAnswer;
     for (;;) {
-      const typed = await promptLine(
-        terminal,
-        `${play} · ${role}: run it? [y]es, [n]o, [c]ontinue without asking, [q]uit: `,
-      );
-      const consent = typed === undefined ? 'quit' : getOwn(consents, typed.trim().toLowerCase());
-      if (consent === 'all') settled = 'run';
-      if (consent === 'quit') settled = 'quit';
-      if (consent !== undefined) return consent === 'all' ? 'run' : consent;
+      const text = `${play} · ${role}: run it? [y]es, [n]o, [c]ontinue without asking, [q]uit: `;
+      const line = await promptLine(terminal, text);
+      const answer = line === undefined ? 'quit' : getOwn(stepAnswers, line.trim().toLowerCase());
+      if (answer === 'all') finalAnswer = 'run';
+      if (answer === 'quit') finalAnswer = 'quit';
+      if (answer !== undefined) return answer === 'all' ? 'run' : answer;
     }
   };
   return (play, role) => {
     const key = JSON.stringify([play, role]);
-    const known = answers.get(key);
-    if (known !== undefined) return known;
-    const answer = last.then(() => ask(play, role));
-    last = answer;
-    answers.set(key, answer);
-    return answer;
+    const previous = answers.get(key);
+    if (previous !== undefined) return previous;
+    queue = queue.then(() => prompt(play, role));
+    answers.set(key, queue);
+    return queue;
   };
 }
 
-/** undefined = the input has ended, or was interrupted */
-export function promptLine({ input, output }: Terminal, text: string): Promise<string | undefined> {
-  const asked = createInterface({ input, output });
-  return new Promise((answered) => {
-    asked.once('close', () => answered(undefined));
-    asked.question(text, (typed) => {
-      answered(typed);
-      asked.close();
+/**
+ * Requires the user to confirm a destructive run, either with `--yes NAME` or by typing the name.
+ * @throws BadInput if the name is wrong, or there is neither `--yes` nor a terminal
+ */
+export async function requireConfirmation(
+  { name, what }: Confirmation,
+  yesFlag: unknown,
+  terminal: Terminal | undefined,
+): Promise<void> {
+  const answer = yesFlag ?? (terminal && (await promptLine(terminal, `Warning: ${what}.\nType ${name} to continue: `)));
+  if (typeof answer === 'string' && answer.trim() === name) return;
+  const problem = answer === undefined ? 'confirmation required' : `the confirmation does not match '${name}'`;
+  throw badInput(`${problem}: ${what}`, { fix: `to confirm, use --yes ${name}` });
+}
+
+/** Reads one line. Returns undefined at the end of input or on Ctrl-C. */
+function promptLine({ input, output }: Terminal, prompt: string): Promise<string | undefined> {
+  const readline = createInterface({ input, output });
+  return new Promise((resolve) => {
+    readline.once('close', () => resolve(undefined));
+    readline.question(prompt, (line) => {
+      resolve(line);
+      readline.close();
     });
   });
 }

@@ -18,177 +18,196 @@ import type { SelectionFlags } from '../state/selection.ts';
 import { collectCredentials, type HostCredentials } from './credentials.ts';
 import type { Flags } from './flags.ts';
 import { createStepPrompt } from './prompts.ts';
-import { formatResumeHint } from './resume-hint.ts';
 
-/** A playbook that is about to run: selected, prepared, nothing contacted yet. */
+/** A playbook whose plays are selected and validated. No host has been contacted yet. */
 export interface PreparedRun {
   readonly playbook: string;
   readonly flags: Flags;
   readonly selection: SelectionFlags;
   readonly inventory: readonly Host[];
   readonly inventoryFile: string;
-  /** see `codeOf` */
+  /** The result of `fingerprintCode`. */
   readonly code: string;
   readonly plays: readonly PreparedPlay[];
-  /** with `--plan` */
+  /** Set with `--plan`. */
   readonly plan?: Plan | undefined;
-  /** with `--resume` */
+  /** Set with `--resume`. */
   readonly resumed?: ResumedRun | undefined;
 }
 
-/** Runs the plays and shows what happens. What it returns is the exit code. */
-export async function runPlaybook(work: PreparedRun): Promise<number> {
-  const { flags, inventory, plays } = work;
-  const names = inventory.map((host) => host.name).filter((host) => isPlayed(host, work));
-  const access = await collectCredentials(inventory, new Set(names), {
-    askPass: flags.askPass,
-    askBecomePass: flags.askBecomePass,
-  });
-  const view = await viewsOf(flags);
+/** Runs the plays, reports their progress and returns the exit code. */
+export async function runPlaybook(prepared: PreparedRun): Promise<number> {
+  const { flags, inventory, plays } = prepared;
+  const names = inventory.map((host) => host.name).filter((host) => isTargeted(host, prepared));
+  const credentials = await collectCredentials(inventory, new Set(names), flags);
+  const view = await createViews(flags);
   const counts = createRecapCounter();
-  const keeper = flags.check ? undefined : createJournalRecorder(plays, work);
+  const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
-  const say = createEmitter((event) => {
+  const emit = createEmitter((event) => {
     counts.show(event);
-    keeper?.show(event);
+    journal?.show(event);
     if (flags.out !== undefined) events.push(event);
     view.show(event);
   });
-  const began = performance.now();
-  say({ type: 'run-start', playbook: work.playbook, check: flags.check, hosts: names });
-  const fleet = createHostPool(
-    access.hosts,
-    fleetOptions(flags, access, say, () => stop.isRequested()),
+  const startedAt = performance.now();
+  emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
+  const pool = createHostPool(
+    credentials.hosts,
+    buildPoolOptions(flags, credentials, emit, () => interrupts.isRequested()),
   );
-  const stop = handleInterrupts(fleet, (text) => say({ type: 'stopping', text }));
+  const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
   try {
-    const run = newRun({ flags, fleet, inventory: withoutLeavingHosts(inventory), say, stop, counts, keeper });
-    tellResumed(work.resumed, say, counts);
-    await (work.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, work.plan));
+    const run = createRun({
+      flags,
+      pool,
+      inventory: withoutLeavingHosts(inventory),
+      emit,
+      interrupts,
+      counts,
+      journal,
+    });
+    reportResumedRun(prepared.resumed, emit, counts);
+    await (prepared.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, prepared.plan));
   } finally {
-    stop.dispose();
-    await fleet.close();
+    interrupts.dispose();
+    await pool.close();
   }
-  const trips = new Map(fleet.sessions().map((session) => [session.host, session.trips]));
-  const recap = counts.recap(names, trips);
-  const exitCode = codeOf(recap, flags, stop.isRequested());
-  say({ type: 'run-end', recap, exitCode, ms: performance.now() - began });
+  const roundTrips = new Map(pool.sessions().map((session) => [session.host, session.trips]));
+  const recap = counts.recap(names, roundTrips);
+  const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
+  emit({ type: 'run-end', recap, exitCode, ms: performance.now() - startedAt });
   await view.close();
-  conclude(work, exitCode, keeper, events);
+  finishRun(prepared, exitCode, journal, events);
   return exitCode;
 }
 
-const fleetOptions = (
+const buildPoolOptions = (
   flags: Flags,
   { options }: HostCredentials<Host>,
-  say: Emit,
-  stopped: () => boolean,
+  emit: Emit,
+  isStopRequested: () => boolean,
 ): HostPoolOptions => ({
   check: flags.check,
   connection: options,
-  onConnected: (host, ms) => say({ type: 'host-connected', host, ms }),
-  onWaiting: (host, text) => say({ type: 'note', host, role: 'connection', text }),
-  isStopRequested: stopped,
+  onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
+  onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
+  isStopRequested,
 });
 
-/** What a run leaves for the next one. @throws BadInput when the plan cannot be written */
-function conclude(
-  work: PreparedRun,
+/** Closes the journal, prints how to resume and writes the `--out` plan. @throws BadInput if the plan cannot be written */
+function finishRun(
+  prepared: PreparedRun,
   exitCode: number,
-  keeper: JournalRecorder | undefined,
+  journal: JournalRecorder | undefined,
   events: readonly RunEvent[],
 ): void {
-  const { flags, playbook, selection, inventory } = work;
-  const isWell = exitCode === 0 || exitCode === 5;
-  const standings = keeper?.progress() ?? [];
-  if (exitCode === 130) printToStderr(formatHostProgress(standings));
-  const leftOut = [...new Set(standings.flatMap((each) => each.skipped))];
-  if (keeper?.end() === true) printToStderr(formatResumeHint(flags, leftOut));
+  const { flags, playbook, selection, inventory } = prepared;
+  const succeeded = exitCode === 0 || exitCode === 5;
+  const progress = journal?.progress() ?? [];
+  if (exitCode === 130) printToStderr(formatHostProgress(progress));
+  const skippedRoles = [...new Set(progress.flatMap((host) => host.skipped))];
+  if (journal?.end() === true) printToStderr(formatResumeHint(flags, skippedRoles));
   if (flags.out === undefined) return;
-  if (!isWell) {
+  if (!succeeded) {
     printToStderr(`no plan was written to ${flags.out}: not every host could be checked`);
     return;
   }
-  const hosts = inventory.filter(({ name }) => isPlayed(name, work));
+  const hosts = inventory.filter(({ name }) => isTargeted(name, prepared));
   writePlan(flags.out, { playbook, selection, hosts }, collectPlannedChanges(events));
 }
 
-/** What the run that is gone on with has done: a note a host, and counted as skipped. */
-function tellResumed(resumed: ResumedRun | undefined, say: Emit, counts: RecapCounter): void {
+/** Formats the flags that resume an unfinished run, including those that must be repeated. */
+function formatResumeHint(flags: Flags, skippedRoles: readonly string[]): string {
+  const { inventory, vars, askPass, askBecomePass, step, custom } = flags;
+  const resume = [
+    '--resume',
+    ...(inventory === undefined ? [] : [`-i ${inventory}`]),
+    ...(askPass ? ['-k'] : []),
+    ...(askBecomePass ? ['-K'] : []),
+  ].join(' ');
+  const repeated = [...(vars.length === 0 ? [] : ['-e']), ...Object.keys(custom).map((name) => `--${name}`)];
+  const suffix = repeated.length === 0 ? '' : `, with the same ${repeated.join(' and ')}`;
+  return [
+    `to resume: ${resume}${suffix}`,
+    ...(step ? [`  to resume with prompts: ${resume} --step${suffix}`] : []),
+    ...(skippedRoles.length > 0 ? [`  both start with the roles you skipped: ${skippedRoles.join(', ')}`] : []),
+    '',
+  ].join('\n');
+}
+
+/** Reports the roles that the interrupted run completed: one note per host, and each role counted as skipped. */
+function reportResumedRun(resumed: ResumedRun | undefined, emit: Emit, counts: RecapCounter): void {
   if (resumed === undefined) return;
-  for (const { host, text } of buildResumeNotes(resumed)) say({ type: 'note', host, role: 'resume', text });
+  for (const { host, text } of buildResumeNotes(resumed)) emit({ type: 'note', host, role: 'resume', text });
   for (const { host } of resumed.completedRoles) counts.skip(host, 1);
 }
 
-/** What is printed, and what goes to files. A question needs its line for itself, so `--step` takes the plain view. */
-async function viewsOf(flags: Flags): Promise<View> {
-  const files = await filesOf(flags);
+/** Combines the terminal and file views. `--step` uses the plain view, because the live view would overwrite its prompt. */
+async function createViews(flags: Flags): Promise<View> {
+  const files = await createFileViews(flags);
   return combineViews([createView({ ...flags, plain: flags.plain || flags.step, stdout: process.stdout }), ...files]);
 }
 
-/** @throws BadInput when one of them cannot be written */
-async function filesOf({ junit, report, log }: Flags): Promise<readonly View[]> {
+/** @throws BadInput if a file cannot be written */
+async function createFileViews({ junit, report, log }: Flags): Promise<readonly View[]> {
   if (junit === undefined && report === undefined && log === undefined) return [];
-  const {
-    createHtmlView: htmlView,
-    createJunitView: junitView,
-    createLogView: logView,
-  } = await import('../report/files.ts');
+  const { createHtmlView, createJunitView, createLogView } = await import('../report/files.ts');
   return [
-    ...(junit === undefined ? [] : [junitView(junit)]),
-    ...(report === undefined ? [] : [htmlView(report)]),
-    ...(log === undefined ? [] : [logView(log)]),
+    ...(junit === undefined ? [] : [createJunitView(junit)]),
+    ...(report === undefined ? [] : [createHtmlView(report)]),
+    ...(log === undefined ? [] : [createLogView(log)]),
   ];
 }
 
-const isPlayed = (host: string, { plays }: PreparedRun): boolean =>
-  plays.some((play) => play.hosts.some((each) => each.name === host));
+const isTargeted = (host: string, { plays }: PreparedRun): boolean =>
+  plays.some((play) => play.hosts.some(({ name }) => name === host));
 
-interface Parts {
+interface RunDependencies {
   readonly flags: Flags;
-  readonly fleet: HostPool;
+  readonly pool: HostPool;
   readonly inventory: readonly HostView[];
-  readonly say: Emit;
-  readonly stop: InterruptHandler;
+  readonly emit: Emit;
+  readonly interrupts: InterruptHandler;
   readonly counts: RecapCounter;
-  readonly keeper: JournalRecorder | undefined;
+  readonly journal: JournalRecorder | undefined;
 }
 
-function newRun({ flags, fleet, inventory, say, stop, counts, keeper }: Parts): Run {
-  const lost = new Set<string>();
-  const ask = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
+function createRun({ flags, pool, inventory, emit, interrupts, counts, journal }: RunDependencies): Run {
+  const failedHosts = new Set<string>();
+  const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
   return {
-    ...(ask === undefined
+    ...(prompt === undefined
       ? {}
       : {
           confirmRole: async (play, role) => {
-            const consent = await ask(play, role);
-            if (consent === 'quit') stop.request();
-            if (consent === 'skip') keeper?.markSkipped(play, role);
-            return consent;
+            const answer = await prompt(play, role);
+            if (answer === 'quit') interrupts.request();
+            if (answer === 'skip') journal?.markSkipped(play, role);
+            return answer;
           },
         }),
     check: flags.check,
-    abandoned: stop.abandoned,
+    abandoned: interrupts.abandoned,
     forks: flags.forks,
-    pool: fleet,
+    pool,
     inventory,
-    failedHosts: lost,
-    emit: say,
+    failedHosts,
+    emit,
     probeCache: createProbeCache(),
     changed: new WeakSet(),
     throwIfInterrupted: () => {
-      if (stop.isRequested()) throw interruptedByUser(flags);
+      if (interrupts.isRequested()) throw interruptedByUser(flags);
     },
     fail: (host, play, error) => {
-      lost.add(host);
-      say({ type: 'host-failed', host, ...(play === undefined ? {} : { play }), error });
+      failedHosts.add(host);
+      emit({ type: 'host-failed', host, ...(play === undefined ? {} : { play }), error });
     },
     skip: (host, count) => counts.skip(host, count),
   };
 }
 
-function codeOf(recap: readonly Recap[], flags: Flags, wasInterrupted: boolean): number {
+function computeExitCode(recap: readonly Recap[], flags: Flags, wasInterrupted: boolean): number {
   if (wasInterrupted) return 130;
   if (recap.some((host) => host.unreachable)) return 4;
   if (recap.some((host) => host.failed > 0)) return 2;

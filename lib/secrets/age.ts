@@ -1,24 +1,21 @@
 import { reveal, type Secret, secret } from '../core/secret.ts';
 
-/** https://age-encryption.org/v1: how a file of age begins, in binary and in ASCII armor. */
+/** The first bytes of an age file, in binary and in ASCII armor (https://age-encryption.org/v1). */
 const magic = 'age-encryption.org/v1\n';
 const armorHead = '-----BEGIN AGE ENCRYPTED FILE-----';
 
-// Only a run that meets something encrypted pays for loading the library.
-const library = () => import('age-encryption');
+// Loaded on demand, so that runs without secrets do not pay for it.
+const loadAge = () => import('age-encryption');
 
-/** Whether these bytes are a file of age, armored or not. */
+/** Whether the bytes start an age file, armored or binary. */
 export function isAgeFile(bytes: Buffer): boolean {
   const head = bytes.toString('latin1', 0, 200);
   return head.startsWith(magic) || head.trimStart().startsWith(armorHead);
 }
 
-/**
- * What was encrypted, as bytes.
- * @throws Error of the library: no identity fits, the file is damaged, an identity is none
- */
+/** Decrypts an age file. @throws Error if no identity matches, an identity is invalid or the file is damaged */
 export async function decrypt(bytes: Buffer, identities: readonly Secret<string>[]): Promise<Buffer> {
-  const { armor, Decrypter } = await library();
+  const { armor, Decrypter } = await loadAge();
   const isBinary = bytes.toString('latin1', 0, magic.length) === magic;
   const file = isBinary ? bytes : armor.decode(bytes.toString('utf8'));
   const decrypter = new Decrypter();
@@ -26,55 +23,54 @@ export async function decrypt(bytes: Buffer, identities: readonly Secret<string>
   return Buffer.from(await decrypter.decrypt(file));
 }
 
-/** The text for these recipients, as an armored file of age. @throws Error of the library when one is no recipient */
+/** Encrypts text to an armored age file. @throws Error if a recipient is invalid */
 export async function encrypt(text: Secret<string>, recipients: readonly string[]): Promise<string> {
-  const { armor, Encrypter } = await library();
+  const { armor, Encrypter } = await loadAge();
   const encrypter = new Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   return armor.encode(await encrypter.encrypt(reveal(text)));
 }
 
-/** The same for what is too large for the memory: bytes come out as they go in, not armored. */
+/** Encrypts a stream to a binary age file, for data that does not fit in memory. */
 export async function encryptStream(
   bytes: ReadableStream<Uint8Array>,
   recipients: readonly string[],
 ): Promise<ReadableStream<Uint8Array>> {
-  const { Encrypter } = await library();
+  const { Encrypter } = await loadAge();
   const encrypter = new Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
   return encrypter.encrypt(bytes);
 }
 
-/** What `encryptStream` has made, as it was. @throws Error of the library, also in the middle: then what came before is not to be used */
+/** Decrypts the output of `encryptStream`. The stream can fail midway, and its earlier output must then be discarded. */
 export async function decryptStream(
   bytes: ReadableStream<Uint8Array>,
   identities: readonly Secret<string>[],
 ): Promise<ReadableStream<Uint8Array>> {
-  const { Decrypter } = await library();
+  const { Decrypter } = await loadAge();
   const decrypter = new Decrypter();
   for (const identity of identities) decrypter.addIdentity(reveal(identity));
   return decrypter.decrypt(bytes);
 }
 
-/** undefined = it is one; else what is wrong with it. */
-export async function recipientProblem(recipient: string): Promise<string | undefined> {
-  const { Encrypter } = await library();
+export async function isValidRecipient(recipient: string): Promise<boolean> {
+  const { Encrypter } = await loadAge();
   try {
     new Encrypter().addRecipient(recipient);
-    return undefined;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return true;
+  } catch {
+    return false;
   }
 }
 
-/** The public half of an identity. @throws Error of the library when it is none */
+/** Returns the public key of an identity. @throws Error if the identity is invalid */
 export async function deriveRecipient(identity: Secret<string>): Promise<string> {
-  const { identityToRecipient } = await library();
+  const { identityToRecipient } = await loadAge();
   return identityToRecipient(reveal(identity));
 }
 
-/** A new X25519 identity: `AGE-SECRET-KEY-1…`. */
+/** Generates an X25519 identity (`AGE-SECRET-KEY-1…`). */
 export async function generateIdentity(): Promise<Secret<string>> {
-  const { generateX25519Identity } = await library();
+  const { generateX25519Identity } = await loadAge();
   return secret(await generateX25519Identity());
 }

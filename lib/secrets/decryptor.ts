@@ -3,42 +3,42 @@ import { composedSecret, type Secret, secret } from '../core/secret.ts';
 import { decrypt } from './age.ts';
 import { type Environment, findIdentities } from './identity.ts';
 
-/** What an encrypted value or file holds, or why that cannot be told. */
+/** The plain text, or the reason why decryption failed. */
 export type DecryptResult =
   | { readonly text: Secret<string> }
   | { readonly text?: undefined; readonly problem: string; readonly fix: string };
 
-/** `value`: all of it is one secret. `file`: a text with secrets in it. */
+/** Decrypts a `value`, which is one secret, or a `file`, which is text that contains secrets. */
 export type Decryptor = (age: Buffer, kind: 'value' | 'file') => Promise<DecryptResult>;
 
-/** Opens what is encrypted. The identity is looked for when the first such thing is met. Never rejects. */
+/** Creates a decryptor that loads the identities on first use and never rejects. */
 export function createDecryptor(env: Environment): Decryptor {
   let identities: readonly Secret<string>[] | undefined;
   return async (age, kind) => {
     try {
       identities ??= findIdentities(env);
-    } catch (thrown) {
-      const { message, details } = asKonvergeError(thrown);
-      return { problem: `is encrypted, and ${message}`, fix: details.fix ?? '' };
+    } catch (error) {
+      const { message, details } = asKonvergeError(error);
+      return { problem: `is encrypted, but ${message}`, fix: details.fix ?? '' };
     }
     try {
       const text = (await decrypt(age, identities)).toString('utf8');
       return { text: kind === 'value' ? secret(text) : composedSecret(text) };
-    } catch (thrown) {
-      return whyNot(thrown instanceof Error ? thrown.message : String(thrown));
+    } catch (error) {
+      return describeFailure(error instanceof Error ? error.message : String(error));
     }
   };
 }
 
-function whyNot(said: string): DecryptResult {
-  if (said.startsWith('no identity matched')) {
+function describeFailure(message: string): DecryptResult {
+  if (message.startsWith('no identity matched')) {
     return {
-      problem: 'is encrypted for others: your age identity does not open it',
+      problem: 'is not encrypted for your age identity',
       fix: 'ask one of its recipients to add your public key to .age-recipients and run `npx konverge secrets rekey`',
     };
   }
   return {
-    problem: `cannot be decrypted: ${said}`,
-    fix: 'it is damaged, or only a part of it is there: encrypt it again with `npx konverge secrets encrypt`',
+    problem: `cannot be decrypted: ${message}`,
+    fix: 'encrypt it again with `npx konverge secrets encrypt`; the data is damaged or truncated',
   };
 }

@@ -7,8 +7,8 @@ import { decryptStream, encryptStream, isAgeFile } from './age.ts';
 import { findIdentities } from './identity.ts';
 
 /**
- * Afterwards `file` holds all of `bytes`, mode 0600, encrypted where there are recipients; before that there is no such file.
- * Never held in memory as a whole. @throws what `bytes` throws; Error of age when one is no recipient
+ * Streams `bytes` to `file` with mode 0600, encrypted if there are recipients. The file appears only when it is complete.
+ * @throws any error of `bytes`; Error if a recipient is invalid
  */
 export async function writeEncrypted(
   file: string,
@@ -27,20 +27,20 @@ export async function writeEncrypted(
   }
 }
 
-/** The bytes of a file, decrypted where it is one of age. @throws BadInput when there is no such file, or no identity */
+/** Streams a file, and decrypts it if it is an age file. @throws BadInput if the file or the identity is missing */
 export async function readEncrypted(file: string): Promise<AsyncIterable<Uint8Array>> {
   const stored = Readable.toWeb(createReadStream(file));
-  return isSealed(file) ? decryptStream(stored, findIdentities(process.env)) : stored;
+  return isEncrypted(file) ? decryptStream(stored, findIdentities(process.env)) : stored;
 }
 
-function isSealed(file: string): boolean {
+function isEncrypted(file: string): boolean {
   const head = Buffer.alloc(200);
   try {
     const handle = openSync(file, 'r');
     readSync(handle, head);
     closeSync(handle);
   } catch (cause) {
-    throw badInput(`${file} cannot be read`, { cause, fix: `ls -l ${file}` });
+    throw badInput(`${file} cannot be read`, { cause, fix: `check the path and permissions: ls -l ${file}` });
   }
   return isAgeFile(head);
 }

@@ -6,55 +6,60 @@ import { type Secret, secret } from '../core/secret.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where `keygen` puts an identity and where it is looked for when the environment names none. */
+/** Returns the path where `keygen` writes an identity, which is used unless the environment selects another. */
 export function defaultIdentityFile(env: Environment): string {
   return join(env['HOME'] ?? homedir(), '.config/konverge/age.txt');
 }
 
 /**
- * The age identities to decrypt with: `KONVERGE_AGE_IDENTITY` (the key itself), else the file that
- * `KONVERGE_AGE_IDENTITY_FILE` names, else `~/.config/konverge/age.txt`. A file is read as `age -i` reads it: a key a
- * line, `#` begins a comment.
- * @throws BadInput when there is none, or others may read the file
+ * Loads the age identities from `KONVERGE_AGE_IDENTITY` (the key), `KONVERGE_AGE_IDENTITY_FILE` or
+ * `~/.config/konverge/age.txt`, in that order. The format is that of `age -i`: one key per line, and `#` comments.
+ * @throws BadInput if there is no identity, or other users can access the file
  */
 export function findIdentities(env: Environment): readonly Secret<string>[] {
   const key = env['KONVERGE_AGE_IDENTITY'];
-  if (key !== undefined && key.trim() !== '') return identitiesIn(key, 'KONVERGE_AGE_IDENTITY');
-  const named = env['KONVERGE_AGE_IDENTITY_FILE'] ?? '';
-  const file = named === '' ? defaultIdentityFile(env) : named;
-  return identitiesIn(readPrivately(file, named !== ''), file);
+  if (key !== undefined && key.trim() !== '') return parseIdentities(key, 'KONVERGE_AGE_IDENTITY');
+  const configured = env['KONVERGE_AGE_IDENTITY_FILE'] ?? '';
+  const file = configured === '' ? defaultIdentityFile(env) : configured;
+  return parseIdentities(readIdentityFile(file, configured !== ''), file);
 }
 
-function identitiesIn(text: string, from: string): readonly Secret<string>[] {
+function parseIdentities(text: string, source: string): readonly Secret<string>[] {
   const lines = text.split('\n').map((line) => line.trim());
   const keys = lines.filter((line) => line !== '' && !line.startsWith('#'));
-  // Before anything is said of them: what is no key may be one that was mistyped.
-  const hidden = keys.map((line) => secret(line));
-  const wrong = lines.findIndex((line) => keys.includes(line) && !/^AGE-SECRET-KEY-(?:PQ-)?1[0-9A-Z]+$/.test(line));
-  if (keys.length > 0 && wrong < 0) return hidden;
-  const where = wrong < 0 ? from : `${from}:${wrong + 1}`;
-  throw badInput(`${where} holds no age identity`, {
-    fix: 'an identity is a line AGE-SECRET-KEY-1…; `npx konverge secrets keygen` makes one',
+  // Register the lines for redaction before validating them, because an invalid line may be a mistyped key.
+  const identities = keys.map((line) => secret(line));
+  const invalidIndex = lines.findIndex(
+    (line) => keys.includes(line) && !/^AGE-SECRET-KEY-(?:PQ-)?1[0-9A-Z]+$/.test(line),
+  );
+  if (keys.length > 0 && invalidIndex < 0) return identities;
+  const location = invalidIndex < 0 ? source : `${source}:${invalidIndex + 1}`;
+  throw badInput(`${location} does not contain a valid age identity`, {
+    fix: 'use a line that starts with AGE-SECRET-KEY-1, or create one with `npx konverge secrets keygen`',
   });
 }
 
-/** As ssh does it: a key that others can read is none. */
-function readPrivately(file: string, isNamed: boolean): string {
+/** Reads the identity file. Like ssh, it rejects a key that other users can access. */
+function readIdentityFile(file: string, isConfigured: boolean): string {
   const mode = statSync(file, { throwIfNoEntry: false })?.mode;
   if (mode === undefined) {
-    const why = isNamed ? `there is no ${file}, which KONVERGE_AGE_IDENTITY_FILE names` : 'there is no age identity';
-    const make = '`npx konverge secrets keygen` makes a new one';
-    throw badInput(why, {
-      fix: `put yours into ${file} (mode 600) or export KONVERGE_AGE_IDENTITY; ${make}`,
+    const message = isConfigured ? `${file} (KONVERGE_AGE_IDENTITY_FILE) does not exist` : 'no age identity was found';
+    throw badInput(message, {
+      fix: `save your identity as ${file} (mode 600), export KONVERGE_AGE_IDENTITY, or create one with \`npx konverge secrets keygen\``,
     });
   }
   if ((mode & 0o077) !== 0) {
-    const shown = (mode & 0o777).toString(8).padStart(4, '0');
-    throw badInput(`others may read the age identity ${file} (mode ${shown})`, { fix: `chmod 600 ${file}` });
+    const octal = (mode & 0o777).toString(8).padStart(4, '0');
+    throw badInput(`the age identity ${file} is accessible to other users (mode ${octal})`, {
+      fix: `chmod 600 ${file}`,
+    });
   }
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    throw badInput(`the age identity ${file} cannot be read`, { cause: error, fix: `ls -l ${file}` });
+    throw badInput(`the age identity ${file} cannot be read`, {
+      cause: error,
+      fix: `check its permissions: ls -l ${file}`,
+    });
   }
 }

@@ -1,48 +1,47 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
-import { recipientProblem } from './age.ts';
+import { isValidRecipient } from './age.ts';
 
-/** Beside package.json: a public key a line, `#` begins a comment. */
+/** The recipients file next to package.json: one public key per line, and `#` comments. */
 export const recipientsFile = '.age-recipients';
 
 /**
- * Who is to be able to decrypt: those of the command line, else those of `.age-recipients` in `root`.
- * @throws BadInput when there are none, or one is no recipient
+ * Returns the recipients from the command line, or else from `.age-recipients` in `root`.
+ * @throws BadInput if there are none, or one is invalid
  */
-export async function findRecipients(given: readonly string[], root: string): Promise<readonly string[]> {
+export async function findRecipients(requested: readonly string[], root: string): Promise<readonly string[]> {
   const file = join(root, recipientsFile);
-  const named = given.map((recipient) => ({ recipient, from: '--recipient' }));
-  const found = named.length > 0 ? named : linesOf(file);
-  if (found.length === 0) {
-    throw badInput('there is nobody to encrypt for', {
-      fix: `type --recipient age1…, or write a public key a line into ${file}; \`keygen\` prints yours`,
+  const fromFlags = requested.map((recipient) => ({ recipient, source: '--recipient' }));
+  const entries = fromFlags.length > 0 ? fromFlags : readRecipientsFile(file);
+  if (entries.length === 0) {
+    throw badInput('no recipients are configured', {
+      fix: `use --recipient age1…, or list public keys in ${file}, one per line; \`keygen\` creates a key`,
     });
   }
-  for (const { recipient, from } of found) {
-    const problem = await recipientProblem(recipient);
-    if (problem !== undefined) throw noRecipient(recipient, from);
+  for (const { recipient, source } of entries) {
+    if (!(await isValidRecipient(recipient))) throw invalidRecipientError(recipient, source);
   }
-  return found.map(({ recipient }) => recipient);
+  return entries.map(({ recipient }) => recipient);
 }
 
-function linesOf(file: string): readonly { readonly recipient: string; readonly from: string }[] {
+function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
   if (!existsSync(file)) return [];
   return readFileSync(file, 'utf8')
     .split('\n')
-    .map((line, index) => ({ recipient: (line.split('#', 1)[0] ?? '').trim(), from: `${file}:${index + 1}` }))
+    .map((line, index) => ({ recipient: (line.split('#', 1)[0] ?? '').trim(), source: `${file}:${index + 1}` }))
     .filter(({ recipient }) => recipient !== '');
 }
 
-function noRecipient(recipient: string, from: string): Error {
-  // The wrong half of a key pair in a file that everybody reads: it is not to be repeated, and no longer to be used.
+function invalidRecipientError(recipient: string, source: string): Error {
+  // A private key in a shared file must not be repeated in the message, and should be replaced.
   if (/^AGE-SECRET-KEY/i.test(recipient)) {
-    return badInput(`${from}: that is an identity, the secret half of a key`, {
-      fix: 'write its public key, age1…; make a new identity if others have seen this one',
+    return badInput(`${source}: found an identity (a private key) instead of a public key`, {
+      fix: 'use its public key (age1…), and create a new identity if this one was exposed',
     });
   }
   const fix = recipient.startsWith('ssh-')
-    ? 'keys of SSH are not supported: use a public key of `keygen` or age-keygen, age1…'
-    : 'a public key of age begins with age1';
-  return badInput(`${from}: '${recipient}' is no recipient`, { fix });
+    ? 'use a public key (age1…) from `keygen` or age-keygen; SSH keys are not supported'
+    : 'use an age public key, which starts with age1';
+  return badInput(`${source}: '${recipient}' is not a valid recipient`, { fix });
 }

@@ -5,78 +5,80 @@ import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
 
 const scalarTags = ['!env', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
 
-/** A vars file as a document. @throws BadInput with the line when it is no YAML */
+/** Parses a vars file. @throws BadInput with the position if it is not valid YAML */
 export function parseVarsText(text: string, file: string): Document.Parsed {
   const lineCounter = new LineCounter();
   const document = parseYamlDocument(text, { merge: true, lineCounter, customTags: scalarTags });
   const [error] = document.errors;
   if (error === undefined) return document;
   const { line, col } = lineCounter.linePos(error.pos[0]);
-  throw badInput(`${file}:${line}:${col}  is no YAML: ${error.message}`, { fix: 'correct it there' });
+  throw badInput(`${file}:${line}:${col}  invalid YAML: ${error.message}`, {
+    fix: 'correct the syntax at that position',
+  });
 }
 
-/** The value of a `!age`, and where it stands in the text: `|` and its lines, or a quoted text. */
+/** An `!age` value and its position in the text. It is either a block scalar or a quoted scalar. */
 export interface AgeValue {
   readonly armored: string;
-  /** 1-based */
+  /** The one-based line number. */
   readonly line: number;
-  /** offsets; the end of a block is behind its last line end */
+  /** Character offsets. The range of a block includes its last newline. */
   readonly start: number;
   readonly end: number;
 }
 
-/** Every `!age` value of a vars file, in order. @throws BadInput when it is no YAML */
+/** Returns the `!age` values of a vars file in order. @throws BadInput if it is not valid YAML */
 export function findAgeValues(text: string, file: string): readonly AgeValue[] {
-  const found: AgeValue[] = [];
+  const values: AgeValue[] = [];
   visit(parseVarsText(text, file), {
     Scalar(_, node) {
       if (node.tag !== '!age' || !node.range) return;
       const [start, end] = node.range;
-      found.push({ armored: String(node.value), line: text.slice(0, start).split('\n').length, start, end });
+      values.push({ armored: String(node.value), line: text.slice(0, start).split('\n').length, start, end });
     },
   });
-  return found;
+  return values;
 }
 
-/** The same text with these values instead; comments and all else stay. `armored` has one for each of `values`. */
+/** Replaces each of `values` with the entry of `armored` at the same index, and preserves the rest of the text. */
 export function replaceAgeValues(text: string, values: readonly AgeValue[], armored: readonly string[]): string {
   return values.reduceRight((after, { start, end }, i) => {
-    const value = valueLike(after.slice(start, end), armored[i] ?? '');
+    const value = formatLike(after.slice(start, end), armored[i] ?? '');
     return after.slice(0, start) + value + after.slice(end);
   }, text);
 }
 
-/** `armored` written as `old` is: as a block of the same indentation, or quoted. */
-function valueLike(old: string, armored: string): string {
-  const [head = '', first = ''] = old.split('\n');
+/** Formats `armored` in the style of `original`: as a block with the same indentation, or quoted. */
+function formatLike(original: string, armored: string): string {
+  const [head = '', first = ''] = original.split('\n');
   if (!head.startsWith('|')) return JSON.stringify(armored);
   return `${head}\n${indentLines(armored, first.length - first.trimStart().length)}\n`;
 }
 
-/** The lines of `armored` with so many spaces before each; no line end at the end. */
+/** Indents each line and drops the trailing newline. */
 export function indentLines(armored: string, spaces: number): string {
   const lines = armored.trimEnd().split('\n');
   return lines.map((line) => ' '.repeat(spaces) + line).join('\n');
 }
 
-/** Whether both texts say the same, once `path` of the first is `armored`. */
+/** Whether `after` has the data of `before`, except that `path` is the `!age` value `armored`. */
 export function changesOnlyPath(before: Document.Parsed, after: string, path: VarPath, armored: string): boolean {
   try {
     const document = parseVarsText(after, '');
     const node = document.getIn(path, true);
-    const isThere = isScalar(node) && node.tag === '!age' && String(node.value).trim() === armored.trim();
-    return isThere && isDeepStrictEqual(valueWith(yamlToValue(document), path), valueWith(yamlToValue(before), path));
+    const isSet = isScalar(node) && node.tag === '!age' && String(node.value).trim() === armored.trim();
+    return isSet && isDeepStrictEqual(maskPath(yamlToValue(document), path), maskPath(yamlToValue(before), path));
   } catch {
     return false;
   }
 }
 
-/** The same value with a mark at `path`, whatever is there. */
-function valueWith(value: unknown, [key, ...rest]: VarPath): unknown {
+/** Replaces the value at `path` with a placeholder, so that a comparison ignores it. */
+function maskPath(value: unknown, [key, ...rest]: VarPath): unknown {
   if (key === undefined) return true;
-  if (Array.isArray(value)) return value.map((item, i) => (i === Number(key) ? valueWith(item, rest) : item));
+  if (Array.isArray(value)) return value.map((item, i) => (i === Number(key) ? maskPath(item, rest) : item));
   const map = typeof value === 'object' && value !== null ? value : {};
-  return { ...map, [key]: valueWith(Reflect.get(map, key), rest) };
+  return { ...map, [key]: maskPath(Reflect.get(map, key), rest) };
 }
 
 export type VarPath = readonly (string | number)[];

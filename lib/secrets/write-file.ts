@@ -2,22 +2,22 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
-/** Afterwards the file holds `content` with this mode, or, when that fails, what it held before. */
+/** Replaces the file's content and mode atomically. On failure the file is unchanged. */
 export function writeFileAtomically(file: string, content: string | Buffer, mode: number): void {
-  const candidate = join(dirname(file), `.${basename(file)}.${randomBytes(6).toString('hex')}`);
+  const tempFile = join(dirname(file), `.${basename(file)}.${randomBytes(6).toString('hex')}`);
   try {
-    const handle = openSync(candidate, 'wx', 0o600);
+    const handle = openSync(tempFile, 'wx', 0o600);
     try {
       writeFileSync(handle, content);
       fsyncSync(handle);
     } finally {
       closeSync(handle);
     }
-    // The umask has no say: the mode is the one the file had.
-    chmodSync(candidate, mode);
-    renameSync(candidate, file);
+    // chmod sets the exact mode, whereas open would apply the umask.
+    chmodSync(tempFile, mode);
+    renameSync(tempFile, file);
   } catch (error) {
-    rmSync(candidate, { force: true });
+    rmSync(tempFile, { force: true });
     throw error;
   }
 }

@@ -36,7 +36,7 @@ test.each(inherited)('there is no command %s', async (name) => {
     root: '/',
     env: {},
     program: 'x',
-    say: () => undefined,
+    log: () => undefined,
     ask: undefined,
     input: () => Promise.resolve(secret('')),
   };

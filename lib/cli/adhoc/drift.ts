@@ -5,45 +5,45 @@ import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { packageRoot } from '../program.ts';
 
-/** What `--check` of a playbook has found. */
+/** The changes that a playbook reports with `--check`. */
 export interface Drift {
-  /** resources that it would change */
+  /** The number of resources that would change. */
   readonly changes: number;
-  /** hosts on which it would */
+  /** The hosts with changes. */
   readonly hosts: readonly string[];
-  /** hosts that it could not look at to the end */
+  /** The hosts that could not be checked completely. */
   readonly failed: readonly string[];
 }
 
-const event = z.object({
+const eventSchema = z.object({
   type: z.string(),
   host: z.string().optional(),
   on: z.string().optional(),
   status: z.string().optional(),
 });
 
-/** Node's arguments for the playbook beside `program`, or else for the one that `konverge NAME` would run. */
-function startOf(program: string, playbook: string): readonly string[] {
-  const beside = join(dirname(program), playbook);
-  return existsSync(beside)
-    ? [...process.execArgv, beside]
+/** Returns Node's arguments for the playbook next to `program`, or else for the one that `konverge NAME` runs. */
+function resolveEntryArguments(program: string, playbook: string): readonly string[] {
+  const sibling = join(dirname(program), playbook);
+  return existsSync(sibling)
+    ? [...process.execArgv, sibling]
     : [join(packageRoot, 'dist/program.js'), parse(playbook).name];
 }
 
-/** Runs `--check` of the playbook in a child process. */
+/** Runs the playbook with `--check` in a child process. */
 export async function measureDrift(program: string, playbook: string, args: readonly string[]): Promise<Drift> {
-  const words = [...startOf(program, playbook), '--check', '--json', ...args];
-  const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
-  const ended = new Promise<number | null>((done) => child.on('close', done));
+  const nodeArgs = [...resolveEntryArguments(program, playbook), '--check', '--json', ...args];
+  const child = spawn(process.execPath, nodeArgs, { stdio: ['ignore', 'pipe', 'ignore'] });
+  const exited = new Promise<number | null>((resolve) => child.on('close', resolve));
   const hosts: string[] = [];
   const failed = new Set<string>();
   for await (const line of createInterface({ input: child.stdout })) {
     if (!line.startsWith('{')) continue;
-    const { type, host = '', on = host, status } = event.parse(JSON.parse(line));
+    const { type, host = '', on = host, status } = eventSchema.parse(JSON.parse(line));
     if (type === 'resource' && status === 'would-change') hosts.push(on);
     if (type === 'host-failed') failed.add(host);
   }
-  const code = await ended;
+  const code = await exited;
   if (code !== 0 && failed.size === 0) failed.add(playbook);
   return { changes: hosts.length, hosts: [...new Set(hosts)], failed: [...failed] };
 }

@@ -1,73 +1,74 @@
 import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import { type FlagSpecs, parseArguments } from '../arguments.ts';
-import type { PasswordFlags } from '../credentials.ts';
-import { hostFlags, parseForks, refusePasswordArgument } from '../host-flags.ts';
+import { type FlagSpecs, parseArguments, refuseArguments } from '../arguments.ts';
+import { formatHelp } from '../help.ts';
+import { eventsFlag, type HostFlags, hostFlags, readHostFlags } from '../host-flags.ts';
 
-/** What the command line of exec.ts asked for. */
-export interface ExecFlags {
-  readonly limit: string | undefined;
-  readonly forks: number;
-  readonly inventory: string | undefined;
-  readonly vars: readonly string[];
-  readonly json: boolean;
+export interface ExecFlags extends HostFlags {
   readonly fold: boolean;
-  /** milliseconds; undefined = however long it takes */
+  /** Undefined if the command has no time limit. */
   readonly timeoutMs: number | undefined;
-  readonly verbose: boolean;
-  readonly asked: PasswordFlags;
-  readonly help: boolean;
-  /** what comes after `--` */
-  readonly words: readonly string[];
+  /** The arguments after `--`. */
+  readonly command: readonly string[];
 }
 
 export const execFlags = {
+  timeout: {
+    type: 'string',
+    placeholder: 'SECONDS',
+    example: '--timeout 60',
+    about: 'kill the command and its children after this time (default: no limit)',
+  },
+  fold: { type: 'boolean', about: 'group hosts with identical output, at the end' },
   ...hostFlags,
-  timeout: { type: 'string', example: '--timeout 60' },
-  fold: { type: 'boolean' },
+  json: eventsFlag,
 } as const satisfies FlagSpecs;
 
-const example = 'type it after two dashes: … --limit workers -- uptime';
+export const execHelp = formatHelp({
+  usage: 'npx konverge exec [options] -- COMMAND [ARGUMENT…]',
+  description: `Run one command on many hosts in parallel, as root. stdout is printed as
+'host | line' and stderr as 'host ! line'.
 
-/** @throws BadInput naming what is wrong, with what to type instead */
+  -- uptime                     run a program
+  -- ls -l '/etc/a file'        several arguments are passed on unchanged
+  -- 'df -h / | tail -n 1'      a single argument is run by the host's shell`,
+  options: { Options: execFlags },
+  notes: `exec takes no lock, so it works during a playbook run, but that run does not
+see its changes. stdin is empty. A lost connection is not retried.
+Ctrl-C lets running commands finish and starts no more; a second one kills them.`,
+  exitCodes: `  0 success on every host   1 unexpected error   2 the command failed on a host
+  3 invalid input, no host was contacted   4 a host was unreachable
+  130 interrupted`,
+});
+
+/** @throws BadInput that names the mistake and shows the correct use */
 export function parseExecFlags(args: readonly string[]): ExecFlags {
-  const end = args.indexOf('--');
-  const own = end < 0 ? args : args.slice(0, end);
-  const words = end < 0 ? [] : args.slice(end + 1);
-  const { values, positionals } = parseArguments(own, execFlags);
-  refusePasswordArgument(positionals, values);
-  if (positionals.length > 0) throw badInput(`unexpected argument '${positionals.join(' ')}'`, { fix: example });
-  const { help = false, json = false, fold = false } = values;
-  if (json && fold) throw badInput('--json tells every line, --fold does not', { fix: 'type one of the two' });
-  if (!help && words.every((word) => word.trim() === '')) throw badInput('there is no command', { fix: example });
-  return {
-    limit: values.limit,
-    forks: parseForks(values.forks),
-    inventory: values.inventory,
-    vars: values.var ?? [],
-    json,
-    fold,
-    timeoutMs: timeout(values.timeout),
-    verbose: values.verbose ?? false,
-    asked: { askPass: values['ask-pass'] ?? false, askBecomePass: values['ask-become-pass'] ?? false },
-    help,
-    words,
-  };
+  const separator = args.indexOf('--');
+  const command = separator < 0 ? [] : args.slice(separator + 1);
+  const { values, positionals } = parseArguments(separator < 0 ? args : args.slice(0, separator), execFlags);
+  const shared = readHostFlags({ values, positionals });
+  const fix = 'put the command after two dashes: npx konverge exec --limit workers -- uptime';
+  refuseArguments(positionals, fix);
+  const { fold = false } = values;
+  if (shared.json && fold)
+    throw badInput('--json cannot be combined with --fold', { fix: 'use either --json or --fold' });
+  if (!shared.help && command.every((word) => word.trim() === '')) throw badInput('missing command', { fix });
+  return { ...shared, fold, timeoutMs: parseTimeout(values.timeout), command };
 }
 
-/** Several words are a program and its arguments, quoted; a single one is a line for the shell, as with ssh. */
-export function buildExecScript(words: readonly string[]): Script {
-  const [line = '', ...rest] = words;
-  // The blank keeps a line that begins with a dash from being read as an option of eval.
-  return rest.length === 0 ? sh`eval ${` ${line}`}` : sh`${words}`;
+/** Quotes several words as a program and its arguments. A single word is run as a shell line, as with ssh. */
+export function buildExecScript(command: readonly string[]): Script {
+  const [line = '', ...rest] = command;
+  // The leading space keeps eval from reading a line that starts with a dash as an option.
+  return rest.length === 0 ? sh`eval ${` ${line}`}` : sh`${command}`;
 }
 
-/** setTimeout takes no more: 24 days. */
-const longest = 2_147_483;
+/** The longest delay that setTimeout accepts, about 24 days. */
+export const maxTimeoutMs = 2_147_483_647;
 
-function timeout(given: string | undefined): number | undefined {
-  if (given === undefined) return undefined;
-  const seconds = Number(given);
-  if (Number.isFinite(seconds) && seconds > 0 && seconds <= longest) return seconds * 1000;
-  throw badInput(`--timeout '${given}' is not a number of seconds above 0`, { fix: 'type for example --timeout 60' });
+function parseTimeout(value: string | undefined): number | undefined {
+  if (value === undefined) return undefined;
+  const ms = Number(value) * 1000;
+  if (ms > 0 && ms <= maxTimeoutMs) return ms;
+  throw badInput(`--timeout '${value}' is not a positive number of seconds`, { fix: 'use, for example, --timeout 60' });
 }

@@ -9,90 +9,76 @@ import type { ExecEvent, ExecView } from '../../report/exec-events.ts';
 import { printToStderr } from '../../report/index.ts';
 import type { Script } from '../../script/sh.ts';
 import { collectCredentials, type HostCredentials } from '../credentials.ts';
-import { loadCliInventory } from '../inventory.ts';
-import { type Command, print, runAsProgram } from '../program.ts';
-import { buildExecScript, type ExecFlags, parseExecFlags } from './exec-flags.ts';
-import { execHelp } from './exec-help.ts';
-import { selectedHosts } from './selected-hosts.ts';
+import { loadCliInventory, selectLimitedHosts } from '../inventory.ts';
+import { type Command, print } from '../program.ts';
+import { buildExecScript, type ExecFlags, execHelp, maxTimeoutMs, parseExecFlags } from './exec-flags.ts';
 
-/**
- * One command on the hosts that the command line selects. Nothing of it takes a host's lock. `optional`: groups that an
- * inventory need not have. Sets the exit code.
- */
-export const execOnHosts = (
-  meta: ImportMeta,
-  { optional = [] }: { readonly optional?: readonly string[] } = {},
-): Promise<void> => runAsProgram(meta, execCommand(optional));
-
-/** What the program does with its arguments. */
+/** Creates the `exec` command. `optional` lists groups that the inventory may omit. */
 export const execCommand =
   (optional: readonly string[] = []): Command =>
   async (args, file) => {
     const flags = parseExecFlags(args);
     if (flags.help) return print(execHelp);
-    const hosts = selectedHosts(flags.limit, await loadCliInventory(flags, file, optional));
-    return exec(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags.asked), flags);
+    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory(flags, file, optional));
+    return execOnAll(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 
-/** setTimeout's longest: for as long as it takes. */
-const noTimeoutMs = 2_147_483_647;
-
 type WithoutTime<E> = E extends unknown ? Omit<E, 'at'> : never;
-type Say = (event: WithoutTime<ExecEvent>) => void;
+type Emit = (event: WithoutTime<ExecEvent>) => void;
 
-interface Work {
+interface ExecContext {
   readonly script: Script;
   readonly timeoutMs: number;
-  readonly say: Say;
-  readonly stop: InterruptHandler;
+  readonly emit: Emit;
+  readonly interrupts: InterruptHandler;
   readonly sessions: Session[];
   readonly connect: (host: Host) => Promise<Session>;
 }
 
-async function exec({ hosts, options }: HostCredentials<Host>, flags: ExecFlags): Promise<number> {
+async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecFlags): Promise<number> {
   const view: ExecView = createExecView({ ...flags, stdout: process.stdout, stderr: process.stderr });
-  const began = performance.now();
-  const since = (): number => Math.round(performance.now() - began);
+  const startedAt = performance.now();
+  const elapsedMs = (): number => Math.round(performance.now() - startedAt);
   const sessions: Session[] = [];
   const failed = { command: false, unreachable: false };
-  const say: Say = (event) => {
+  const emit: Emit = (event) => {
     if (event.type === 'exec-exit' && event.code !== 0) failed.command = true;
     if (event.type === 'host-failed') failed[isUnreachable(event.error, event.host) ? 'unreachable' : 'command'] = true;
-    view.show({ ...event, at: since() });
+    view.show({ ...event, at: elapsedMs() });
   };
-  say({ type: 'exec-start', hosts: hosts.map(({ name }) => name) });
-  const stop = handleInterrupts({ sessions: () => sessions }, (text) => printToStderr(text));
-  const { timeoutMs = noTimeoutMs, words, forks } = flags;
-  const connecting = pLimit(maxConcurrentConnects);
-  const connect = (host: Host): Promise<Session> => connecting(() => openHostSession(host, options));
-  const work: Work = { script: buildExecScript(words), timeoutMs, say, stop, sessions, connect };
-  const atOnce = pLimit(forks);
-  await Promise.all(hosts.map((host) => atOnce(() => execOn(host, work))));
-  stop.dispose();
-  const exitCode = stop.isRequested() ? 130 : failed.unreachable ? 4 : failed.command ? 2 : 0;
-  say({ type: 'exec-end', exitCode, ms: since() });
+  emit({ type: 'exec-start', hosts: hosts.map(({ name }) => name) });
+  const interrupts = handleInterrupts({ sessions: () => sessions }, (text) => printToStderr(text));
+  const { timeoutMs = maxTimeoutMs, command, forks } = flags;
+  const limitConnects = pLimit(maxConcurrentConnects);
+  const connect = (host: Host): Promise<Session> => limitConnects(() => openHostSession(host, options));
+  const context: ExecContext = { script: buildExecScript(command), timeoutMs, emit, interrupts, sessions, connect };
+  const limitForks = pLimit(forks);
+  await Promise.all(hosts.map((host) => limitForks(() => execOnHost(host, context))));
+  interrupts.dispose();
+  const exitCode = interrupts.isRequested() ? 130 : failed.unreachable ? 4 : failed.command ? 2 : 0;
+  emit({ type: 'exec-end', exitCode, ms: elapsedMs() });
   await view.close();
   return exitCode;
 }
 
-/** Never rejects: what goes wrong on one host is said, and the others go on. */
-async function execOn(at: Host, work: Work): Promise<void> {
-  const { script, timeoutMs, say, sessions } = work;
-  const host = at.name;
+/** Never rejects: a failure is emitted as an event, so that the other hosts continue. */
+async function execOnHost(target: Host, context: ExecContext): Promise<void> {
+  const { script, timeoutMs, emit, sessions } = context;
+  const host = target.name;
   try {
-    if (work.stop.isRequested()) throw interrupted('not begun', { touched: false });
-    const session = await work.connect(at);
+    if (context.interrupts.isRequested()) throw interrupted('not started', { touched: false });
+    const session = await context.connect(target);
     sessions.push(session);
     try {
       const [result] = await session.run([script], {
         timeoutMs,
-        onLine: (line, stream) => say({ type: 'exec-line', host, stream, line }),
+        onLine: (line, stream) => emit({ type: 'exec-line', host, stream, line }),
       });
-      if (result !== undefined) say({ type: 'exec-exit', host, code: result.code, ms: Math.round(result.ms) });
+      if (result !== undefined) emit({ type: 'exec-exit', host, code: result.code, ms: Math.round(result.ms) });
     } finally {
       await session.close();
     }
-  } catch (thrown) {
-    say({ type: 'host-failed', host, error: asKonvergeError(thrown).at({ host }) });
+  } catch (error) {
+    emit({ type: 'host-failed', host, error: asKonvergeError(error).at({ host }) });
   }
 }

@@ -1,56 +1,81 @@
 import { parseArgs } from 'node:util';
 import { badInput } from '../../core/errors.ts';
+import type { Secret } from '../../core/secret.ts';
 import { closest } from '../../core/suggest.ts';
+import type { Environment } from '../../secrets/index.ts';
+import { type FlagSpecs, refuseArguments } from '../arguments.ts';
 
-/** The arguments of one subcommand. */
+/** The environment and I/O of a `secrets` subcommand. */
+export interface SecretsContext {
+  /** The project directory, which contains package.json, `.age-recipients` and `group_vars`. */
+  readonly root: string;
+  readonly env: Environment;
+  /** The command line used in examples, such as `npx konverge secrets`. */
+  readonly program: string;
+  /** Prints a message for the user, separately from the result. */
+  log(line: string): void;
+  /** Prompts without echo. Undefined if there is no terminal. */
+  readonly ask: ((prompt: string) => Promise<Secret<string>>) | undefined;
+  /** Reads all of standard input. */
+  readonly input: () => Promise<Secret<string>>;
+}
+
 export interface Arguments {
-  readonly files: readonly string[];
+  readonly path: string | undefined;
   readonly recipients: readonly string[];
   readonly in: string | undefined;
   readonly key: string | undefined;
 }
 
-const all = {
-  recipient: { type: 'string', short: 'r', multiple: true },
-  in: { type: 'string' },
-  key: { type: 'string' },
-} as const;
+export const secretsFlags = {
+  recipient: {
+    type: 'string',
+    short: 'r',
+    multiple: true,
+    placeholder: 'AGE1…',
+    example: '--recipient age1…',
+    about: 'public key to encrypt for; repeatable or comma-separated (default: .age-recipients)',
+  },
+  in: {
+    type: 'string',
+    placeholder: 'FILE',
+    example: '--in group_vars/all.yaml',
+    about: 'vars file to write the encrypted value to',
+  },
+  key: {
+    type: 'string',
+    placeholder: 'PATH',
+    example: '--key token',
+    about: `var to set: keepalived.authPass, 'users.0."a.b"'`,
+  },
+} as const satisfies FlagSpecs;
 
-export type Flag = keyof typeof all;
+type Flag = keyof typeof secretsFlags;
 
-export interface Accepted {
-  readonly flags: readonly Flag[];
-  /** how many files it takes at most */
-  readonly files: number;
-  /** `npx konverge secrets edit group_vars/all.yaml.age` */
-  readonly example: string;
-}
-
-/** @throws BadInput naming what is wrong, with an example that is right */
-export function parseArguments(args: readonly string[], { flags, files, example }: Accepted): Arguments {
-  const { values, positionals } = parsed(args, flags, example);
-  if (positionals.length > files) {
-    throw badInput(`unexpected argument '${positionals.slice(files).join(' ')}'`, {
-      fix: `type for example ${example}`,
+/** Parses the accepted flags and at most one path. @throws BadInput with `example` as the fix */
+export function parseSubcommand(args: readonly string[], accepted: readonly Flag[], example: string): Arguments {
+  const fix = `run, for example, ${example}`;
+  const unknown = args.find((arg) => arg.startsWith('--') && !accepted.some((flag) => flag === flagName(arg)));
+  if (unknown !== undefined) {
+    const suggestion = closest(flagName(unknown), accepted);
+    throw badInput(`unknown option '${unknown}'`, {
+      fix: suggestion === undefined ? fix : `did you mean --${suggestion}?`,
     });
   }
-  const recipients = (values.recipient ?? []).flatMap((each) => each.split(',')).map((each) => each.trim());
-  return { files: positionals, recipients: recipients.filter(Boolean), in: values.in, key: values.key };
+  const { values, positionals } = parseStrictly(args, fix);
+  const [path, ...extra] = positionals;
+  refuseArguments(extra, fix);
+  const recipients = (values.recipient ?? []).flatMap((list) => list.split(',')).map((recipient) => recipient.trim());
+  return { path, recipients: recipients.filter(Boolean), in: values.in, key: values.key };
 }
 
-function parsed(args: readonly string[], flags: readonly Flag[], example: string) {
-  const unknown = args.find((arg) => arg.startsWith('--') && !flags.some((flag) => flag === nameOf(arg)));
-  if (unknown !== undefined) {
-    const near = closest(nameOf(unknown), flags);
-    const fix = near === undefined ? `type for example ${example}` : `did you mean --${near}?`;
-    throw badInput(`unknown option '${unknown}'`, { fix });
-  }
+function parseStrictly(args: readonly string[], fix: string) {
   try {
-    return parseArgs({ args: [...args], options: all, allowPositionals: true, strict: true });
+    return parseArgs({ args: [...args], options: secretsFlags, allowPositionals: true, strict: true });
   } catch (error) {
     const message = error instanceof Error ? (error.message.split('. ', 1)[0] ?? error.message) : String(error);
-    throw badInput(message, { fix: `type for example ${example}`, cause: error });
+    throw badInput(message, { fix, cause: error });
   }
 }
 
-const nameOf = (arg: string): string => arg.replace(/^--/, '').replace(/=.*$/s, '');
+const flagName = (arg: string): string => arg.replace(/^--/, '').replace(/=.*$/s, '');

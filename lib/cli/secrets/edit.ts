@@ -3,43 +3,42 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { asKonvergeError, badInput, interrupted } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret } from '../../core/secret.ts';
+import { formatCount } from '../../report/format.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
 import { createDecryptor } from '../../secrets/decryptor.ts';
 import { withPrivateDirectory } from '../../secrets/private-directory.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { parseArguments } from './arguments.ts';
-import type { SecretsContext } from './context.ts';
+import { parseSubcommand, type SecretsContext } from './arguments.ts';
 
-/** An encrypted file through the operator's editor. Afterwards it holds what was written, if that is YAML, else what it held. */
+/** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {
   const example = `${context.program} edit group_vars/all.yaml.age`;
-  const { files, recipients: given } = parseArguments(args, { flags: ['recipient'], files: 1, example });
-  const [file] = files;
-  if (file === undefined) throw badInput('which file?', { fix: `type for example ${example}` });
-  const recipients = await findRecipients(given, context.root);
-  const before = await decrypted(file, context);
-  const after = await withPrivateDirectory((folder, stopped) => {
+  const { path: file, recipients: requested } = parseSubcommand(args, ['recipient'], example);
+  if (file === undefined) throw badInput('missing file name', { fix: `run, for example, ${example}` });
+  const recipients = await findRecipients(requested, context.root);
+  const before = await decryptFile(file, context);
+  const after = await withPrivateDirectory((folder, signal) => {
     const draft = join(folder, basename(file).replace(/\.age$/, ''));
     writeFileSync(draft, reveal(before), { mode: 0o600, flag: 'wx' });
-    return editUntilRight(draft, before, context, stopped);
+    return editUntilValid(draft, before, context, signal);
   });
   if (after === undefined) return `${file}: nothing was changed\n`;
   writeFileAtomically(file, await encrypt(after, recipients), statSync(file).mode & 0o7777);
-  return `${file}: changed and encrypted for ${recipients.length} ${recipients.length === 1 ? 'key' : 'keys'}\n`;
+  return `${file}: saved and encrypted for ${formatCount(recipients.length, 'key')}\n`;
 }
 
-async function decrypted(file: string, { env, program }: SecretsContext): Promise<Secret<string>> {
+async function decryptFile(file: string, { env, program }: SecretsContext): Promise<Secret<string>> {
   const bytes = readBytes(file, program);
   if (!isAgeFile(bytes)) {
-    throw badInput(`${file} is not encrypted as a whole`, {
-      fix: `edit it as it is; one value of it: ${program} encrypt --in ${file} --key a.b`,
+    throw badInput(`${file} is not an encrypted file`, {
+      fix: `edit it directly, or encrypt a single value with ${program} encrypt --in ${file} --key a.b`,
     });
   }
-  const opened = await createDecryptor(env)(bytes, 'file');
-  if (opened.text !== undefined) return opened.text;
-  throw badInput(`${file} ${opened.problem}`, { fix: opened.fix });
+  const result = await createDecryptor(env)(bytes, 'file');
+  if (result.text !== undefined) return result.text;
+  throw badInput(`${file} ${result.problem}`, { fix: result.fix });
 }
 
 function readBytes(file: string, program: string): Buffer {
@@ -48,52 +47,52 @@ function readBytes(file: string, program: string): Buffer {
   } catch (error) {
     throw badInput(`${file} cannot be read`, {
       cause: error,
-      fix: `a new one: ${program} encrypt group_vars/web.yaml`,
+      fix: `check the path, or create an encrypted file with ${program} encrypt group_vars/web.yaml`,
     });
   }
 }
 
-/** undefined = as it was. @throws BadInput when it is no YAML and nobody wants to go on */
-async function editUntilRight(
+/** Returns the edited text, or undefined if it is unchanged. @throws BadInput if it is invalid and the user gives up */
+async function editUntilValid(
   draft: string,
   before: Secret<string>,
   context: SecretsContext,
-  stopped: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Secret<string> | undefined> {
-  const fix = 'edit it again, and leave it as YAML';
+  const fix = 'edit the file again and save valid YAML';
   for (;;) {
-    await openEditor(draft, context, stopped);
+    await openEditor(draft, context, signal);
     const after = readFileSync(draft, 'utf8');
     if (after === reveal(before)) return undefined;
     try {
       parseVarsText(after, basename(draft));
       return composedSecret(after);
-    } catch (thrown) {
-      const { message } = asKonvergeError(thrown);
+    } catch (error) {
+      const { message } = asKonvergeError(error);
       if (context.ask === undefined) throw badInput(`${message}; nothing was changed`, { fix });
-      context.say(message);
-      const answer = reveal(await context.ask('Edit again? (Enter = yes, n = give up, nothing is changed) '));
-      if (/^n/i.test(answer)) throw badInput(`${basename(draft)} was no YAML; nothing was changed`, { fix });
+      context.log(message);
+      const answer = reveal(await context.ask('Edit again? (Enter to edit, n to discard the changes) '));
+      if (/^n/i.test(answer)) throw badInput(`${basename(draft)} is not valid YAML; nothing was changed`, { fix });
     }
   }
 }
 
-/** @throws BadInput when there is no such editor or it failed; Interrupted on a signal */
-function openEditor(draft: string, { env }: SecretsContext, stopped: AbortSignal): Promise<void> {
+/** @throws BadInput if the editor is missing or fails; Interrupted on a signal */
+function openEditor(draft: string, { env }: SecretsContext, signal: AbortSignal): Promise<void> {
   const editor = env['VISUAL'] || env['EDITOR'] || 'vi';
-  // The editor may come with options (`code --wait`): the shell splits its words, as git and sudoedit do.
-  const program = spawn('sh', ['-c', '$EDITOR "$1"', 'sh', draft], {
+  // The editor may include options (`code --wait`), so the shell splits it into words, as in git and sudoedit.
+  const child = spawn('sh', ['-c', '$EDITOR "$1"', 'sh', draft], {
     stdio: 'inherit',
     env: { ...env, EDITOR: editor },
   });
-  stopped.addEventListener('abort', () => program.kill('SIGTERM'));
+  signal.addEventListener('abort', () => child.kill('SIGTERM'));
   return new Promise((resolve, reject) => {
-    program.on('error', (cause) => reject(badInput('sh cannot be started', { cause, fix: 'put it on your PATH' })));
-    program.on('exit', (code) => {
-      if (stopped.aborted) reject(interrupted('stopped on request; nothing was changed', { touched: false }));
+    child.on('error', (cause) => reject(badInput('cannot start sh', { cause, fix: 'add sh to PATH' })));
+    child.on('exit', (code) => {
+      if (signal.aborted) reject(interrupted('interrupted; nothing was changed', { touched: false }));
       else if (code === 0) resolve();
       else {
-        const fix = 'export EDITOR=… with an editor that waits, as vi, nano or `code --wait`';
+        const fix = 'set EDITOR to an editor that waits until the file is closed, such as vi, nano or `code --wait`';
         reject(badInput(`the editor '${editor}' failed (exit ${code}); nothing was changed`, { fix }));
       }
     });

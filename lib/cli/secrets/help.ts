@@ -1,63 +1,68 @@
-/** One screen, as of every subcommand. */
-export const overview = (program: string): string => `Usage: ${program} COMMAND [options]
+import { formatHelp } from '../help.ts';
+import { secretsFlags } from './arguments.ts';
 
-Keeps secrets encrypted in the vars files, with age (docs/secrets.md).
+const recipientOptions = { Options: { recipient: secretsFlags.recipient } };
 
-  keygen [FILE]            a new identity; prints its public key
-  encrypt                  asks for a value, prints what to paste into a vars file
+export const formatOverview = (program: string): string =>
+  formatHelp({
+    usage: `${program} COMMAND [options]`,
+    description: `Encrypt secrets in vars files with age. See docs/secrets.md.
+
+  keygen [FILE]            create an identity and print its public key
+  encrypt                  prompt for a value and print it as encrypted YAML
   encrypt --in FILE --key PATH
-                           puts the value into the file itself
-  encrypt FILE             a whole vars file, to FILE.age
-  edit FILE                an encrypted file, in $EDITOR
-  rekey [FOLDER]           everything encrypted anew, for the recipients there are now
-
-Recipients (public keys, age1…) stand one a line in .age-recipients beside package.json.
-The identity to decrypt with: KONVERGE_AGE_IDENTITY (the key itself),
-KONVERGE_AGE_IDENTITY_FILE, else ~/.config/konverge/age.txt.
-
-COMMAND --help says more. Exit codes: 0 done, 3 bad input, 130 interrupted.
-`;
+                           prompt for a value and write it to a vars file
+  encrypt FILE             encrypt a whole vars file to FILE.age
+  edit FILE                edit an encrypted file in $EDITOR
+  rekey [FOLDER]           re-encrypt everything for the current recipients`,
+    options: {},
+    notes: `Recipients (public keys, age1…) are listed one per line in .age-recipients, next
+to package.json. The identity is read from KONVERGE_AGE_IDENTITY (the key),
+KONVERGE_AGE_IDENTITY_FILE or ~/.config/konverge/age.txt, in that order.
+Run COMMAND --help for details.`,
+    exitCodes: '  0 success   3 invalid input   130 interrupted',
+  });
 
 export const subcommandHelp: Readonly<Record<string, (program: string) => string>> = {
-  keygen: (program) => `Usage: ${program} keygen [FILE]
-
-Makes an identity in FILE (default ~/.config/konverge/age.txt, mode 600), which is never
-overwritten, and prints its public key. Whoever has the file can decrypt.
-
-  ${program} keygen
-  ${program} keygen >> .age-recipients
-`,
-  encrypt: (program) => `Usage: ${program} encrypt [-r age1…] [--in FILE --key PATH | FILE]
-
-Without FILE it asks for a value on the terminal, where it is not shown, or reads it from
-standard input: of a single line without its line end, several lines as they are.
-It prints a YAML value to paste, or puts it into FILE at PATH; comments and all else stay.
-
-      --in FILE --key PATH   for example --key keepalived.authPass or --key 'users.0."a.b"'
-  -r, --recipient AGE1…      who can decrypt; again, or A,B (default: .age-recipients)
-
+  keygen: (program) =>
+    formatHelp({
+      usage: `${program} keygen [FILE]`,
+      description: `Create an identity in FILE (default ~/.config/konverge/age.txt, mode 600) and
+print its public key. An existing file is never overwritten. Anyone who has the
+file can decrypt.`,
+      options: {},
+      notes: `Examples\n  ${program} keygen\n  ${program} keygen >> .age-recipients`,
+    }),
+  encrypt: (program) =>
+    formatHelp({
+      usage: `${program} encrypt [-r age1…] [--in FILE --key PATH | FILE]`,
+      description: `Encrypt a whole FILE, or else one value from a hidden prompt or standard input.
+A single input line loses its trailing newline; multi-line input is kept as is.
+The value is printed as YAML. With --in and --key it is written to the vars file
+instead, whose comments and formatting are preserved.`,
+      options: { Options: secretsFlags },
+      notes: `Examples
   ${program} encrypt
   ${program} encrypt --in group_vars/control-plane.yaml --key keepalived.authPass
   openssl rand -hex 16 | ${program} encrypt --in group_vars/all.yaml --key token
-  ${program} encrypt group_vars/workers.yaml
-`,
-  edit: (program) => `Usage: ${program} edit FILE [-r age1…]
-
-Opens an encrypted file in $VISUAL, $EDITOR or vi: its text is in memory (/dev/shm) and for
-you alone, and gone afterwards whatever happens. What is no YAML is not saved.
-
-  -r, --recipient AGE1…      who can decrypt; again, or A,B (default: .age-recipients)
-
-  ${program} edit group_vars/workers.yaml.age
-`,
-  rekey: (program) => `Usage: ${program} rekey [FOLDER] [-r age1…]
-
-Encrypts every !age value and every encrypted file of FOLDER (default: group_vars beside
-package.json) anew, for the recipients there are now. All or nothing.
-
-  -r, --recipient AGE1…      who can decrypt; again, or A,B (default: .age-recipients)
-
-  ${program} rekey
-  ${program} rekey -r age1…,age1…
-`,
+  ${program} encrypt group_vars/workers.yaml`,
+    }),
+  edit: (program) =>
+    formatHelp({
+      usage: `${program} edit FILE [-r age1…]`,
+      description: `Open an encrypted file in $VISUAL, $EDITOR or vi. The plain text is kept in a
+private directory in memory (/dev/shm), which is deleted afterwards, also on
+failure. Invalid YAML is not saved.`,
+      options: recipientOptions,
+      notes: `Example\n  ${program} edit group_vars/workers.yaml.age`,
+    }),
+  rekey: (program) =>
+    formatHelp({
+      usage: `${program} rekey [FOLDER] [-r age1…]`,
+      description: `Re-encrypt every !age value and encrypted file in FOLDER (default: group_vars
+next to package.json) for the current recipients. Nothing is written unless
+everything can be decrypted.`,
+      options: recipientOptions,
+      notes: `Examples\n  ${program} rekey\n  ${program} rekey -r age1…,age1…`,
+    }),
 };

@@ -5,17 +5,15 @@ import { reveal } from '../../core/secret.ts';
 import { deriveRecipient, generateIdentity } from '../../secrets/age.ts';
 import { defaultIdentityFile } from '../../secrets/identity.ts';
 import { recipientsFile } from '../../secrets/recipients.ts';
-import { parseArguments } from './arguments.ts';
-import type { SecretsContext } from './context.ts';
+import { parseSubcommand, type SecretsContext } from './arguments.ts';
 
 /**
- * Afterwards the file holds a new identity that nobody else may read. Returns its public key.
- * @throws BadInput when the file exists already: it may be the only way to what was encrypted for it
+ * Writes a new identity to a file that only its owner can read, and returns the public key.
+ * @throws BadInput if the file exists, because it may hold the only key to existing secrets
  */
 export async function keygen(args: readonly string[], context: SecretsContext): Promise<string> {
   const example = `${context.program} keygen`;
-  const { files } = parseArguments(args, { flags: [], files: 1, example });
-  const file = files[0] ?? defaultIdentityFile(context.env);
+  const file = parseSubcommand(args, [], example).path ?? defaultIdentityFile(context.env);
   const identity = await generateIdentity();
   const recipient = await deriveRecipient(identity);
   const text = `# created: ${new Date().toISOString()}\n# public key: ${recipient}\n${reveal(identity)}\n`;
@@ -25,12 +23,12 @@ export async function keygen(args: readonly string[], context: SecretsContext): 
   } catch (error) {
     const exists = error instanceof Error && 'code' in error && error.code === 'EEXIST';
     if (!exists)
-      throw badInput(`${file} cannot be written`, { cause: error, fix: `name another file: ${example} FILE` });
-    throw badInput(`${file} exists, and is never overwritten`, {
-      fix: `to have a second one: ${example} another-file.txt`,
+      throw badInput(`${file} cannot be written`, { cause: error, fix: `choose another path: ${example} FILE` });
+    throw badInput(`${file} already exists and will not be overwritten`, {
+      fix: `to create another identity, run ${example} another-file.txt`,
     });
   }
-  context.say(`The identity is in ${file}: keep a copy in a safe place, what is encrypted for it is lost without it.`);
-  context.say(`Its public key goes into ${join(context.root, recipientsFile)}:`);
+  context.log(`Wrote the identity to ${file}. Back it up: secrets encrypted for it cannot be recovered without it.`);
+  context.log(`Add its public key to ${join(context.root, recipientsFile)}:`);
   return `${recipient}\n`;
 }

@@ -3,35 +3,33 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { asKonvergeError } from '../../core/errors.ts';
 import { composedSecret } from '../../core/secret.ts';
-import { createPainter, formatFailure, printToStderr } from '../../report/index.ts';
+import { printToStderr } from '../../report/index.ts';
 import { hasTerminal, promptSecret } from '../../secrets/index.ts';
-import { findEntryFile, formatInvocation, projectSearchRoot } from '../program.ts';
+import { findEntryFile, formatInvocation, printFailure, projectSearchRoot } from '../program.ts';
 
-/** The command of encrypted vars, when its file is the program. Sets the exit code. */
+/** Runs the `secrets` command and sets the exit code if `meta` belongs to the entry file. */
 export async function secretsMain(meta: ImportMeta): Promise<void> {
   const file = findEntryFile(meta);
   if (file === undefined) return;
   try {
-    // Everything else of this module is loaded by every playbook; this is not.
+    // Loaded on demand, because every playbook imports this module.
     const { runSecrets } = await import('./run.ts');
-    const printed = await runSecrets(process.argv.slice(2), {
-      root: rootAbove(file),
+    const output = await runSecrets(process.argv.slice(2), {
+      root: findProjectRoot(file),
       env: process.env,
       program: formatInvocation(file),
-      say: printToStderr,
+      log: printToStderr,
       ask: hasTerminal() ? promptSecret : undefined,
       input: async () => composedSecret(await text(process.stdin)),
     });
-    process.stdout.write(printed);
-  } catch (thrown) {
-    const error = asKonvergeError(thrown);
-    process.stderr.write(`${formatFailure(error, { paint: createPainter(process.stderr) })}\n`);
-    process.exitCode = error.code === 'BadInput' ? 3 : error.code === 'Interrupted' ? 130 : 1;
+    process.stdout.write(output);
+  } catch (error) {
+    process.exitCode = printFailure(asKonvergeError(error));
   }
 }
 
-/** The nearest folder with a package.json; where there is none, the file's own. */
-function rootAbove(file: string): string {
+/** Returns the nearest directory with a package.json, or else the directory where the search starts. */
+function findProjectRoot(file: string): string {
   for (let folder = projectSearchRoot(file); folder !== dirname(folder); folder = dirname(folder)) {
     if (existsSync(join(folder, 'package.json'))) return folder;
   }

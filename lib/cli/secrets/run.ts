@@ -1,10 +1,10 @@
 import { badInput } from '../../core/errors.ts';
 import { getOwn } from '../../core/objects.ts';
 import { didYouMean } from '../../core/suggest.ts';
-import type { SecretsContext } from './context.ts';
+import type { SecretsContext } from './arguments.ts';
 import { edit } from './edit.ts';
 import { encryptCommand } from './encrypt.ts';
-import { overview, subcommandHelp } from './help.ts';
+import { formatOverview, subcommandHelp } from './help.ts';
 import { keygen } from './keygen.ts';
 import { rekey } from './rekey.ts';
 
@@ -12,17 +12,19 @@ type Subcommand = (args: readonly string[], context: SecretsContext) => Promise<
 
 const subcommands: Readonly<Record<string, Subcommand>> = { keygen, encrypt: encryptCommand, edit, rekey };
 
-/** Does what the command line asks for; returns what is to be printed. @throws KonvergeError BadInput, Interrupted */
+/** Runs a `secrets` subcommand and returns the text for stdout. @throws BadInput, Interrupted */
 export async function runSecrets(args: readonly string[], context: SecretsContext): Promise<string> {
   const [name, ...rest] = args;
   const isHelp = (arg: string): boolean => arg === '--help' || arg === '-h';
-  if (name === undefined) throw badInput('which command?', { fix: `type ${context.program} --help` });
-  if (isHelp(name)) return overview(context.program);
+  if (name === undefined) throw badInput('missing command', { fix: `see ${context.program} --help` });
+  if (isHelp(name)) return formatOverview(context.program);
   const subcommand = getOwn(subcommands, name);
   if (subcommand === undefined) {
     const known = Object.keys(subcommands);
-    const fix = didYouMean(name, known) ?? `there are ${known.join(', ')}; see ${context.program} --help`;
-    throw badInput(`there is no command '${name}'`, { fix });
+    const fix = didYouMean(name, known) ?? `use one of ${known.join(', ')}; see ${context.program} --help`;
+    throw badInput(`unknown command '${name}'`, { fix });
   }
-  return rest.some(isHelp) ? (getOwn(subcommandHelp, name) ?? overview)(context.program) : subcommand(rest, context);
+  return rest.some(isHelp)
+    ? (getOwn(subcommandHelp, name) ?? formatOverview)(context.program)
+    : subcommand(rest, context);
 }

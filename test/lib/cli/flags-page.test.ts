@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bundleSources } from '../../../cluster/index.ts';
 import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
-import { execFlags } from '../../../lib/cli/adhoc/exec-flags.ts';
-import { execHelp } from '../../../lib/cli/adhoc/exec-help.ts';
+import { execFlags, execHelp } from '../../../lib/cli/adhoc/exec-flags.ts';
 import { factsCommand, factsHelp } from '../../../lib/cli/adhoc/facts.ts';
 import type { FlagSpecs } from '../../../lib/cli/arguments.ts';
 import { bundleCommand, bundleFlags, bundleHelp } from '../../../lib/cli/bundle.ts';
@@ -55,7 +54,7 @@ const secretsCommand: Command = async (args) =>
       root,
       env: {},
       program: 'npx konverge secrets',
-      say: () => undefined,
+      log: () => undefined,
       ask: undefined,
       input: () => Promise.reject(new Error('nothing is to be read')),
     }),

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { requireConfirmation } from '../../../lib/cli/consent.ts';
+import { requireConfirmation } from '../../../lib/cli/prompts.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { command, defineRole, play, playbook, sh, withFlags } from '../../../lib/index.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';

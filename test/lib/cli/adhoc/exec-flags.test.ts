@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
-import { buildExecScript, parseExecFlags } from '../../../../lib/cli/adhoc/exec-flags.ts';
-import { execHelp } from '../../../../lib/cli/adhoc/exec-help.ts';
+import { buildExecScript, execHelp, parseExecFlags } from '../../../../lib/cli/adhoc/exec-flags.ts';
 import { factsHelp, parseFactsFlags } from '../../../../lib/cli/adhoc/facts.ts';
 
 it('everything after the two dashes is the command', () => {
   const flags = parseExecFlags(['-l', 'a', '--fold', '--', 'grep', '-v', '--', '--json']);
-  expect(flags.words).toEqual(['grep', '-v', '--', '--json']);
+  expect(flags.command).toEqual(['grep', '-v', '--', '--json']);
   expect(flags).toMatchObject({ limit: 'a', fold: true, json: false, forks: 50, timeoutMs: undefined, verbose: false });
   expect(parseExecFlags(['--timeout', '0.5', '--', 'x']).timeoutMs).toBe(500);
 });

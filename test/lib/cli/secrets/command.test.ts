@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { SecretsContext } from '../../../../lib/cli/secrets/context.ts';
+import type { SecretsContext } from '../../../../lib/cli/secrets/arguments.ts';
 import { runSecrets } from '../../../../lib/cli/secrets/run.ts';
 import { asKonvergeError } from '../../../../lib/core/errors.ts';
 import { secret } from '../../../../lib/core/secret.ts';
@@ -45,7 +45,7 @@ function repository({ files = {}, env = {}, input = '', typed }: Given = {}) {
     root,
     env: { HOME: root, PATH: process.env['PATH'], KONVERGE_AGE_IDENTITY: mine.key, ...env },
     program: 'secrets',
-    say: (line) => said.push(line),
+    log: (line) => said.push(line),
     ask:
       typed === undefined
         ? undefined

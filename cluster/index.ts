@@ -7,9 +7,7 @@ export { releasesTable } from './artifacts/releases-table.ts';
 export { releaseSources } from './artifacts/sources.ts';
 export { checkCluster } from './checks/index.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
-export { leavingHosts } from './leaving.ts';
 export { networkSteps } from './network/index.ts';
-export { isControlPlane, isWorker } from './nodes.ts';
 export { type GroupLookup, roleVars } from './role-vars/index.ts';
 export {
   type ClusterVars,
@@ -19,4 +17,4 @@ export {
   usesServerTlsBootstrap,
 } from './schema/index.ts';
 export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from './status/index.ts';
-export { isEtcdMember, usesExternalEtcd } from './topology.ts';
+export { isControlPlane, isEtcdMember, isWorker, leavingHosts, usesExternalEtcd } from './topology.ts';

@@ -1,8 +1,11 @@
-import type { HostSet, HostView } from '../lib/index.ts';
+import { badInput, type HostSet, type HostView } from '../lib/index.ts';
+import { withoutLeavingHosts } from '../lib/internal.ts';
 import { servesBundle } from './artifacts/bundle-host.ts';
 import type { ClusterVars } from './schema/index.ts';
 
-/** Where a control plane keeps what its API server shows to an external etcd. kubeadm's own pki folder is its own. */
+export type ClusterHost = HostView<ClusterVars>;
+
+/** The API server's client files for an external etcd. They are outside /etc/kubernetes/pki, which kubeadm owns. */
 const clientFolder = '/etc/kubernetes/etcd-client';
 
 export const etcdClientFiles = {
@@ -14,13 +17,13 @@ export const etcdClientFiles = {
 export const usesExternalEtcd = ({ vars }: { readonly vars: Pick<ClusterVars, 'cluster'> }): boolean =>
   vars.cluster.etcd === 'external';
 
-/** How the API servers reach an external etcd; undefined = it is stacked. */
+/** Returns how the API servers connect to an external etcd, or undefined if etcd is stacked. */
 export function externalEtcd({ cluster }: Pick<ClusterVars, 'cluster'>, members: HostSet<ClusterVars>) {
   if (cluster.etcd !== 'external') return undefined;
   return { endpoints: members.hosts.map(({ address }) => `https://${address}:2379`), ...etcdClientFiles };
 }
 
-/** Whether a member of etcd runs on a host. */
+/** Whether the host runs an etcd member. */
 export const isEtcdMember = ({
   groups,
   vars,
@@ -29,7 +32,30 @@ export const isEtcdMember = ({
   readonly vars: ClusterVars;
 }): boolean => groups.includes(vars.cluster.etcd === 'external' ? 'etcd' : 'controlPlane');
 
-/** A Node of the cluster, or meant to be one: as against a host that only etcd runs on, or that only serves a bundle. */
+/** Whether the host is or will become a Node. Hosts that only run etcd or only serve a bundle are not. */
 export const isNode = (host: Pick<HostView<ClusterVars>, 'name' | 'address' | 'groups' | 'vars'>): boolean =>
   ['controlPlane', 'workers'].some((group) => host.groups.includes(group)) ||
   !(host.groups.includes('etcd') || servesBundle(host));
+
+/** Lists the control-plane nodes that are not leaving. */
+export const listControlPlanes = (hosts: readonly ClusterHost[]): readonly ClusterHost[] =>
+  withoutLeavingHosts(hosts).filter(isControlPlane);
+
+/** Returns the host part of the API endpoint: its DNS name if it has one, otherwise the VIP. */
+export const getEndpointHost = ({ endpoint }: Pick<ClusterVars['cluster'], 'endpoint'>): string =>
+  endpoint.name ?? endpoint.vip;
+
+type Grouped = Pick<HostView, 'groups'>;
+
+/** Whether the host is a control-plane node. Use it as a step condition in a play that also targets workers. */
+export const isControlPlane = ({ groups }: Grouped): boolean => groups.includes('controlPlane');
+
+export const isWorker = ({ groups }: Grouped): boolean => groups.includes('workers');
+
+/** Returns the hosts for kubeadm-leave to remove. @throws BadInput if no host is marked as leaving */
+export function leavingHosts({ hosts }: HostSet<ClusterVars>): { name: string; address: string; groups: string[] }[] {
+  if (hosts.length > 0) return hosts.map(({ name, address, groups }) => ({ name, address, groups: [...groups] }));
+  throw badInput('no host is marked as leaving', {
+    fix: "mark the host in hosts.ts, as in `wn02: { address: …, state: 'leaving' }`, and run again",
+  });
+}

@@ -1,30 +1,30 @@
 # yaml-language-server: $schema=./schema.json
 #
-# What is true of every host. control-plane.yaml and workers.yaml win over this file, `vars` of a host in hosts.ts over
-# them, and -e on the command line over all. Maps are merged, lists and single values are replaced.
-# Every var there is, with its default, stands in docs/vars.md; this file says what you are likely to want to see or change.
-# A value that must not be in a file:  key: !env NAME_OF_AN_ENVIRONMENT_VARIABLE; or encrypted in it: docs/secrets.md
+# Vars for all hosts. Precedence, lowest first: this file, control-plane.yaml and workers.yaml, a host's `vars` in hosts.ts,
+# and -e on the command line. Maps are merged; lists and scalars are replaced.
+# This file shows the most common settings. docs/reference/variables.md lists all vars and their defaults.
+# For a secret, write  key: !env NAME_OF_AN_ENVIRONMENT_VARIABLE, or encrypt it with `npx konverge secrets`.
 
 cluster:
   name: kubernetes
   nodeNetwork: 192.0.2.0/24
-  # Not 10.96.0.0/8: with its host bits that is all of 10.0.0.0/8, and swallows every private network there.
+  # Do not use 10.96.0.0/8: it means 10.0.0.0/8, which overlaps with every private network in that range.
   podSubnet: 10.244.0.0/16
   serviceSubnet: 172.16.0.0/16
   dnsDomain: cluster.local
   endpoint:
     vip: 192.0.2.240
     port: 8443
-    # A name can only be had from the start: it goes into the certificates and every kubeconfig.
+    # Set the name before the first run: it is written to the certificates and every kubeconfig.
     # name: k8s-api.example.internal
-  # More names for the API server's certificate.
+  # Extra names for the API server's certificate.
   certSANs: []
-  # stacked: a member on each control plane. external: a service on the hosts of the group etcd in hosts.ts. A cluster keeps
-  # what it began with.
+  # stacked: one member on each control-plane node. external: a systemd service on the hosts of the group etcd in hosts.ts.
+  # This cannot be changed after the first run.
   etcd: stacked
 
-# Always in quotes: 1.30 without them is the number 1.3. `kubernetes` alone would do: it chooses all others (playbooks/releases.ts
-# lists them). These are older, and the support of 1.29 has ended; for a new cluster write no more than  kubernetes: "1.36.4".
+# Quote versions: YAML reads 1.30 as the number 1.3. `kubernetes` selects the defaults of all others (`npx konverge releases`).
+# The versions below are old, and 1.29 is end-of-life. For a new cluster, write only  kubernetes: "1.36.4".
 versions:
   kubernetes: "1.29.6"
   containerd: "1.6.33"
@@ -34,26 +34,26 @@ versions:
   nerdctl: "1.4.0"
   calico: "3.28.0"
 
-# upstream | aliyun | http://192.0.2.5:5080, a bundle for a site without internet (docs/bundle.md) | a map of addresses of
-# your own, all of them:
+# upstream | aliyun | the URL of a bundle for air-gapped sites, such as http://192.0.2.5:5080 | a map of custom mirrors,
+# in which only packageMirror is optional:
 # mirror:
-#   kubernetesPackages: http://mirror.example.internal/kubernetes   # holds v1.29/deb/ and v1.29/rpm/
+#   kubernetesPackages: http://mirror.example.internal/kubernetes   # contains v1.29/deb/ and v1.29/rpm/
 #   imageRepository: registry.example.internal/k8s
 #   calicoImages: registry.example.internal/calico
-#   releases: http://mirror.example.internal/github                 # holds containerd/containerd/releases/download/…
-#   calicoManifests: http://mirror.example.internal/calico          # holds v3.28.0/manifests/…
+#   releases: http://mirror.example.internal/github                 # contains containerd/containerd/releases/download/…
+#   calicoManifests: http://mirror.example.internal/calico          # contains v3.28.0/manifests/…
 #   packageMirror:
 #     rocky: http://mirror.example.internal/rocky
 #     debian: http://mirror.example.internal/debian
 mirror: aliyun
 
-# Between the hosts and what they install; nothing of the cluster itself goes through it.
+# An HTTP proxy for packages, downloads and images. Cluster traffic bypasses it.
 # proxy:
 #   http: http://proxy.example.internal:3128
-# authorities: |                # who signed the certificates of your own mirrors and registries
+# authorities: |                # CA certificates of your mirrors and registries
 #   -----BEGIN CERTIFICATE-----
 
-# sha256 of versions that this release does not know; nothing is installed without.
+# sha256 of versions that are not in the catalogue. Nothing is installed without a checksum.
 # checksums:
 #   containerd-1.6.36: { amd64: …, arm64: … }
 #   calico-typha-3.28.1: …
@@ -63,17 +63,17 @@ timezone: Asia/Shanghai
 chrony:
   # Two pools, so that one bad source is noticed.
   pools: [ntp.aliyun.com, cn.pool.ntp.org]
-  # No host serves time to the others: with a single inner server all clocks would depend on it.
+  # No host serves time to the others, because a single internal server is a single point of failure.
   allow: []
 
-# The modules and sysctls that a node requires follow from the other vars (docs/requirements.md); these two lists add to them.
+# The modules and sysctls that a node requires are derived from the other vars; these two lists add to them.
 # kernelModules: [dm_crypt]
 
-# Optional tuning. Left out on purpose: fs.file-max and fs.nr_open (systemd sets higher ones), disable_ipv6 (breaks ::1),
+# Optional tuning. Deliberately omitted: fs.file-max and fs.nr_open (systemd sets higher ones), disable_ipv6 (breaks ::1),
 # rp_filter=0 (gives up anti-spoofing), tcp_syn_retries=1 (gives up after 3 s), tcp_tw_reuse, tcp_max_tw_buckets=6000
 # (low for proxies), swappiness (there is no swap).
 sysctl:
-  # Many connections. NodePorts are kept free, instead of a port range that cuts into them.
+  # For many connections. The NodePort range is reserved, so that ephemeral ports never use it.
   net.ipv4.ip_local_reserved_ports: "30000-32767"
   net.core.netdev_max_backlog: 16384
   net.core.somaxconn: 32768
@@ -94,7 +94,7 @@ sysctl:
   net.core.wmem_max: 16777216
   net.ipv4.tcp_rmem: 10240 87380 16777216
   net.ipv4.tcp_wmem: 10240 87380 16777216
-  # Many neighbours.
+  # For large neighbour tables.
   net.ipv4.neigh.default.gc_stale_time: 120
   net.ipv6.neigh.default.gc_thresh1: 8192
   net.ipv6.neigh.default.gc_thresh2: 32768
@@ -102,24 +102,24 @@ sysctl:
   net.ipv4.conf.all.arp_announce: 2
   net.ipv4.conf.default.arp_announce: 2
   net.ipv4.conf.lo.arp_announce: 2
-  # Many processes, files watched and mapped.
+  # For many processes, inotify watches and memory maps.
   kernel.pid_max: 4194303
   fs.inotify.max_user_instances: 8192
   fs.inotify.max_user_watches: 524288
   vm.max_map_count: 262144
 
-# off: no firewall. rules: firewalld runs, with what the cluster needs open.
+# off: no firewall. rules: run firewalld with the cluster's ports open.
 firewall: off
-# Permissive is what Kubernetes asks for; on RHEL 9 'disabled' in the file no longer disables it anyway.
+# Kubernetes recommends permissive. On RHEL 9, 'disabled' in the configuration file no longer disables SELinux.
 selinux: permissive
 
-# How an external etcd runs; its data wants a fast disk of its own.
+# Settings of an external etcd. Put its data on a fast, dedicated disk.
 # etcd:
 #   dataDir: /var/lib/etcd
 #   quota: 8192                 # MiB
 
 containerd:
-  # Mirrors of registries, tried in order before the registry itself:
+  # Registry mirrors, tried in order before the registry itself:
   # registries:
   #   docker.io: { mirrors: ['https://mirror.example.internal'], user: puller, password: !env REGISTRY_PASSWORD }
   registries: {}
@@ -127,16 +127,16 @@ containerd:
 nerdctl:
   enabled: true
 
-# Only where images are built; see versions.buildkit.
+# Needed only on hosts that build images; see versions.buildkit.
 buildkit:
   enabled: false
 
 network:
-  # calico | manifest (one of your own, such as Cilium's: docs/vars.md) | none (you install one yourself)
+  # calico | manifest (another plugin, such as Cilium; see network.manifest) | none (you install one yourself)
   plugin: calico
 
 calico:
-  # plain (no Typha) does up to 50 hosts.
+  # plain (no Typha) is suitable for up to 50 hosts.
   variant: typha
   encapsulation: ipip
   mode: Always

@@ -1,21 +1,21 @@
 # yaml-language-server: $schema=./schema.json
 #
-# What is true of the control planes.
+# Vars for the control-plane nodes.
 
-# The VIP is on the control plane with the highest priority whose haproxy is well. Priorities are 100, 99, 98 … in the
-# order of hosts.ts, unless a host has its own: vars: { keepalived: { priority: 90 } }
+# The node with the highest priority and a healthy haproxy holds the VIP. Priorities default to 100, 99, 98 … in the
+# order of hosts.ts. To override one for a host: vars: { keepalived: { priority: 90 } }
 keepalived:
-  # Unique in the network segment: another cluster there needs another number.
+  # Must be unique among the clusters in a network segment.
   virtualRouterId: 51
-  # Not -2: with priorities 100, 90, 70 a failing host would keep 98, and the VIP.
+  # Must exceed the spread of the priorities: with -2 and 100, 90, 70, a failing host would keep the VIP at 98.
   weight: -60
-  # The network interface is found by the host's address.
+  # Defaults to the interface that has the host's address.
   # interface: ens33
-  # Without a password there is none, and VRRP goes to the other control planes only (unicast). The password crosses the
-  # network in clear text (RFC 3768 has dropped it), so it keeps mistakes out, not attackers. 8 characters at most.
+  # By default VRRP is unauthenticated and is sent by unicast to the other control-plane nodes. A password has at most
+  # 8 characters and is sent in clear text (RFC 3768 removed it), so it guards against misconfiguration, not attackers.
   # authPass: !env KONVERGE_VRRP_PASS
 
 haproxy:
   maxConnections: 10000
-  # Seconds. Not 35: kubectl exec, logs and watches are quiet for longer than that.
+  # In seconds. Keep it high, because kubectl exec, logs and watches can be idle for a long time.
   idleTimeout: 10800

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./schema.json
 #
-# What is true of the workers. Nothing yet; for example:
+# Vars for the workers. For example:
 
 # sysctl:
 #   vm.max_map_count: 524288

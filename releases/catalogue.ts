@@ -1,4 +1,4 @@
-import type { Minor } from './minor.ts';
+import { minorVersion } from '../lib/core/version.ts';
 import { v1_29 } from './minors/v1-29.ts';
 import { v1_30 } from './minors/v1-30.ts';
 import { v1_31 } from './minors/v1-31.ts';
@@ -7,8 +7,9 @@ import { v1_33 } from './minors/v1-33.ts';
 import { v1_34 } from './minors/v1-34.ts';
 import { v1_35 } from './minors/v1-35.ts';
 import { v1_36 } from './minors/v1-36.ts';
+import type { Minor } from './types.ts';
 
-/** Newest last. A new minor is a file and its line here. */
+/** Ordered from oldest to newest. To add a minor version, add its file and an entry here. */
 const minors: Readonly<Record<string, Minor>> = {
   '1.29': v1_29,
   '1.30': v1_30,
@@ -20,12 +21,9 @@ const minors: Readonly<Record<string, Minor>> = {
   '1.36': v1_36,
 };
 
-/** `1.29.6` → `1.29` */
-export const minorOf = (version: string): string => version.split('.').slice(0, 2).join('.');
-
-/** What is known of the minor version that a version of Kubernetes belongs to; undefined = it is not in this catalogue. */
+/** Returns the catalogue entry for a Kubernetes version, or undefined if its minor version is unknown. */
 export const knownMinor = (kubernetes: string): Minor | undefined => {
-  const minor = minorOf(kubernetes);
+  const minor = minorVersion(kubernetes);
   return Object.hasOwn(minors, minor) ? minors[minor] : undefined;
 };
 

@@ -1,17 +1,12 @@
-import { knownMinor, knownMinors, minorOf } from './catalogue.ts';
-import { compareVersions } from './compare.ts';
-import type { ReleaseSet } from './minor.ts';
+import type { Diagnostic } from '../lib/core/errors.ts';
+import { compareVersions, isAtLeast, minorVersion, parseVersion } from '../lib/core/version.ts';
+import { knownMinor, knownMinors } from './catalogue.ts';
+import type { ReleaseSet } from './types.ts';
 
-/** Two releases that do not go together. */
-export interface Misfit {
-  readonly of: keyof ReleaseSet;
-  readonly message: string;
-  readonly fix: string;
-  /** it works perhaps, and nobody has tested it */
-  readonly note?: true;
-}
+/** A problem with the version of one component. It is a note if the combination is untested but may work. */
+type VersionProblem = Diagnostic & { readonly component: keyof ReleaseSet; readonly severity?: 'note' };
 
-// docs.tigera.io, "System requirements" of each version: the minor versions of Kubernetes that it is tested with.
+// The Kubernetes minor versions that each Calico version is tested with: docs.tigera.io, "System requirements".
 const calicoTested: Readonly<Record<string, readonly [number, number]>> = {
   '3.26': [24, 28],
   '3.27': [27, 29],
@@ -22,99 +17,83 @@ const calicoTested: Readonly<Record<string, readonly [number, number]>> = {
   '3.32': [34, 36],
 };
 
-/** Advisories GHSA-4c29-8rgm-jvjj (CVE-2026-33747, -33748). */
+/** The first release that fixes GHSA-4c29-8rgm-jvjj (CVE-2026-33747 and CVE-2026-33748). */
 const safeBuildkit = '0.28.1';
 
-/** Whether containerd supports this Kubernetes: by the oldest good release of its own minor version. */
-export function containerdMisfit({ kubernetes, containerd }: Pick<ReleaseSet, 'kubernetes' | 'containerd'>): Misfit[] {
+const suggest = (version: string): string => `use ${version}, or remove it to use the default for versions.kubernetes`;
+
+/**
+ * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
+ * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
+ */
+export function checkContainerdVersion({
+  kubernetes,
+  containerd,
+}: Pick<ReleaseSet, 'kubernetes' | 'containerd'>): VersionProblem[] {
   const minor = knownMinor(kubernetes);
   if (minor === undefined) return [];
-  const least = minor.containerd.find((each) => minorOf(each) === minorOf(containerd));
-  const newest = minor.containerd.at(-1) ?? '0';
-  if (least !== undefined && compareVersions(containerd, least) >= 0) return [];
-  const kind = `Kubernetes ${minorOf(kubernetes)}`;
-  // A later containerd than the table knows is made for later versions of Kubernetes as well as this one.
-  if (least === undefined && compareVersions(containerd, newest) > 0) {
-    return [
-      {
-        of: 'containerd',
-        message: `${containerd} was not tested with ${kind}`,
-        fix: suggested(minor.set.containerd),
-        note: true,
-      },
-    ];
+  const minimum = minor.containerd.find((version) => minorVersion(version) === minorVersion(containerd));
+  if (minimum !== undefined && isAtLeast(containerd, minimum)) return [];
+  const problem = { component: 'containerd', fix: suggest(minor.set.containerd) } as const;
+  const target = `Kubernetes ${minorVersion(kubernetes)}`;
+  const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
+  if (!isAtLeast(containerd, required)) {
+    return [{ ...problem, message: `${containerd} is too old for ${target}, which needs ${required} or later` }];
   }
-  const wants = least === undefined ? `${minor.containerd.join(' or ')} or later` : `${least} or later`;
-  return [
-    {
-      of: 'containerd',
-      message: `${containerd} is too old for ${kind}, which needs ${wants}`,
-      fix: suggested(minor.set.containerd),
-    },
-  ];
+  const isNewer = minimum === undefined && compareVersions(containerd, minor.containerd.at(-1) ?? '0') > 0;
+  const message = isNewer
+    ? `${containerd} was not tested with ${target}`
+    : `${containerd} is not supported upstream with ${target}, which is tested with ${minimum ?? minor.containerd.join(' or ')} or later`;
+  return [{ ...problem, message, severity: 'note' }];
 }
 
-const suggested = (version: string): string => `take ${version}, or leave it out: it is chosen by versions.kubernetes`;
-
-/** kubeadm's preflight refuses an external etcd below its minimum. */
-export function etcdMisfit({ kubernetes, etcd }: Pick<ReleaseSet, 'kubernetes' | 'etcd'>): Misfit[] {
+/** Checks an external etcd against the minimum that kubeadm's preflight enforces. */
+export function checkEtcdVersion({ kubernetes, etcd }: Pick<ReleaseSet, 'kubernetes' | 'etcd'>): VersionProblem[] {
   const minor = knownMinor(kubernetes);
-  const since = Object.entries(minor?.etcd ?? {}).filter(([patch]) => compareVersions(kubernetes, patch) >= 0);
-  const least = since.at(-1)?.[1];
-  if (minor === undefined || least === undefined || compareVersions(etcd, least) >= 0) return [];
-  return [
-    {
-      of: 'etcd',
-      message: `${etcd} is too old: kubeadm ${kubernetes} wants ${least} or later`,
-      fix: suggested(minor.set.etcd),
-    },
-  ];
+  const minimum = Object.entries(minor?.etcd ?? {}).findLast(([patch]) => isAtLeast(kubernetes, patch))?.[1];
+  if (minor === undefined || minimum === undefined || isAtLeast(etcd, minimum)) return [];
+  const message = `${etcd} is too old: kubeadm ${kubernetes} requires ${minimum} or later`;
+  return [{ component: 'etcd', message, fix: suggest(minor.set.etcd) }];
 }
 
-export function calicoMisfit({ kubernetes, calico }: Pick<ReleaseSet, 'kubernetes' | 'calico'>): Misfit[] {
-  const key = minorOf(calico);
-  const [low, high] = (Object.hasOwn(calicoTested, key) ? calicoTested[key] : undefined) ?? [
-    0,
-    Number.POSITIVE_INFINITY,
-  ];
-  const minor = Number(kubernetes.split('.')[1]);
+export function checkCalicoVersion({
+  kubernetes,
+  calico,
+}: Pick<ReleaseSet, 'kubernetes' | 'calico'>): VersionProblem[] {
+  const [low, high] = calicoTested[minorVersion(calico)] ?? [0, Number.POSITIVE_INFINITY];
+  const { minor } = parseVersion(kubernetes);
   if (minor >= low && minor <= high) return [];
-  const message = `Calico ${calico} is tested with Kubernetes 1.${low} to 1.${high}, this is 1.${minor}`;
-  const better = knownMinor(kubernetes)?.set.calico;
-  return [
-    { of: 'calico', message, fix: better === undefined ? 'look for one that is' : suggested(better), note: true },
-  ];
+  const message = `Calico ${calico} is tested with Kubernetes 1.${low} to 1.${high}, not 1.${minor}`;
+  const recommended = knownMinor(kubernetes)?.set.calico;
+  const fix = recommended === undefined ? `use a Calico release that supports 1.${minor}` : suggest(recommended);
+  return [{ component: 'calico', message, fix, severity: 'note' }];
 }
 
-/** A build can leave its sandbox by what these releases have. */
-export function buildkitMisfit({ buildkit }: Pick<ReleaseSet, 'buildkit'>): Misfit[] {
-  if (compareVersions(buildkit, safeBuildkit) >= 0) return [];
-  const message = `${buildkit} has the holes CVE-2026-33747 and CVE-2026-33748`;
-  return [{ of: 'buildkit', message, fix: `take ${safeBuildkit} or later`, note: true }];
+/** Warns about BuildKit releases in which a build can escape its sandbox. */
+export function checkBuildkitVersion({ buildkit }: Pick<ReleaseSet, 'buildkit'>): VersionProblem[] {
+  if (isAtLeast(buildkit, safeBuildkit)) return [];
+  const message = `${buildkit} is vulnerable to CVE-2026-33747 and CVE-2026-33748`;
+  return [{ component: 'buildkit', message, fix: `use ${safeBuildkit} or later`, severity: 'note' }];
 }
 
-/** crictl speaks to older runtimes, and a kubelet's newer one may know what it does not. */
-export function crictlMisfit({ kubernetes, crictl }: Pick<ReleaseSet, 'kubernetes' | 'crictl'>): Misfit[] {
-  const [own, other] = [Number(kubernetes.split('.')[1]), Number(crictl.split('.')[1])];
-  if (knownMinor(kubernetes) === undefined || other >= own - 3) return [];
-  return [
-    {
-      of: 'crictl',
-      message: `${crictl} is old for Kubernetes ${minorOf(kubernetes)}`,
-      fix: 'take one of its minor version',
-      note: true,
-    },
-  ];
+/** Warns if crictl is more than three minor versions behind, because it may lack newer CRI features. */
+export function checkCrictlVersion({
+  kubernetes,
+  crictl,
+}: Pick<ReleaseSet, 'kubernetes' | 'crictl'>): VersionProblem[] {
+  if (knownMinor(kubernetes) === undefined || parseVersion(crictl).minor >= parseVersion(kubernetes).minor - 3)
+    return [];
+  const message = `${crictl} is outdated for Kubernetes ${minorVersion(kubernetes)}`;
+  return [{ component: 'crictl', message, fix: `use a ${minorVersion(kubernetes)} release`, severity: 'note' }];
 }
 
-/** Older than the catalogue: the roles no longer speak its API. Newer: neither refused nor known to work. */
-export function kubernetesMisfit({ kubernetes }: Pick<ReleaseSet, 'kubernetes'>): Misfit[] {
+/** Refuses a Kubernetes version older than the catalogue, whose APIs the roles no longer support. A newer one gets a note. */
+export function checkKubernetesVersion({ kubernetes }: Pick<ReleaseSet, 'kubernetes'>): VersionProblem[] {
   if (knownMinor(kubernetes) !== undefined) return [];
   const oldest = knownMinors()[0]?.[0] ?? '';
-  if (compareVersions(kubernetes, oldest) < 0) {
-    const message = `Kubernetes ${minorOf(kubernetes)} is too old: konverge has ${oldest} and later`;
-    return [{ of: 'kubernetes', message, fix: 'see npx konverge releases' }];
-  }
-  const message = `Kubernetes ${minorOf(kubernetes)} is not in this release's catalogue: nothing is known of what fits it`;
-  return [{ of: 'kubernetes', message, fix: 'see npx konverge releases', note: true }];
+  const problem = { component: 'kubernetes', fix: 'choose a version that `npx konverge releases` lists' } as const;
+  const subject = `Kubernetes ${minorVersion(kubernetes)}`;
+  return isAtLeast(kubernetes, oldest)
+    ? [{ ...problem, message: `${subject} is not in the catalogue, so compatibility is not checked`, severity: 'note' }]
+    : [{ ...problem, message: `${subject} is too old: konverge supports ${oldest} and later` }];
 }

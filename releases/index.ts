@@ -1,14 +1,11 @@
-export { knownMinor, knownMinors, minorOf } from './catalogue.ts';
+export { knownMinor, knownMinors } from './catalogue.ts';
 export { knownChecksum } from './checksums/index.ts';
-export { compareVersions } from './compare.ts';
 export {
-  buildkitMisfit,
-  calicoMisfit,
-  containerdMisfit,
-  crictlMisfit,
-  etcdMisfit,
-  kubernetesMisfit,
-  type Misfit,
+  checkBuildkitVersion,
+  checkCalicoVersion,
+  checkContainerdVersion,
+  checkCrictlVersion,
+  checkEtcdVersion,
+  checkKubernetesVersion,
 } from './compatibility.ts';
-export type { Minor, ReleaseSet } from './minor.ts';
-export type { Checksum } from './sums.ts';
+export type { Checksum, Minor, ReleaseSet } from './types.ts';

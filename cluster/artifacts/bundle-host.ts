@@ -4,33 +4,33 @@ import { getBundleUrl } from './mirrors.ts';
 
 type Host = HostView<ClusterVars>;
 
-/** Where a host has the bundle that it serves. */
+/** The directory from which a host serves the bundle. */
 export const bundleFolder = '/srv/bundle';
 
-/** Its packages come from its own disk: it has them before anything is served. */
+/** The host that serves the bundle installs its own packages from disk, because the server is not running yet. */
 export const bundledArchives = {
   debian: `file:${bundleFolder}/debian`,
   debianSecurity: `file:${bundleFolder}/debian-security`,
 };
 
-/** Whether the bundle that hosts with these vars ask is served by this very host. */
+/** Whether `mirror` is a bundle URL that points at this host. */
 export function servesBundle({ name, address, vars }: Pick<Host, 'name' | 'address' | 'vars'>): boolean {
   const bundle = getBundleUrl(vars);
   return bundle !== undefined && [name, address].includes(new URL(bundle).hostname);
 }
 
-/** @throws BadInput when the vars name no host of the inventory as the one that serves the bundle */
+/** Returns the hosts that serve a bundle. @throws BadInput if `mirror` points at no host of the inventory */
 export function bundleHosts({ hosts }: HostSet<ClusterVars>): HostSet<ClusterVars> {
-  const found = hosts.filter(servesBundle);
-  if (found.length > 0) return hostSet(found);
+  const servers = hosts.filter(servesBundle);
+  if (servers.length > 0) return hostSet(servers);
   const [example] = hosts;
   throw badInput('no host of the inventory serves a bundle', {
-    fix: `write its address into group_vars/all.yaml, such as  mirror: http://${example?.address}:${defaultBundlePort}`,
+    fix: `set mirror in group_vars/all.yaml to the address of that host, for example  mirror: http://${example?.address}:${defaultBundlePort}`,
   });
 }
 
 export const defaultBundlePort = 5080;
 
-/** The port of an address; HTTP's own where it names none. */
+/** Returns the port of the bundle URL, or 80 if the URL has none. */
 export const bundlePort = ({ vars }: Pick<Host, 'vars'>): number =>
   Number(new URL(getBundleUrl(vars) ?? `http://bundle:${defaultBundlePort}`).port || 80);

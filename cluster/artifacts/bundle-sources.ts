@@ -4,7 +4,7 @@ import type { ClusterVars } from '../schema/index.ts';
 import { defaultBundlePort } from './bundle-host.ts';
 import { getBundleUrl, type Mirror, namedMirrors, resolveMirror } from './mirrors.ts';
 
-/** The folders of a bundle, and where a mirror has what is in them, if it has: docs/bundle.md. */
+/** Maps each top-level directory of a bundle to its base URLs on a mirror. */
 const folders: Readonly<Record<string, (mirror: Mirror) => readonly (string | undefined)[]>> = {
   github: ({ releases }) => releases,
   calico: ({ calicoManifests }) => [calicoManifests],
@@ -19,41 +19,45 @@ const folders: Readonly<Record<string, (mirror: Mirror) => readonly (string | un
 const rockyLinux = 'https://dl.rockylinux.org/pub/rocky';
 
 /**
- * Who has what these hosts would take from a bundle: their own mirrors of today, then upstream and its great mirrors. Debian's packages
- * are upstream's where `here`, the machine that makes the bundle, has its own from.
+ * Returns the sources from which a bundle for these hosts is downloaded, in order: their configured mirrors, upstream,
+ * then the built-in mirrors. `localArchives`, the Debian archives of the controller, count as Debian's upstream.
  */
 export function bundleSources(
   hosts: readonly Pick<HostView<ClusterVars>, 'address' | 'vars'>[],
-  here: DebianArchives,
+  localArchives: DebianArchives,
 ): BundleSources {
-  // As if the first of them served it: so it is known too what such a host needs.
-  const served = `http://${hosts[0]?.address}:${defaultBundlePort}`;
-  const own = hosts.flatMap(({ vars }) => (getBundleUrl(vars) === undefined ? [resolveMirror(vars)] : []));
+  // Assume that the first host serves the bundle, so that the packages of a bundle server are included.
+  const bundleUrl = `http://${hosts[0]?.address}:${defaultBundlePort}`;
+  const configured = hosts.flatMap(({ vars }) => (getBundleUrl(vars) === undefined ? [resolveMirror(vars)] : []));
   const { upstream, ...others } = namedMirrors;
-  const mirrors = [...own, { ...upstream, packageMirror: { rocky: rockyLinux, ...here } }, ...Object.values(others)];
+  const mirrors = [
+    ...configured,
+    { ...upstream, packageMirror: { rocky: rockyLinux, ...localArchives } },
+    ...Object.values(others),
+  ];
   const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
   return {
-    override: `mirror=${served}`,
-    pathOf: (url) => (url.startsWith(`${served}/`) ? url.slice(served.length + 1) : undefined),
+    override: `mirror=${bundleUrl}`,
+    pathOf: (url) => (url.startsWith(`${bundleUrl}/`) ? url.slice(bundleUrl.length + 1) : undefined),
     urlsOf(path) {
       if (keyUrls.length > 0 && /^kubernetes\/.*\.key$/.test(path)) return keyUrls;
       const [folder = ''] = path.split('/', 1);
       const bases = mirrors.flatMap((mirror) => folders[folder]?.(mirror) ?? []).flatMap((base) => base ?? []);
       return unique(bases).map((base) => `${base}${path.slice(folder.length)}`);
     },
-    namesOf: (ref) => unique(mirrors.map((mirror) => nameAt(ref, mirror))),
+    namesOf: (ref) => unique(mirrors.map((mirror) => getMirroredImage(ref, mirror))),
   };
 }
 
 const unique = (names: readonly string[]): readonly string[] => [...new Set(names)];
 
-/** An image of upstream's registries as a mirror calls it; any other keeps its name. */
-function nameAt(ref: string, mirror: Mirror): string {
+/** Returns the name of an upstream image on a mirror. Images of other registries keep their name. */
+function getMirroredImage(ref: string, mirror: Mirror): string {
   const { calicoImages, imageRepository } = namedMirrors.upstream;
   if (ref.startsWith(`${calicoImages}/`)) return `${mirror.calicoImages}${ref.slice(calicoImages.length)}`;
   if (!ref.startsWith(`${imageRepository}/`)) return ref;
   const name = ref.slice(imageRepository.length);
-  // Upstream has CoreDNS in a folder, and as kubeadm knows, nobody else does.
+  // kubeadm expects coredns/coredns only on registry.k8s.io, and coredns on any other registry.
   const flat = mirror.imageRepository === imageRepository ? name : name.replace('/coredns/coredns:', '/coredns:');
   return `${mirror.imageRepository}${flat}`;
 }

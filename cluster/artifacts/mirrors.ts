@@ -1,6 +1,6 @@
 import type { MirrorVars } from '../schema/mirror.ts';
 
-/** Where everything comes from, every address told. */
+/** The resolved base URLs of packages, images, release files and manifests. */
 export interface Mirror {
   readonly kubernetesPackages: string;
   readonly imageRepository: string;
@@ -10,7 +10,7 @@ export interface Mirror {
   readonly packageMirror: PackageMirror;
 }
 
-/** Of the distribution's own packages; absent = as the host has it. */
+/** Mirrors of the distribution's packages. A host keeps its own repositories where a mirror is unset. */
 export interface PackageMirror {
   readonly rocky?: string | undefined;
   readonly debian?: string | undefined;
@@ -33,7 +33,7 @@ export const namedMirrors: Readonly<Record<'upstream' | 'aliyun', Mirror>> = {
     ...upstream,
     kubernetesPackages: 'https://mirrors.aliyun.com/kubernetes-new/core/stable',
     imageRepository: 'registry.aliyuncs.com/google_containers',
-    // Aliyun carries Calico only in private accounts; this is the project's own second registry.
+    // Aliyun has Calico only in private accounts, so use Calico's second official registry.
     calicoImages: 'quay.io/calico',
     packageMirror: {
       rocky: 'https://mirrors.aliyun.com/rockylinux',
@@ -43,8 +43,11 @@ export const namedMirrors: Readonly<Record<'upstream' | 'aliyun', Mirror>> = {
   },
 };
 
-/** A bundle that is served at this address: docs/bundle.md. Images keep upstream's names, as containerd knows whom to ask. */
-export const bundleAt = (address: string): Mirror => ({
+/**
+ * Returns the layout of a bundle. Images keep their upstream names, because containerd uses the bundle as a registry
+ * mirror.
+ */
+const bundleMirror = (address: string): Mirror => ({
   ...upstream,
   kubernetesPackages: `${address}/kubernetes`,
   releases: [`${address}/github`],
@@ -57,14 +60,14 @@ export const bundleAt = (address: string): Mirror => ({
   },
 });
 
-/** The address of the bundle that hosts with these vars take everything from; undefined = they have the internet, or a mirror. */
+/** Returns the URL of the bundle, or undefined if `mirror` is not a bundle. */
 export const getBundleUrl = ({ mirror }: Pick<MirrorVars, 'mirror'>): string | undefined =>
   typeof mirror === 'string' && !isNamed(mirror) ? mirror : undefined;
 
 const isNamed = (mirror: string): mirror is keyof typeof namedMirrors => Object.hasOwn(namedMirrors, mirror);
 
 export function resolveMirror({ mirror }: Pick<MirrorVars, 'mirror'>): Mirror {
-  if (typeof mirror === 'string') return isNamed(mirror) ? namedMirrors[mirror] : bundleAt(mirror);
+  if (typeof mirror === 'string') return isNamed(mirror) ? namedMirrors[mirror] : bundleMirror(mirror);
   const releases = typeof mirror.releases === 'string' ? [mirror.releases] : mirror.releases;
   return { ...mirror, releases, packageMirror: mirror.packageMirror ?? {} };
 }

@@ -2,7 +2,7 @@ import { knownMinors } from '../../releases/index.ts';
 
 const columns = ['containerd', 'runc', 'cniPlugins', 'crictl', 'nerdctl', 'buildkit', 'calico', 'etcd'] as const;
 
-/** A line for each minor version of Kubernetes that this release knows, newest first. */
+/** Formats the supported Kubernetes minor versions and their default component versions as a table, newest first. */
 export function releasesTable(today: Date): string {
   const rows = knownMinors()
     .toReversed()

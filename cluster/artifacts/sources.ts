@@ -1,9 +1,11 @@
 import { badInput, type Release } from '../../lib/index.ts';
+import { minorVersion } from '../../lib/internal.ts';
 import { type Checksum, knownChecksum } from '../../releases/index.ts';
-import type { Calico } from '../schema/calico.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import type { MirrorVars } from '../schema/mirror.ts';
+import type { Calico } from '../schema/plugins.ts';
 import type { Versions } from '../schema/versions.ts';
-import { resolveMirror } from './mirrors.ts';
+import { getBundleUrl, resolveMirror } from './mirrors.ts';
 
 export interface SourceVars extends MirrorVars {
   readonly versions: Versions;
@@ -56,28 +58,28 @@ const releases: Readonly<Record<Artifact, Release>> = {
   },
 };
 
-/** `containerd-1.6.33`: what `checksums` calls an artifact in the version of the vars. */
+/** Returns the key of an artifact in `checksums`, such as `containerd-1.6.33`. */
 export function checksumKey(name: Artifact, { versions }: Pick<SourceVars, 'versions'>): string {
   return `${releases[name].name}-${versions[name]}`;
 }
 
-/** undefined when neither the vars nor this release know it. */
+/** Looks up a checksum in the `checksums` var, then in the built-in catalogue. */
 export function findChecksum(key: string, { checksums }: Pick<SourceVars, 'checksums'>): Checksum | undefined {
   return (Object.hasOwn(checksums, key) ? checksums[key] : undefined) ?? knownChecksum(key);
 }
 
-/** The files of an artifact in the version that goes with this Kubernetes. @throws BadInput when no checksum is known */
+/** Returns the downloads of an artifact in its configured version. @throws BadInput if no checksum is known */
 export const artifactSources = (name: Artifact, vars: SourceVars): Sources =>
   releaseSources(releases[name], vars.versions[name], vars);
 
-/** The files of a release, one a CPU architecture. @throws BadInput when no checksum is known */
+/** Returns the download of a release for each CPU architecture. @throws BadInput if no checksum is known */
 export function releaseSources(
-  { name, repository, file, sums: own = {} }: Release,
+  { name, repository, file, sums: releaseSums = {} }: Release,
   version: string,
   vars: Pick<SourceVars, 'mirror' | 'checksums'>,
 ): Sources {
   const key = `${name}-${version}`;
-  const sums = findChecksum(key, vars) ?? (Object.hasOwn(own, version) ? own[version] : undefined);
+  const sums = findChecksum(key, vars) ?? (Object.hasOwn(releaseSums, version) ? releaseSums[version] : undefined);
   if (sums === undefined || typeof sums === 'string') throw unknownChecksum(key);
   const source = (arch: Arch, sha256: string): Source => ({
     urls: resolveMirror(vars).releases.map(
@@ -91,12 +93,12 @@ export function releaseSources(
   };
 }
 
-/** `calico` or `calico-typha`: the manifest's file and checksum name. */
+/** Returns the base name of the Calico manifest, which is also its name in `checksums`. */
 export function calicoManifestName({ calico }: { readonly calico: Calico }): 'calico' | 'calico-typha' {
   return calico.variant === 'typha' ? 'calico-typha' : 'calico';
 }
 
-/** The manifest at the version's tag, never of a branch. @throws BadInput when no checksum is known */
+/** Returns the download of the Calico manifest at the release tag. @throws BadInput if no checksum is known */
 export function calicoManifest(vars: SourceVars & { readonly calico: Calico }): Source {
   const name = calicoManifestName(vars);
   const key = `${name}-${vars.versions.calico}`;
@@ -110,4 +112,56 @@ export function calicoManifest(vars: SourceVars & { readonly calico: Calico }): 
 
 function unknownChecksum(key: string) {
   return badInput(`no sha256 is known for ${key}`, { fix: `add it to checksums as '${key}'` });
+}
+
+/** Lists the artifacts that at least one host of the cluster downloads. */
+export function listArtifacts({ cluster, nerdctl, buildkit }: ClusterVars): readonly Artifact[] {
+  const always = ['containerd', 'runc', 'cniPlugins', 'crictl'] as const;
+  return [
+    ...always,
+    ...(cluster.etcd === 'external' ? ['etcd' as const] : []),
+    ...(nerdctl.enabled ? ['nerdctl' as const] : []),
+    ...(buildkit.enabled ? ['buildkit' as const] : []),
+  ];
+}
+
+/** The signed deb and rpm repositories of one Kubernetes minor version. */
+export interface PackageRepositories {
+  /** A flat repository, with suite `/` and no components. */
+  readonly deb: {
+    readonly uri: string;
+    readonly suite: string;
+    readonly components: string[];
+    readonly key: Key;
+  };
+  readonly rpm: { readonly baseurl: string; readonly key: Key };
+}
+
+interface Key {
+  readonly url: string;
+}
+
+/** Returns the repositories in the layout of https://kubernetes.io/blog/2023/08/15/pkgs-k8s-io-introduction/ */
+export function packageRepositories(
+  vars: Pick<ClusterVars, 'versions' | 'mirror' | 'kubernetesKeyUrl'>,
+): PackageRepositories {
+  const base = `${resolveMirror(vars).kubernetesPackages}/v${minorVersion(vars.versions.kubernetes)}`;
+  // A bundle has the key at the usual path, wherever it was fetched from.
+  const keyUrl = getBundleUrl(vars) === undefined ? vars.kubernetesKeyUrl : undefined;
+  return {
+    deb: { uri: `${base}/deb/`, suite: '/', components: [], key: { url: keyUrl ?? `${base}/deb/Release.key` } },
+    rpm: { baseurl: `${base}/rpm/`, key: { url: keyUrl ?? `${base}/rpm/repodata/repomd.xml.key` } },
+  };
+}
+
+/**
+ * Returns containerd's sandbox image. Both images are pulled if it differs from kubeadm's. @throws BadInput if the tag
+ * is unknown
+ */
+export function pauseImage(vars: Pick<ClusterVars, 'versions' | 'mirror'>): string {
+  const tag = vars.versions.pause;
+  if (tag !== undefined) return `${resolveMirror(vars).imageRepository}/pause:${tag}`;
+  throw badInput(`the pause image of Kubernetes ${vars.versions.kubernetes} is not known`, {
+    fix: 'set versions.pause',
+  });
 }

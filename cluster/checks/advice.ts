@@ -3,46 +3,52 @@ import type { HostView, Problem } from '../../lib/index.ts';
 import { servesBundle } from '../artifacts/bundle-host.ts';
 import type { ClusterVars } from '../schema/index.ts';
 
-/** A value that is allowed, and seldom meant. */
+/** A rule for a value that is valid but probably unintended. */
 interface Advice {
   readonly path: readonly string[];
-  /** what will come of it; undefined = it is well */
+  /** Returns the consequence of the value, or undefined if there is nothing to report. */
   readonly hint: (vars: ClusterVars, hosts: number) => string | undefined;
   readonly fix: string;
 }
 
-const when = (odd: boolean, hint: string): string | undefined => (odd ? hint : undefined);
+const when = (condition: boolean, hint: string): string | undefined => (condition ? hint : undefined);
 
-/** docs.tigera.io, "Install Typha": one for 200 hosts, three at least where it matters. */
-const typhas = (hosts: number): number => (hosts > 50 ? Math.max(3, Math.ceil(hosts / 200)) : 1);
+/** docs.tigera.io, "Install Typha": one replica per 200 nodes, and at least three in production. */
+const recommendedTyphaReplicas = (hosts: number): number => (hosts > 50 ? Math.max(3, Math.ceil(hosts / 200)) : 1);
 
-/** Each host has about so many connections to the API: kubelet, kube-proxy, what the network plugin runs, and pods that ask it. */
-const connectionsOfHost = 20;
+/** Estimated API connections per host: the kubelet, kube-proxy, the network plugin and pods. */
+const connectionsPerHost = 20;
 
-const table: readonly Advice[] = [
+const rules: readonly Advice[] = [
   {
     path: ['haproxy', 'idleTimeout'],
     hint: ({ haproxy: { idleTimeout } }) =>
-      when(idleTimeout < 600, `kubectl exec, logs and watches end after ${idleTimeout} s of silence`),
-    fix: 'leave it out: three hours',
+      when(idleTimeout < 600, `kubectl exec, logs and watches are disconnected after ${idleTimeout} s of inactivity`),
+    fix: 'remove it to use the default of 3 hours',
   },
   {
     path: ['haproxy', 'maxConnections'],
     hint: ({ haproxy: { maxConnections } }, hosts) =>
-      when(maxConnections < Math.max(1000, hosts * connectionsOfHost), `${maxConnections} are few for ${hosts} hosts`),
-    fix: 'leave it out: 10000',
+      when(
+        maxConnections < Math.max(1000, hosts * connectionsPerHost),
+        `${maxConnections} connections are too few for ${hosts} hosts`,
+      ),
+    fix: 'remove it to use the default of 10000',
   },
   {
     path: ['haproxy', 'interval'],
     hint: ({ haproxy: { interval, fall } }) =>
-      when(interval * fall > 60, `a dead API server is sent requests for ${interval * fall} s`),
-    fix: 'leave it out: 5 s, and two failures',
+      when(interval * fall > 60, `a failed API server keeps receiving requests for ${interval * fall} s`),
+    fix: 'remove interval and fall to use the defaults of 5 s and 2 failures',
   },
   {
     path: ['keepalived', 'interval'],
     hint: ({ keepalived: { interval, fall } }) =>
-      when(interval * fall > 60, `the API has no address for ${interval * fall} s when a haproxy dies`),
-    fix: 'leave it out: 3 s, and three failures',
+      when(
+        interval * fall > 60,
+        `the API is unreachable for ${interval * fall} s when haproxy fails on the VIP holder`,
+      ),
+    fix: 'remove interval and fall to use the defaults of 3 s and 3 failures',
   },
   {
     path: ['calico', 'typhaReplicas'],
@@ -50,63 +56,77 @@ const table: readonly Advice[] = [
       when(
         pluginName({ network, calico: { enabled } }) === 'calico' &&
           variant === 'typha' &&
-          typhaReplicas < typhas(hosts),
-        `${typhaReplicas} Typha for ${hosts} hosts: where one fails, the others are overrun`,
+          typhaReplicas < recommendedTyphaReplicas(hosts),
+        `${typhaReplicas} Typha replicas for ${hosts} hosts are overloaded when one fails`,
       ),
-    fix: 'take 3, and one more for each 200 hosts',
+    fix: 'use at least 3 replicas, and one per 200 hosts',
   },
   {
     path: ['containerd', 'openFiles'],
-    hint: ({ containerd: { openFiles } }) => when(openFiles < 65_536, `${openFiles} are few for databases and proxies`),
-    fix: 'leave it out: 1048576',
+    hint: ({ containerd: { openFiles } }) =>
+      when(openFiles < 65_536, `a limit of ${openFiles} open files is too low for databases and proxies`),
+    fix: 'remove it to use the default of 1048576',
   },
   {
     path: ['preflight', 'clockSkew'],
     hint: ({ preflight: { clockSkew } }) =>
-      when(clockSkew > 60, 'certificates and tokens are refused between clocks that differ so much'),
-    fix: 'leave it out: 5 s',
+      when(clockSkew > 60, 'certificates and tokens can be rejected with this much clock skew'),
+    fix: 'remove it to use the default of 5 s',
   },
   {
     path: ['kubeadm', 'kubelet', 'readOnlyPort'],
     hint: ({ kubeadm: { kubelet } }) =>
       when(
         Number(kubelet['readOnlyPort'] ?? 0) !== 0,
-        'whoever reaches it reads, without a name, what runs on the host',
+        'the read-only port exposes the pods of the node without authentication',
       ),
-    fix: 'leave it out: 10250 answers the same to whoever may ask',
+    fix: 'remove it; port 10250 serves the same data to authorized clients',
   },
   {
     path: ['kubeadm', 'apiServerExtraArgs', 'enable-admission-plugins'],
     hint: ({ kubeadm: { apiServerExtraArgs: flags } }) =>
       when(
         flags['enable-admission-plugins']?.split(',').includes('NodeRestriction') === false,
-        'without NodeRestriction a kubelet may change other Nodes',
+        'without NodeRestriction a kubelet can modify other Nodes',
       ),
     fix: 'add NodeRestriction to the list',
   },
+  {
+    path: ['etcd', 'dataDir'],
+    hint: ({ etcd: { dataDir } }) =>
+      when(
+        /^\/(usr\/|home\/[^/]+\/?$)/.test(dataDir),
+        `${dataDir} must be used only by etcd: its owner and mode can be changed, and a manual kubeadm reset empties it`,
+      ),
+    fix: 'keep no other files in it; use /var/lib/etcd for a new cluster',
+  },
 ];
 
-/** What is worth a word and no reason to stop. */
+/** Returns notes about valid but questionable settings. */
 export function checkAdvice(hosts: readonly HostView<ClusterVars>[]): readonly Problem[] {
-  return hosts.flatMap((one) => {
-    const { name: host, vars, groups, state } = one;
-    const odd = table.flatMap(({ path, hint, fix }) => {
+  return hosts.flatMap((entry) => {
+    const { name: host, vars, groups, state } = entry;
+    const notes = rules.flatMap(({ path, hint, fix }) => {
       const message = hint(vars, hosts.length);
       return message === undefined ? [] : [{ path, message, fix }];
     });
-    const trusting = Object.entries(vars.containerd.registries).flatMap(([registry, { skipVerify }]) => {
+    const insecure = Object.entries(vars.containerd.registries).flatMap(([registry, { skipVerify }]) => {
       const path = ['containerd', 'registries', registry, 'skipVerify'];
-      const message = 'whoever stands between can give the host images of his own';
-      const fix = "put the mirror's CA among those that the host trusts";
+      const message = 'without TLS verification, a man in the middle can replace images';
+      const fix = 'remove it and add the CA certificate of the registry to authorities';
       return skipVerify ? [{ path, message, fix }] : [];
     });
-    const isIdle = !groups.some((each) => ['controlPlane', 'workers', 'etcd'].includes(each)) && !servesBundle(one);
-    const none = state === undefined && isIdle;
+    const isIdle = !groups.some((group) => ['controlPlane', 'workers', 'etcd'].includes(group)) && !servesBundle(entry);
+    const isUnused = state === undefined && isIdle;
     const idle = {
       path: [],
-      message: 'is prepared, and joins no cluster',
-      fix: 'put it into controlPlane or workers',
+      message: 'is prepared but does not join the cluster',
+      fix: 'add it to the group controlPlane or workers',
     };
-    return [...odd, ...trusting, ...(none ? [idle] : [])].map((each) => ({ ...each, host, severity: 'note' as const }));
+    return [...notes, ...insecure, ...(isUnused ? [idle] : [])].map((note) => ({
+      ...note,
+      host,
+      severity: 'note' as const,
+    }));
   });
 }

@@ -1,46 +1,71 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
-import { type Artifact, calicoManifestName, checksumKey, findChecksum } from '../artifacts/sources.ts';
-import { listArtifacts } from '../downloads.ts';
+import {
+  checkBuildkitVersion,
+  checkCalicoVersion,
+  checkContainerdVersion,
+  checkCrictlVersion,
+  checkEtcdVersion,
+  checkKubernetesVersion,
+} from '../../releases/index.ts';
+import { type Artifact, calicoManifestName, checksumKey, findChecksum, listArtifacts } from '../artifacts/sources.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import type { ClusterCheck } from './cluster-host.ts';
+import type { ClusterCheck } from './topology.ts';
 
-/** Whatever will be downloaded has a checksum to be held against. */
-export const checksums: ClusterCheck = (hosts) =>
+/** Checks that every download has a checksum. */
+export const checkChecksums: ClusterCheck = (hosts) =>
   hosts.flatMap(({ name: host, vars }) => {
-    const files = listArtifacts(vars).map((name) => unknown(name, checksumKey(name, vars), vars, 'a release'));
+    const files = listArtifacts(vars).map((name) => checkChecksum(name, checksumKey(name, vars), vars, 'release'));
     const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
-    const calico = pluginName(vars) === 'calico' ? [unknown('calico', manifest, vars, 'a manifest')] : [];
+    const calico = pluginName(vars) === 'calico' ? [checkChecksum('calico', manifest, vars, 'manifest')] : [];
     return [...files, ...calico].flatMap((problem) => (problem === undefined ? [] : [{ ...problem, host }]));
   });
 
-/** The sandbox image of containerd is the one that kubeadm uses. */
-export const pause: ClusterCheck = (hosts) =>
+/** Checks that the tag of the pause image is known, because containerd must use the same image as kubeadm. */
+export const checkPauseImage: ClusterCheck = (hosts) =>
   hosts
     .filter(({ vars }) => vars.versions.pause === undefined)
     .map(({ name, vars }) => ({
       path: ['versions', 'kubernetes'],
       host: name,
-      message: `the pause image of ${vars.versions.kubernetes} is not known here`,
-      fix: "add versions.pause: the tag that 'kubeadm config images list' prints",
+      message: `the pause image of Kubernetes ${vars.versions.kubernetes} is not known`,
+      fix: "set versions.pause to the tag that 'kubeadm config images list' prints",
     }));
 
-function unknown(
+function checkChecksum(
   version: Artifact | 'calico',
   key: string,
   vars: ClusterVars,
-  what: 'a release' | 'a manifest',
+  kind: 'release' | 'manifest',
 ): Problem | undefined {
   const sum = findChecksum(key, vars);
-  const wrong = sum === undefined ? `no sha256 is known for ${key}` : misfit(sum, what);
-  if (wrong === undefined) return undefined;
-  const shape = what === 'a release' ? '{ amd64: …, arm64: … }' : '…';
+  const message = sum === undefined ? `no sha256 is known for ${key}` : checkChecksumShape(sum, kind);
+  if (message === undefined) return undefined;
+  const shape = kind === 'release' ? '{ amd64: …, arm64: … }' : '…';
   const path = sum === undefined ? ['versions', version] : ['checksums', key];
-  return { path, message: wrong, fix: `write under checksums: ${key}: ${shape}` };
+  return { path, message, fix: `add to checksums: ${key}: ${shape}` };
 }
 
-function misfit(sum: string | object, what: 'a release' | 'a manifest'): string | undefined {
-  if (what === 'a manifest') return typeof sum === 'string' ? undefined : 'is one file for all architectures';
-  if (typeof sum === 'string') return 'is another file on each architecture';
-  return Object.values(sum).some((each) => each !== undefined) ? undefined : 'names no architecture';
+function checkChecksumShape(sum: string | object, kind: 'release' | 'manifest'): string | undefined {
+  if (kind === 'manifest')
+    return typeof sum === 'string'
+      ? undefined
+      : 'must be a single checksum, because a manifest is the same on all architectures';
+  if (typeof sum === 'string') return 'must have one checksum per architecture';
+  return Object.values(sum).some((value) => value !== undefined) ? undefined : 'must have amd64 or arm64';
+}
+
+/** Checks that the versions of the enabled components are compatible. Versions can differ between hosts. */
+export const checkVersions: ClusterCheck = (hosts) =>
+  hosts.flatMap(({ name: host, vars }) => findVersionProblems(vars).map((problem) => ({ ...problem, host })));
+
+function findVersionProblems({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
+  return [
+    ...checkKubernetesVersion(versions),
+    ...checkContainerdVersion(versions),
+    ...checkCrictlVersion(versions),
+    ...(cluster.etcd === 'external' ? checkEtcdVersion(versions) : []),
+    ...(pluginName({ network, calico }) === 'calico' ? checkCalicoVersion(versions) : []),
+    ...(buildkit.enabled ? checkBuildkitVersion(versions) : []),
+  ].map(({ component, ...problem }) => ({ path: ['versions', component], ...problem }));
 }

@@ -1,37 +1,31 @@
 import { withBothFixNames } from '../../lib/compat/mend.ts';
 import { checkAdvice } from './advice.ts';
-import { checksums, pause } from './artifacts.ts';
-import { calico } from './calico.ts';
-import type { ClusterCheck } from './cluster-host.ts';
-import { endpoint, members, schedulable } from './control-planes.ts';
-import { etcd } from './etcd.ts';
-import { failover } from './failover.ts';
-import { hostAddresses, networks, virtualAddress } from './networks.ts';
-import { nodePorts } from './node-ports.ts';
-import { freeFlags } from './own-flags.ts';
-import { releases } from './releases.ts';
-import { sameCluster } from './same-cluster.ts';
-import { sysctl } from './sysctl.ts';
+import { checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
+import { checkEndpoint, checkFailover, checkNodePorts } from './endpoint.ts';
+import { checkCalico, checkHostAddresses, checkNetworks, checkVip } from './networks.ts';
+import { checkReservedFlags } from './reserved-flags.ts';
+import { checkSysctls } from './sysctl.ts';
+import { type ClusterCheck, checkEtcd, checkNodeGroups, checkSameCluster, checkSchedulable } from './topology.ts';
 
 const checks: readonly ClusterCheck[] = [
-  sameCluster,
-  networks,
-  hostAddresses,
-  virtualAddress,
-  members,
-  schedulable,
-  etcd,
-  endpoint,
-  nodePorts,
-  freeFlags,
-  failover,
-  checksums,
-  pause,
-  releases,
-  calico,
-  sysctl,
+  checkSameCluster,
+  checkNetworks,
+  checkHostAddresses,
+  checkVip,
+  checkNodeGroups,
+  checkSchedulable,
+  checkEtcd,
+  checkEndpoint,
+  checkNodePorts,
+  checkReservedFlags,
+  checkFailover,
+  checkChecksums,
+  checkPauseImage,
+  checkVersions,
+  checkCalico,
+  checkSysctls,
   checkAdvice,
 ];
 
-/** Everything about a cluster that can be known to be wrong from its vars alone. */
+/** Returns every problem that can be found in the vars without connecting to a host. */
 export const checkCluster: ClusterCheck = (hosts) => checks.flatMap((check) => check(hosts)).map(withBothFixNames);

@@ -1,3 +1,4 @@
+import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   type Cidr,
@@ -7,123 +8,159 @@ import {
   parseAddress,
   parseCidr,
 } from '../../lib/internal.ts';
+import { calicoSettings } from '../../roles/calico/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import type { ClusterCheck, ClusterHost } from './cluster-host.ts';
+import { type ClusterHost, isNode } from '../topology.ts';
+import type { ClusterCheck } from './topology.ts';
 
 // RFC 6890: this host, loopback, link-local, multicast and above.
-const unusable = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'];
+const reservedRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'];
 
 type NetworkKey = 'nodeNetwork' | 'podSubnet' | 'serviceSubnet';
 
-/** Pods, services and hosts share no address, and each network is of a size that Kubernetes can use. */
-export const networks: ClusterCheck = (hosts) => {
+/** Checks that the pod, service and node networks do not overlap and have usable sizes. */
+export const checkNetworks: ClusterCheck = (hosts) => {
   const vars = hosts[0]?.vars;
   if (vars === undefined) return [];
   const { cluster } = vars;
   return [
-    ...overlapping(cluster, 'podSubnet', 'nodeNetwork'),
-    ...overlapping(cluster, 'serviceSubnet', 'nodeNetwork'),
-    ...overlapping(cluster, 'podSubnet', 'serviceSubnet'),
-    ...(['nodeNetwork', 'podSubnet', 'serviceSubnet'] as const).flatMap((key) => special(cluster, key)),
-    ...podSize(vars, hosts.length),
-    ...serviceSize(cluster.serviceSubnet),
+    ...checkOverlap(cluster, 'podSubnet', 'nodeNetwork'),
+    ...checkOverlap(cluster, 'serviceSubnet', 'nodeNetwork'),
+    ...checkOverlap(cluster, 'podSubnet', 'serviceSubnet'),
+    ...(['nodeNetwork', 'podSubnet', 'serviceSubnet'] as const).flatMap((key) => checkReservedRanges(cluster, key)),
+    ...checkPodSubnetSize(vars, hosts.length),
+    ...checkServiceSubnetSize(cluster.serviceSubnet),
   ];
 };
 
-/** Every host lies in nodeNetwork. That no two share an address is checked for every inventory. */
-export const hostAddresses: ClusterCheck = (hosts) => {
-  const wrong = new Map<string, ClusterHost[]>();
+/** Checks that every host is in nodeNetwork. The inventory loader checks for duplicate addresses. */
+export const checkHostAddresses: ClusterCheck = (hosts) => {
+  const hostsByProblem = new Map<string, ClusterHost[]>();
   for (const host of hosts) {
-    const fault = faultOf(host.address, host.vars.cluster.nodeNetwork);
-    if (fault !== undefined) wrong.set(fault, [...(wrong.get(fault) ?? []), host]);
+    const problem = findAddressProblem(host.address, host.vars.cluster.nodeNetwork);
+    if (problem !== undefined) hostsByProblem.set(problem, [...(hostsByProblem.get(problem) ?? []), host]);
   }
-  return [...wrong].flatMap(([fault, [first, ...others]]) => {
+  return [...hostsByProblem].flatMap(([problem, [first, ...others]]) => {
     if (first === undefined) return [];
-    // It is one mistake, however many hosts have it: addresses from outside the cluster, as a rule.
-    const [alone, many] = [`${first.address} ${fault}`, `${others.length + 1} hosts have an address that ${fault}`];
-    const message = others.length === 0 ? alone : `${many}: ${namesOf([first, ...others])}`;
-    return [{ path: [], message, fix: insideAddress, ...(others.length === 0 ? { host: first.name } : {}) }];
+    // Report one problem for all affected hosts. The usual cause is an inventory of public addresses.
+    const [single, many] = [
+      `${first.address} ${problem}`,
+      `${others.length + 1} hosts have an address that ${problem}`,
+    ];
+    const message = others.length === 0 ? single : `${many}: ${formatHosts([first, ...others])}`;
+    return [{ path: [], message, fix: addressFix, ...(others.length === 0 ? { host: first.name } : {}) }];
   });
 };
 
-const insideAddress =
-  'write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory; or mend cluster.nodeNetwork';
+const addressFix =
+  'set the cluster-internal address (address in hosts.ts, ip=… in an Ansible inventory), or correct cluster.nodeNetwork';
 
-function faultOf(address: string, nodeNetwork: string): string | undefined {
+function findAddressProblem(address: string, nodeNetwork: string): string | undefined {
   const number = parseAddress(address);
   const network = parseCidr(nodeNetwork);
-  if (number === undefined) return 'is no IPv4 address';
+  if (number === undefined) return 'is not a valid IPv4 address';
   if (network === undefined) return undefined;
   if (!cidrContains(network, number)) return `is not in cluster.nodeNetwork ${nodeNetwork}`;
-  return isReservedAddress(network, number) ? `is no host address in ${nodeNetwork}` : undefined;
+  return isReservedAddress(network, number) ? `is not a usable host address in ${nodeNetwork}` : undefined;
 }
 
-function namesOf(hosts: readonly ClusterHost[]): string {
+function formatHosts(hosts: readonly ClusterHost[]): string {
   const names = hosts.slice(0, 4).map(({ name, address }) => `${name} ${address}`);
   return `${names.join(', ')}${hosts.length > 4 ? ` and ${hosts.length - 4} more` : ''}`;
 }
 
-/** The VIP is a free host address of nodeNetwork. */
-export const virtualAddress: ClusterCheck = (hosts) => {
+/** Checks that the VIP is an unused host address in nodeNetwork. */
+export const checkVip: ClusterCheck = (hosts) => {
   const cluster = hosts[0]?.vars.cluster;
   const vip = parseAddress(cluster?.endpoint.vip ?? '');
   const network = parseCidr(cluster?.nodeNetwork ?? '');
   if (cluster === undefined || vip === undefined || network === undefined) return [];
   const text = cluster.endpoint.vip;
-  const tell = (message: string): readonly Problem[] => [
-    { path: ['cluster', 'endpoint', 'vip'], message, fix: `take a free address of ${cluster.nodeNetwork}` },
+  const report = (message: string): readonly Problem[] => [
+    { path: ['cluster', 'endpoint', 'vip'], message, fix: `use a free address in ${cluster.nodeNetwork}` },
   ];
-  if (!cidrContains(network, vip)) return tell(`${text} is outside cluster.nodeNetwork ${cluster.nodeNetwork}`);
-  if (isReservedAddress(network, vip)) return tell(`${text} is the network's own or its broadcast address`);
+  if (!cidrContains(network, vip)) return report(`${text} is outside cluster.nodeNetwork ${cluster.nodeNetwork}`);
+  if (isReservedAddress(network, vip)) return report(`${text} is the network or broadcast address`);
   const owner = hosts.find(({ address }) => parseAddress(address) === vip);
-  return owner === undefined ? [] : tell(`${text} is the address of ${owner.name}`);
+  return owner === undefined ? [] : report(`${text} is the address of ${owner.name}`);
 };
 
-function overlapping(cluster: ClusterVars['cluster'], own: NetworkKey, other: NetworkKey): readonly Problem[] {
-  const a = parseCidr(cluster[own]);
+function checkOverlap(cluster: ClusterVars['cluster'], subnet: NetworkKey, other: NetworkKey): readonly Problem[] {
+  const a = parseCidr(cluster[subnet]);
   const b = parseCidr(cluster[other]);
   if (a === undefined || b === undefined || !cidrsOverlap(a, b)) return [];
-  const message = `${cluster[own]} overlaps with ${other} ${cluster[other]}`;
-  return [{ path: ['cluster', own], message, fix: 'choose networks that share no address' }];
+  const message = `${cluster[subnet]} overlaps with ${other} ${cluster[other]}`;
+  return [{ path: ['cluster', subnet], message, fix: 'choose networks that do not overlap' }];
 }
 
-function special(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Problem[] {
-  const own = parseCidr(cluster[key]);
-  const known = unusable.map(parseCidr).filter((each): each is Cidr => each !== undefined);
-  const hit = own === undefined ? undefined : known.find((each) => cidrsOverlap(own, each));
+function checkReservedRanges(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Problem[] {
+  const subnet = parseCidr(cluster[key]);
+  const ranges = reservedRanges.map(parseCidr).filter((cidr): cidr is Cidr => cidr !== undefined);
+  const hit = subnet === undefined ? undefined : ranges.find((cidr) => cidrsOverlap(subnet, cidr));
   if (hit === undefined) return [];
-  const fix = 'take a private network: 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16 hold them';
-  return [{ path: ['cluster', key], message: `${cluster[key]} touches ${hit.text}, which is reserved`, fix }];
+  const fix = 'use a private network in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16';
+  return [{ path: ['cluster', key], message: `${cluster[key]} overlaps with the reserved range ${hit.text}`, fix }];
 }
 
-/** kube-controller-manager gives each node a part of it, a /24 unless told otherwise; kubeadm allows 16 bits between the masks. */
-function podSize({ cluster, kubeadm }: ClusterVars, hosts: number): readonly Problem[] {
+/** kube-controller-manager allocates a /24 per node by default. kubeadm allows at most 16 bits between the two masks. */
+function checkPodSubnetSize({ cluster, kubeadm }: ClusterVars, hosts: number): readonly Problem[] {
   const { podSubnet: text } = cluster;
   const path = ['cluster', 'podSubnet'];
   const flag = 'node-cidr-mask-size';
-  const { [flag]: said = '24', 'allocate-node-cidrs': allocated } = kubeadm.controllerManagerExtraArgs;
-  const each = /^\d{1,2}$/.test(said) ? Number(said) : 0;
-  if (each < 8 || each > 30) {
-    const fix = 'take 8 to 30: 24 gives a node 256 addresses';
+  const { [flag]: maskText = '24', 'allocate-node-cidrs': allocated } = kubeadm.controllerManagerExtraArgs;
+  const mask = /^\d{1,2}$/.test(maskText) ? Number(maskText) : 0;
+  if (mask < 8 || mask > 30) {
+    const fix = 'use 8 to 30; 24 gives each node 256 addresses';
     return [
-      { path: ['kubeadm', 'controllerManagerExtraArgs', flag], message: `'${said}' is no size of a network`, fix },
+      {
+        path: ['kubeadm', 'controllerManagerExtraArgs', flag],
+        message: `'${maskText}' is not a valid node mask size`,
+        fix,
+      },
     ];
   }
   const prefix = parseCidr(text)?.prefix ?? 16;
-  const nodes = prefix > each ? 0 : 2 ** (each - prefix);
+  const nodes = prefix > mask ? 0 : 2 ** (mask - prefix);
   if (nodes < hosts && allocated !== 'false') {
-    const message = `${text} has room for ${nodes} nodes with a /${each} each, and there are ${hosts}`;
-    return [{ path, message, fix: `take a /${each - Math.ceil(Math.log2(hosts))} or larger` }];
+    const message = `${text} has room for ${nodes} nodes with a /${mask} each, but there are ${hosts}`;
+    return [{ path, message, fix: `use a /${mask - Math.ceil(Math.log2(hosts))} or larger` }];
   }
-  const largest = each - 16;
+  const largest = mask - 16;
   if (prefix >= largest) return [];
-  return [{ path, message: `${text} is more than kubeadm takes`, fix: `take a /${largest} or smaller` }];
+  return [{ path, message: `${text} is larger than kubeadm allows`, fix: `use a /${largest} or smaller` }];
 }
 
-/** kube-apiserver refuses more than 20 bits, and the cluster's DNS has the tenth address. */
-function serviceSize(text: string): readonly Problem[] {
+/** kube-apiserver rejects more than 20 host bits, and cluster DNS needs the tenth address. */
+function checkServiceSubnetSize(text: string): readonly Problem[] {
   const prefix = parseCidr(text)?.prefix ?? 16;
   if (prefix >= 12 && prefix <= 28) return [];
   const message = `${text} is too ${prefix < 12 ? 'large' : 'small'} for services`;
-  return [{ path: ['cluster', 'serviceSubnet'], message, fix: 'take a mask from /12 to /28' }];
+  return [{ path: ['cluster', 'serviceSubnet'], message, fix: 'use a mask from /12 to /28' }];
 }
+
+const plainLimit = 50;
+const { typhaReplicas: defaultTyphaReplicas } = calicoSettings.parse({});
+
+/**
+ * Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large
+ * clusters.
+ */
+export const checkCalico: ClusterCheck = (all) => {
+  const hosts = all.filter(isNode);
+  const vars = hosts[0]?.vars;
+  if (vars === undefined || pluginName(vars) !== 'calico') return [];
+  const { variant, typhaReplicas } = vars.calico;
+  const problems: Problem[] = [];
+  if (variant === 'typha' && typhaReplicas > Math.max(hosts.length, defaultTyphaReplicas)) {
+    problems.push({
+      path: ['calico', 'typhaReplicas'],
+      message: `${typhaReplicas} replicas need one node each (host port 5473), but there are only ${hosts.length} nodes`,
+      fix: `use at most ${hosts.length}, or set calico.variant: plain`,
+    });
+  }
+  if (variant === 'plain' && hosts.length > plainLimit) {
+    const message = `Calico without Typha is not recommended for ${hosts.length} nodes`;
+    problems.push({ path: ['calico', 'variant'], message, fix: 'set it to typha', severity: 'note' });
+  }
+  return problems;
+};

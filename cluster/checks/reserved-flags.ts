@@ -1,178 +1,206 @@
+import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
+import type { Problem } from '../../lib/index.ts';
 import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { listControlPlanes } from '../topology.ts';
+import type { ClusterCheck } from './topology.ts';
 
-/** A flag or field that something here relies on: why it is no operator's to say, and what to do instead. */
-export interface Own {
+/** A flag or field that konverge depends on, with the reason and the alternative. */
+interface Rule {
   readonly why: string;
   readonly fix: string;
-  /** values under which all goes on as it is */
+  /** Returns true for values that are compatible. */
   readonly unless?: (value: unknown) => boolean;
 }
 
 type ExtraVar = Extract<keyof ClusterVars['kubeadm'], `${string}ExtraArgs` | 'kubelet' | 'kubeProxy'>;
-type Table = Readonly<Record<string, Own>>;
+type Table = Readonly<Record<string, Rule>>;
 
-const leaveOut = 'leave it out';
-const saidBy = (name: string): Own => ({ why: `${name} says it`, fix: `write ${name} instead` });
-const fixed = (why: string): Own => ({ why, fix: leaveOut });
-const only = (own: Own, ...values: readonly string[]): Own => ({
-  ...own,
+const setBy = (name: string): Rule => ({ why: `is set by ${name}`, fix: `set ${name} instead` });
+const fixed = (why: string): Rule => ({ why, fix: 'remove it' });
+const only = (rule: Rule, ...values: readonly string[]): Rule => ({
+  ...rule,
   unless: (value) => values.includes(String(value)),
 });
-/** A list that may say more than these words, and not less. */
-const atLeast = (why: string, ...words: readonly string[]): Own => ({
+/** A comma-separated list that must contain all these entries. */
+const including = (why: string, ...words: readonly string[]): Rule => ({
   why,
-  fix: `name ${words.join(' and ')} too`,
+  fix: `include ${words.join(' and ')} in the list`,
   unless: (value) => words.every((word) => String(value).split(',').includes(word)),
 });
-/** A list in which this word has no place. */
-const without = (why: string, word: string): Own => ({
+/** A comma-separated list that must not contain this entry. */
+const excluding = (why: string, word: string): Rule => ({
   why,
-  fix: `take ${word} out of it`,
+  fix: `remove ${word} from the list`,
   unless: (value) => !String(value).split(',').includes(word),
 });
-/** An address may be chosen, the port is in the table of ports. */
-const atPort = (port: number, why: string): Own => ({
+/** An address whose host may vary but whose port is fixed by the port table. */
+const atPort = (port: number, why: string): Rule => ({
   why: `${why} port ${port}`,
   fix: `keep port ${port}`,
   unless: (value) =>
     String(value)
       .split(',')
-      .every((each) => each.endsWith(`:${port}`)),
+      .every((address) => address.endsWith(`:${port}`)),
 });
-const all = (own: Own, ...names: readonly string[]): Table => Object.fromEntries(names.map((name) => [name, own]));
+const all = (rule: Rule, ...names: readonly string[]): Table => Object.fromEntries(names.map((name) => [name, rule]));
 
-const certificates = fixed('kubeadm makes these certificates, and every other component knows them');
-const credentials = fixed('kubeadm writes this file, and renews what is in it');
-const oneOfMany = only(fixed('on several control planes one alone may act'), 'true');
-const identity = fixed('it is different on each host, and follows from the inventory');
+const certificates = fixed('kubeadm generates these certificates, and the other components depend on them');
+const credentials = fixed('kubeadm writes this file and renews its certificate');
+const leaderElection = only(fixed('leader election is required with several control-plane nodes'), 'true');
+const identity = fixed('is derived from the inventory and differs between hosts');
 
 const apiServer: Table = {
-  ...all(saidBy('cluster.apiPort'), 'secure-port'),
-  ...all(saidBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
-  ...all(saidBy('cluster.etcd: external'), 'etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'),
+  ...all(setBy('cluster.apiPort'), 'secure-port'),
+  ...all(setBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
+  ...all(setBy('cluster.etcd: external'), 'etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'),
   'advertise-address': identity,
-  'bind-address': only(fixed('haproxy and the host itself both ask it'), '0.0.0.0'),
+  'bind-address': only(
+    fixed('every API server must listen on the address of its own host, but this flag applies to all of them'),
+    '0.0.0.0',
+  ),
   ...all(certificates, 'client-ca-file', 'tls-private-key-file', 'kubelet-client-certificate', 'kubelet-client-key'),
   ...all(certificates, 'service-account-key-file', 'service-account-signing-key-file', 'requestheader-client-ca-file'),
   ...all(certificates, 'proxy-client-cert-file', 'proxy-client-key-file'),
-  'tls-cert-file': { ...certificates, fix: 'more names for it: cluster.certSANs' },
-  'enable-bootstrap-token-auth': only(fixed('hosts join by such a token'), 'true'),
-  'allow-privileged': only(fixed('kube-proxy and the network plugin are privileged'), 'true'),
-  'disable-admission-plugins': without('pods would have no token, and kube-proxy is one of them', 'ServiceAccount'),
-  'authorization-mode': atLeast('kubelets and everything in kube-system have their rights by them', 'Node', 'RBAC'),
+  'tls-cert-file': { ...certificates, fix: 'remove it, and add further names to cluster.certSANs' },
+  'nodes join with a bootstrap token': only(fixed('hosts join by such a token'), 'true'),
+  'allow-privileged': only(fixed('kube-proxy and the network plugin run privileged containers'), 'true'),
+  'disable-admission-plugins': excluding(
+    'pods, including kube-proxy, would get no service account token',
+    'ServiceAccount',
+  ),
+  'authorization-mode': including('kubelets need the Node authorizer, and kube-system needs RBAC', 'Node', 'RBAC'),
   'anonymous-auth': {
-    why: 'haproxy asks /readyz without a name: it would take every API server for down',
-    fix: 'leave it out; who may ask what without a name is for RBAC (system:public-info-viewer) to say',
+    why: 'haproxy checks /readyz anonymously and would mark every API server as down',
+    fix: 'remove it; RBAC (system:public-info-viewer) limits what anonymous clients can read',
     unless: (value) => value !== 'false',
   },
 };
 
 const controllerManager: Table = {
-  ...all(saidBy('cluster.podSubnet'), 'cluster-cidr'),
-  ...all(saidBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
-  ...all(saidBy('cluster.name'), 'cluster-name'),
-  ...all(saidBy('node-cidr-mask-size'), 'node-cidr-mask-size-ipv4', 'node-cidr-mask-size-ipv6'),
+  ...all(setBy('cluster.podSubnet'), 'cluster-cidr'),
+  ...all(setBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
+  ...all(setBy('cluster.name'), 'cluster-name'),
+  ...all(setBy('node-cidr-mask-size'), 'node-cidr-mask-size-ipv4', 'node-cidr-mask-size-ipv6'),
   ...all(credentials, 'kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'),
   ...all(certificates, 'client-ca-file', 'requestheader-client-ca-file', 'root-ca-file'),
   ...all(certificates, 'service-account-private-key-file', 'cluster-signing-cert-file', 'cluster-signing-key-file'),
-  'secure-port': only(fixed("kubeadm's probes ask port 10257"), '10257'),
+  'secure-port': only(fixed("kubeadm's probes use port 10257"), '10257'),
   'use-service-account-credentials': only(
-    fixed('each controller has rights of its own, and they together none'),
+    fixed('the controllers get their permissions from their service accounts'),
     'true',
   ),
-  'leader-elect': oneOfMany,
-  controllers: atLeast('hosts join by what these do', 'bootstrapsigner', 'tokencleaner'),
+  'leader-elect': leaderElection,
+  controllers: including(
+    'nodes cannot join without bootstrapsigner, which * does not enable',
+    'bootstrapsigner',
+    'tokencleaner',
+  ),
 };
 
 const scheduler: Table = {
   ...all(credentials, 'kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'),
-  'secure-port': only(fixed("kubeadm's probes ask port 10259"), '10259'),
-  'leader-elect': oneOfMany,
+  'secure-port': only(fixed("kubeadm's probes use port 10259"), '10259'),
+  'leader-elect': leaderElection,
 };
 
 const etcd: Table = {
-  ...all(saidBy('etcd.dataDir'), 'data-dir'),
+  'data-dir': {
+    why: 'must equal etcd.dataDir, which kubeadm mounts and restore writes to',
+    fix: 'set etcd.dataDir instead',
+  },
   ...all(identity, 'name', 'listen-client-urls', 'advertise-client-urls', 'listen-peer-urls'),
   ...all(identity, 'initial-advertise-peer-urls', 'initial-cluster', 'initial-cluster-state', 'initial-cluster-token'),
   ...all(certificates, 'cert-file', 'key-file', 'trusted-ca-file', 'peer-cert-file', 'peer-key-file'),
   ...all(certificates, 'peer-trusted-ca-file'),
-  ...all(only(fixed('every client shows a certificate'), 'true'), 'client-cert-auth', 'peer-client-cert-auth'),
-  ...all(fixed('it would begin a cluster of its own'), 'force-new-cluster'),
-  'config-file': fixed('etcd would read no flag beside it'),
-  'listen-metrics-urls': atPort(2381, "kubeadm's probes ask"),
+  ...all(
+    only(fixed('etcd must authenticate clients by certificate'), 'true'),
+    'client-cert-auth',
+    'peer-client-cert-auth',
+  ),
+  ...all(fixed('each member would start a separate cluster'), 'force-new-cluster'),
+  'config-file': fixed('etcd ignores all other flags when it is set'),
+  'listen-metrics-urls': atPort(2381, "kubeadm's probes use"),
 };
 
-const runtime = only(fixed('containerd is what runs here, at its own socket'), criSocket);
-const dns: Own = {
-  ...saidBy('cluster.serviceSubnet'),
-  fix: 'leave it out: it is the tenth address of cluster.serviceSubnet',
-  // A cache on every node (NodeLocal DNSCache) has a link-local address.
-  unless: (value) => [value].flat().every((each) => String(each).startsWith('169.254.')),
+const runtime = only(fixed('konverge runs containerd on its default socket'), criSocket);
+const dns: Rule = {
+  ...setBy('cluster.serviceSubnet'),
+  fix: 'remove it; cluster DNS is the tenth address of cluster.serviceSubnet',
+  // NodeLocal DNSCache uses a link-local address.
+  unless: (value) => [value].flat().every((address) => String(address).startsWith('169.254.')),
 };
-const kubeletPort = only(fixed('API servers, firewall and preflight know the kubelet at port 10250'), '10250');
+const kubeletPort = only(
+  fixed('the API server, firewall rules and preflight expect the kubelet on port 10250'),
+  '10250',
+);
 const healthPort = only(fixed('kubeadm waits for the kubelet at port 10248'), '10248');
-const manifests = only(fixed('kubeadm puts the control plane there'), '/etc/kubernetes/manifests');
-const systemd = only(fixed('containerd leaves cgroups to systemd, and both must do alike'), 'systemd');
-const kubeletAddress = only(fixed('API servers ask it at the address of the host'), '0.0.0.0');
-const asksApi = 'who may ask the kubelet is for the API server to say';
+const manifests = only(
+  fixed('kubeadm writes the control-plane manifests to /etc/kubernetes/manifests'),
+  '/etc/kubernetes/manifests',
+);
+const systemd = only(fixed('must match the cgroup driver of containerd, which is systemd'), 'systemd');
+const kubeletAddress = only(fixed('the API server reaches the kubelet at the address of the host'), '0.0.0.0');
+const delegatedAuth = 'the kubelet must delegate authentication and authorization to the API server';
+const registration = only(fixed('the host cannot join unless the kubelet registers a Node'), 'true');
+const rotation = only(fixed('the client certificate of the kubelet would expire after a year'), 'true');
 
 const kubeletFlags: Table = {
-  'node-ip': { why: 'it is the address of the host', fix: 'write address in hosts.ts' },
-  'hostname-override': { why: 'it is the name of the host', fix: 'name the host so in hosts.ts' },
-  ...all(saidBy('versions.pause'), 'pod-infra-container-image'),
-  ...all(saidBy('cluster.dnsDomain'), 'cluster-domain'),
+  'node-ip': { why: 'is set to the address of the host', fix: 'set address in hosts.ts instead' },
+  'hostname-override': { why: 'is set to the name of the host', fix: 'rename the host in hosts.ts instead' },
+  ...all(setBy('versions.pause'), 'pod-infra-container-image'),
+  ...all(setBy('cluster.dnsDomain'), 'cluster-domain'),
   'container-runtime': only(runtime, 'remote'),
   'container-runtime-endpoint': runtime,
   ...all(credentials, 'config', 'kubeconfig', 'bootstrap-kubeconfig'),
   ...all(certificates, 'client-ca-file', 'cert-dir'),
-  'root-dir': { why: '/var/lib/kubelet is looked at, and emptied by a reset', fix: 'mount a disk there' },
+  'root-dir': { why: 'must be an absolute path', fix: 'remove it; for more space, mount a disk at /var/lib/kubelet' },
   'cluster-dns': dns,
   'cgroup-driver': systemd,
   address: kubeletAddress,
   port: kubeletPort,
   'healthz-port': healthPort,
   'pod-manifest-path': manifests,
-  'register-node': only(fixed('a host that is no Node never joins'), 'true'),
-  'rotate-certificates': only(fixed('its certificate would end after a year'), 'true'),
+  'register-node': registration,
+  'rotate-certificates': rotation,
 };
 
-const document = fixed('it is what makes this document the one it is');
+const document = fixed('identifies the configuration document and cannot be changed');
 
 const kubeletFields: Table = {
   ...all(document, 'kind', 'apiVersion'),
-  ...all(saidBy('cluster.dnsDomain'), 'clusterDomain'),
+  ...all(setBy('cluster.dnsDomain'), 'clusterDomain'),
   clusterDNS: dns,
   cgroupDriver: systemd,
   containerRuntimeEndpoint: runtime,
   address: kubeletAddress,
   port: kubeletPort,
   healthzPort: healthPort,
-  healthzBindAddress: only(fixed('kubeadm asks it at 127.0.0.1'), '127.0.0.1', '0.0.0.0'),
+  healthzBindAddress: only(fixed('kubeadm checks the health of the kubelet at 127.0.0.1'), '127.0.0.1', '0.0.0.0'),
   staticPodPath: manifests,
   'authentication.x509.clientCAFile': certificates,
-  'authentication.webhook.enabled': only(fixed(asksApi), 'true'),
-  'authorization.mode': only(fixed(asksApi), 'Webhook'),
-  registerNode: only(fixed('a host that is no Node never joins'), 'true'),
-  enableServer: only(fixed('nobody could ask it for logs'), 'true'),
-  rotateCertificates: only(fixed('its certificate would end after a year'), 'true'),
+  'authentication.webhook.enabled': only(fixed(delegatedAuth), 'true'),
+  'authorization.mode': only(fixed(delegatedAuth), 'Webhook'),
+  registerNode: registration,
+  enableServer: only(fixed('kubectl logs and exec need the kubelet server'), 'true'),
+  rotateCertificates: rotation,
 };
 
-/** '' is its own choice: iptables. */
+/** The empty string selects kube-proxy's default, iptables. */
 const proxyModes = ['', 'iptables', 'ipvs', 'nftables'];
 
 const kubeProxyFields: Table = {
   ...all(document, 'kind', 'apiVersion'),
-  ...all(saidBy('cluster.podSubnet'), 'clusterCIDR'),
+  ...all(setBy('cluster.podSubnet'), 'clusterCIDR'),
   'clientConnection.kubeconfig': credentials,
   hostnameOverride: identity,
-  mode: only({ why: 'kube-proxy does not know it', fix: 'write iptables, ipvs or nftables' }, ...proxyModes),
-  healthzBindAddress: atPort(10_256, 'load balancers, firewall and preflight know'),
-  metricsBindAddress: atPort(10_249, 'preflight keeps free'),
+  mode: only({ why: 'is not a kube-proxy mode', fix: 'use iptables, ipvs or nftables' }, ...proxyModes),
+  healthzBindAddress: atPort(10_256, 'load balancers, firewall rules and preflight expect'),
+  metricsBindAddress: atPort(10_249, 'preflight reserves'),
 };
 
-/** By the var of `kubeadm` that could overrule them; dots lead into a field. */
-export const ownFlags: ReadonlyMap<ExtraVar, Table> = new Map<ExtraVar, Table>([
+/** The rules, by the `kubeadm` var that they apply to. A dot in a key selects a nested field. */
+const reservedFlags: ReadonlyMap<ExtraVar, Table> = new Map<ExtraVar, Table>([
   ['apiServerExtraArgs', apiServer],
   ['controllerManagerExtraArgs', controllerManager],
   ['schedulerExtraArgs', scheduler],
@@ -181,3 +209,29 @@ export const ownFlags: ReadonlyMap<ExtraVar, Table> = new Map<ExtraVar, Table>([
   ['kubelet', kubeletFields],
   ['kubeProxy', kubeProxyFields],
 ]);
+
+/** Checks that no extra flag or field contradicts the configuration that konverge manages. */
+export const checkReservedFlags: ClusterCheck = (hosts) => {
+  const controlPlanes = listControlPlanes(hosts);
+  return hosts.flatMap(({ name: host, vars }) =>
+    [...reservedFlags].flatMap(([name, table]) =>
+      Object.entries(table).flatMap(([flag, { why, fix, unless }]): readonly Problem[] => {
+        const keys = flag.split('.');
+        const value = valueAt(vars.kubeadm[name], keys);
+        if (value === undefined || unless?.(value) === true) return [];
+        const path = ['kubeadm', name, ...keys];
+        const note = toleratedFlag(`${name}.${flag}`, value, vars, controlPlanes);
+        return [
+          note === undefined ? { path, host, message: why, fix } : { path, host, message: note, fix, severity: 'note' },
+        ];
+      }),
+    ),
+  );
+};
+
+function valueAt(tree: unknown, keys: readonly string[]): unknown {
+  const [key, ...rest] = keys;
+  if (key === undefined) return tree;
+  if (typeof tree !== 'object' || tree === null) return undefined;
+  return valueAt(Object.entries(tree).find(([name]) => name === key)?.[1], rest);
+}

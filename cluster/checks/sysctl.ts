@@ -1,45 +1,44 @@
 import type { Problem } from '../../lib/index.ts';
 import { sameSysctl } from '../../lib/internal.ts';
-import { findSysctl } from '../kernel-setting.ts';
 import { conntrackMax } from '../role-vars/kubeadm.ts';
-import { getRequirements, kubeletSysctls } from '../role-vars/requirements.ts';
-import { isNode } from '../topology.ts';
-import { type ClusterCheck, type ClusterHost, controlPlanesOf } from './cluster-host.ts';
+import { findSysctl, getRequirements, kubeletSysctls } from '../role-vars/requirements.ts';
+import { type ClusterHost, isNode, listControlPlanes } from '../topology.ts';
+import type { ClusterCheck } from './topology.ts';
 
-/** No sysctl of the operator's contradicts what a node requires. */
-export const sysctl: ClusterCheck = (hosts) => {
-  const [controlPlane] = controlPlanesOf(hosts);
-  return hosts.filter(isNode).flatMap((host) => [...contradicted(host, controlPlane), ...conntrack(host)]);
+/** Checks that no configured sysctl contradicts what a node requires. */
+export const checkSysctls: ClusterCheck = (hosts) => {
+  const [controlPlane] = listControlPlanes(hosts);
+  return hosts.filter(isNode).flatMap((host) => [...checkRequiredSysctls(host, controlPlane), ...checkConntrack(host)]);
 };
 
-function contradicted(host: ClusterHost, controlPlane: ClusterHost | undefined): readonly Problem[] {
+function checkRequiredSysctls(host: ClusterHost, controlPlane: ClusterHost | undefined): readonly Problem[] {
   const { sysctls } = getRequirements(host, controlPlane);
-  const differing = (key: string, value: number, message: string): readonly Problem[] => {
-    const set = findSysctl(host.vars, key);
-    if (set === undefined || sameSysctl(key, set.value, String(value))) return [];
-    return [{ path: ['sysctl', set.name], host: host.name, message, fix: `write ${value}` }];
+  const checkValue = (key: string, value: number, message: string): readonly Problem[] => {
+    const configured = findSysctl(host.vars, key);
+    if (configured === undefined || sameSysctl(key, configured.value, String(value))) return [];
+    return [{ path: ['sysctl', configured.name], host: host.name, message, fix: `set it to ${value}` }];
   };
   const overwritten = Object.entries(kubeletSysctls)
     .filter(([key]) => !sysctls.some((required) => required.key === key))
-    .flatMap(([key, value]) => differing(key, value, `the kubelet sets it to ${value} each time it starts`));
+    .flatMap(([key, value]) => checkValue(key, value, `the kubelet sets it to ${value} each time it starts`));
   return [
-    ...sysctls.flatMap(({ key, value, cause }) => differing(key, value, cause)),
+    ...sysctls.flatMap(({ key, value, cause }) => checkValue(key, value, cause)),
     ...overwritten.map((problem) => ({ ...problem, severity: 'note' as const })),
   ];
 }
 
-/** kube-proxy sets it when it starts, whoever has set it before: one of the two must not. */
-function conntrack({ name, vars }: ClusterHost): readonly Problem[] {
-  const { conntrack: own } = vars.kubeadm.kubeProxy;
-  const set = findSysctl(vars, conntrackMax);
-  if (set === undefined || typeof own !== 'object' || own === null) return [];
-  if (!('maxPerCore' in own) || own['maxPerCore'] === 0) return [];
+/** kube-proxy overwrites nf_conntrack_max when it starts, so only one of the two settings may be used. */
+function checkConntrack({ name, vars }: ClusterHost): readonly Problem[] {
+  const { conntrack } = vars.kubeadm.kubeProxy;
+  const configured = findSysctl(vars, conntrackMax);
+  if (configured === undefined || typeof conntrack !== 'object' || conntrack === null) return [];
+  if (!('maxPerCore' in conntrack) || conntrack['maxPerCore'] === 0) return [];
   return [
     {
-      path: ['sysctl', set.name],
+      path: ['sysctl', configured.name],
       host: name,
-      message: 'kube-proxy would set another one: kubeadm.kubeProxy.conntrack.maxPerCore',
-      fix: 'leave one of the two out',
+      message: 'conflicts with kubeadm.kubeProxy.conntrack.maxPerCore, from which kube-proxy sets it',
+      fix: 'remove one of the two',
     },
   ];
 }

@@ -15,7 +15,7 @@ export interface Credentials {
   readonly serving: X509Certificate;
 }
 
-/** Why a node has no credentials to offer. Never quotes the file. */
+/** The reason why a node has no usable credentials. It never quotes the file. */
 export interface Unusable {
   readonly problem: string;
 }
@@ -61,8 +61,8 @@ function attempt<T>(parse: () => T): T | undefined {
   }
 }
 
-/** The first of the names or addresses that the certificate is valid for. */
-export function firstCertified(certificate: X509Certificate, names: readonly string[]): string | undefined {
+/** Returns the first name or address for which the certificate is valid. */
+export function findCertifiedName(certificate: X509Certificate, names: readonly string[]): string | undefined {
   return names.find(
     (name) =>
       (isIP(name) === 0 ? certificate.checkHost(name, { subject: 'never' }) : certificate.checkIP(name)) !== undefined,

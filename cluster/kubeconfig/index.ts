@@ -3,10 +3,10 @@ import { resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput, fields, KonvergeError, type ReadCommand, type ReadContext, refused, sh } from '../../lib/index.ts';
 import { isHostError } from '../../lib/internal.ts';
-import { isControlPlane } from '../nodes.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { adminCredentials, type Credentials, firstCertified } from './credentials.ts';
-import { missingIgnoreRule, readLocal, writeLocal } from './local-file.ts';
+import { getEndpointHost, isControlPlane } from '../topology.ts';
+import { adminCredentials, type Credentials, findCertifiedName } from './credentials.ts';
+import { findMissingIgnoreRule, readLocal, writeLocal } from './local-file.ts';
 import { type Access, parseKubeconfig, refuseCollisions, refuseOtherEntries, withAccess } from './merge.ts';
 
 const path = z.string().regex(/^(?!-$)[^\n]*[^\n/]$/, 'must name a file');
@@ -33,22 +33,22 @@ const flags = z.strictObject({
 });
 
 type Flags = z.output<typeof flags>;
-type Answer = Awaited<ReturnType<ReadCommand<typeof flags, ClusterVars>['look']>>;
+type CommandResult = Awaited<ReturnType<ReadCommand<typeof flags, ClusterVars>['look']>>;
 
 const defaultFile = (folder: string): string => resolve(folder, 'kubeconfig');
 
-/** The command `konverge kubeconfig`: docs/kubeconfig.md. It only reads from hosts, so it takes no lock and emits no events. */
+/** The `kubeconfig` command. It only reads from hosts, so it takes no lock and emits no events. */
 export const kubeconfigCommand = {
   about: `Fetch the admin kubeconfig to this machine.
-It comes from the first control-plane node that answers, and is written with mode 0600. Nothing changes on the hosts.`,
+It is read from the first reachable control-plane node and written with mode 0600. Nothing changes on the hosts.`,
   flags,
   optional: ['etcd'],
-  exitCodes: `  0 done   1 the serving certificate fits no known name   2 no control-plane node has a usable kubeconfig
+  exitCodes: `  0 done   1 the serving certificate matches no known name   2 no control-plane node has a usable kubeconfig
   3 bad input or an unusable local file   4 no control-plane node could be reached`,
   look: fetchKubeconfig,
 } satisfies ReadCommand<typeof flags, ClusterVars>;
 
-/** What a successful `site` ends with. */
+/** Returns the hint that a successful `site` prints last. */
 export function kubeconfigHint({
   folder,
   inventoryFlag,
@@ -62,50 +62,50 @@ export function kubeconfigHint({
   ${sh`kubectl --kubeconfig ${defaultFile(folder)} get nodes`.text}`;
 }
 
-function targetOf({ output, merge }: Flags, folder: string): string {
+function resolveTargetFile({ output, merge }: Flags, folder: string): string {
   if (output !== undefined && merge !== undefined) {
-    throw badInput('--output and --merge cannot be used together', { fix: 'give one of them' });
+    throw badInput('--output and --merge cannot be used together', { fix: 'use only one of them' });
   }
-  const typed = output ?? merge;
+  const argument = output ?? merge;
   // The shell leaves the tilde of --merge=~/.kube/config unexpanded.
-  return typed === undefined ? defaultFile(folder) : resolve(typed.replace(/^~(?=\/)/, () => homedir()));
+  return argument === undefined ? defaultFile(folder) : resolve(argument.replace(/^~(?=\/)/, () => homedir()));
 }
 
-async function fetchKubeconfig(eyes: ReadContext<ClusterVars>, given: Flags): Promise<Answer> {
-  const file = targetOf(given, eyes.folder);
-  const nodes = eyes.hosts.filter(isControlPlane);
+async function fetchKubeconfig(reader: ReadContext<ClusterVars>, options: Flags): Promise<CommandResult> {
+  const file = resolveTargetFile(options, reader.folder);
+  const nodes = reader.hosts.filter(isControlPlane);
   const cluster = nodes[0]?.vars.cluster;
-  if (cluster === undefined) throw badInput('no control-plane node is selected', { fix: 'leave out --limit' });
-  const name = given.name ?? cluster.name;
+  if (cluster === undefined) throw badInput('no control-plane node is selected', { fix: 'remove --limit' });
+  const name = options.name ?? cluster.name;
   const read = () => {
     const local = readLocal(file);
     const config = parseKubeconfig(file, local.text);
-    if (given.merge === undefined) refuseOtherEntries(config, name);
+    if (options.merge === undefined) refuseOtherEntries(config, name);
     return { local, config };
   };
-  // Once to refuse a bad file before connecting, and again afterwards to keep what kubectl wrote meanwhile.
+  // Read before connecting to reject a bad file early, and again afterwards to keep what kubectl wrote in between.
   read();
-  const { source, skipped } = await firstUsable(eyes, nodes);
-  if (source === undefined) return failure(skipped, eyes.json);
+  const { source, skipped } = await findCredentials(reader, nodes);
+  if (source === undefined) return formatFailure(skipped, reader.json);
   const { local, config } = read();
 
-  const access = accessOf(name, given.server, cluster, source.credentials);
-  if (given.merge !== undefined) refuseCollisions(config, access);
+  const access = buildAccess(name, options.server, cluster, source.credentials);
+  if (options.merge !== undefined) refuseCollisions(config, access);
   const text = withAccess(config, access);
   const isStale = text !== local.text || local.mode !== 0o600;
-  const rule = missingIgnoreRule(local.path, eyes.folder);
-  if (!given.check) await writeLocal(local.path, isStale ? text : undefined, rule);
+  const rule = findMissingIgnoreRule(local.path, reader.folder);
+  if (!options.check) await writeLocal(local.path, isStale ? text : undefined, rule);
   const result = {
     file,
     context: name,
     server: access.server,
     source: source.host,
     expires: source.credentials.expires.toISOString(),
-    check: given.check,
+    check: options.check,
     changed: [...(rule === undefined ? [] : [rule.file]), ...(isStale ? [file] : [])],
     skipped,
   };
-  return { text: eyes.json ? JSON.stringify(result) : summary(result), exitCode: 0 };
+  return { text: reader.json ? JSON.stringify(result) : formatSummary(result), exitCode: 0 };
 }
 
 interface Skipped {
@@ -115,16 +115,19 @@ interface Skipped {
   readonly fix: string;
 }
 
-/** In inventory order: each node has its own client certificate, and a second run should get the same one. */
-async function firstUsable(eyes: ReadContext<ClusterVars>, nodes: readonly { readonly name: string }[]) {
+/**
+ * Tries the nodes in inventory order, because each has its own client certificate and a second run should get the same
+ * one.
+ */
+async function findCredentials(reader: ReadContext<ClusterVars>, nodes: readonly { readonly name: string }[]) {
   const skipped: Skipped[] = [];
   for (const { name: host } of nodes) {
     try {
-      const found = await eyes.read(host, adminCredentials);
-      if ('problem' in found) skipped.push({ host, reachable: true, ...found, fix: 'npx konverge site' });
-      else if (found.expires > new Date()) return { source: { host, credentials: found }, skipped };
+      const credentials = await reader.read(host, adminCredentials);
+      if ('problem' in credentials) skipped.push({ host, reachable: true, ...credentials, fix: 'npx konverge site' });
+      else if (credentials.expires > new Date()) return { source: { host, credentials }, skipped };
       else {
-        const problem = `the admin certificate expired at ${found.expires.toISOString()}`;
+        const problem = `the admin certificate expired at ${credentials.expires.toISOString()}`;
         skipped.push({ host, reachable: true, problem, fix: 'npx konverge renew' });
       }
     } catch (error) {
@@ -137,7 +140,7 @@ async function firstUsable(eyes: ReadContext<ClusterVars>, nodes: readonly { rea
 }
 
 /** The server is the VIP, because the endpoint's name may exist only in the nodes' /etc/hosts. @throws Refused */
-function accessOf(
+function buildAccess(
   name: string,
   url: string | undefined,
   { endpoint }: ClusterVars['cluster'],
@@ -146,18 +149,18 @@ function accessOf(
   const server = url ?? `https://${endpoint.vip}:${endpoint.port}`;
   const host = new URL(server).hostname.replaceAll(/[[\]]/g, '');
   // kubeadm puts `kubernetes` into the certificate of every API server.
-  const names = [host, endpoint.name ?? endpoint.vip, 'kubernetes'];
-  const certified = firstCertified(credentials.serving, names);
+  const names = [host, getEndpointHost({ endpoint }), 'kubernetes'];
+  const certified = findCertifiedName(credentials.serving, names);
   if (certified === undefined) {
     throw refused(`the API server's certificate is valid for none of ${[...new Set(names)].join(', ')}`, {
-      fix: 'npx konverge site issues one with the names in the vars',
+      fix: 'run npx konverge site to issue a certificate with the configured names',
     });
   }
   const { authority, certificate, key } = credentials;
   return { name, server, tlsServerName: certified === host ? undefined : certified, authority, certificate, key };
 }
 
-function failure(skipped: readonly Skipped[], json: boolean): Answer {
+function formatFailure(skipped: readonly Skipped[], json: boolean): CommandResult {
   const error = 'no control-plane node provided a kubeconfig; nothing was written';
   const lines = skipped.map(({ host, problem, fix }) => `  ${host}: ${problem}\n    fix: ${fix}`);
   const text = json ? JSON.stringify({ error, skipped }) : [error, ...lines].join('\n');
@@ -175,11 +178,11 @@ interface Result {
   readonly skipped: readonly Skipped[];
 }
 
-function summary({ file, context, server, source, expires, check, changed, skipped }: Result): string {
+function formatSummary({ file, context, server, source, expires, check, changed, skipped }: Result): string {
   const use = sh`kubectl --kubeconfig ${file} --context ${context} get nodes`.text;
   return [
     ...skipped.map(({ host, problem }) => `skipped ${host}: ${problem}`),
-    ...changed.map((each) => `${check ? 'would change' : 'changed'}: ${each}`),
+    ...changed.map((changedFile) => `${check ? 'would change' : 'changed'}: ${changedFile}`),
     ...(changed.includes(file) ? [] : [`unchanged: ${file}`]),
     `context ${context}: ${server}, with the admin certificate of ${source}, valid until ${expires.slice(0, 10)}`,
     ...(check ? [] : ['', 'To use it:', `  ${use}`]),

@@ -13,9 +13,9 @@ export interface LocalFile {
   readonly mode: number | undefined;
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** @throws BadInput if it is not a readable regular file, or if git tracks it */
+/** Reads the local kubeconfig. @throws BadInput if it is not a readable regular file, or if git tracks it */
 export function readLocal(file: string): LocalFile {
   const fix = 'name another file with --output FILE or --merge FILE';
   let local: LocalFile;
@@ -25,7 +25,7 @@ export function readLocal(file: string): LocalFile {
     if (!stats.isFile()) throw new Error('it is not a regular file');
     local = { path: realpathSync(file), text: readFileSync(file, 'utf8'), mode: stats.mode & 0o777 };
   } catch (error) {
-    throw badInput(`${file} cannot be read: ${reasonOf(error)}`, { fix });
+    throw badInput(`${file} cannot be read: ${getErrorMessage(error)}`, { fix });
   }
   if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
   throw badInput(`git tracks ${local.path}, so the administrator's key would be committed`, {
@@ -33,7 +33,7 @@ export function readLocal(file: string): LocalFile {
   });
 }
 
-/** Exit status of a git command about the file; null if git is not installed. Runs in the nearest existing directory. */
+/** Runs git on the file in its nearest existing directory. Returns the exit status, or null if git is not installed. */
 function git(path: string, ...args: readonly string[]): number | null {
   let cwd = dirname(path);
   while (!existsSync(cwd)) cwd = dirname(cwd);
@@ -46,10 +46,10 @@ export interface IgnoreRule {
 }
 
 /**
- * What the .gitignore beside the file lacks, if anything. Outside a repository only a project's directory gets a rule,
- * because it may become one.
+ * Returns the rule that the .gitignore beside the file lacks, if any. Outside a repository only the project directory
+ * gets a rule, because it may become a repository.
  */
-export function missingIgnoreRule(path: string, projectFolder: string): IgnoreRule | undefined {
+export function findMissingIgnoreRule(path: string, projectFolder: string): IgnoreRule | undefined {
   const status = git(path, 'check-ignore', '--quiet');
   const isRepository = status === 0 || status === 1;
   if (status === 0 || (!isRepository && ![projectFolder, realpathSync(projectFolder)].includes(dirname(path))))
@@ -72,7 +72,7 @@ export async function writeLocal(path: string, text: string | undefined, rule: I
     rmSync(`${path}.part`, { force: true });
     await writeEncrypted(path, Readable.from([Buffer.from(text)]), []);
   } catch (error) {
-    throw badInput(`${path} cannot be written: ${reasonOf(error)}`, {
+    throw badInput(`${path} cannot be written: ${getErrorMessage(error)}`, {
       fix: 'make its directory writable, or name another file with --output FILE',
     });
   }

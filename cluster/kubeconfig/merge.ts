@@ -40,20 +40,20 @@ export interface Kubeconfig {
   readonly content: z.output<typeof schema>;
 }
 
-/** Errors give a position and never quote the text, which holds credentials. @throws BadInput */
+/** Parses a kubeconfig. Errors give a position and never quote the text, which contains credentials. @throws BadInput */
 export function parseKubeconfig(file: string, text: string): Kubeconfig {
-  const invalid = (why: string): KonvergeError =>
-    badInput(`${file} is not a kubeconfig: ${why}`, { fix: 'correct the file, or name another one' });
+  const invalid = (reason: string): KonvergeError =>
+    badInput(`${file} is not a kubeconfig: ${reason}`, { fix: 'correct the file, or name another one' });
   // kubectl reads YAML 1.1, in which a name such as `no` needs quotes.
   const document = parseDocument(text, { version: '1.1', logLevel: 'error' });
   const [error] = document.errors;
   if (error !== undefined) throw invalid(`invalid YAML in line ${error.linePos?.[0].line ?? 1} (${error.code})`);
-  const parsed = schema.safeParse(plain(document, invalid) ?? {});
+  const parsed = schema.safeParse(toPlainObject(document, invalid) ?? {});
   if (parsed.success) return { file, text, document, content: parsed.data };
   throw invalid(`unexpected content at ${parsed.error.issues[0]?.path.join('.') || 'the top level'}`);
 }
 
-function plain(document: Document, invalid: (why: string) => KonvergeError): unknown {
+function toPlainObject(document: Document, invalid: (reason: string) => KonvergeError): unknown {
   try {
     return document.toJS();
   } catch {
@@ -66,7 +66,7 @@ export function refuseOtherEntries({ file, content }: Kubeconfig, name: string):
   for (const kind of kinds) {
     const other = content[`${kind}s`].find((entry) => entry.name !== entryName(kind, name));
     if (other === undefined) continue;
-    throw badInput(`${file} also holds the ${kind} '${other.name}'`, {
+    throw badInput(`${file} also contains the ${kind} '${other.name}'`, {
       fix: 'add this cluster to the file with --merge FILE, or write another file with --output FILE',
     });
   }
@@ -79,14 +79,14 @@ export function refuseCollisions({ file, content }: Kubeconfig, { name, authorit
     (kind) => content[`${kind}s`].find((entry) => entry.name === entryName(kind, name))?.[kind] ?? undefined,
   );
   const isShared = content.contexts.some(
-    (each) => each.context?.['user'] === userName && each.context['cluster'] !== name,
+    (entry) => entry.context?.['user'] === userName && entry.context['cluster'] !== name,
   );
   const taken = {
     cluster: cluster !== undefined && cluster['certificate-authority-data'] !== authority,
     user: user !== undefined && (cluster === undefined || isShared || user['client-certificate-data'] === undefined),
     context: context !== undefined && (context['cluster'] !== name || context['user'] !== userName),
   };
-  const kind = kinds.find((each) => taken[each]);
+  const kind = kinds.find((candidate) => taken[candidate]);
   if (kind === undefined) return;
   const entry = entryName(kind, name);
   throw badInput(`${file} already has a different ${kind} named '${entry}'`, {
@@ -94,8 +94,8 @@ export function refuseCollisions({ file, content }: Kubeconfig, { name, authorit
   });
 }
 
-/** The fields that we own in each entry; undefined = absent. Others, such as a namespace or a proxy, are the operator's. */
-function fieldsOf(access: Access): Readonly<Record<Kind, Readonly<Record<string, string | undefined>>>> {
+/** Returns the managed fields of each entry. An undefined field is deleted; unlisted ones, such as a namespace, are kept. */
+function getManagedFields(access: Access): Readonly<Record<Kind, Readonly<Record<string, string | undefined>>>> {
   return {
     cluster: {
       server: access.server,
@@ -107,11 +107,14 @@ function fieldsOf(access: Access): Readonly<Record<Kind, Readonly<Record<string,
   };
 }
 
-/** The text with this access in it; the same text if it is there already. @throws BadInput */
+/**
+ * Returns the kubeconfig with the entries for `access` added or updated. The text is unchanged if they match. @throws
+ * BadInput
+ */
 export function withAccess(config: Kubeconfig, access: Access): string {
   const { text, content } = config;
   const document = config.document.clone();
-  const fields = fieldsOf(access);
+  const fields = getManagedFields(access);
   if (document.toJS() === null) {
     const comment = document.contents?.commentBefore ?? document.contents?.comment;
     document.contents = document.createNode({ apiVersion: 'v1', kind: 'Config' });
@@ -151,12 +154,12 @@ function setEntry(
 
 /** Whether editing the node could change, or be overridden by, another part of the document. */
 function isAnchored(node: unknown): boolean {
-  let found = false;
-  if (!isNode(node)) return found;
+  let anchored = false;
+  if (!isNode(node)) return anchored;
   visit(node, {
-    Node(_, each) {
-      found ||= isAlias(each) || each.anchor !== undefined;
+    Node(_, child) {
+      anchored ||= isAlias(child) || child.anchor !== undefined;
     },
   });
-  return found;
+  return anchored;
 }

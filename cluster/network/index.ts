@@ -6,13 +6,13 @@ import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 const none = { name: 'none', ports: () => [], ready: () => ({}) } as const satisfies NetworkPlugin;
 
-/** What `network.plugin` can be. */
+/** The possible values of `network.plugin`. */
 export const plugins = [calico, manifest, none] as const;
 
 export const networkPlugin = (vars: PluginChoice): NetworkPlugin =>
   plugins.find(({ name }) => name === pluginName(vars)) ?? none;
 
-/** Installs the plugin that a host's vars name. */
+/** The steps that install the configured network plugin. */
 export const networkSteps: readonly Step<NetworkVars & PluginChoice>[] = plugins.flatMap((plugin: NetworkPlugin) =>
   plugin.install === undefined ? [] : [plugin.install.when(({ vars }) => networkPlugin(vars) === plugin)],
 );

@@ -3,7 +3,7 @@ import { badInput, type HostView } from '../../lib/index.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
-/** One that konverge does not know: a manifest of the operator's. */
+/** Installs any other network plugin from a manifest that the operator supplies. */
 export const manifest = {
   name: 'manifest',
   install: networkManifest.for(buildNetworkManifestVars),
@@ -11,21 +11,21 @@ export const manifest = {
   ready: ({ network }) => (network.manifest === undefined ? {} : { timeout: network.manifest.timeout }),
 } as const satisfies NetworkPlugin;
 
-/** @throws BadInput when the file cannot be read */
+/** Builds the vars of role network-manifest. @throws BadInput if the manifest file cannot be read */
 export function buildNetworkManifestVars({ vars }: HostView<NetworkVars>) {
   const { file, url, sha256 } = vars.network.manifest ?? {};
   const common = { apiPort: vars.cluster.apiPort };
   if (url !== undefined && sha256 !== undefined) return { ...common, source: { urls: [url], sha256 } };
-  return file === undefined ? common : { ...common, text: textOf(file) };
+  return file === undefined ? common : { ...common, text: readManifest(file) };
 }
 
-function textOf(file: string): string {
+function readManifest(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
     throw badInput(`network.manifest.file: ${file} cannot be read`, {
       cause,
-      fix: 'give its path from the folder in which konverge is started',
+      fix: 'give an absolute path, or a path relative to the working directory',
     });
   }
 }

@@ -2,25 +2,24 @@ import type { z } from 'zod';
 import type { Step } from '../../lib/index.ts';
 import type { Port } from '../../lib/kubernetes/internal.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
-import type { Calico } from '../schema/calico.ts';
 import type { cluster } from '../schema/cluster.ts';
-import type { manifest } from '../schema/manifest.ts';
+import type { Calico, manifest } from '../schema/plugins.ts';
 
-/** The vars that a network plugin may build on: those of a cluster, but for which plugin it has. */
+/** The cluster vars that a network plugin may read. They exclude `network.plugin`. */
 export interface NetworkVars extends SourceVars {
   readonly cluster: z.output<typeof cluster>;
   readonly calico: Calico;
   readonly network: { readonly manifest?: z.output<typeof manifest> | undefined };
 }
 
-/** All that the rest of konverge knows of a network plugin. */
+/** The interface between a network plugin and the rest of konverge. */
 export interface NetworkPlugin {
-  /** as `network.plugin` says it */
+  /** The value of `network.plugin`. */
   readonly name: string;
-  /** on each control plane; absent = somebody else's work */
+  /** The step that runs on each control-plane node. Unset if konverge does not install the plugin. */
   readonly install?: Step<NetworkVars>;
-  /** what it listens on at every Node */
+  /** Returns the ports that the plugin listens on at every node. */
   readonly ports: (vars: NetworkVars) => readonly Port[];
-  /** what has to run, and how many seconds it may take, until pods have a network */
+  /** Returns the workloads to wait for, and the timeout in seconds. */
   readonly ready: (vars: NetworkVars) => { readonly workloads?: string[]; readonly timeout?: number };
 }

@@ -1,24 +1,22 @@
 import { resolve } from 'node:path';
-import type { HostSet, HostView } from '../../lib/index.ts';
+import type { HostSet } from '../../lib/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { externalEtcd, usesExternalEtcd } from '../topology.ts';
+import { type ClusterHost, externalEtcd, usesExternalEtcd } from '../topology.ts';
 
-type Vars = Pick<HostView<ClusterVars>, 'vars'>;
-
-/** `etcd`: the hosts of that group; `folder`: where the inventory lies. */
-export function backupOf({ vars }: Vars, etcd: HostSet<ClusterVars>, folder: string) {
+/** Builds the vars of role backup. A relative `backup.directory` is resolved against `folder`, the inventory directory. */
+export function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, folder: string) {
   const { schedule: _, directory, ...settings } = vars.backup;
-  return { ...settings, ...contentOf(vars, etcd), directory: resolve(folder, directory) };
+  return { ...settings, ...buildContentVars(vars, etcd), directory: resolve(folder, directory) };
 }
 
-export const backupScheduleOf = ({ vars }: Vars, etcd: HostSet<ClusterVars>) => ({
-  ...contentOf(vars, etcd),
+export const buildBackupScheduleVars = ({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) => ({
+  ...buildContentVars(vars, etcd),
   keep: vars.backup.keep,
   schedule: vars.backup.schedule,
 });
 
-/** What is in a backup, and how it is come by. */
-function contentOf(vars: ClusterVars, etcd: HostSet<ClusterVars>) {
+/** Builds the vars that manual and scheduled backups share. */
+function buildContentVars(vars: ClusterVars, etcd: HostSet<ClusterVars>) {
   const external = externalEtcd(vars, etcd);
   return {
     cluster: vars.cluster.name,
@@ -28,8 +26,7 @@ function contentOf(vars: ClusterVars, etcd: HostSet<ClusterVars>) {
   };
 }
 
-/** `members`: who runs etcd. */
-export const restoreOf = ({ vars }: Vars, members: HostSet<ClusterVars>) => ({
+export const buildRestoreVars = ({ vars }: ClusterHost, members: HostSet<ClusterVars>) => ({
   cluster: vars.cluster.name,
   apiPort: vars.cluster.apiPort,
   members: members.hosts.map(({ name, address }) => ({ name, address })),

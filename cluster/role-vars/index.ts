@@ -1,66 +1,97 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
-import type { HostSet, HostView } from '../../lib/index.ts';
-import type { ClusterVars } from '../schema/index.ts';
-import { externalEtcd, usesExternalEtcd } from '../topology.ts';
-import { backupOf, backupScheduleOf, restoreOf } from './backup.ts';
-import { endpointOf } from './endpoint.ts';
-import { etcdSettings } from './etcd.ts';
-import { hostSettings } from './host.ts';
-import { buildKubeadmVars, kubeProxyFields } from './kubeadm.ts';
-import { kubeletSettings } from './kubelet.ts';
-import { haproxyOf, keepalivedOf } from './load-balancer.ts';
-import { networkReadyOf } from './network-ready.ts';
-import { runtimeSettings } from './runtime.ts';
+import type { HostSet } from '../../lib/index.ts';
+import { artifactSources } from '../artifacts/sources.ts';
+import { networkPlugin } from '../network/index.ts';
+import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
+import { type ClusterHost, etcdClientFiles, externalEtcd, usesExternalEtcd } from '../topology.ts';
+import { buildBackupScheduleVars, buildBackupVars, buildRestoreVars } from './backup.ts';
+import { hostRoleVars } from './host.ts';
+import { buildEndpointVars, buildKubeadmVars, buildKubeProxyConfig } from './kubeadm.ts';
+import { buildHaproxyVars, buildKeepalivedVars } from './load-balancer.ts';
+import { runtimeRoleVars } from './runtime.ts';
 
-type Host = HostView<ClusterVars>;
-
-/** The groups that every inventory of a cluster has; `etcd` is empty where there is none. */
+/** Returns the hosts of a standard group. `etcd` is empty if the inventory does not define it. */
 export type GroupLookup = (name: 'controlPlane' | 'workers' | 'etcd') => HostSet<ClusterVars>;
 
 /**
- * What each role is told, host by host: `containerd.for(to.containerd)`. Everything an operator has said is in it, and what
- * follows from the inventory: addresses, members, sources. `folder`: where the inventory lies.
+ * Returns one function per role that builds the role's vars for a host, as in `containerd.for(vars.containerd)`. The
+ * vars combine the operator's settings with the addresses, members and sources derived from the inventory. `folder` is
+ * the directory of the inventory file.
  */
 export function roleVars(group: GroupLookup, folder = '.') {
   const [controlPlane, etcd] = [group('controlPlane'), group('etcd')];
-  const kubeadm = (host: Host) => buildKubeadmVars(host, etcd);
+  const kubeadm = (host: ClusterHost) => buildKubeadmVars(host, etcd);
   return {
-    ...hostSettings(controlPlane.hosts[0]),
-    ...runtimeSettings,
-    networkReady: networkReadyOf,
-    ...kubeletSettings([...controlPlane.hosts, ...group('workers').hosts]),
-    ...etcdSettings(kubeadm),
-    kubeImages: (host: Host) => ({ ...kubeadm(host), ...host.vars.images }),
-    haproxy: (host: Host) => haproxyOf(host, controlPlane),
-    keepalived: (host: Host) => keepalivedOf(host, controlPlane),
-    kubeadmInit: (host: Host) => ({ ...kubeadm(host), assumeNoCluster: host.vars.kubeadm.assumeNoCluster }),
+    ...hostRoleVars(controlPlane.hosts[0]),
+    ...runtimeRoleVars,
+    networkReady: ({ vars }: ClusterHost) => ({ apiPort: vars.cluster.apiPort, ...networkPlugin(vars).ready(vars) }),
+    ...kubeletRoleVars([...controlPlane.hosts, ...group('workers').hosts]),
+    ...etcdRoleVars(kubeadm),
+    kubeImages: (host: ClusterHost) => ({ ...kubeadm(host), ...host.vars.images }),
+    haproxy: (host: ClusterHost) => buildHaproxyVars(host, controlPlane),
+    keepalived: (host: ClusterHost) => buildKeepalivedVars(host, controlPlane),
+    kubeadmInit: (host: ClusterHost) => ({ ...kubeadm(host), assumeNoCluster: host.vars.kubeadm.assumeNoCluster }),
     kubeadmJoin: kubeadm,
     controlPlaneConfig: kubeadm,
-    kubeProxyConfig: ({ vars }: Host) => ({ kubeProxy: kubeProxyFields(vars), apiPort: vars.cluster.apiPort }),
+    kubeProxyConfig: ({ vars }: ClusterHost) => ({
+      kubeProxy: buildKubeProxyConfig(vars),
+      apiPort: vars.cluster.apiPort,
+    }),
     kubeadmLeave: kubeadm,
     kubeadmReset: kubeadm,
-    kubeconfig: ({ vars }: Host) => vars.kubeconfig,
-    backup: (host: Host) => backupOf(host, etcd, folder),
-    backupSchedule: (host: Host) => backupScheduleOf(host, etcd),
-    restore: (host: Host) => restoreOf(host, usesExternalEtcd(host) ? etcd : controlPlane),
-    upgradePreflight: (host: Host) => ({
+    kubeconfig: ({ vars }: ClusterHost) => vars.kubeconfig,
+    backup: (host: ClusterHost) => buildBackupVars(host, etcd, folder),
+    backupSchedule: (host: ClusterHost) => buildBackupScheduleVars(host, etcd),
+    restore: (host: ClusterHost) => buildRestoreVars(host, usesExternalEtcd(host) ? etcd : controlPlane),
+    upgradePreflight: (host: ClusterHost) => ({
       ...kubeadm(host),
       containerd: host.vars.versions.containerd,
       evenAlone: host.vars.drain.evenAlone,
     }),
     kubeadmUpgrade: kubeadm,
-    kubeCertificates: (host: Host) => ({ ...kubeadm(host), ...host.vars.certificates }),
-    verify: (host: Host) => verifyOf(host, etcd),
+    kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), ...host.vars.certificates }),
+    verify: (host: ClusterHost) => buildVerifyVars(host, etcd),
   };
 }
 
-function verifyOf({ vars }: Host, etcd: HostSet<ClusterVars>) {
+function buildVerifyVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) {
   const external = externalEtcd(vars, etcd);
   return {
     ...vars.verify,
-    ...endpointOf(vars),
+    ...buildEndpointVars(vars),
     version: vars.versions.kubernetes,
-    network: pluginName(vars) !== 'none',
+    network: hasNetworkPlugin({ vars }),
     ...(external === undefined ? {} : { externalEtcd: external }),
   };
 }
+
+/** Returns the vars builders of the etcd roles. */
+const etcdRoleVars = (kubeadm: (host: ClusterHost) => ReturnType<typeof buildKubeadmVars>) => ({
+  etcd: ({ vars }: ClusterHost) => ({
+    ...vars.etcd,
+    version: vars.versions.etcd,
+    source: artifactSources('etcd', vars),
+    token: vars.cluster.name,
+  }),
+  etcdClient: ({ vars }: ClusterHost) => ({
+    source: artifactSources('etcd', vars),
+    ...etcdClientFiles,
+    certificateDays: vars.etcd.certificateDays,
+  }),
+  etcdDefrag: (host: ClusterHost) => {
+    const { apiPort, etcd } = kubeadm(host);
+    return { apiPort, etcd };
+  },
+});
+
+/** Returns the vars builders of the roles that reconfigure the kubelets of an existing cluster. */
+const kubeletRoleVars = (nodes: readonly ClusterHost[]) => ({
+  kubeletConfig: ({ vars: { kubeadm, cluster } }: ClusterHost) => ({
+    kubelet: kubeadm.kubelet,
+    kubeletExtraArgs: kubeadm.kubeletExtraArgs,
+    apiPort: cluster.apiPort,
+  }),
+  kubeletServing: ({ vars }: ClusterHost) => ({
+    apiPort: vars.cluster.apiPort,
+    nodes: nodes.map(({ name, address }) => ({ name, address })),
+  }),
+});

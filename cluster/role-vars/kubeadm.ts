@@ -1,18 +1,17 @@
 import type { HostSet, HostView } from '../../lib/index.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
-import { findSysctl } from '../kernel-setting.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { externalEtcd } from '../topology.ts';
-import { endpointOf } from './endpoint.ts';
+import { externalEtcd, getEndpointHost } from '../topology.ts';
+import { findSysctl } from './requirements.ts';
 
 export const conntrackMax = 'net.netfilter.nf_conntrack_max';
 
-/** What the roles that run kubeadm are told of the cluster; `etcd`: the hosts of that group. */
+/** Builds the vars that all kubeadm roles share. `etcd` is the inventory group of that name. */
 export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: HostSet<ClusterVars>) {
   const { cluster, versions, kubeadm } = vars;
   const external = externalEtcd(vars, etcd);
   return {
-    ...endpointOf(vars),
+    ...buildEndpointVars(vars),
     version: versions.kubernetes,
     podSubnet: cluster.podSubnet,
     serviceSubnet: cluster.serviceSubnet,
@@ -32,7 +31,7 @@ export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, 
     },
     dns: kubeadm.coreDnsImage,
     kubelet: kubeadm.kubelet,
-    kubeProxy: kubeProxyFields(vars),
+    kubeProxy: buildKubeProxyConfig(vars),
     kubeletExtraArgs: kubeadm.kubeletExtraArgs,
     ...(kubeadm.taintControlPlanes ? {} : { taints: [] }),
     ignorePreflightErrors: kubeadm.ignorePreflightErrors,
@@ -41,13 +40,19 @@ export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, 
 }
 
 /**
- * Where `sysctl` says how many connections the kernel tracks, kube-proxy leaves that alone: by default it sets 32768 a CPU when it
- * starts, so that the wished value is gone, and each run would find and set it again.
+ * Builds the kube-proxy configuration. If `sysctl` sets nf_conntrack_max, kube-proxy must not manage it: it would set
+ * 32768 per CPU at startup, and every run would change the value back.
  */
-export function kubeProxyFields(vars: ClusterVars): ClusterVars['kubeadm']['kubeProxy'] {
+export function buildKubeProxyConfig(vars: ClusterVars): ClusterVars['kubeadm']['kubeProxy'] {
   const { kubeProxy } = vars.kubeadm;
   if (findSysctl(vars, conntrackMax) === undefined) return kubeProxy;
   const { conntrack } = kubeProxy;
-  const own = typeof conntrack === 'object' && !Array.isArray(conntrack) ? conntrack : {};
-  return { ...kubeProxy, conntrack: { maxPerCore: 0, min: 0, ...own } };
+  const configured = typeof conntrack === 'object' && !Array.isArray(conntrack) ? conntrack : {};
+  return { ...kubeProxy, conntrack: { maxPerCore: 0, min: 0, ...configured } };
+}
+
+/** Builds the vars that locate the API: the shared endpoint, and the port of each node's own API server. */
+export function buildEndpointVars({ cluster }: Pick<ClusterVars, 'cluster'>) {
+  const { vip, port } = cluster.endpoint;
+  return { endpoint: getEndpointHost(cluster), endpointPort: port, vip, apiPort: cluster.apiPort };
 }

@@ -7,11 +7,11 @@ import { isEtcdMember, isNode } from '../topology.ts';
 
 const defaultNodePorts = '30000-32767';
 
-/** `30000-32767`: where services are published, as the API server was told. */
+/** Returns the NodePort range of the API server, such as `30000-32767`. */
 export const getNodePortRange = ({ kubeadm }: Pick<ClusterVars, 'kubeadm'>): string =>
   kubeadm.apiServerExtraArgs['service-node-port-range'] ?? defaultNodePorts;
 
-/** Everything that the cluster listens on at this host: the one table for preflight, the firewall and the endpoint's port. */
+/** Lists the ports that the cluster uses on a host. Preflight, the firewall and the endpoint check all read this list. */
 export function listHostPorts(host: HostView<ClusterVars>): readonly Port[] {
   const { groups, vars } = host;
   const cluster = requiredPorts({

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import type { ClusterVars } from '../schema/index.ts';
 
-/** The proxy with all that is asked without it; undefined = there is none. */
+/** Returns the proxy settings with the cluster's own addresses added to the exceptions, or undefined if no proxy is set. */
 export function buildProxyVars(vars: ClusterVars) {
   const { proxy, cluster } = vars;
   if (proxy === undefined) return undefined;
@@ -27,6 +27,6 @@ export function buildProxyVars(vars: ClusterVars) {
   };
 }
 
-/** Tells whether they are others than before. */
-export const digestOf = (authorities: string | undefined): string | undefined =>
+/** Hashes the trusted CA certificates, so that containerd can detect a change. */
+export const hashCertificates = (authorities: string | undefined): string | undefined =>
   authorities === undefined ? undefined : createHash('sha256').update(authorities).digest('hex');

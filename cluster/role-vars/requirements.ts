@@ -1,36 +1,33 @@
-import type { HostView } from '../../lib/index.ts';
-import { findSysctl } from '../kernel-setting.ts';
+import { sysctlKey } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { isNode } from '../topology.ts';
+import { type ClusterHost, isNode } from '../topology.ts';
 import { getNodePortRange } from './ports.ts';
-
-type Host = HostView<ClusterVars>;
 
 export interface RequiredSysctl {
   readonly key: string;
   readonly value: number;
-  /** Why another value is refused. */
+  /** The message for a conflicting value. */
   readonly cause: string;
 }
 
-/** What a host needs because of the cluster's configuration, whatever the operator's lists say. */
+/** The kernel modules, sysctls and packages that the cluster's configuration requires on a host. */
 export interface Requirements {
   readonly modules: readonly string[];
   readonly sysctls: readonly RequiredSysctl[];
   readonly packages: readonly string[];
 }
 
-const nothing: Requirements = { modules: [], sysctls: [], packages: [] };
+const noRequirements: Requirements = { modules: [], sysctls: [], packages: [] };
 
 // kubernetes.io, "Container Runtimes". Tunnel and nftables modules (ipip, vxlan, nf_tables) are not listed: the kernel loads
 // them when Calico or kube-proxy first uses them.
 const everyNode: Requirements = {
-  ...nothing,
+  ...noRequirements,
   modules: ['overlay', 'br_netfilter', 'nf_conntrack'],
   sysctls: ['net.ipv4.ip_forward', 'net.bridge.bridge-nf-call-iptables'].map((key) => ({
     key,
     value: 1,
-    cause: 'pods reach nothing unless it is 1',
+    cause: 'must be 1 for pod networking',
   })),
 };
 
@@ -44,33 +41,40 @@ export const kubeletSysctls: Readonly<Record<string, number>> = {
   'kernel.keys.root_maxbytes': 25_000_000,
 };
 
-function ofKubelet({ kubeadm }: ClusterVars, cluster: ClusterVars): Requirements {
+function getKubeletRequirements({ kubeadm }: ClusterVars, cluster: ClusterVars): Requirements {
   const setting: unknown =
     kubeadm.kubeletExtraArgs['protect-kernel-defaults'] ??
     kubeadm.kubelet['protectKernelDefaults'] ??
     cluster.kubeadm.kubelet['protectKernelDefaults'];
-  if (setting !== true && setting !== 'true') return nothing;
+  if (setting !== true && setting !== 'true') return noRequirements;
   const sysctls = Object.entries(kubeletSysctls).map(([key, value]) => ({
     key,
     value,
-    cause: `with protectKernelDefaults the kubelet does not start unless it is ${value}`,
+    cause: `must be ${value}, or the kubelet does not start with protectKernelDefaults`,
   }));
-  return { ...nothing, sysctls };
+  return { ...noRequirements, sysctls };
 }
 
-function ofKubeProxy({ kubeadm: { kubeProxy } }: ClusterVars): Requirements {
+function getKubeProxyRequirements({ kubeadm: { kubeProxy } }: ClusterVars): Requirements {
   const { mode, ipvs } = kubeProxy;
-  if (mode !== 'ipvs') return nothing;
-  const named = typeof ipvs === 'object' && ipvs !== null && 'scheduler' in ipvs ? ipvs['scheduler'] : undefined;
-  const scheduler = typeof named === 'string' && named !== '' ? named : 'rr';
+  if (mode !== 'ipvs') return noRequirements;
+  const configured = typeof ipvs === 'object' && ipvs !== null && 'scheduler' in ipvs ? ipvs['scheduler'] : undefined;
+  const scheduler = typeof configured === 'string' && configured !== '' ? configured : 'rr';
   // kube-proxy itself does not need ipvsadm; a reset deletes the virtual services with it.
-  return { ...nothing, modules: ['ip_vs', `ip_vs_${scheduler}`], packages: ['ipvsadm'] };
+  return { ...noRequirements, modules: ['ip_vs', `ip_vs_${scheduler}`], packages: ['ipvsadm'] };
 }
 
-/** `controlPlane`: the first control-plane node, whose vars configure kube-proxy and the API server for the whole cluster. */
-export function getRequirements(host: Host, controlPlane: Host = host): Requirements {
-  if (!isNode(host)) return nothing;
-  const parts = [everyNode, ofKubeProxy(controlPlane.vars), ofKubelet(host.vars, controlPlane.vars)];
+/**
+ * Returns the requirements of a host. The vars of `controlPlane`, the first control-plane node, configure kube-proxy
+ * on all nodes.
+ */
+export function getRequirements(host: ClusterHost, controlPlane: ClusterHost = host): Requirements {
+  if (!isNode(host)) return noRequirements;
+  const parts = [
+    everyNode,
+    getKubeProxyRequirements(controlPlane.vars),
+    getKubeletRequirements(host.vars, controlPlane.vars),
+  ];
   return {
     modules: parts.flatMap(({ modules }) => modules),
     sysctls: parts.flatMap(({ sysctls }) => sysctls),
@@ -82,7 +86,7 @@ const reservedPortsKey = 'net.ipv4.ip_local_reserved_ports';
 
 type PortRange = readonly [first: number, last: number];
 
-/** `30000-32767`, `32768 60999`, `8443` */
+/** Parses `30000-32767`, `32768 60999` or `8443`. */
 function parsePortRange(text: string): PortRange | undefined {
   const [, low, high] = /^\s*(\d+)(?:[-\s]+(\d+))?\s*$/.exec(text) ?? [];
   return low === undefined ? undefined : [Number(low), Number(high ?? low)];
@@ -91,8 +95,8 @@ function parsePortRange(text: string): PortRange | undefined {
 // The kernel's default, ip-sysctl.rst.
 const defaultLocalPorts = '32768 60999';
 
-/** The NodePort range, if outgoing connections of this node could take ports in it. */
-function nodePortsToReserve(host: Host, controlPlane: Host): string | undefined {
+/** Returns the NodePort range if it overlaps the ephemeral ports of the node. */
+function nodePortsToReserve(host: ClusterHost, controlPlane: ClusterHost): string | undefined {
   const range = getNodePortRange(controlPlane.vars);
   const nodePorts = parsePortRange(range);
   const local = parsePortRange(findSysctl(host.vars, 'net.ipv4.ip_local_port_range')?.value ?? defaultLocalPorts);
@@ -100,8 +104,11 @@ function nodePortsToReserve(host: Host, controlPlane: Host): string | undefined 
   return local[0] <= nodePorts[1] && nodePorts[0] <= local[1] ? range : undefined;
 }
 
-/** The operator's modules and sysctls, in the operator's order and spelling, followed by the required ones that they lack. */
-export function buildKernelConfig(host: Host, controlPlane: Host = host) {
+/**
+ * Returns the configured modules and sysctls in their original order and spelling, followed by the missing required
+ * ones.
+ */
+export function buildKernelConfig(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
   const { modules, sysctls } = getRequirements(host, controlPlane);
   const listed = new Set(vars.kernelModules.map((name) => name.replaceAll('-', '_')));
@@ -114,4 +121,16 @@ export function buildKernelConfig(host: Host, controlPlane: Host = host) {
     settings[reserved?.name ?? reservedPortsKey] = [...ranges].join(',');
   }
   return { modules: [...vars.kernelModules, ...modules.filter((name) => !listed.has(name))], settings };
+}
+
+interface KernelSetting {
+  /** The name as it is spelled in the vars. */
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Finds a kernel parameter in the `sysctl` var, whether it is spelled with dots or slashes. */
+export function findSysctl({ sysctl }: Pick<ClusterVars, 'sysctl'>, key: string): KernelSetting | undefined {
+  const entry = Object.entries(sysctl).find(([name]) => sysctlKey(name) === key);
+  return entry === undefined ? undefined : { name: entry[0], value: String(entry[1]) };
 }

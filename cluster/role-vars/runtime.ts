@@ -1,61 +1,58 @@
-import type { HostView } from '../../lib/index.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
-import { artifactSources } from '../artifacts/sources.ts';
-import { packageRepositories, pauseImage } from '../kubernetes.ts';
+import { artifactSources, packageRepositories, pauseImage } from '../artifacts/sources.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { endpointOf } from './endpoint.ts';
-import { buildProxyVars, digestOf } from './proxy.ts';
+import type { ClusterHost } from '../topology.ts';
+import { buildEndpointVars } from './kubeadm.ts';
+import { buildProxyVars, hashCertificates } from './proxy.ts';
 
-type Host = HostView<ClusterVars>;
-
-/** containerd asks a bundle for the images of every registry, and only then that one itself. */
+/** Makes the bundle the default mirror of every registry. containerd falls back to the registry itself. */
 function bundledRegistries(vars: ClusterVars): Record<string, { mirrors: string[] }> {
   const bundle = getBundleUrl(vars);
   return bundle === undefined ? {} : { _default: { mirrors: [bundle] } };
 }
 
-/** What the roles are told that install programs and images. */
-export const runtimeSettings = {
-  runc: ({ vars }: Host) => ({ source: artifactSources('runc', vars) }),
-  containerd: ({ vars }: Host) => ({
+/** The vars builders of the roles that install binaries and images. */
+export const runtimeRoleVars = {
+  runc: ({ vars }: ClusterHost) => ({ source: artifactSources('runc', vars) }),
+  containerd: ({ vars }: ClusterHost) => ({
     ...vars.containerd,
     registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
     proxy: buildProxyVars(vars),
-    authorities: digestOf(vars.authorities),
+    authorities: hashCertificates(vars.authorities),
     version: vars.versions.containerd,
     source: artifactSources('containerd', vars),
     sandboxImage: pauseImage(vars),
   }),
-  crictl: ({ vars }: Host) => ({ ...vars.crictl, source: artifactSources('crictl', vars) }),
-  nerdctl: ({ vars }: Host) => ({
+  crictl: ({ vars }: ClusterHost) => ({ ...vars.crictl, source: artifactSources('crictl', vars) }),
+  nerdctl: ({ vars }: ClusterHost) => ({
     ...vars.nerdctl,
     source: vars.nerdctl.enabled ? artifactSources('nerdctl', vars) : {},
   }),
-  buildkit: ({ vars }: Host) => ({
+  buildkit: ({ vars }: ClusterHost) => ({
     ...vars.buildkit,
     version: vars.versions.buildkit,
     source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
   }),
-  kubePackages: ({ vars }: Host) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
-  kubeadmPackage: ({ vars }: Host) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
-  nodeDrained: ({ vars }: Host) => ({
+  kubePackages: ({ vars }: ClusterHost) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
+  kubeadmPackage: ({ vars }: ClusterHost) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
+  nodeDrained: ({ vars }: ClusterHost) => ({
     ...vars.drain,
     version: vars.versions.kubernetes,
     containerd: vars.versions.containerd,
     runc: vars.versions.runc,
     apiPort: vars.cluster.apiPort,
   }),
-  kubeletUpgrade: ({ vars }: Host) => ({
+  kubeletUpgrade: ({ vars }: ClusterHost) => ({
     version: vars.versions.kubernetes,
     ...packageRepositories(vars),
     ignorePreflightErrors: vars.kubeadm.ignorePreflightErrors,
     apiPort: vars.cluster.apiPort,
   }),
-  kubeletCertificate: ({ vars }: Host) => {
-    const { endpoint, endpointPort, apiPort } = endpointOf(vars);
+  kubeletCertificate: ({ vars }: ClusterHost) => {
+    const { endpoint, endpointPort, apiPort } = buildEndpointVars(vars);
     return { endpoint, endpointPort, apiPort };
   },
-  cniPlugins: ({ vars }: Host) => ({
+  cniPlugins: ({ vars }: ClusterHost) => ({
     ...vars.cniPlugins,
     version: vars.versions.cniPlugins,
     source: artifactSources('cniPlugins', vars),

@@ -5,31 +5,29 @@ import { clusterShape } from '../../lib/kubernetes/internal.ts';
 const { address, dnsName, network } = fields;
 
 const endpoint = z.strictObject({
-  vip: address.describe('the virtual address of the API server; free, and inside nodeNetwork'),
-  port: clusterShape.endpointPort.describe(
-    'where haproxy listens on every control plane; not 6443, the API server has that',
-  ),
+  vip: address.describe('virtual IP of the API; an unused address in nodeNetwork'),
+  port: clusterShape.endpointPort.describe('port of haproxy on the control-plane nodes; must differ from apiPort'),
   name: dnsName
     .optional()
-    .describe(
-      'a DNS name for the VIP: goes to /etc/hosts, certificates and kubeconfigs. Choose it before the first run',
-    ),
+    .describe('DNS name for the VIP, added to /etc/hosts, certificates and kubeconfigs; set it before the first run'),
 });
 
-/** The identity of a cluster: the same on every host, and not to be changed once the cluster exists. */
+/** The identity of a cluster. It is the same on every host and must not change once the cluster exists. */
 export const cluster = z.strictObject({
-  name: clusterShape.clusterName.describe('as kubeconfigs call it'),
-  nodeNetwork: network.describe('the network that holds every host and the VIP'),
-  podSubnet: network.describe('addresses of pods; overlaps with nothing'),
-  serviceSubnet: network.describe('addresses of services; overlaps with nothing. Mask 12 to 28'),
+  name: clusterShape.clusterName.describe('name of the cluster in kubeconfigs'),
+  nodeNetwork: network.describe('network that contains all hosts and the VIP'),
+  podSubnet: network.describe('CIDR for pod addresses; must not overlap with other networks'),
+  serviceSubnet: network.describe('CIDR for Service addresses, /12 to /28; must not overlap with other networks'),
   dnsDomain: clusterShape.dnsDomain,
-  endpoint: endpoint.describe('how everybody reaches the API server'),
+  endpoint: endpoint.describe('the load-balanced endpoint of the API'),
   certSANs: clusterShape.certSANs.describe(
-    'more names and addresses for the API server certificate; VIP, endpoint name and hosts are in it anyway',
+    'extra names and addresses for the API server certificate; the VIP, endpoint name and hosts are always included',
   ),
-  apiPort: clusterShape.apiPort.describe('where each API server listens on its own host'),
+  apiPort: clusterShape.apiPort.describe('port of the API server on each control-plane node'),
   etcd: z
     .enum(['stacked', 'external'])
     .default('stacked')
-    .describe('stacked: a member on each control plane. external: a service on the hosts of the group etcd'),
+    .describe(
+      'stacked: one member on each control-plane node; external: a systemd service on the hosts of the group etcd',
+    ),
 });

@@ -25,17 +25,17 @@ import { selinuxMode } from '../../roles/selinux/vars.ts';
 import { kernelSettings } from '../../roles/sysctl/index.ts';
 import { kernelModules, networkManager } from '../../roles/sysctl/vars.ts';
 import { verifySettings } from '../../roles/verify/index.ts';
-import { statusSettings } from '../status/thresholds.ts';
-import { calico } from './calico.ts';
+import { statusSettings } from '../status/schema.ts';
 import { cluster } from './cluster.ts';
 import { checksums, kubernetesKeyUrl, mirror } from './mirror.ts';
 import { network } from './network.ts';
+import { calico } from './plugins.ts';
 import { authorities, proxy } from './proxy.ts';
 import { versions } from './versions.ts';
 
 /**
- * Every var there is: what is true of the cluster as a whole, and what each role lets an operator say. The YAML files of
- * group_vars, hosts.ts and `-e` are all checked by it; nothing else is a var.
+ * The schema of all cluster vars: the cluster-wide settings and the settings of each role. It validates group_vars,
+ * hosts.ts and `-e`, and rejects unknown keys.
  */
 export const clusterVars = z.strictObject({
   cluster,
@@ -54,7 +54,9 @@ export const clusterVars = z.strictObject({
     .unwrap()
     .default([])
     .describe('kernel modules to load in addition to those a node requires'),
-  sysctl: kernelSettings.describe('sysctls to set in addition to those a node requires; a list of numbers is one text'),
+  sysctl: kernelSettings.describe(
+    'sysctls to set in addition to those a node requires; write several numbers as one string',
+  ),
   networkManager,
   firewall: firewallMode,
   firewalld: firewalldSettings.prefault({}),
@@ -82,13 +84,15 @@ export type ClusterVars = z.output<typeof clusterVars>;
 
 type Configured = { readonly vars: Pick<ClusterVars, 'kubeadm'> };
 
-/** For conditions of steps: whether the vars say anything of kubelets, and whether these ask the cluster for the certificate that they show. */
+/** Whether the vars set any kubelet field or flag. */
 export const hasKubeletConfig = ({ vars: { kubeadm } }: Configured): boolean =>
   Object.keys({ ...kubeadm.kubelet, ...kubeadm.kubeletExtraArgs }).length > 0;
+
+/** Whether kubelets request their serving certificates from the cluster. */
 export const usesServerTlsBootstrap = ({ vars }: Configured): boolean =>
   vars.kubeadm.kubelet['serverTLSBootstrap'] === true;
 
 type Networked = { readonly vars: PluginChoice };
 
-/** For conditions of steps: which network plugin a host's cluster has. */
+/** Whether konverge installs a network plugin. */
 export const hasNetworkPlugin = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';

@@ -4,23 +4,25 @@ import { packageMirror } from '../../roles/package-repos/vars.ts';
 
 const { baseUrl, imagePrefix, sha256 } = fields;
 
-/** Where everything comes from, for a site of your own (air-gapped or not). Each keeps the layout of what it replaces. */
+/** Custom mirrors. Each must have the same layout as the upstream source that it replaces. */
 export const customMirror = z.strictObject({
-  kubernetesPackages: baseUrl.describe('holds v1.29/deb/ and v1.29/rpm/, as https://pkgs.k8s.io/core:/stable: does'),
-  imageRepository: imagePrefix.describe('instead of registry.k8s.io'),
-  calicoImages: imagePrefix.describe('holds cni, node, kube-controllers, typha, as docker.io/calico does'),
+  kubernetesPackages: baseUrl.describe(
+    'replaces https://pkgs.k8s.io/core:/stable: and contains v1.29/deb/ and v1.29/rpm/',
+  ),
+  imageRepository: imagePrefix.describe('replaces registry.k8s.io'),
+  calicoImages: imagePrefix.describe('replaces docker.io/calico and contains cni, node, kube-controllers and typha'),
   releases: z
     .union([baseUrl, z.array(baseUrl).min(1)])
-    .describe('holds OWNER/REPO/releases/download/…, as https://github.com does; several are tried in order'),
+    .describe('replaces https://github.com and contains OWNER/REPO/releases/download/…; a list is tried in order'),
   calicoManifests: baseUrl.describe(
-    'holds v3.28.0/manifests/, as https://raw.githubusercontent.com/projectcalico/calico does',
+    'replaces https://raw.githubusercontent.com/projectcalico/calico and contains v3.28.0/manifests/',
   ),
   packageMirror: packageMirror
     .optional()
-    .describe("the distribution's own packages; what is absent is left as it is on the host"),
+    .describe("mirrors of the distribution's packages; if unset, a host keeps its own repositories"),
 });
 
-/** What is no address at all is a name that was mistyped, and is told the names that there are. */
+/** A bundle URL. Any other string is treated as a mistyped mirror name, so that the error lists the valid values. */
 const bundle = z
   .string()
   .superRefine((value, context) => {
@@ -32,7 +34,7 @@ const bundle = z
 export const mirror = z
   .union([z.enum(['upstream', 'aliyun']), bundle, customMirror])
   .default('upstream')
-  .describe('upstream, aliyun, the address of a bundle (docs/bundle.md), or a map of addresses of your own');
+  .describe('download source: upstream, aliyun, the URL of an offline bundle, or a map of custom mirrors');
 
 export const kubernetesKeyUrl = fields
   .pattern(
@@ -45,13 +47,15 @@ export const kubernetesKeyUrl = fields
 
 export const checksums = z
   .record(
-    fields.pattern(/^[a-z-]+-\d+\.\d+\.\d+$/, 'is not an artifact with its version', 'containerd-1.6.33'),
+    fields.pattern(/^[a-z-]+-\d+\.\d+\.\d+$/, 'is not an artifact name with a version', 'containerd-1.6.33'),
     z.union([sha256, z.strictObject({ amd64: sha256.optional(), arm64: sha256.optional() })]),
   )
   .default({})
-  .describe('sha256 of versions this release does not know: one a CPU architecture, or one alone for a manifest');
+  .describe(
+    'sha256 of versions that are not in the catalogue: one per CPU architecture, or a single one for a manifest',
+  );
 
-/** The vars that say where files come from, and what they are known by. */
+/** The vars that select download sources and checksums. */
 export interface MirrorVars {
   readonly mirror: z.output<typeof mirror>;
   readonly checksums: z.output<typeof checksums>;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { plugins } from '../network/index.ts';
-import { manifest } from './manifest.ts';
+import { manifest } from './plugins.ts';
 
 export const network = z
   .strictObject({
@@ -8,12 +8,14 @@ export const network = z
       .enum(plugins.map(({ name }) => name))
       .default('calico')
       .describe(
-        'calico: as under calico. manifest: one of your own. none: you install one yourself; Nodes wait for it',
+        'calico: install Calico; manifest: apply network.manifest; none: install no plugin, so Nodes are NotReady until you do',
       ),
-    manifest: manifest.optional().describe('of plugin: manifest, such as that of Cilium or flannel for podSubnet'),
+    manifest: manifest
+      .optional()
+      .describe('the manifest for plugin: manifest, such as Cilium or flannel configured for podSubnet'),
   })
-  .refine(({ plugin, manifest: given }) => plugin !== 'manifest' || given !== undefined, {
-    error: 'plugin is manifest, and there is none',
-    params: { fix: 'give network.manifest: its file, or its url and sha256' },
+  .refine((settings) => settings.plugin !== 'manifest' || settings.manifest !== undefined, {
+    error: 'plugin is manifest, but network.manifest is not set',
+    params: { fix: 'set network.manifest.file, or network.manifest.url and sha256' },
   })
   .prefault({});

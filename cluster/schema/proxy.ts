@@ -4,37 +4,36 @@ import { fields } from '../../lib/index.ts';
 
 const { baseUrl } = fields;
 
-/** How hosts get at what they install, where not directly. */
 export const proxy = z
   .strictObject({
-    http: baseUrl.describe('such as http://proxy.example.internal:3128'),
-    https: baseUrl.optional().describe('default: the same'),
+    http: baseUrl.describe('proxy URL for HTTP, such as http://proxy.example.internal:3128'),
+    https: baseUrl.optional().describe('proxy URL for HTTPS; default: the value of http'),
     except: z
-      .array(fields.pattern(/^[A-Za-z0-9.*:/-]+$/, 'is no name, address or network', '.example.internal'))
+      .array(fields.pattern(/^[A-Za-z0-9.*:/-]+$/, 'is not a valid name, address or network', '.example.internal'))
       .default([])
-      .describe('names, .domains, addresses and networks that are asked directly; the cluster’s own always are'),
+      .describe('names, .domains, addresses and networks that bypass the proxy, in addition to those of the cluster'),
   })
   .optional()
-  .describe('for packages, downloads and images; nothing of the cluster itself goes through it');
+  .describe('HTTP proxy for packages, downloads and images; cluster traffic bypasses it');
 
 export const authorities = z
   .string()
   .superRefine((text, context) => {
-    const wrong = problemOf(text);
-    if (wrong !== undefined)
-      context.addIssue({ code: 'custom', message: wrong, params: { fix: 'give the certificate itself, as PEM' } });
+    const problem = findPemProblem(text);
+    if (problem !== undefined)
+      context.addIssue({ code: 'custom', message: problem, params: { fix: 'paste the CA certificate in PEM format' } });
   })
   .optional()
-  .describe('certificates (PEM) of authorities of your own, which mirrors, registries or the proxy are signed by');
+  .describe('additional trusted CA certificates (PEM) for mirrors, registries and the proxy');
 
-function problemOf(text: string): string | undefined {
-  if (text.includes('PRIVATE KEY')) return 'holds a private key: certificates alone are wanted';
-  const found = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  if (found.length === 0) return 'holds no certificate';
-  return found.every(isCertificate) ? undefined : 'holds a certificate that cannot be read';
+function findPemProblem(text: string): string | undefined {
+  if (text.includes('PRIVATE KEY')) return 'contains a private key, but only certificates are allowed';
+  const certificates = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  if (certificates.length === 0) return 'contains no certificate';
+  return certificates.every(isCaCertificate) ? undefined : 'contains a certificate that is invalid or is not a CA';
 }
 
-function isCertificate(pem: string): boolean {
+function isCaCertificate(pem: string): boolean {
   try {
     return new X509Certificate(pem).ca;
   } catch {

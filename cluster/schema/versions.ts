@@ -4,48 +4,52 @@ import { knownMinor, type ReleaseSet } from '../../releases/index.ts';
 
 const { version } = fields;
 
-const said = z.strictObject({
-  kubernetes: version('1.34.11').describe('kubeadm, kubelet, kubectl and the control plane; chooses all others'),
+const versionFields = z.strictObject({
+  kubernetes: version('1.34.11').describe(
+    'version of kubeadm, kubelet, kubectl and the control plane; selects the defaults of all other versions',
+  ),
   containerd: version('2.0.11').optional(),
   runc: version('1.3.6').optional(),
   cniPlugins: version('1.9.1').optional(),
-  crictl: version('1.34.0').optional().describe('of the minor version of kubernetes'),
+  crictl: version('1.34.0').optional().describe('should match the minor version of Kubernetes'),
   nerdctl: version('2.0.5').optional(),
   buildkit: version('0.31.2').optional(),
   calico: version('3.31.7').optional(),
-  etcd: version('3.6.14').optional().describe('of cluster.etcd: external; kubeadm chooses that of a stacked one'),
+  etcd: version('3.6.14')
+    .optional()
+    .describe('version of an external etcd; kubeadm selects the version of a stacked etcd'),
   pause: fields
     .pattern(/^\d+\.\d+(\.\d+)?$/, 'is not a tag of the pause image', "'3.9'")
     .optional()
-    .describe('default: what kubeadm of this minor version uses (kubeadm config images list)'),
+    .describe('tag of the pause image; default: the tag that kubeadm uses (kubeadm config images list)'),
 });
 
 export type Versions = Omit<ReleaseSet, 'pause'> & { readonly pause: string | undefined };
 
-/** What is not said is what goes with this Kubernetes. */
-export const versions = said
-  .transform((given, context): Versions => {
-    const { kubernetes } = given;
+/** Component versions. Unset ones default to the catalogue's choice for the Kubernetes version. */
+export const versions = versionFields
+  .transform((input, context): Versions => {
+    const { kubernetes } = input;
     const set = knownMinor(kubernetes)?.set;
-    const chosen = (name: Exclude<keyof ReleaseSet, 'kubernetes' | 'pause'>): string => {
-      const found = given[name] ?? set?.[name];
-      if (found !== undefined) return found;
-      const message = `is missing, and nothing is known of what goes with Kubernetes ${kubernetes}`;
+    const resolve = (name: Exclude<keyof ReleaseSet, 'kubernetes' | 'pause'>): string => {
+      const resolved = input[name] ?? set?.[name];
+      if (resolved !== undefined) return resolved;
+      const message = `is required, because Kubernetes ${kubernetes} is not in the catalogue`;
       const fix = 'set it, or choose a Kubernetes version that `npx konverge releases` lists';
       context.addIssue({ code: 'custom', path: [name], message, params: { fix } });
       return '';
     };
     return {
       kubernetes,
-      containerd: chosen('containerd'),
-      runc: chosen('runc'),
-      cniPlugins: chosen('cniPlugins'),
-      crictl: chosen('crictl'),
-      nerdctl: chosen('nerdctl'),
-      buildkit: chosen('buildkit'),
-      calico: chosen('calico'),
-      etcd: chosen('etcd'),
-      pause: given.pause ?? set?.pause,
+      containerd: resolve('containerd'),
+      runc: resolve('runc'),
+      cniPlugins: resolve('cniPlugins'),
+      crictl: resolve('crictl'),
+      nerdctl: resolve('nerdctl'),
+      buildkit: resolve('buildkit'),
+      calico: resolve('calico'),
+      etcd: resolve('etcd'),
+      pause: input.pause ?? set?.pause,
     };
   })
-  .describe("versions without v, always in quotes: '1.30' without them is the number 1.3");
+  .describe('component versions, without a leading v; quote them, because YAML reads 1.30 as the number 1.3');

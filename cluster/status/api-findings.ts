@@ -1,90 +1,88 @@
-import { podFindings } from '../../roles/verify/cluster-state.ts';
-import { isControlPlane } from '../nodes.ts';
+import { findDnsOnOneNode, podFindings, readinessFindings, versionMismatch } from '../../roles/verify/cluster-state.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { isNode } from '../topology.ts';
-import { type Finding, say } from './schema.ts';
-import { type ApiState, type ClusterHost, type ClusterSnapshot, reached } from './snapshot.ts';
+import { type ClusterHost, isControlPlane, isNode } from '../topology.ts';
+import { createFinding, type Finding } from './schema.ts';
+import { type ApiState, type ClusterSnapshot, getHostStatus } from './snapshot.ts';
 
-/** What is wrong by the word of the API. */
-export function apiFindings(sight: ClusterSnapshot, vars: ClusterVars): readonly Finding[] {
-  const { cluster, hosts } = sight;
+/** Returns the findings about Nodes, versions, pods and certificate signing requests. */
+export function apiFindings(snapshot: ClusterSnapshot, vars: ClusterVars): readonly Finding[] {
+  const { cluster, hosts } = snapshot;
   if (cluster === undefined) {
-    const wanted = hosts.some(isControlPlane);
-    return wanted ? [say('error', 'api', 'no API server is ready: of Nodes, pods and versions nothing is known')] : [];
+    const message = 'no API server is ready, so Nodes, pods and versions were not checked';
+    return hosts.some(isControlPlane) ? [createFinding('error', 'api', message)] : [];
   }
-  if ('error' in cluster) return [say('error', 'api', `the API did not say all: ${cluster.error.message}`)];
-  const { said } = cluster;
+  if ('error' in cluster) return [createFinding('error', 'api', `cannot query the API: ${cluster.error.message}`)];
+  const state = cluster.value;
   const nodes = hosts.filter(isNode);
   return [
-    ...nodes.flatMap((host) => nodeFindings(said, host)),
-    ...nodes.flatMap((host) => versionFindings(sight, said, host)),
-    ...strangerFindings(sight, said),
-    ...podsFindings(said, vars.status.restartMinutes),
-    ...requestFindings(said),
+    ...nodes.flatMap((host) => nodeFindings(state, host)),
+    ...nodes.flatMap((host) => versionFindings(snapshot, state, host)),
+    ...unknownNodeFindings(snapshot, state),
+    ...systemPodFindings(state, vars.status.restartMinutes),
+    ...pendingCsrFindings(state),
   ];
 }
 
 function nodeFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost): readonly Finding[] {
-  const node = nodes.find((each) => each.name === host);
-  if (node === undefined) return [say('error', 'node', `${host} has no Node`, { host })];
+  const node = nodes.find(({ name }) => name === host);
+  const errors = readinessFindings(host, node).map((message) => createFinding('error', 'node', message, { host }));
+  if (node === undefined || !cordoned.has(host)) return errors;
   const { lease } = node;
-  const by = lease === undefined ? 'by hand, and by hand it ends' : `by a run that will end it (${lease})`;
-  return [
-    ...(node.ready ? [] : [say('error', 'node', `Node ${host} is not Ready`, { host })]),
-    ...(cordoned.has(host) ? [say('warning', 'node', `Node ${host} takes no new pods: cordoned ${by}`, { host })] : []),
-  ];
+  const cause = lease === undefined ? 'manually, so konverge does not uncordon it' : `by a konverge run (${lease})`;
+  return [...errors, createFinding('warning', 'node', `Node ${host} was cordoned ${cause}`, { host })];
 }
 
-/** A machine that was removed while it was off, and is on again, takes itself for a Node. */
-const strangerFindings = ({ known }: ClusterSnapshot, { nodes }: ApiState): readonly Finding[] =>
+/** A host that was removed while powered off registers its Node again when it boots. */
+const unknownNodeFindings = ({ known }: ClusterSnapshot, { nodes }: ApiState): readonly Finding[] =>
   nodes
     .filter(({ name }) => !known.has(name))
     .map(({ name, ready }) =>
-      say('warning', 'node', `Node ${name} is ${ready ? 'Ready' : 'there'}, and no host that the cluster is to have`, {
-        fix: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the machine may be on or off",
-      }),
+      createFinding(
+        'warning',
+        'node',
+        `Node ${name} is ${ready ? 'Ready' : 'registered'} but is not in the inventory`,
+        {
+          fix: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the host may be up or down",
+        },
+      ),
     );
 
-/** What runs where another version is wished: the API server, the kubelet, the images of the static pods. */
-function versionFindings({ looks }: ClusterSnapshot, { nodes, images }: ApiState, { name: host, vars }: ClusterHost) {
-  const wished = vars.versions.kubernetes;
+/** Compares the API server, the kubelet and the static pod images with the configured version. */
+function versionFindings(snapshot: ClusterSnapshot, { nodes, images }: ApiState, { name: host, vars }: ClusterHost) {
   const pods = Object.entries(images.get(host) ?? {}).flatMap(([component, image]) =>
     component.startsWith('kube-') ? [[component, /:v([\d.]+)$/.exec(image)?.[1]] as const] : [],
   );
   const running = [
-    ['its API server serves', reached(looks, host)?.api?.version] as const,
-    ['its kubelet', nodes.find((each) => each.name === host)?.version] as const,
+    ['the API server', getHostStatus(snapshot, host)?.api?.version] as const,
+    ['the kubelet', nodes.find(({ name }) => name === host)?.version] as const,
     ...pods,
   ];
   return running
-    .filter(([, version]) => version !== undefined && version !== wished)
-    .map(([what, version]) => say('warning', 'version', `${host}: ${what} ${version}, wished ${wished}`, { host }));
+    .flatMap(([component, version]) => versionMismatch(`${host}: ${component}`, version, vars.versions.kubernetes))
+    .map((message) => createFinding('warning', 'version', message, { host }));
 }
 
-function podsFindings({ pods, now }: ApiState, restartMinutes: number): readonly Finding[] {
-  const dns = pods.filter(({ name }) => name.startsWith('coredns-'));
-  const places = new Set(dns.map(({ node }) => node));
-  const youngest = now.getTime() - restartMinutes * 60_000;
+function systemPodFindings(state: ApiState, restartMinutes: number): readonly Finding[] {
+  const dns = findDnsOnOneNode(state);
+  const cutoff = state.now.getTime() - restartMinutes * 60_000;
   return [
-    ...podFindings(pods).map((message) => say('error', 'pod', message)),
-    ...(dns.length > 1 && places.size === 1
-      ? [say('warning', 'pod', `all pods of CoreDNS are on ${[...places].join('')}: when it goes, so does DNS`)]
-      : []),
-    ...pods
-      .filter(({ restarts, since }) => restarts > 0 && since !== undefined && since.getTime() > youngest)
+    ...podFindings(state.pods).map((message) => createFinding('error', 'pod', message)),
+    ...(dns === undefined ? [] : [createFinding('warning', 'pod', dns.message, { fix: dns.fix })]),
+    ...state.pods
+      .filter(({ restarts, since }) => restarts > 0 && since !== undefined && since.getTime() > cutoff)
       .map(({ name, node, restarts }) =>
-        say('note', 'pod', `pod ${name} on ${node} has restarted lately, ${restarts} times in all`),
+        createFinding('note', 'pod', `pod ${name} on ${node} restarted recently (${restarts} restarts in total)`),
       ),
   ];
 }
 
-const patienceMs = 600_000;
+const maxPendingMs = 600_000;
 
-function requestFindings({ pending, now }: ApiState): readonly Finding[] {
+function pendingCsrFindings({ pending, now }: ApiState): readonly Finding[] {
   return pending
-    .filter(({ since }) => now.getTime() - since.getTime() > patienceMs)
+    .filter(({ since }) => now.getTime() - since.getTime() > maxPendingMs)
     .map(({ name, signer }) =>
-      say('warning', 'certificate', `nobody has answered the request ${name} for a certificate (${signer})`, {
+      createFinding('warning', 'certificate', `certificate signing request ${name} (${signer}) is still pending`, {
         fix: `kubectl describe csr ${name}`,
       }),
     );

@@ -1,12 +1,12 @@
 import { type Probe, sh } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl } from '../../lib/kubernetes/internal.ts';
 
-/** What the API knows beyond what verify asks. */
+/** API state that `status` needs in addition to what role verify reads. */
 export interface ApiDetails {
   readonly cordoned: ReadonlySet<string>;
-  /** by control plane and component: image of its static pod */
+  /** The image of each static pod, by node and component. */
   readonly images: ReadonlyMap<string, Readonly<Record<string, string>>>;
-  /** certificate signing requests that nobody has answered */
+  /** Certificate signing requests that are neither approved nor denied. */
   readonly pending: readonly { readonly name: string; readonly signer: string; readonly since: Date }[];
 }
 
@@ -30,23 +30,25 @@ requests=$(k get certificatesigningrequests -o ${requests}) || exit 1
 printf '%s\n' "$nodes" | sed 's/^/node|/'
 printf '%s\n' "$pods" | sed 's/^/pod|/'
 printf '%s\n' "$requests" | sed 's/^/request|/'`,
-    parse: (out) => parse(out.toString('utf8')),
+    parse: (out) => parseApiDetails(out.toString('utf8')),
   };
 }
 
-function parse(text: string): ApiDetails {
+function parseApiDetails(text: string): ApiDetails {
   const rows = text.split('\n').map((line) => line.split('|'));
-  const of = (kind: string): readonly (readonly string[])[] =>
+  const rowsOfKind = (kind: string): readonly (readonly string[])[] =>
     rows.filter(([first, name]) => first === kind && name !== '').map((row) => row.slice(1));
   const images = new Map<string, Record<string, string>>();
-  for (const [host = '', component = '', image = ''] of of('pod')) {
+  for (const [host = '', component = '', image = ''] of rowsOfKind('pod')) {
     images.set(host, { ...images.get(host), [component]: image });
   }
   return {
-    cordoned: new Set(of('node').flatMap(([name = '', unschedulable]) => (unschedulable === 'true' ? [name] : []))),
+    cordoned: new Set(
+      rowsOfKind('node').flatMap(([name = '', unschedulable]) => (unschedulable === 'true' ? [name] : [])),
+    ),
     images,
-    pending: of('request').flatMap(([name = '', signer = '', since = '', answered]) =>
-      answered === '' ? [{ name, signer, since: new Date(since) }] : [],
+    pending: rowsOfKind('request').flatMap(([name = '', signer = '', since = '', conditions]) =>
+      conditions === '' ? [{ name, signer, since: new Date(since) }] : [],
     ),
   };
 }

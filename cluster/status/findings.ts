@@ -1,70 +1,64 @@
-import type { HostView } from '../../lib/index.ts';
 import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/internal.ts';
-import { isControlPlane } from '../nodes.ts';
-import type { ClusterVars } from '../schema/index.ts';
-import { isEtcdMember } from '../topology.ts';
+import { vipFindings } from '../../roles/verify/host-checks.ts';
+import { type ClusterHost, isControlPlane, isEtcdMember } from '../topology.ts';
 import { apiFindings } from './api-findings.ts';
 import { hostFindings } from './host-findings.ts';
-import { type Finding, say } from './schema.ts';
-import { type ClusterSnapshot, reached } from './snapshot.ts';
+import { createFinding, type Finding } from './schema.ts';
+import { type ClusterSnapshot, listVipHolders } from './snapshot.ts';
 
 const order = ['error', 'warning', 'note'];
 
-/** What is worth saying of what was seen, worst first. What did not answer is never taken for well. */
-export function findingsOf(sight: ClusterSnapshot): readonly Finding[] {
-  const [first] = sight.hosts;
+/** Returns all findings, most severe first. A component that did not respond is never reported as healthy. */
+export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
+  const [first] = snapshot.hosts;
   if (first === undefined) return [];
-  const found = [
-    ...sight.hosts.flatMap((host) => hostFindings(sight, host)),
-    ...vipFindings(sight, first),
-    ...apiFindings(sight, first.vars),
-    ...dataPlaneFindings(sight),
-    ...memberFindings(sight, first.vars.status.etcdLag),
-    ...backupFindings(sight, first.vars.status.backupHours),
-    ...driftFindings(sight),
+  const findings = [
+    ...snapshot.hosts.flatMap((host) => hostFindings(snapshot, host)),
+    ...clusterVipFindings(snapshot, first),
+    ...apiFindings(snapshot, first.vars),
+    ...dataPlaneFindings(snapshot),
+    ...etcdFindings(snapshot, first.vars.status.etcdLag),
+    ...backupFindings(snapshot, first.vars.status.backupHours),
+    ...driftFindings(snapshot),
   ];
-  return found.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
+  return findings.toSorted((a, b) => order.indexOf(a.severity) - order.indexOf(b.severity));
 }
 
-function vipFindings({ hosts, looks }: ClusterSnapshot, { vars }: HostView<ClusterVars>): readonly Finding[] {
-  const holders = hosts.filter(({ name }) => reached(looks, name)?.holdsVip).map(({ name }) => name);
-  if (holders.length === 1 || !hosts.some(isControlPlane)) return [];
-  const { vip } = vars.cluster.endpoint;
-  const message =
-    holders.length === 0
-      ? `no control plane that answers holds the VIP ${vip}`
-      : `the VIP ${vip} is on ${holders.join(' and ')} at once`;
-  return [say('error', 'vip', message, { fix: 'journalctl -u keepalived on the control planes' })];
+function clusterVipFindings(snapshot: ClusterSnapshot, { vars }: ClusterHost): readonly Finding[] {
+  if (!snapshot.hosts.some(isControlPlane)) return [];
+  return vipFindings(vars.cluster.endpoint.vip, listVipHolders(snapshot)).map((message) =>
+    createFinding('error', 'vip', message, { fix: 'run `journalctl -u keepalived` on the control-plane nodes' }),
+  );
 }
 
 function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Finding[] {
   if (dataPlane === undefined) return [];
   if ('error' in dataPlane)
-    return [say('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
-  const { problems, skipped } = dataPlane.said;
+    return [createFinding('error', 'pod', `the data plane could not be tested: ${dataPlane.error.message}`)];
+  const { problems, skipped } = dataPlane.value;
   return [
-    ...problems.map(({ message, fix }) => say('error', 'pod', message, { fix: fix })),
-    ...skipped.map((text) => say('note', 'pod', `skipped ${text}`)),
+    ...problems.map(({ message, fix }) => createFinding('error', 'pod', message, { fix })),
+    ...skipped.map((text) => createFinding('note', 'pod', `skipped ${text}`)),
   ];
 }
 
-function memberFindings({ hosts, etcd }: ClusterSnapshot, most: number): readonly Finding[] {
+function etcdFindings({ hosts, etcd }: ClusterSnapshot, maxLag: number): readonly Finding[] {
   const members = hosts.filter(isEtcdMember);
   if (members.length === 0) return [];
   if (etcd === undefined || 'error' in etcd) {
-    const why = etcd === undefined ? 'no API server is ready to ask it through' : etcd.error.message;
-    return [say('error', 'etcd', `etcd could not be asked: ${why}`)];
+    const reason = etcd === undefined ? 'no API server is ready' : etcd.error.message;
+    return [createFinding('error', 'etcd', `cannot query etcd: ${reason}`)];
   }
-  const { said } = etcd;
-  const late = said.statuses.filter((status) => raftLag(said, status) > most);
+  const state = etcd.value;
+  const lagging = state.statuses.filter((status) => raftLag(state, status) > maxLag);
   return [
-    ...findEtcdProblems(said, members).map((message) =>
-      say('error', 'etcd', message, message.includes('NOSPACE') ? { fix: 'npx konverge defrag' } : {}),
+    ...findEtcdProblems(state, members).map((message) =>
+      createFinding('error', 'etcd', message, message.includes('NOSPACE') ? { fix: 'npx konverge defrag' } : {}),
     ),
-    ...late.map((status) => {
-      const member = said.members.find(({ id }) => id === status.id);
+    ...lagging.map((status) => {
+      const member = state.members.find(({ id }) => id === status.id);
       const name = member === undefined ? status.id : describeMember(member);
-      return say('warning', 'etcd', `etcd: ${name} lacks ${raftLag(said, status)} entries of the log`);
+      return createFinding('warning', 'etcd', `etcd member ${name} is ${raftLag(state, status)} raft entries behind`);
     }),
   ];
 }
@@ -73,7 +67,7 @@ function backupFindings({ backup, at }: ClusterSnapshot, hours: number): readonl
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.at.getTime()) / 3_600_000;
   if (hours === 0 || age <= hours) return [];
   const message = backup === undefined ? 'there is no backup' : `the last backup is ${Math.floor(age)} hours old`;
-  return [say('warning', 'backup', message, { fix: 'npx konverge backup' })];
+  return [createFinding('warning', 'backup', message, { fix: 'npx konverge backup' })];
 }
 
 function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {
@@ -83,9 +77,11 @@ function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {
   return [
     ...(changes === 0
       ? []
-      : [say('warning', 'drift', `npx konverge site would change ${changes} things on ${hosts.join(', ')}`, { fix })]),
-    ...failed.map((host) =>
-      say('error', 'drift', `npx konverge site --check did not come to its end: ${host}`, { fix }),
-    ),
+      : [
+          createFinding('warning', 'drift', `npx konverge site would make ${changes} changes on ${hosts.join(', ')}`, {
+            fix,
+          }),
+        ]),
+    ...failed.map((host) => createFinding('error', 'drift', `npx konverge site --check failed: ${host}`, { fix })),
   ];
 }

@@ -1,70 +1,80 @@
-import { isEtcdMember, isNode } from '../topology.ts';
+import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/host-checks.ts';
+import { type ClusterHost, getEndpointHost, isEtcdMember, isNode } from '../topology.ts';
 import type { HostStatus } from './host-probe.ts';
-import { type Finding, say } from './schema.ts';
-import { type ClusterHost, type ClusterSnapshot, firstCertificate } from './snapshot.ts';
+import { createFinding, type Finding } from './schema.ts';
+import { type ClusterSnapshot, findFirstExpiry } from './snapshot.ts';
 
-const nearDays = 7;
-const farOffMs = 1_000;
+const criticalCertificateDays = 7;
+const criticalClockMs = 1_000;
 
-/** What is wrong with one host, by its own words. Silence is the worst of it. */
-export function hostFindings(sight: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
-  const answer = sight.looks.get(host.name);
-  if (answer === undefined) return [];
-  if ('error' in answer) {
-    const { message, details } = answer.error;
+/** Returns the findings that come from the probe of one host. */
+export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
+  const outcome = snapshot.statuses.get(host.name);
+  if (outcome === undefined) return [];
+  if ('error' in outcome) {
+    const { message, details } = outcome.error;
     const fix = details.fix === undefined ? {} : { fix: details.fix };
-    return [say('error', 'host', `it does not answer: ${message}`, fix)].map((each) => placed(each, host));
+    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, fix), host)];
   }
-  const { said } = answer;
+  const status = outcome.value;
   return [
-    ...(isNode(host) ? nodeFindings(said, host) : []),
-    ...clockFindings(said, host.vars.status.clockMs),
-    ...certificateFindings(sight, host),
-    ...memberFindings(said, host),
-    ...backupFindings(said, host, sight.at),
-    ...[...said.balancer]
+    ...(isNode(host) ? nodeFindings(status, host) : []),
+    ...clockFindings(status, host.vars.status.clockMs),
+    ...certificateFindings(snapshot, host),
+    ...memberFindings(status, host),
+    ...backupFindings(status, host, snapshot.at),
+    ...[...status.balancer]
       .filter(([, state]) => !state.startsWith('UP'))
-      .map(([name, state]) => say('warning', 'vip', `haproxy sends nobody to the API server of ${name} (${state})`)),
-    ...said.unfinished.map((work) =>
-      say('warning', 'work', `${work} was begun and has not ended`, { fix: 'run the same again: it goes on' }),
+      .map(([name, state]) => createFinding('warning', 'vip', `haproxy reports the API server of ${name} as ${state}`)),
+    ...status.unfinished.map((work) =>
+      createFinding('warning', 'work', `${work} was started but has not finished`, {
+        fix: 'run the same command again to resume',
+      }),
     ),
-  ].map((each) => placed(each, host));
+  ].map((finding) => withHost(finding, host));
 }
 
-const placed = (finding: Finding, { name }: ClusterHost): Finding => ({
+const withHost = (finding: Finding, { name }: ClusterHost): Finding => ({
   ...finding,
   host: name,
   message: `${name}: ${finding.message}`,
 });
 
 function nodeFindings({ kubelet, endpointMs, api }: HostStatus, { vars }: ClusterHost): readonly Finding[] {
-  const { vip, port, name = vip } = vars.cluster.endpoint;
-  const logs = { fix: 'look at `crictl ps -a` and at the logs of kube-apiserver and etcd' };
+  const endpoint = `${getEndpointHost(vars.cluster)}:${vars.cluster.endpoint.port}`;
+  const logs = { fix: 'check `crictl ps -a` and the logs of kube-apiserver and etcd' };
   return [
-    ...(kubelet === 'active'
-      ? []
-      : [say('error', 'node', 'the kubelet does not run', { fix: 'journalctl -u kubelet' })]),
-    ...(endpointMs === undefined ? [say('error', 'api', `the API does not answer at ${name}:${port}`)] : []),
-    ...(api?.ready === false ? [say('error', 'api', 'its API server is not ready', logs)] : []),
+    ...kubeletFindings(kubelet).map((message) =>
+      createFinding('error', 'node', message, { fix: 'journalctl -u kubelet' }),
+    ),
+    ...(endpointMs === undefined ? [createFinding('error', 'api', endpointUnreachable(endpoint))] : []),
+    ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready', logs)] : []),
   ];
 }
 
-function clockFindings({ clockMs, synchronised }: HostStatus, most: number): readonly Finding[] {
-  if (clockMs === undefined) return [say('warning', 'clock', 'chrony does not answer: nobody keeps the clock')];
-  if (clockMs > farOffMs) return [say('error', 'clock', `its clock is ${(clockMs / 1000).toFixed(1)} s off`)];
-  if (clockMs > most) return [say('warning', 'clock', `its clock is ${Math.round(clockMs)} ms off`)];
-  return synchronised ? [] : [say('warning', 'clock', 'its clock follows no time server')];
+function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: number): readonly Finding[] {
+  if (clockMs === undefined)
+    return [createFinding('warning', 'clock', 'chrony is not running, so the clock is not synchronized')];
+  if (clockMs > criticalClockMs)
+    return [createFinding('error', 'clock', `the clock is off by ${(clockMs / 1000).toFixed(1)} s`)];
+  if (clockMs > maxOffsetMs)
+    return [createFinding('warning', 'clock', `the clock is off by ${Math.round(clockMs)} ms`)];
+  return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized)];
 }
 
-function certificateFindings(sight: ClusterSnapshot, { name, vars }: ClusterHost): readonly Finding[] {
-  const first = firstCertificate(sight, name);
+function certificateFindings(snapshot: ClusterSnapshot, { name, vars }: ClusterHost): readonly Finding[] {
+  const first = findFirstExpiry(snapshot, name);
   if (first === undefined || first.days >= vars.status.certificateDays) return [];
   return [
-    say(first.days < nearDays ? 'error' : 'warning', 'certificate', `${first.path} expires in ${first.days} days`),
+    createFinding(
+      first.days < criticalCertificateDays ? 'error' : 'warning',
+      'certificate',
+      `${first.path} expires in ${first.days} days`,
+    ),
   ];
 }
 
-/** Only where it is told to make some itself. */
+/** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
 function backupFindings(
   { backup, backupFailed }: HostStatus,
   { groups, vars }: ClusterHost,
@@ -72,23 +82,23 @@ function backupFindings(
 ): readonly Finding[] {
   if (vars.backup.schedule === undefined || !groups.includes('controlPlane')) return [];
   const fix = 'journalctl -u konverge-backup; systemctl list-timers';
-  if (backupFailed) return [say('warning', 'backup', 'its own last backup failed', { fix })];
+  if (backupFailed) return [createFinding('warning', 'backup', 'the last scheduled backup failed', { fix })];
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.getTime()) / 3_600_000;
   if (vars.status.backupHours === 0 || age <= vars.status.backupHours) return [];
   const message =
-    backup === undefined ? 'it has made no backup itself' : `its own last backup is ${Math.floor(age)} hours old`;
-  return [say('warning', 'backup', message, { fix })];
+    backup === undefined ? 'there is no scheduled backup' : `the last scheduled backup is ${Math.floor(age)} hours old`;
+  return [createFinding('warning', 'backup', message, { fix })];
 }
 
 function memberFindings({ etcd }: HostStatus, host: ClusterHost): readonly Finding[] {
   if (etcd === undefined || !isEtcdMember(host)) return [];
-  const full = Math.round((etcd.bytes * 100) / etcd.quota);
+  const percentUsed = Math.round((etcd.bytes * 100) / etcd.quota);
   return [
-    ...(etcd.hasLeader ? [] : [say('error', 'etcd', 'its member of etcd has no leader')]),
-    ...(full > host.vars.status.etcdFull
+    ...(etcd.hasLeader ? [] : [createFinding('error', 'etcd', 'the etcd member has no leader')]),
+    ...(percentUsed > host.vars.status.etcdFull
       ? [
-          say('warning', 'etcd', `its data fill ${full} % of the quota of etcd`, {
-            fix: 'npx konverge defrag; if that frees little, give more: kubeadm.etcdExtraArgs.quota-backend-bytes',
+          createFinding('warning', 'etcd', `the etcd database uses ${percentUsed}% of its quota`, {
+            fix: 'run npx konverge defrag; if that frees too little, raise kubeadm.etcdExtraArgs.quota-backend-bytes',
           }),
         ]
       : []),

@@ -3,56 +3,56 @@ import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir } from '../../li
 import { parseBackupTime } from '../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 
-/** What one host says of itself, whatever the others do. */
+/** The state of one host, read without depending on any other host. */
 export interface HostStatus {
   readonly kubelet: 'active' | 'inactive';
-  /** of the program that is installed; undefined = none */
+  /** The version of the installed kubelet binary, if any. */
   readonly version: string | undefined;
-  /** milliseconds; undefined = chrony does not run */
+  /** The clock offset in milliseconds, or undefined if chrony is not running. */
   readonly clockMs: number | undefined;
-  /** it follows a time server */
-  readonly synchronised: boolean;
+  /** Whether chrony is synchronized to a time server. */
+  readonly synchronized: boolean;
   readonly holdsVip: boolean;
-  /** milliseconds of the answer through the endpoint; undefined = none */
+  /** The response time of the API endpoint in milliseconds, or undefined if it did not respond. */
   readonly endpointMs: number | undefined;
-  /** its own API server, where it has one */
+  /** The local API server, on a control-plane node. */
   readonly api: { readonly ready: boolean; readonly version: string | undefined } | undefined;
-  /** by its haproxy: API server → UP, DOWN … */
+  /** The state of each API server in the local haproxy, such as UP or DOWN. */
   readonly balancer: ReadonlyMap<string, string>;
-  /** its own member of etcd, by the port for metrics, which needs no API: bytes and quota, and whether it has a leader */
+  /** The local etcd member, read from its metrics port, which works without the API. */
   readonly etcd: { readonly hasLeader: boolean; readonly bytes: number; readonly quota: number } | undefined;
-  /** `restore`: begun by konverge and not ended */
+  /** Operations that konverge started and has not finished, such as `restore`. */
   readonly unfinished: readonly string[];
-  /** when the newest of the backups was made that it keeps itself */
+  /** The time of the newest scheduled backup on the host. */
   readonly backup: Date | undefined;
-  /** the last that it began came to nothing */
+  /** Whether the last scheduled backup failed. */
   readonly backupFailed: boolean;
 }
 
 export interface HostProbeOptions {
   readonly vip: string;
-  /** `https://HOST:PORT` of the load balancer */
+  /** The URL of the load balancer: `https://HOST:PORT`. */
   readonly endpoint: string;
-  /** of this host's own API server; undefined = it is to have none */
+  /** The URL of the local API server, on a control-plane node. */
   readonly api: string | undefined;
-  /** where haproxy tells of itself */
+  /** The port of haproxy's stats page. */
   readonly livenessPort: number;
 }
 
-// kubectl is the HTTP client that is certainly there.
-const ask = sh`${defineCurlAsKubelet}
-ask() {
+// Falls back to kubectl, the only HTTP client that every node has.
+const defineGet = sh`${defineCurlAsKubelet}
+get() {
   server=$1 path=$2 conf=$3
   peek "$server$path" && return
   timeout ${scaledTimeout(8)} kubectl --kubeconfig "$conf" --server "$server" --request-timeout=${scaledTimeout(5)}s get --raw "$path" 2>/dev/null </dev/null
 }
 ms() { read -r up _ </proc/uptime; echo "\${up%.*}\${up#*.}0"; }`;
 
-/** One script that only reads; every answer is a line of its own. */
+/** Reads the state of a host. The script prints one `KEY VALUE` line per result. */
 export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeOptions): Probe<HostStatus> {
   const local = (port: number): string => `http://127.0.0.1:${port}`;
   return {
-    script: sh`${ask}
+    script: sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
 ip -o addr show to ${`${vip}/32`} | grep -q . && echo vip
 for f in ${markerDir}/*.unfinished; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
@@ -62,56 +62,57 @@ command -v kubectl >/dev/null 2>&1 || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 echo "version $(kubelet --version 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
-began=$(ms); [ -z "$(ask ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - began))"
+start=$(ms); [ -z "$(get ${endpoint} /readyz "$conf")" ] || echo "endpoint $(($(ms) - start))"
 ${api === undefined ? sh`exit 0` : sh`:`}
-echo "api $(ask ${api ?? ''} /readyz "$conf")"
-echo "serves $(ask ${api ?? ''} /version "$conf" | tr -d '\n')"
-ask ${local(livenessPort)} '/stats;csv' /dev/null | sed -n 's/^apiservers,/backend /p'
-ask ${local(2381)} /metrics /dev/null |
+echo "api $(get ${api ?? ''} /readyz "$conf")"
+echo "serves $(get ${api ?? ''} /version "$conf" | tr -d '\n')"
+get ${local(livenessPort)} '/stats;csv' /dev/null | sed -n 's/^apiservers,/backend /p'
+get ${local(2381)} /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
 exit 0`,
-    parse: (out) => parseLook(out.toString('utf8'), api !== undefined),
+    parse: (out) => parseHostStatus(out.toString('utf8'), api !== undefined),
   };
 }
 
-function parseLook(text: string, hasApi: boolean): HostStatus {
-  const said = text.split('\n').map((line) => {
-    const at = line.indexOf(' ');
-    return at < 0 ? { word: line, rest: '' } : { word: line.slice(0, at), rest: line.slice(at + 1).trim() };
+function parseHostStatus(text: string, hasApi: boolean): HostStatus {
+  const entries = text.split('\n').map((line) => {
+    const space = line.indexOf(' ');
+    return space < 0 ? { key: line, value: '' } : { key: line.slice(0, space), value: line.slice(space + 1).trim() };
   });
-  const one = (word: string): string | undefined => said.find((line) => line.word === word)?.rest;
-  const all = (word: string): readonly string[] => said.filter((line) => line.word === word).map(({ rest }) => rest);
-  // chronyc(1): reference, address, stratum, time of the last measurement, how far the system clock is off in seconds, …
-  const [reference = '', , stratum = '', , offset = ''] = one('tracking')?.split(',') ?? [];
-  const leader = one('etcd_server_has_leader');
-  const endpoint = one('endpoint');
+  const getValue = (key: string): string | undefined => entries.find((line) => line.key === key)?.value;
+  const getValues = (key: string): readonly string[] =>
+    entries.filter((line) => line.key === key).map(({ value }) => value);
+  // chronyc(1) tracking: reference ID, address, stratum, reference time, offset of the system clock in seconds, …
+  const [reference = '', , stratum = '', , offset = ''] = getValue('tracking')?.split(',') ?? [];
+  const leader = getValue('etcd_server_has_leader');
+  const endpoint = getValue('endpoint');
   return {
-    kubelet: one('kubelet') === 'active' ? 'active' : 'inactive',
-    version: /v(\d[\d.]+)/.exec(one('version') ?? '')?.[1],
+    kubelet: getValue('kubelet') === 'active' ? 'active' : 'inactive',
+    version: /v(\d[\d.]+)/.exec(getValue('version') ?? '')?.[1],
     clockMs: offset === '' ? undefined : Math.abs(Number(offset)) * 1000,
-    synchronised: reference !== '' && reference !== '00000000' && reference !== '7F7F0101' && stratum !== '0',
-    holdsVip: one('vip') !== undefined,
+    synchronized: reference !== '' && reference !== '00000000' && reference !== '7F7F0101' && stratum !== '0',
+    holdsVip: getValue('vip') !== undefined,
     endpointMs: endpoint === undefined ? undefined : Number(endpoint),
     api: hasApi
-      ? { ready: one('api') === 'ok', version: /"gitVersion": *"v([\d.]+)/.exec(one('serves') ?? '')?.[1] }
+      ? { ready: getValue('api') === 'ok', version: /"gitVersion": *"v([\d.]+)/.exec(getValue('serves') ?? '')?.[1] }
       : undefined,
-    balancer: new Map(all('backend').flatMap(backendState)),
+    balancer: new Map(getValues('backend').flatMap(parseBackendState)),
     etcd:
       leader === undefined
         ? undefined
         : {
             hasLeader: Number(leader) === 1,
-            bytes: Number(one('etcd_mvcc_db_total_size_in_bytes')),
-            quota: Number(one('etcd_server_quota_backend_bytes')),
+            bytes: Number(getValue('etcd_mvcc_db_total_size_in_bytes')),
+            quota: Number(getValue('etcd_server_quota_backend_bytes')),
           },
-    unfinished: all('unfinished'),
-    backup: parseBackupTime(one('backup') ?? ''),
-    backupFailed: one('backup-failed') !== undefined,
+    unfinished: getValues('unfinished'),
+    backup: parseBackupTime(getValue('backup') ?? ''),
+    backupFailed: getValue('backup-failed') !== undefined,
   };
 }
 
-/** haproxy's CSV after the name of the backend: the 18th column is the state. The last row is their sum. */
-function backendState(row: string): readonly (readonly [string, string])[] {
+/** Parses a row of haproxy's stats CSV without its first column. The state is column 18; the row BACKEND is the total. */
+function parseBackendState(row: string): readonly (readonly [string, string])[] {
   const cells = row.split(',');
   const [name = ''] = cells;
   return name === 'BACKEND' ? [] : [[name, cells[16] ?? '']];

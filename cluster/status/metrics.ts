@@ -3,32 +3,32 @@ import type { Status } from './schema.ts';
 type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];
 
-/** The status as Prometheus reads it from a file: https://prometheus.io/docs/instrumenting/exposition_formats/ */
+/** Formats the status in the Prometheus text format: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function formatMetrics(status: Status): string {
   const { findings, etcd, dataPlane, backup, drift } = status;
-  const count = (severity: string): number => findings.filter((each) => each.severity === severity).length;
+  const count = (severity: string): number => findings.filter((finding) => finding.severity === severity).length;
   const counts = ['error', 'warning'].map((severity): Sample => [{ severity }, count(severity)]);
   const members = (etcd?.members ?? []).map(({ name, healthy }): Sample => [{ member: name }, Number(healthy)]);
   const backedUp = backup === undefined ? [] : [Date.parse(backup.at) / 1000];
   return [
-    metric('exit_code', 'exit code of npx konverge status: 0 is healthy', [[{}, status.exitCode]]),
-    metric('timestamp_seconds', 'when it was looked', [[{}, Date.parse(status.at) / 1000]]),
-    metric('findings', 'what is worth saying', counts),
+    metric('exit_code', 'Exit code of konverge status; 0 means healthy.', [[{}, status.exitCode]]),
+    metric('timestamp_seconds', 'Unix time of the status check.', [[{}, Date.parse(status.at) / 1000]]),
+    metric('findings', 'Number of findings by severity.', counts),
     ...hostMetrics(status),
-    metric('etcd_healthy', '1 = the member is healthy', members),
+    metric('etcd_healthy', 'Whether the etcd member is healthy.', members),
     metric(
       'data_plane_problems',
-      'failures of pod traffic, Services and DNS',
+      'Number of failures in pod traffic, Services and DNS.',
       dataPlane === undefined ? [] : [[{}, dataPlane.problems.length]],
     ),
     metric(
       'backup_timestamp_seconds',
-      'when the newest backup was made',
+      'Unix time of the newest backup.',
       backedUp.map((value) => [{}, value]),
     ),
     metric(
       'drift_changes',
-      'what npx konverge site --check would change',
+      'Number of changes that konverge site would make.',
       drift === undefined ? [] : [[{}, drift.changes]],
     ),
   ].join('');
@@ -41,29 +41,29 @@ function hostMetrics({ hosts, nodes, apiServers }: Status): readonly string[] {
   const offsets = hosts.flatMap(({ name, clockMs }): readonly Sample[] =>
     clockMs === undefined ? [] : [[{ host: name }, clockMs / 1000]],
   );
-  const reached = hosts.map((each): Sample => [{ host: each.name }, Number(each.reached)]);
-  const ready = nodes.map((each): Sample => [{ host: each.name }, Number(each.ready)]);
+  const reached = hosts.map((host): Sample => [{ host: host.name }, Number(host.reached)]);
+  const ready = nodes.map((node): Sample => [{ host: node.name }, Number(node.ready)]);
   return [
-    metric('host_reached', '1 = it answered', reached),
-    metric('node_ready', '1 = Ready', ready),
+    metric('host_reached', 'Whether the host was reachable.', reached),
+    metric('node_ready', 'Whether the Node is Ready.', ready),
     metric(
       'api_ready',
-      '1 = the API server of the host is ready',
-      apiServers.map((each) => [{ host: each.host }, Number(each.ready)]),
+      'Whether the API server on the host is ready.',
+      apiServers.map((server) => [{ host: server.host }, Number(server.ready)]),
     ),
-    metric('certificate_days', 'until the first certificate of the host expires', days),
-    metric('clock_offset_seconds', 'how far the clock is off', offsets),
+    metric('certificate_days', 'Days until the first certificate on the host expires.', days),
+    metric('clock_offset_seconds', 'Absolute clock offset of the host.', offsets),
   ];
 }
 
 function metric(name: string, help: string, samples: readonly Sample[]): string {
   if (samples.length === 0) return '';
-  const full = `konverge_${name}`;
-  const lines = samples.map(([labels, value]) => `${full}${labelText(labels)} ${value}`);
-  return `# HELP ${full} ${help}\n# TYPE ${full} gauge\n${lines.join('\n')}\n`;
+  const fullName = `konverge_${name}`;
+  const lines = samples.map(([labels, value]) => `${fullName}${formatLabels(labels)} ${value}`);
+  return `# HELP ${fullName} ${help}\n# TYPE ${fullName} gauge\n${lines.join('\n')}\n`;
 }
 
-function labelText(labels: Labels): string {
+function formatLabels(labels: Labels): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
 }

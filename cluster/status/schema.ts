@@ -24,25 +24,31 @@ export const finding = z.strictObject({
 const host = z.strictObject({
   name: z.string(),
   reached: z.boolean(),
-  kubelet: z.string().optional().describe('version of the program on the host'),
-  clockMs: z.number().optional().describe('how far its clock is off, milliseconds; absent = chrony says nothing'),
-  endpointMs: z.number().optional().describe('how long the API took through its endpoint; absent = no answer'),
-  certificate: z.strictObject({ path: z.string(), days: z.int() }).optional().describe('the first one to expire'),
+  kubelet: z.string().optional().describe('version of the installed kubelet binary'),
+  clockMs: z.number().optional().describe('clock offset in milliseconds; absent if chrony is not running'),
+  endpointMs: z
+    .number()
+    .optional()
+    .describe('response time of the API endpoint in milliseconds; absent if it did not respond'),
+  certificate: z
+    .strictObject({ path: z.string(), days: z.int() })
+    .optional()
+    .describe('the certificate that expires first'),
 });
 
 const node = z.strictObject({
   name: z.string(),
   ready: z.boolean(),
-  kubelet: z.string().describe('version that runs'),
+  kubelet: z.string().describe('version of the running kubelet'),
   cordoned: z.boolean(),
-  heldBy: z.array(z.string()).describe('for what konverge has cordoned it, who did it, and when'),
+  heldBy: z.array(z.string()).describe('the reason, owner and time of a cordon set by konverge'),
 });
 
 const apiServer = z.strictObject({
   host: z.string(),
   ready: z.boolean(),
   version: z.string().optional(),
-  behind: z.record(z.string(), z.string()).describe('by haproxy of this host: each API server and its state'),
+  behind: z.record(z.string(), z.string()).describe('state of each API server in the haproxy of this host'),
 });
 
 const member = z.strictObject({
@@ -55,19 +61,19 @@ const member = z.strictObject({
   lag: z.number().optional(),
 });
 
-/** What `playbooks/status.ts --json` prints. Fields are added, never taken away or given another meaning, while `schema` is 1. */
+/** The output of `konverge status --json`. While `schema` is 1, fields may be added but are never removed or redefined. */
 export const statusSchema = z.strictObject({
   schema: z.literal(1),
   cluster: z.string(),
   at: z.iso.datetime(),
   exitCode: z.int(),
-  findings: z.array(finding).describe('worst first'),
+  findings: z.array(finding).describe('findings, most severe first'),
   hosts: z.array(host),
-  nodes: z.array(node).describe('[] when no API server answers'),
+  nodes: z.array(node).describe('empty if no API server responds'),
   apiServers: z.array(apiServer),
   images: z
     .record(z.string(), z.record(z.string(), z.string()))
-    .describe('by control plane and component: what its static pods run'),
+    .describe('static pod images by control-plane node and component'),
   etcd: z
     .strictObject({
       topology: z.enum(['stacked', 'external']),
@@ -76,21 +82,21 @@ export const statusSchema = z.strictObject({
       alarms: z.array(z.string()),
     })
     .optional()
-    .describe('absent = it could not be asked'),
+    .describe('absent if etcd could not be queried'),
   dataPlane: z
     .strictObject({ problems: z.array(z.string()), verified: z.array(z.string()), skipped: z.array(z.string()) })
     .optional()
-    .describe('pod traffic, Services and DNS; absent = no API server answered'),
+    .describe('tests of pod traffic, Services and DNS; absent if no API server responds'),
   vip: z.strictObject({ address: z.string(), holders: z.array(z.string()) }),
   backup: z
     .strictObject({ file: z.string(), at: z.iso.datetime(), bytes: z.number() })
     .optional()
-    .describe('the newest in backup.directory'),
+    .describe('the newest backup in backup.directory'),
   unfinished: z.array(z.strictObject({ host: z.string(), work: z.string() })),
   drift: z
     .strictObject({ changes: z.int(), hosts: z.array(z.string()), failed: z.array(z.string()) })
     .optional()
-    .describe('with --drift: what npx konverge site --check would change'),
+    .describe('with --drift: the changes that npx konverge site would make'),
 });
 
 export type Status = z.output<typeof statusSchema>;
@@ -98,12 +104,41 @@ export type Finding = z.output<typeof finding>;
 
 type Severity = Finding['severity'];
 type Area = Finding['area'];
-type More = Pick<Finding, 'host'> & { readonly fix?: string };
+type FindingDetails = Pick<Finding, 'host'> & { readonly fix?: string };
 
-export const say = (severity: Severity, area: Area, message: string, { fix, ...more }: More = {}): Finding => ({
+/** Creates a finding. The JSON document calls the fix `mend`. */
+export const createFinding = (
+  severity: Severity,
+  area: Area,
+  message: string,
+  { fix, ...details }: FindingDetails = {},
+): Finding => ({
   severity,
   area,
   message,
-  ...more,
+  ...details,
   ...(fix === undefined ? {} : { mend: fix }),
+});
+
+const count = z.int().min(0);
+
+/** The thresholds of `konverge status`. */
+export const statusSettings = z.strictObject({
+  certificateDays: count
+    .default(30)
+    .describe('warn if a certificate expires within this many days; fewer than 7 days is an error'),
+  backupHours: count
+    .default(48)
+    .describe('warn if there is no backup newer than this many hours; 0 disables the check'),
+  clockMs: count
+    .default(200)
+    .describe('warn if a clock is off by more than this many milliseconds; more than 1 s is an error'),
+  etcdLag: count.default(1_000).describe('warn if an etcd member is more than this many raft entries behind'),
+  etcdFull: z
+    .int()
+    .min(1)
+    .max(100)
+    .default(70)
+    .describe('warn if the etcd database exceeds this percentage of its quota'),
+  restartMinutes: count.default(60).describe('report kube-system containers that restarted within this many minutes'),
 });

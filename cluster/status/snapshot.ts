@@ -1,8 +1,8 @@
-import { pluginName } from '../../lib/compat/calico-enabled.ts';
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import {
   asKonvergeError,
   type Drift,
-  type HostView,
   hostSet,
   type KonvergeError,
   type Probe,
@@ -15,131 +15,161 @@ import {
   type EtcdState,
   etcdStateProbe,
 } from '../../lib/kubernetes/internal.ts';
-import { certificateExpiryProbe, type Expiry } from '../../roles/verify/certificates.ts';
+import { isBackupOf } from '../../roles/backup/files.ts';
+import { certificateExpiryProbe, type Expiry, firstToExpire } from '../../roles/verify/certificates.ts';
 import { type ClusterState, clusterStateProbe } from '../../roles/verify/cluster-state.ts';
 import { checkDataPlane } from '../../roles/verify/data-plane/check.ts';
 import type { DataPlaneReport } from '../../roles/verify/data-plane/diagnose.ts';
-import type { ClusterVars } from '../schema/index.ts';
-import { externalEtcd, isNode } from '../topology.ts';
+import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
+import { type ClusterHost, externalEtcd, getEndpointHost, isControlPlane, isNode } from '../topology.ts';
 import { type ApiDetails, apiDetailsProbe } from './api-probe.ts';
-import { type Backup, newestBackup } from './backups.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 
-export type ClusterHost = HostView<ClusterVars>;
-
-/** An answer, or why there is none. */
-export type ProbeOutcome<T> = { readonly said: T } | { readonly error: KonvergeError };
+/** The result of a probe, or its error. */
+export type ProbeOutcome<T> = { readonly value: T } | { readonly error: KonvergeError };
 
 export type ApiState = ClusterState & ApiDetails;
 
-/** All that was seen, nothing judged yet. */
+/** The raw results of all probes. */
 export interface ClusterSnapshot {
   readonly at: Date;
   readonly hosts: readonly ClusterHost[];
-  /** names of all hosts that the cluster is to have, selected or not */
+  /** The names of all hosts in the inventory, including those outside `--limit`. */
   readonly known: ReadonlySet<string>;
-  readonly looks: ReadonlyMap<string, ProbeOutcome<HostStatus & { readonly certificates: readonly Expiry[] }>>;
-  /** undefined = no API server is ready */
+  readonly statuses: ReadonlyMap<string, ProbeOutcome<HostStatus & { readonly certificates: readonly Expiry[] }>>;
+  /** Undefined if no API server is ready. */
   readonly cluster: ProbeOutcome<ApiState> | undefined;
-  /** undefined = there was nobody to ask it through */
+  /** Undefined if no control-plane node can query etcd. */
   readonly etcd: ProbeOutcome<EtcdState> | undefined;
-  /** undefined = no API server is ready */
+  /** Undefined if no API server is ready. */
   readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
 }
 
-/** Looks at every host at once, then at the cluster through the first API server that is ready. Never rejects for a host. */
-export async function takeSnapshot(eyes: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
-  const { hosts } = eyes;
-  const drifted = drift ? eyes.check('site.ts') : undefined;
-  const looks = new Map(
-    await Promise.all(hosts.map(async (host) => [host.name, await asked(lookAt(eyes, host))] as const)),
+/**
+ * Probes all hosts concurrently, then the cluster through the first ready API server. Host errors are recorded, not
+ * thrown.
+ */
+export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
+  const { hosts } = context;
+  const pendingDrift = drift ? context.check('site.ts') : undefined;
+  const statuses = new Map(
+    await Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
   );
-  const speakers = hosts.filter(({ name, groups }) => groups.includes('controlPlane') && reached(looks, name));
-  const speaker = speakers.find(({ name }) => reached(looks, name)?.api?.ready);
+  const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));
+  const controlPlane = reachable.find(({ name }) => getHostStatus({ statuses }, name)?.api?.ready);
   return {
     at: new Date(),
     hosts,
-    known: new Set(eyes.inventory.map(({ name }) => name)),
-    looks,
-    cluster: speaker && (await asked(lookAtCluster(eyes, speaker))),
-    etcd: await lookAtEtcd(eyes, speaker, speakers),
-    dataPlane: speaker && (await asked(testDataPlane(eyes, speaker, looks))),
-    backup: newestBackup(eyes.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
-    drift: await drifted,
+    known: new Set(context.inventory.map(({ name }) => name)),
+    statuses,
+    cluster: controlPlane && (await toOutcome(probeApi(context, controlPlane))),
+    etcd: await probeEtcd(context, controlPlane, reachable),
+    dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
+    backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
+    drift: await pendingDrift,
   };
 }
 
-export const reached = (looks: ClusterSnapshot['looks'], name: string) => {
-  const look = looks.get(name);
-  return look !== undefined && 'said' in look ? look.said : undefined;
-};
-
-const day = 86_400_000;
-
-/** The first certificate of a host to expire, with its whole days. */
-export function firstCertificate({ looks, at }: Pick<ClusterSnapshot, 'looks' | 'at'>, name: string) {
-  const [first] = (reached(looks, name)?.certificates ?? []).toSorted((a, b) => a.until.getTime() - b.until.getTime());
-  return first && { path: first.path, days: Math.floor((first.until.getTime() - at.getTime()) / day) };
+/** Returns the probed state of a host, or undefined if the host was unreachable. */
+export function getHostStatus({ statuses }: Pick<ClusterSnapshot, 'statuses'>, name: string) {
+  const outcome = statuses.get(name);
+  return outcome !== undefined && 'value' in outcome ? outcome.value : undefined;
 }
 
-const asked = <T>(answer: Promise<T>): Promise<ProbeOutcome<T>> =>
-  answer.then(
-    (said) => ({ said }),
+export const listVipHolders = (snapshot: ClusterSnapshot): string[] =>
+  snapshot.hosts.map(({ name }) => name).filter((name) => getHostStatus(snapshot, name)?.holdsVip);
+
+/** Returns the certificate on a host that expires first, with its remaining whole days. */
+export function findFirstExpiry(snapshot: ClusterSnapshot, name: string) {
+  const first = firstToExpire(getHostStatus(snapshot, name)?.certificates ?? [], snapshot.at);
+  return first && { path: first.path, days: first.days };
+}
+
+const toOutcome = <T>(result: Promise<T>): Promise<ProbeOutcome<T>> =>
+  result.then(
+    (value) => ({ value }),
     (thrown: unknown) => ({ error: asKonvergeError(thrown) }),
   );
 
-const serverOf = ({ address, vars }: ClusterHost): ApiServer => ({ address, port: vars.cluster.apiPort });
+const getApiServer = ({ address, vars }: ClusterHost): ApiServer => ({ address, port: vars.cluster.apiPort });
 
-async function lookAt(eyes: ReadContext<ClusterVars>, host: ClusterHost) {
-  const { vip, port, name = vip } = host.vars.cluster.endpoint;
-  const isControlPlane = host.groups.includes('controlPlane');
-  const question = {
+async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost) {
+  const { vip, port } = host.vars.cluster.endpoint;
+  const options = {
     vip,
-    endpoint: `https://${isNode(host) ? name : vip}:${port}`,
-    api: isControlPlane ? `https://${host.address}:${host.vars.cluster.apiPort}` : undefined,
+    endpoint: `https://${isNode(host) ? getEndpointHost(host.vars.cluster) : vip}:${port}`,
+    api: isControlPlane(host) ? `https://${host.address}:${host.vars.cluster.apiPort}` : undefined,
     livenessPort: host.vars.haproxy.livenessPort,
   };
-  const [look, certificates] = await Promise.all([
-    eyes.read(host.name, hostStatusProbe(question)),
-    eyes.read(host.name, certificateExpiryProbe),
+  const [status, certificates] = await Promise.all([
+    context.read(host.name, hostStatusProbe(options)),
+    context.read(host.name, certificateExpiryProbe),
   ]);
-  return { ...look, certificates };
+  return { ...status, certificates };
 }
 
-async function lookAtCluster(eyes: ReadContext<ClusterVars>, speaker: ClusterHost) {
-  const [state, more] = await Promise.all([
-    eyes.read(speaker.name, clusterStateProbe(serverOf(speaker))),
-    eyes.read(speaker.name, apiDetailsProbe(serverOf(speaker))),
+async function probeApi(context: ReadContext<ClusterVars>, controlPlane: ClusterHost) {
+  const [state, details] = await Promise.all([
+    context.read(controlPlane.name, clusterStateProbe(getApiServer(controlPlane))),
+    context.read(controlPlane.name, apiDetailsProbe(getApiServer(controlPlane))),
   ]);
-  return { ...state, ...more };
+  return { ...state, ...details };
 }
 
-/** A failure is tested again: a pod that ends during the test is no fault of the network. */
-async function testDataPlane(eyes: ReadContext<ClusterVars>, speaker: ClusterHost, looks: ClusterSnapshot['looks']) {
+/** Repeats a failed test once, because a pod that terminates during the test is not a network fault. */
+async function testDataPlane(
+  context: ReadContext<ClusterVars>,
+  controlPlane: ClusterHost,
+  statuses: ClusterSnapshot['statuses'],
+) {
   const access = {
-    controlPlane: speaker.name,
-    api: serverOf(speaker),
-    nodes: eyes.hosts.filter((host) => isNode(host) && reached(looks, host.name)).map(({ name }) => name),
-    read: <T>(host: string, probe: Probe<T>) => eyes.read(host, probe),
+    controlPlane: controlPlane.name,
+    api: getApiServer(controlPlane),
+    nodes: context.hosts
+      .filter((host) => isNode(host) && getHostStatus({ statuses }, host.name))
+      .map(({ name }) => name),
+    read: <T>(host: string, probe: Probe<T>) => context.read(host, probe),
   };
-  const settings = { dataPlane: speaker.vars.verify.dataPlane, network: pluginName(speaker.vars) !== 'none' };
+  const settings = { dataPlane: controlPlane.vars.verify.dataPlane, network: hasNetworkPlugin(controlPlane) };
   const first = await checkDataPlane(access, settings);
   return first.problems.length === 0 ? first : checkDataPlane(access, settings);
 }
 
-/** An external etcd is asked without any API server. */
-async function lookAtEtcd(
-  eyes: ReadContext<ClusterVars>,
-  speaker: ClusterHost | undefined,
-  [anybody]: readonly ClusterHost[],
+/** Reads the etcd state. An external etcd can be queried without a ready API server. */
+async function probeEtcd(
+  context: ReadContext<ClusterVars>,
+  controlPlane: ClusterHost | undefined,
+  [client]: readonly ClusterHost[],
 ): Promise<ProbeOutcome<EtcdState> | undefined> {
-  const members = hostSet(eyes.inventory.filter(({ groups }) => groups.includes('etcd')));
-  const external = anybody && externalEtcd(anybody.vars, members);
+  const members = hostSet(context.inventory.filter(({ groups }) => groups.includes('etcd')));
+  const external = client && externalEtcd(client.vars, members);
   if (external !== undefined)
-    return anybody && asked(eyes.read(anybody.name, etcdStateProbe(defineExternalEtcdctl(external))));
-  if (speaker === undefined) return undefined;
-  const { name } = speaker;
-  return asked(eyes.read(name, etcdStateProbe(defineStackedEtcdctl({ name, ...serverOf(speaker) }))));
+    return client && toOutcome(context.read(client.name, etcdStateProbe(defineExternalEtcdctl(external))));
+  if (controlPlane === undefined) return undefined;
+  const { name } = controlPlane;
+  return toOutcome(context.read(name, etcdStateProbe(defineStackedEtcdctl({ name, ...getApiServer(controlPlane) }))));
+}
+
+interface Backup {
+  readonly file: string;
+  readonly at: Date;
+  readonly bytes: number;
+}
+
+/**
+ * Returns the cluster's newest backup in `folder`, which is relative to the inventory directory, or undefined if there
+ * is none.
+ */
+function findNewestBackup(inventory: string, folder: string, cluster: string): Backup | undefined {
+  const directory = resolve(inventory, folder);
+  if (!existsSync(directory)) return undefined;
+  const [newest] = readdirSync(directory)
+    .filter((name) => isBackupOf(cluster, name))
+    .toSorted()
+    .toReversed();
+  if (newest === undefined) return undefined;
+  const { mtime, size } = statSync(join(directory, newest));
+  return { file: join(directory, newest), at: mtime, bytes: size };
 }

@@ -4,11 +4,11 @@ import type { Finding, Status } from './schema.ts';
 
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;
 
-/** The status for people: what is wrong first, then a row a host, then the cluster in a few lines. */
+/** Formats the status for a terminal: the findings, a table of hosts, then a cluster summary. */
 export function formatStatus(status: Status, paint: Paint): string {
   const rows = status.hosts.map((host) => hostCells(status, host));
   return [
-    paint('bold', `${status.cluster}: ${summary(status.findings)}`),
+    paint('bold', `${status.cluster}: ${formatSummary(status.findings)}`),
     '',
     ...status.findings.flatMap((finding) => findingLines(finding, paint)),
     ...(status.findings.length === 0 ? [] : ['']),
@@ -21,12 +21,12 @@ export function formatStatus(status: Status, paint: Paint): string {
   ].join('\n');
 }
 
-function summary(findings: readonly Finding[]): string {
+function formatSummary(findings: readonly Finding[]): string {
   const count = (severity: Finding['severity'], word: string): readonly string[] => {
-    const { length } = findings.filter((each) => each.severity === severity);
+    const { length } = findings.filter((finding) => finding.severity === severity);
     return length === 0 ? [] : [`${length} ${word}${length === 1 ? '' : 's'}`];
   };
-  return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || 'all is well';
+  return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || 'healthy';
 }
 
 function findingLines({ severity, message, mend: fix }: Finding, paint: Paint): readonly string[] {
@@ -38,17 +38,17 @@ const headings = ['host', 'node', 'kubelet', 'API server', 'etcd', 'endpoint', '
 
 function hostCells(status: Status, host: Status['hosts'][number]): readonly string[] {
   const { name, reached, endpointMs, clockMs, certificate } = host;
-  if (!reached) return [name, 'silent', ...headings.slice(2).map(() => '–')];
-  const node = status.nodes.find((each) => each.name === name);
-  const api = status.apiServers.find((each) => each.host === name);
-  const member = status.etcd?.members.find((each) => each.name === name);
+  if (!reached) return [name, 'unreachable', ...headings.slice(2).map(() => '–')];
+  const node = status.nodes.find((entry) => entry.name === name);
+  const api = status.apiServers.find((entry) => entry.host === name);
+  const member = status.etcd?.members.find((entry) => entry.name === name);
   return [
     name,
     node === undefined ? '?' : `${node.ready ? 'Ready' : 'not Ready'}${node.cordoned ? ', cordoned' : ''}`,
     node?.kubelet ?? host.kubelet ?? '–',
     api === undefined ? '–' : api.ready ? (api.version ?? 'ready') : 'not ready',
     member === undefined ? '–' : memberCell(member, status.etcd?.leader === name),
-    endpointMs === undefined ? 'silent' : `${endpointMs} ms`,
+    endpointMs === undefined ? 'no response' : `${endpointMs} ms`,
     clockMs === undefined ? '?' : `${clockMs < 1 ? '<1' : Math.round(clockMs)} ms`,
     certificate === undefined ? '–' : `${certificate.days} days`,
   ];
@@ -56,18 +56,18 @@ function hostCells(status: Status, host: Status['hosts'][number]): readonly stri
 
 type Member = NonNullable<Status['etcd']>['members'][number];
 
-const memberCell = ({ healthy, bytes }: Member, leads: boolean): string =>
-  `${healthy ? (leads ? 'leader' : 'member') : 'not healthy'}${bytes === undefined ? '' : ` ${mebibytes(bytes)}`}`;
+const memberCell = ({ healthy, bytes }: Member, isLeader: boolean): string =>
+  `${healthy ? (isLeader ? 'leader' : 'member') : 'unhealthy'}${bytes === undefined ? '' : ` ${formatMebibytes(bytes)}`}`;
 
-export const mebibytes = (bytes: number): string => `${(bytes / 1_048_576).toFixed(1)} MiB`;
+const formatMebibytes = (bytes: number): string => `${(bytes / 1_048_576).toFixed(1)} MiB`;
 
 function clusterLines({ vip, etcd, dataPlane, backup, drift }: Status): readonly string[] {
   const versions = [...new Set((etcd?.members ?? []).flatMap(({ version }) => version ?? []))].join(', ');
   return [
-    `VIP     ${vip.address} on ${vip.holders.join(', ') || 'nobody'}`,
-    `etcd    ${etcd === undefined ? 'not asked' : `${etcd.topology}, ${etcd.members.length} members, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
+    `VIP     ${vip.address} on ${vip.holders.join(', ') || 'no host'}`,
+    `etcd    ${etcd === undefined ? 'not queried' : `${etcd.topology}, ${etcd.members.length} members, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
     ...(dataPlane?.verified ?? []).map((text, i) => `${i === 0 ? 'network' : '       '} ${text}`),
-    `backup  ${backup === undefined ? 'none' : `${backup.at}, ${mebibytes(backup.bytes)}, ${backup.file}`}`,
+    `backup  ${backup === undefined ? 'none' : `${backup.at}, ${formatMebibytes(backup.bytes)}, ${backup.file}`}`,
     ...(drift === undefined ? [] : [`drift   ${drift.changes} changes`]),
   ];
 }

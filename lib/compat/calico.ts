@@ -16,7 +16,7 @@ type LegacyVars = z.output<z.ZodObject<typeof legacyCalicoVars>>;
 
 const isLegacy = (vars: LegacyVars): boolean => vars.kubernetesVersion !== undefined || vars.timeout !== undefined;
 
-/** These callers have no `variant`: the file name of the manifest says whether it has Typha. */
+/** Derives `variant`, which these callers do not set, from the file name of the manifest. */
 export function withVariant<T extends LegacyVars & { readonly source: { readonly urls: readonly string[] } }>(
   vars: T,
 ): T {

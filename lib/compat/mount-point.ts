@@ -4,23 +4,22 @@ import { atomicWrite } from '../resources/files/atomic-write.ts';
 import { absolutePath } from '../resources/files/paths.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { deprecated } from './deprecation.ts';
-import { type FstabEntry, withMount } from './fstab.ts';
 
 export interface MountPointOptions {
-  /** as in fstab(5): `/dev/sdb1`, `UUID=…`, `tmpfs` */
+  /** The source as in fstab(5): `/dev/sdb1`, `UUID=…` or `tmpfs`. */
   readonly source: string;
   readonly fstype: string;
-  /** default `defaults` */
+  /** The mount options. Default: `defaults`. */
   readonly options?: string;
 }
 
 export interface MountPointState {
   readonly fstab: string;
-  /** what is mounted at the very path, the topmost; undefined = nothing */
+  /** The topmost mount at exactly this path, if any. */
   readonly mounted:
     | { readonly source: string; readonly fstype: string; readonly options: readonly string[] }
     | undefined;
-  /** the device behind `UUID=…`, `LABEL=…` or a link; the source itself where there is no such thing */
+  /** The device that `UUID=…`, `LABEL=…` or a symbolic link resolves to; otherwise the source itself. */
   readonly device: string;
 }
 
@@ -50,12 +49,12 @@ const tags: Readonly<Record<string, string>> = {
   PARTLABEL: 'by-partlabel',
 };
 
-/** Source of the format: proc(5), /proc/self/mountinfo; the kernel writes blanks as `\040`. */
+/** Reads /proc/self/mountinfo, described in proc(5), where the kernel escapes spaces as `\040`. */
 function probeScript({ source, target }: FstabEntry): Script {
   const [, tag = '', value = ''] = /^([A-Z]+)=(.*)$/.exec(source) ?? [];
   const folder = tags[tag];
   const device = folder === undefined ? source : `/dev/disk/${folder}/${value.replaceAll('"', '')}`;
-  const escaped = target.replaceAll(/[ \t\n\\]/g, (each) => `\\${each.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  const escaped = escape(target);
   return sh`
 case ${device} in /*) readlink -f ${device} 2>/dev/null ;; *) false ;; esac || printf '%s\n' ${device}
 found=
@@ -69,14 +68,14 @@ exit 0`;
 }
 
 function parseMount(out: string): MountPointState {
-  const [device = '', found = '', ...fstab] = out.split('\n');
-  const [options = '', fstype = '', source = '', superOptions = ''] = found.split(' ');
+  const [device = '', mountInfo = '', ...fstab] = out.split('\n');
+  const [options = '', fstype = '', source = '', superOptions = ''] = mountInfo.split(' ');
   const mounted =
-    found === '' ? undefined : { source, fstype, options: [...options.split(','), ...superOptions.split(',')] };
+    mountInfo === '' ? undefined : { source, fstype, options: [...options.split(','), ...superOptions.split(',')] };
   return { device, mounted, fstab: fstab.join('\n') };
 }
 
-/** Options that are seen on a mounted file system under the very name that they are asked for. */
+/** Options that mountinfo lists under the same name as fstab. */
 const visible: ReadonlySet<string> = new Set(['ro', 'noexec', 'nosuid', 'nodev', 'noatime']);
 
 function mountChanges(desired: FstabEntry, state: MountPointState): readonly Change[] {
@@ -91,17 +90,20 @@ function mountChanges(desired: FstabEntry, state: MountPointState): readonly Cha
   }
   const { mounted } = state;
   if (mounted === undefined) changes.push({ path: 'mounted', to: desired.source });
-  else if (isOther(desired, state)) changes.push({ path: 'mounted', from: mounted.source, to: desired.source });
+  else if (hasOtherMount(desired, state)) changes.push({ path: 'mounted', from: mounted.source, to: desired.source });
   else {
-    const lacking = desired.options.split(',').filter((each) => visible.has(each) && !mounted.options.includes(each));
-    if (lacking.length > 0) changes.push({ path: 'options', from: mounted.options.join(','), to: lacking.join(',') });
+    const missing = desired.options
+      .split(',')
+      .filter((option) => visible.has(option) && !mounted.options.includes(option));
+    if (missing.length > 0) changes.push({ path: 'options', from: mounted.options.join(','), to: missing.join(',') });
   }
   return changes;
 }
 
-// A bind mount shows the device of the folder's file system, which tells nothing.
-function isOther({ source, fstype, options }: FstabEntry, { mounted, device }: MountPointState): boolean {
-  if (mounted === undefined || options.split(',').some((each) => each === 'bind' || each === 'rbind')) return false;
+// A bind mount shows the device of the source directory's file system, so it cannot be compared.
+function hasOtherMount({ source, fstype, options }: FstabEntry, { mounted, device }: MountPointState): boolean {
+  if (mounted === undefined || options.split(',').some((option) => option === 'bind' || option === 'rbind'))
+    return false;
   const sameType = fstype === 'auto' || mounted.fstype === fstype;
   const isDevice = device.startsWith('/dev/');
   return !sameType || (isDevice && mounted.source !== device && mounted.source !== source);
@@ -116,7 +118,7 @@ async function mount(
   const paths = new Set(changes.map(({ path }) => path));
   if (paths.has('mounted') && state.mounted !== undefined) {
     throw commandFailed(`${desired.target} is a mount point of ${state.mounted.source} (${state.mounted.fstype})`, {
-      fix: `unmount it by hand when nothing of it is needed (umount ${desired.target}), then run again`,
+      fix: `unmount it when it is no longer in use (umount ${desired.target}), then run again`,
       touched: false,
     });
   }
@@ -124,10 +126,63 @@ async function mount(
     const content = withMount(state.fstab, desired);
     await atomicWrite(host, '/etc/fstab', { content, mode: 0o644, owner: 'root', group: 'root' });
   }
-  // systemd would otherwise go on with the mount unit that it made of the old line.
+  // Without a reload, systemd keeps the mount unit that it generated from the old entry.
   const script = sh`
 if [ -d /run/systemd/system ]; then systemctl daemon-reload || exit; fi
 ${paths.has('mounted') ? sh`mkdir -p ${desired.target} && mount ${desired.target}` : sh``}
 ${paths.has('options') ? sh`mount -o ${`remount,${desired.options}`} ${desired.target}` : sh``}`;
   await host.run(script, { what: `mount ${desired.target}` });
 }
+
+/** An entry of fstab(5). */
+interface FstabEntry {
+  readonly source: string;
+  readonly target: string;
+  readonly fstype: string;
+  readonly options: string;
+}
+
+/**
+ * Returns undefined for a comment, an empty line or fewer than three fields. Whitespace in a field is escaped in octal
+ * (`\040`).
+ */
+function parseFstabLine(line: string): FstabEntry | undefined {
+  const text = line.trim();
+  if (text === '' || text.startsWith('#')) return undefined;
+  const [source = '', target = '', fstype, options = 'defaults'] = text.split(/\s+/).map(unescape);
+  return fstype === undefined ? undefined : { source, target, fstype, options };
+}
+
+const formatFstabLine = ({ source, target, fstype, options }: FstabEntry): string =>
+  `${[source, target, fstype, options].map(escape).join(' ')} 0 0`;
+
+const unescape = (field: string): string =>
+  field.replaceAll(/\\([0-7]{3})/g, (_all, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
+
+const escape = (field: string): string =>
+  field.replaceAll(/[ \t\n\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
+
+/** Makes `desired` the only entry for its mount point. It replaces the first existing entry, or is appended. */
+export function withMount(fstab: string, desired: FstabEntry): string {
+  const formatted = formatFstabLine(desired);
+  let placed = false;
+  const kept = splitLines(fstab).flatMap((line) => {
+    if (parseFstabLine(line)?.target !== desired.target) return [line];
+    if (placed) return [];
+    placed = true;
+    return [isEntry(line, desired) ? line : formatted];
+  });
+  return [...kept, ...(placed ? [] : [formatted])].map((line) => `${line}\n`).join('');
+}
+
+function isEntry(line: string, desired: FstabEntry): boolean {
+  const entry = parseFstabLine(line);
+  return entry !== undefined && formatFstabLine(entry) === formatFstabLine(desired);
+}
+
+/** Splits text into lines, ignoring the final newline. */
+const splitLines = (text: string): readonly string[] =>
+  text
+    .replace(/\n$/, '')
+    .split('\n')
+    .filter((line, i) => i > 0 || line !== '');

@@ -9,7 +9,7 @@ function notePortVars(role: string): readonly [string, string] {
   const more = role === 'firewalld' ? ' and nodeNetwork' : '';
   return [
     `describing the host to role ${role} (etcd, calico, typha, loadBalancerPort ...)`,
-    `give ports${more} instead, or write ${role}.for(settingsOf(group).${role})`,
+    `give ports${more} instead, or write ${role}.for(roleVars(group).${role})`,
   ];
 }
 

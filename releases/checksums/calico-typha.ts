@@ -1,4 +1,4 @@
-import type { Sums } from '../sums.ts';
+import type { Sums } from '../types.ts';
 
 export const calicoTypha: Sums = {
   '3.27.0': '26a65df71a3aa06544ef90d53a185d8f97aba7e95c0d22653cc713fd9f09399d',

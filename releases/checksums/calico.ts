@@ -1,4 +1,4 @@
-import type { Sums } from '../sums.ts';
+import type { Sums } from '../types.ts';
 
 export const calico: Sums = {
   '3.27.0': 'dbc4d6fdb5ca87978f6d67a43b09094852cd375398cad5c1650c1c462dd58d8b',

@@ -1,4 +1,4 @@
-import type { Sums } from '../sums.ts';
+import type { Sums } from '../types.ts';
 
 export const cniPlugins: Sums = {
   '1.4.0': {

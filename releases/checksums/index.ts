@@ -1,4 +1,4 @@
-import type { Checksum, Sums } from '../sums.ts';
+import type { Checksum, Sums } from '../types.ts';
 import { buildkit } from './buildkit.ts';
 import { calico } from './calico.ts';
 import { calicoTypha } from './calico-typha.ts';
@@ -21,7 +21,7 @@ export const sums: Readonly<Record<string, Sums>> = {
   runc,
 };
 
-/** sha256 of `containerd-1.6.33`; undefined = this release does not know it */
+/** Returns the built-in checksum for a key such as `containerd-1.6.33`, or undefined if there is none. */
 export function knownChecksum(key: string): Checksum | undefined {
   const [, name = '', version = ''] = /^([a-z-]+)-(\d.*)$/.exec(key) ?? [];
   const known = Object.hasOwn(sums, name) ? sums[name] : undefined;

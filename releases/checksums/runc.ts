@@ -1,4 +1,4 @@
-import type { Sums } from '../sums.ts';
+import type { Sums } from '../types.ts';
 
 export const runc: Sums = {
   '1.1.12': {

@@ -1,4 +1,4 @@
-import type { Minor } from '../minor.ts';
+import type { Minor } from '../types.ts';
 
 export const v1_30: Minor = {
   endOfLife: '2025-07-15',

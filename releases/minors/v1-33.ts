@@ -1,4 +1,4 @@
-import type { Minor } from '../minor.ts';
+import type { Minor } from '../types.ts';
 
 export const v1_33: Minor = {
   endOfLife: '2026-06-28',

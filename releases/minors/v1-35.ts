@@ -1,4 +1,4 @@
-import type { Minor } from '../minor.ts';
+import type { Minor } from '../types.ts';
 
 export const v1_35: Minor = {
   endOfLife: '2027-02-28',

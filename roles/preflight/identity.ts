@@ -1,64 +1,98 @@
-import type { Facts, HostView } from '../../lib/index.ts';
-import type { Complaint } from './complaint.ts';
+import { X509Certificate } from 'node:crypto';
+import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
+import type { PreflightState } from './probe.ts';
 
-/** Another host of the inventory, as far as it could be asked. */
-export interface Other {
+/** Another reachable host of the inventory. */
+export interface OtherHost {
   readonly name: string;
   readonly address: string;
   readonly facts: Facts;
 }
 
-/** What must be unique in a cluster; machines that were copied share it: Kubernetes' own install page asks the same. */
-export function identityComplaints(host: HostView, facts: Facts, others: readonly Other[]): readonly Complaint[] {
-  const mac = macOf(host.address, facts);
+/** Checks the identifiers that cloned machines share and that kubeadm's installation guide requires to be unique. */
+export function checkIdentity(host: HostView, facts: Facts, others: readonly OtherHost[]): readonly Diagnostic[] {
+  const mac = findMac(host.address, facts);
   return others.flatMap((other) => {
-    const complaints: Complaint[] = [];
+    const problems: Diagnostic[] = [];
     if (facts.machineId === other.facts.machineId) {
-      complaints.push({
-        what: `its machine-id is that of ${other.name}`,
-        fix: 'rm /etc/machine-id; systemd-machine-id-setup; then reboot (on one of the two)',
+      problems.push({
+        message: `the machine-id is the same as on ${other.name}`,
+        fix: 'on one of the two hosts, run `rm /etc/machine-id && systemd-machine-id-setup` and reboot',
       });
     }
-    if (mac !== undefined && hasAt(other, mac)) {
-      complaints.push({
-        what: `its MAC address ${mac} is that of ${other.name}`,
-        fix: 'give one of the two machines a new network card (in the hypervisor)',
+    if (mac !== undefined && hasMac(other, mac)) {
+      problems.push({
+        message: `the MAC address ${mac} is the same as on ${other.name}`,
+        fix: 'assign a new MAC address to one of the two machines in the hypervisor',
       });
     }
-    if (sameProduct(facts, other.facts)) {
-      complaints.push({
-        what: `its product_uuid is that of ${other.name}`,
-        fix: 'give one of the two machines a UUID of its own (in the hypervisor, or with the tool of its maker)',
+    if (hasSameProductUuid(facts, other.facts)) {
+      problems.push({
+        message: `the product_uuid is the same as on ${other.name}`,
+        fix: "assign a new UUID to one of the two machines, in the hypervisor or with the vendor's tool",
       });
     }
-    return complaints;
+    return problems;
   });
 }
 
-// That of the card in the cluster's network alone: the one of the management board's USB network (AMI: be:3a:f2:b6:05:9f),
-// of bridges and of pods is the same on many machines, and does no harm.
-const macOf = (address: string, { interfaces }: Facts): string | undefined =>
-  interfaces.find((each) => carries(each, address))?.mac;
+// Only the interface in the cluster network counts. The MAC addresses of bridges, pods and a BMC's USB interface
+// (AMI: be:3a:f2:b6:05:9f) are the same on many machines, which is harmless.
+const findMac = (address: string, { interfaces }: Facts): string | undefined =>
+  interfaces.find((nic) => hasAddress(nic, address))?.mac;
 
-// Of 500 hosts each is compared with each, and each has an interface a pod: the cheap question first.
-const hasAt = ({ address, facts }: Other, mac: string): boolean =>
-  facts.interfaces.some((each) => each.mac === mac && carries(each, address));
+// Compare the MAC address first, which is cheaper: this runs for every pair of hosts, and each pod adds an interface.
+const hasMac = ({ address, facts }: OtherHost, mac: string): boolean =>
+  facts.interfaces.some((nic) => nic.mac === mac && hasAddress(nic, address));
 
-const carries = ({ addresses }: Facts['interfaces'][number], address: string): boolean =>
-  addresses.some((each) => each.startsWith(`${address}/`));
+const hasAddress = ({ addresses }: Facts['interfaces'][number], address: string): boolean =>
+  addresses.some((cidr) => cidr.startsWith(`${address}/`));
 
-// Containers show the product_uuid of the machine that they share.
-const sameProduct = (a: Facts, b: Facts): boolean =>
+// Containers report the product_uuid of their shared host machine.
+const hasSameProductUuid = (a: Facts, b: Facts): boolean =>
   a.container === undefined &&
   b.container === undefined &&
   a.productUuid !== undefined &&
   a.productUuid === b.productUuid &&
-  !isBlank(a.productUuid);
+  !isPlaceholderUuid(a.productUuid);
 
-/** What a board says whose maker has not given it any: all digits the same, or AMI's example. */
-const isBlank = (uuid: string): boolean =>
+/** Whether the UUID is a vendor placeholder: one repeated digit, or AMI's example value. */
+const isPlaceholderUuid = (uuid: string): boolean =>
   /^(.)\1*$/.test(uuid.replaceAll('-', '')) || uuid === '03000200-0400-0500-0006-000700080009';
 
-/** Names of hosts that are called the same now; the role hostname gives each its own. */
-export const namesakes = (facts: Facts, others: readonly Other[]): readonly string[] =>
+/** Lists the other hosts that currently have the same hostname. */
+export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[]): readonly string[] =>
   others.filter((other) => other.facts.hostname === facts.hostname).map(({ name }) => name);
+
+/**
+ * Checks that a joined node keeps its name. After a rename, its kubelet (`system:node:OLD`) would no longer be
+ * authorized.
+ */
+export function checkNodeName({ name }: HostView, { certificate }: PreflightState): readonly Diagnostic[] {
+  const node = certificate?.includes('-----END') === true ? parseNodeName(certificate) : undefined;
+  if (node === undefined || node === name) return [];
+  return [
+    {
+      message: `the host is registered as Node ${node}, but is named ${name} in the inventory`,
+      fix: `rename it to ${node} in the inventory, or first remove it from that cluster (kubectl drain, kubectl delete node, kubeadm reset)`,
+    },
+  ];
+}
+
+/** Returns the node name from the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"). */
+const parseNodeName = (pem: string): string | undefined =>
+  /^CN=system:node:(.+)$/m.exec(new X509Certificate(pem).subject)?.[1];
+
+/**
+ * Checks that a joined node runs the configured version. Installing another would upgrade nodes out of order, without
+ * a drain.
+ */
+export function checkNodeVersion({ kubelet }: PreflightState, version: string | undefined): readonly Diagnostic[] {
+  if (kubelet === undefined || version === undefined || kubelet === version) return [];
+  return [
+    {
+      message: `the node runs Kubernetes ${kubelet}, but versions.kubernetes is ${version}`,
+      fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the running version',
+    },
+  ];
+}

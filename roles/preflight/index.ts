@@ -1,54 +1,51 @@
 import { withPreflightPorts } from '../../lib/compat/ports.ts';
 import { defineRole } from '../../lib/index.ts';
-import { refuse } from './complaint.ts';
-import { identityComplaints, namesakes, type Other } from './identity.ts';
-import { machineComplaints } from './machine.ts';
-import { networkComplaints } from './network.ts';
-import { nodeComplaints, versionComplaints } from './node.ts';
-import { portComplaints } from './ports.ts';
+import { assertNoProblems } from './diagnostics.ts';
+import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
+import { checkMachine } from './machine.ts';
+import { checkNetwork, checkPorts, checkProxy, checkVip } from './network.ts';
 import { preflightProbe } from './probe.ts';
-import { proxyComplaints } from './proxy.ts';
 import { preflightVars } from './vars.ts';
-import { vipComplaints } from './virtual-address.ts';
 
-/** Changes nothing. Refuses a host that would harm a cluster or fail in it, with everything that is wrong at once. */
+/** Checks that a host can safely join the cluster, and reports all problems at once. It changes nothing. */
 export const preflight = defineRole({
   name: 'preflight',
   vars: preflightVars.overwrite(withPreflightPorts),
   async run(context, vars) {
     const { host, facts, note } = context;
-    const asked = vars.controlPlane ? vars.vip : undefined;
-    const seen = await context.read(preflightProbe(asked, vars.node ? 'node' : 'etcd'));
+    const vip = vars.controlPlane ? vars.vip : undefined;
+    const state = await context.read(preflightProbe(vip, vars.node ? 'node' : 'etcd'));
     const all = (await context.factsOfAll()).filter(({ name }) => name !== host.name);
-    const others = all.filter((each): each is Other => each.facts !== undefined);
-    const unasked = all.filter((each) => each.facts === undefined).map(({ name }) => name);
-    const everybody = unasked.length === 0;
-    const hosts = [facts, ...others.map((each) => each.facts)];
+    const others = all.filter((other): other is OtherHost => other.facts !== undefined);
+    const unreachable = all.filter((other) => other.facts === undefined).map(({ name }) => name);
+    const allReachable = unreachable.length === 0;
+    const hosts = [facts, ...others.map((other) => other.facts)];
 
-    if (seen.swaps.length > 0) note(`swap is active (${seen.swaps.join(', ')}); the role swap turns it off`);
-    const alike = namesakes(facts, others);
-    if (alike.length > 0) note(`is called ${facts.hostname}, as is ${alike.join(', ')}; the role hostname renames it`);
-    if (!everybody) note(`not compared with ${unasked.join(', ')}: not reachable`);
+    if (state.swaps.length > 0) note(`swap is active (${state.swaps.join(', ')}); role swap will disable it`);
+    const duplicates = findDuplicateHostnames(facts, others);
+    if (duplicates.length > 0)
+      note(`the hostname ${facts.hostname} is also used by ${duplicates.join(', ')}; role hostname will change it`);
+    if (!allReachable) note(`not compared with unreachable hosts: ${unreachable.join(', ')}`);
 
-    refuse([
-      ...machineComplaints(facts, seen, vars),
-      ...nodeComplaints(host, seen),
-      ...versionComplaints(seen, vars.version),
-      ...networkComplaints(host, facts, seen, vars),
-      ...proxyComplaints(context.inventory, seen, vars),
-      ...portComplaints(seen.listeners, vars),
-      ...identityComplaints(host, facts, others),
-      // One that could not be asked may be the one that has it.
-      ...(everybody ? await vipComplaints(context, asked, { answers: seen.vipAnswers, hosts }) : []),
+    assertNoProblems([
+      ...checkMachine(facts, state, vars),
+      ...checkNodeName(host, state),
+      ...checkNodeVersion(state, vars.version),
+      ...checkNetwork(host, facts, state, vars),
+      ...checkProxy(context.inventory, state, vars),
+      ...checkPorts(state.listeners, vars),
+      ...checkIdentity(host, facts, others),
+      // An unreachable host may be the one that holds the VIP.
+      ...(allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : []),
     ]);
   },
 });
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
+  /** @deprecated Use `Diagnostic` from 'konverge'. */
   type Complaint,
   /** @deprecated Internal. */
   refuse,
-} from './complaint.ts';
+} from '../../lib/compat/preflight.ts';
 export { preflightSettings, preflightVars } from './vars.ts';

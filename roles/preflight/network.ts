@@ -1,61 +1,166 @@
-import type { Facts, HostView } from '../../lib/index.ts';
+import { type Context, type Diagnostic, type Facts, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
 import { cidrContains, cidrsOverlap, parseAddress, parseCidr } from '../../lib/internal.ts';
+import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import { findVipInterface } from '../keepalived/vip-interface.ts';
-import type { Complaint } from './complaint.ts';
-import type { PreflightVars } from './machine.ts';
-import type { PreflightState } from './probe.ts';
+import { hasAddressProbe } from '../verify/host-checks.ts';
+import { type Listener, type PreflightState, ping } from './probe.ts';
+import type { PreflightVars } from './vars.ts';
 
-/** Whether the addresses of the cluster and of the network that the host is in go together. */
-export function networkComplaints(
+/** Checks the address of the host, and that the pod and service subnets do not overlap with its networks. */
+export function checkNetwork(
   host: HostView,
   facts: Facts,
-  seen: PreflightState,
+  state: PreflightState,
   vars: PreflightVars,
-): readonly Complaint[] {
+): readonly Diagnostic[] {
   return [
-    ...addressComplaints(host, facts, vars),
-    ...overlapComplaints('podSubnet', vars.podSubnet, seen),
-    ...overlapComplaints('serviceSubnet', vars.serviceSubnet, seen),
+    ...checkAddress(host, facts, vars),
+    ...checkOverlap('podSubnet', vars.podSubnet, state),
+    ...checkOverlap('serviceSubnet', vars.serviceSubnet, state),
   ];
 }
 
-export const addressesOf = (facts: Facts): readonly string[] =>
-  facts.interfaces.flatMap(({ addresses }) => addresses.map((each) => each.replace(/\/\d+$/, '')));
+const listAddresses = (facts: Facts): readonly string[] =>
+  facts.interfaces.flatMap(({ addresses }) => addresses.map((cidr) => cidr.replace(/\/\d+$/, '')));
 
-function addressComplaints(
+function checkAddress(
   host: HostView,
   facts: Facts,
   { controlPlane, vip, vipInterface }: PreflightVars,
-): readonly Complaint[] {
-  const has = addressesOf(facts);
-  if (has.includes(host.address)) {
+): readonly Diagnostic[] {
+  const addresses = listAddresses(facts);
+  if (addresses.includes(host.address)) {
     if (!controlPlane || vip === undefined) return [];
     const place = findVipInterface(facts, { address: host.address, vip, interface: vipInterface });
-    return 'wrong' in place ? [{ what: place.wrong, fix: place.fix }] : [];
+    return 'wrong' in place ? [{ message: place.wrong, fix: place.fix }] : [];
   }
-  const others = has.filter((each) => !each.startsWith('127.') && !each.includes(':'));
+  const others = addresses.filter((address) => !address.startsWith('127.') && !address.includes(':'));
   return [
     {
-      what: `it has no address ${host.address}, but ${others.join(', ') || 'none at all'}`,
-      fix: 'correct its address in the inventory; how it is reached over SSH, where that differs, is ssh.host',
+      message: `the host does not have the address ${host.address}; its addresses: ${others.join(', ') || 'none'}`,
+      fix: 'correct the address in the inventory; if SSH uses a different address, set ssh.host',
     },
   ];
 }
 
-function overlapComplaints(name: string, subnet: string, { routes, dns }: PreflightState): readonly Complaint[] {
-  const wished = parseCidr(subnet);
-  if (wished === undefined) return [];
-  const fix = `choose another ${name}: what the host reaches there now would be lost`;
-  const ofRoutes = routes.flatMap(({ to, via }) => {
+function checkOverlap(name: string, subnet: string, { routes, dns }: PreflightState): readonly Diagnostic[] {
+  const cidr = parseCidr(subnet);
+  if (cidr === undefined) return [];
+  const fix = `choose another ${name}, or the host loses access to these addresses`;
+  const routeProblems = routes.flatMap(({ to, via }) => {
     const route = parseCidr(to);
-    // Half of the Internet through a VPN is not a network that somebody numbered.
-    if (route === undefined || route.prefix < 4 || !cidrsOverlap(wished, route)) return [];
-    return [{ what: `${name} ${subnet} overlaps with the route to ${to} (${via})`, fix }];
+    // Very broad routes, such as the 0.0.0.0/1 of a VPN, are default routes rather than assigned networks.
+    if (route === undefined || route.prefix < 4 || !cidrsOverlap(cidr, route)) return [];
+    return [{ message: `${name} ${subnet} overlaps with the route to ${to} (${via})`, fix }];
   });
-  const ofDns = dns.flatMap((server) => {
+  const dnsProblems = dns.flatMap((server) => {
     const address = parseAddress(server);
-    if (address === undefined || !cidrContains(wished, address)) return [];
-    return [{ what: `${name} ${subnet} holds the name server ${server}`, fix }];
+    if (address === undefined || !cidrContains(cidr, address)) return [];
+    return [{ message: `${name} ${subnet} contains the name server ${server}`, fix }];
   });
-  return [...ofRoutes, ...ofDns];
+  return [...routeProblems, ...dnsProblems];
 }
+
+/** The kernel truncates process names to 15 characters, as in `kube-controller`. */
+const nameLimit = 15;
+
+/** Checks that no other process listens on a port that the cluster needs. */
+export function checkPorts(listeners: readonly Listener[], vars: PreflightVars): readonly Diagnostic[] {
+  // Skip ranges: a NodePort needs no socket, so a listener there conflicts only once a Service uses its port.
+  const single = vars.ports.filter(({ what }) => !what.includes('-'));
+  return single.flatMap((needed) => {
+    const { owner } = needed;
+    if (owner === undefined) return [];
+    const taken = listeners.filter((listener) => listener.protocol === 'tcp' && includesTcpPort(needed, listener.port));
+    const others = taken.flatMap(({ owners }) => owners).filter((name) => name !== owner.slice(0, nameLimit));
+    if (others.length === 0) return [];
+    const names = [...new Set(others)].join(', ');
+    return [
+      {
+        message: `port ${needed.what.split('/')[0]} is in use by ${names}, but ${owner} needs it`,
+        fix: `stop ${names} or move it to another port`,
+      },
+    ];
+  });
+}
+
+const maxListed = 3;
+
+/**
+ * Checks that no_proxy covers the cluster. kubectl and kubeadm send API requests through root's proxy, and kubeadm
+ * copies it into the API server pod, which breaks the cluster. kubeadm itself only warns (HTTPProxy, HTTPProxyCIDR).
+ */
+export function checkProxy(
+  inventory: readonly HostView[],
+  { noProxy }: PreflightState,
+  { vip, podSubnet, serviceSubnet }: PreflightVars,
+): readonly Diagnostic[] {
+  if (noProxy === undefined) return [];
+  const addresses = [...(vip === undefined ? [] : [vip]), ...inventory.map(({ address }) => address)];
+  const proxied = addresses.filter((address) => !bypassesProxy(noProxy, address));
+  if (proxied.length === 0) return [];
+  const more = proxied.length > maxListed ? ` and ${proxied.length - maxListed} more` : '';
+  return [
+    {
+      message: `https_proxy is set for root, but no_proxy does not include ${proxied.slice(0, maxListed).join(', ')}${more}`,
+      fix: `add the node network, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the name of the API endpoint to no_proxy, for example in /etc/environment`,
+    },
+  ];
+}
+
+/** Matches as golang.org/x/net/http/httpproxy does: `*`, addresses and CIDRs. Names are not resolved. */
+function bypassesProxy(noProxy: string, address: string): boolean {
+  const number = parseAddress(address);
+  return noProxy.split(/[\s,]+/).some((entry) => {
+    if (entry === '*' || entry.replace(/:\d+$/, '') === address) return true;
+    const network = entry.includes('/') ? parseCidr(entry) : undefined;
+    return network !== undefined && number !== undefined && cidrContains(network, number);
+  });
+}
+
+const rounds = 3;
+
+/**
+ * Checks that no machine outside the inventory uses the VIP. `answers` is the ping result, and `hosts` the facts of
+ * all hosts.
+ */
+export async function checkVip(
+  context: Context,
+  vip: string | undefined,
+  { answers, hosts }: { readonly answers: boolean | undefined; readonly hosts: readonly Facts[] },
+): Promise<readonly Diagnostic[]> {
+  if (vip === undefined || answers !== true) return [];
+  if (hosts.some((facts) => listAddresses(facts).includes(vip))) return [];
+  if (!(await isUsedElsewhere(context, vip))) return [];
+  return [
+    {
+      message: `the VIP ${vip} is in use by a machine that is not in the inventory`,
+      fix: 'choose an unused address, or remove the address from that machine',
+    },
+  ];
+}
+
+// The VIP moves while keepalived starts, so a host may have acquired it after its facts were gathered.
+async function isUsedElsewhere(context: Context, vip: string): Promise<boolean> {
+  for (let round = 0; round < rounds; round++) {
+    const holders = await Promise.all(context.inventory.map(({ name }) => hasVip(context, name, vip)));
+    if (holders.some((holdsVip) => holdsVip !== false)) return false;
+    if (!(await context.read(delayedPingProbe(vip)))) return false;
+  }
+  return true;
+}
+
+/** Whether a host holds the VIP now. Returns undefined if the host is unreachable. */
+async function hasVip(context: Context, name: string, vip: string): Promise<boolean | undefined> {
+  try {
+    const handle = name === context.host.name ? context : await context.on(name);
+    return await handle.read(hasAddressProbe(vip));
+  } catch {
+    return undefined;
+  }
+}
+
+const delayedPingProbe = (vip: string): Probe<boolean> => ({
+  script: lines(sh`sleep 1`, ping(vip)),
+  parse: (out) => /^vip yes$/m.test(out.toString()),
+});

@@ -1,54 +1,57 @@
 import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { defaultEtcdDataDir, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 
-/** A socket that something listens on. */
+/** A listening socket. */
 export interface Listener {
-  /** `tcp`, `udp` */
+  /** `tcp` or `udp`. */
   readonly protocol: string;
   readonly address: string;
   readonly port: number;
-  /** names of processes, cut to 15 characters by the kernel; empty = unknown */
+  /** The process names, truncated to 15 characters by the kernel. Empty if they are unknown. */
   readonly owners: readonly string[];
 }
 
 export interface Route {
-  /** `10.0.0.0/8`; a single address has /32 */
+  /** The destination, such as `10.0.0.0/8`. A single address has /32. */
   readonly to: string;
   readonly via: string;
 }
 
-/** What only preflight asks; read-only. */
+/** The host state that preflight needs in addition to the facts. */
 export interface PreflightState {
   readonly listeners: readonly Listener[];
   readonly routes: readonly Route[];
-  /** name servers of resolv.conf(5) */
+  /** The name servers in resolv.conf(5). */
   readonly dns: readonly string[];
   readonly swaps: readonly string[];
-  /** MiB free where images and containers go (or etcd's data, where nothing else is), by path */
+  /** The free space of each data directory, in MiB. */
   readonly free: readonly { readonly path: string; readonly mib: number }[];
-  /** the kubelet has credentials of a cluster */
+  /** Whether the kubelet has credentials for a cluster. */
   readonly joined: boolean;
-  /** version of the kubelet of a node that is in a cluster */
+  /** The kubelet version, on a joined node. */
   readonly kubelet: string | undefined;
-  /** the kubelet's client certificate, PEM */
+  /** The kubelet's client certificate in PEM format. */
   readonly certificate: string | undefined;
-  /** what no_proxy says; undefined = no proxy for https is set */
+  /** The value of no_proxy, or undefined if no HTTPS proxy is set. */
   readonly noProxy: string | undefined;
-  /** programs that are asked for and missing */
+  /** The required commands that are not installed. */
   readonly missing: readonly string[];
-  /** whether the VIP answers from here; undefined = nothing to ask with, or not asked */
+  /** Whether the VIP answers a ping. Undefined if it was not pinged, or if ping is not installed. */
   readonly vipAnswers: boolean | undefined;
 }
 
-/** Where a host of each kind keeps much. */
+/** The directories that need the most space on each kind of host. */
 const folders = { node: ['/var/lib/containerd', '/var/lib/kubelet'], etcd: [defaultEtcdDataDir] };
 
-/** `vip`: asked with one ping, which takes a second when it is free. */
+/** Reads the preflight state. `vip` is pinged once, which takes a second if the address is unused. */
 export function preflightProbe(vip: string | undefined, kind: keyof typeof folders = 'node'): Probe<PreflightState> {
   return { script: script(vip, folders[kind]), parse: (out) => parsePreflightState(out.toString()) };
 }
 
-/** To start a kubelet takes longer than all the rest. Of one that a package has brought dpkg knows the version too. */
+/**
+ * Prefers dpkg for the version of a packaged kubelet, because starting the kubelet takes longer than the rest of the
+ * probe.
+ */
 const kubeletVersion = sh`package=$(dpkg-query -W -f '\${db:Status-Status} \${source:Upstream-Version}' kubelet 2>/dev/null)
 case $(command -v kubelet):$package in
   '/usr/bin/kubelet:installed '*) echo "kubelet \${package#* }" ;;
@@ -81,7 +84,7 @@ fi
 ${vip === undefined ? sh`` : ping(vip)}
 exit 0`;
 
-/** Says whether the VIP answers, within a second. */
+/** Prints whether the VIP answers a ping within one second. */
 export const ping = (vip: string): Script => sh`
 if command -v ping >/dev/null; then
   if ping -c 1 -W 1 ${vip} >/dev/null 2>&1; then echo 'vip yes'; else echo 'vip no'; fi
@@ -89,25 +92,25 @@ fi`;
 
 export function parsePreflightState(out: string): PreflightState {
   const lines = out.split('\n');
-  const of = (word: string): readonly string[] =>
-    lines.filter((line) => line.startsWith(`${word} `)).map((line) => line.slice(word.length + 1));
-  const [vip] = of('vip');
+  const getValues = (key: string): readonly string[] =>
+    lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
+  const [vip] = getValues('vip');
   return {
-    listeners: of('listen').flatMap(parseListener),
-    routes: of('route').flatMap(parseRoute),
-    dns: of('dns').map((line) => line.trim()),
-    swaps: of('swap').map((line) => line.replace(/\s.*$/, '')),
-    free: of('free').flatMap(parseFree),
-    missing: of('missing'),
-    joined: of('joined').length > 0,
-    kubelet: of('kubelet')[0],
-    certificate: of('cert').join('\n') || undefined,
-    noProxy: of('proxy')[0],
+    listeners: getValues('listen').flatMap(parseListener),
+    routes: getValues('route').flatMap(parseRoute),
+    dns: getValues('dns').map((line) => line.trim()),
+    swaps: getValues('swap').map((line) => line.replace(/\s.*$/, '')),
+    free: getValues('free').flatMap(parseFree),
+    missing: getValues('missing'),
+    joined: getValues('joined').length > 0,
+    kubelet: getValues('kubelet')[0],
+    certificate: getValues('cert').join('\n') || undefined,
+    noProxy: getValues('proxy')[0],
     vipAnswers: vip === undefined ? undefined : vip === 'yes',
   };
 }
 
-/** `tcp LISTEN 0 4096 127.0.0.1:10248 0.0.0.0:* users:(("kubelet",pid=1,fd=11))`, ss(8) with -Hltnup. */
+/** Parses a line of `ss -Hltnup`: `tcp LISTEN 0 4096 127.0.0.1:10248 0.0.0.0:* users:(("kubelet",pid=1,fd=11))`. */
 function parseListener(line: string): readonly Listener[] {
   const [, protocol, address, port] = /^(\w+)\s+\w+\s+\d+\s+\d+\s+(\S+):(\d+)\s/.exec(`${line} `) ?? [];
   if (protocol === undefined || address === undefined) return [];
@@ -115,7 +118,7 @@ function parseListener(line: string): readonly Listener[] {
   return [{ protocol, address, port: Number(port), owners: [...new Set(owners)] }];
 }
 
-/** Without what a cluster that runs already has put there: routes to pods lie in the pod subnet, as they should. */
+/** Parses a route. Routes created by a running cluster are skipped, because they are expected to be in the pod subnet. */
 function parseRoute(line: string): readonly Route[] {
   const [, type, to] =
     /^((?:blackhole|unreachable|local|broadcast|multicast|unicast) )?([0-9.]+(?:\/\d+)?) /.exec(line) ?? [];
@@ -124,7 +127,7 @@ function parseRoute(line: string): readonly Route[] {
   return clusterDevice.test(via) ? [] : [{ to: to.includes('/') ? to : `${to}/32`, via }];
 }
 
-/** Interfaces that a cluster's network plugin, or a container engine for each container, makes. */
+/** Matches the interfaces that network plugins and container runtimes create. */
 export const clusterDevice = /^(cali|tunl|vxlan|wireguard|wg-v6|flannel|cni|cilium|lxc|kube-ipvs|veth|nodelocaldns)/;
 
 function parseFree(line: string): readonly PreflightState['free'][number][] {

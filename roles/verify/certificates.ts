@@ -9,7 +9,7 @@ export interface Expiry {
 
 const validTo = memoize((pem: string) => new X509Certificate(pem).validTo);
 
-/** When the certificates of this control plane expire. Keys are not read. */
+/** Reads the expiry dates of the certificates on a control-plane node. It does not read private keys. */
 export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
   script: sh`cd /etc/kubernetes 2>/dev/null || exit 0
 for f in pki/*.crt pki/etcd/*.crt etcd-client/client.crt; do
@@ -34,7 +34,7 @@ exit 0`,
 
 const day = 86_400_000;
 
-/** The one that expires first, and how many whole days it has left. */
+/** Returns the certificate that expires first, with its remaining whole days. */
 export function firstToExpire(all: readonly Expiry[], now: Date): (Expiry & { readonly days: number }) | undefined {
   const [first] = all.toSorted((a, b) => a.until.getTime() - b.until.getTime());
   if (first === undefined) return undefined;

@@ -1,4 +1,4 @@
-import { type Probe, sh } from '../../lib/index.ts';
+import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
   jsonpathRows,
@@ -18,17 +18,17 @@ export interface PodView {
   readonly phase: string;
   readonly ready: boolean;
   readonly restarts: number;
-  /** of the first container, as it runs */
+  /** The image of the first container, as reported in the pod status. */
   readonly image: string;
-  /** when its youngest container began to run; absent where none runs */
+  /** The start time of the most recently started container. Unset if none is running. */
   readonly since?: Date;
 }
 
-/** What the API says of Nodes and of its own pods. */
+/** The Nodes and the kube-system pods. */
 export interface ClusterState {
   readonly nodes: readonly NodeSummary[];
   readonly pods: readonly PodView[];
-  /** by the clock of the host that was asked */
+  /** The time on the host that queried the API. */
   readonly now: Date;
 }
 
@@ -68,86 +68,110 @@ function parsePod(line: string): PodView | undefined {
     .trim()
     .split('|');
   if (name === '') return undefined;
-  const answers = ready.split(' ').filter(Boolean);
+  const readyFlags = ready.split(' ').filter(Boolean);
   const times = started.split(' ').filter(Boolean).toSorted();
   return {
     ...(times.length > 0 && { since: new Date(times.at(-1) ?? '') }),
     name,
     node,
     phase,
-    ready: answers.length > 0 && answers.every((answer) => answer === 'true'),
+    ready: readyFlags.length > 0 && readyFlags.every((answer) => answer === 'true'),
     restarts: restarts.split(' ').reduce((sum, count) => sum + Number(count), 0),
     image,
   };
 }
 
-/** As far as it can be judged before there is a network: no Node is Ready yet, and pods that need one wait for a host. */
+/**
+ * Adjusts the state of a cluster without a network plugin, where Nodes cannot be Ready and some pods cannot be
+ * scheduled.
+ */
 export const beforeNetwork = ({ nodes, pods, now }: ClusterState): ClusterState => ({
   nodes: nodes.map((node) => ({ ...node, ready: true, networkUnavailable: false })),
   pods: pods.filter(({ node }) => node !== ''),
   now,
 });
 
-/** Without the pods of Nodes that are no host of the inventory: of a machine that leaves, or has died. */
+/** Removes the pods of Nodes that are not in the inventory, such as leaving or dead hosts. */
 export const onHosts = (state: ClusterState, hosts: readonly Machine[]): ClusterState => ({
   ...state,
   pods: state.pods.filter(({ node }) => node === '' || hosts.some(({ name }) => name === node)),
 });
 
-/** What is wrong with the Nodes: each host of the inventory has one, Ready, of this version, at its address. */
+/** Checks that a host has a Ready Node. Shared with `status`. */
+export function readinessFindings(name: string, node: NodeSummary | undefined): readonly string[] {
+  if (node === undefined) return [`${name} is not registered as a Node`];
+  return node.ready ? [] : [`Node ${name} is not Ready`];
+}
+
+/** Compares a running version, if it is known, with the configured one. Shared with `status`. */
+export const versionMismatch = (subject: string, actual: string | undefined, expected: string): readonly string[] =>
+  actual === undefined || actual === expected ? [] : [`${subject} runs ${actual}, expected ${expected}`];
+
+/** Checks that each host has a Ready Node with the expected version and address. */
 export function nodeFindings(
   nodes: readonly NodeSummary[],
   hosts: readonly Machine[],
   version: string,
 ): readonly string[] {
   return hosts.flatMap(({ name, address }) => {
-    const node = nodes.find((each) => each.name === name);
-    if (node === undefined) return [`${name} has no Node`];
+    const node = nodes.find((candidate) => candidate.name === name);
+    if (node === undefined) return readinessFindings(name, node);
     return [
-      ...(node.ready ? [] : [`Node ${name} is not Ready`]),
+      ...readinessFindings(name, node),
       ...(node.networkUnavailable ? [`Node ${name} has no network (NetworkUnavailable)`] : []),
-      ...(node.version === version ? [] : [`Node ${name} runs ${node.version}, wished ${version}`]),
+      ...versionMismatch(`Node ${name}`, node.version, version),
       ...(node.internalIP === address
         ? []
-        : [`Node ${name} is at ${node.internalIP ?? 'no address'}, wished ${address}`]),
+        : [`Node ${name} has InternalIP ${node.internalIP ?? 'none'}, expected ${address}`]),
     ];
   });
 }
 
-/** What is wrong with the pods of kube-system. Those that have done their work (Succeeded) count as well. */
+/** Checks that the kube-system pods are Ready or have completed (Succeeded). */
 export function podFindings(pods: readonly PodView[]): readonly string[] {
   return pods
     .filter(({ phase, ready }) => phase !== 'Succeeded' && !ready)
     .map(({ name, node, phase }) => `pod ${name} on ${node || 'no host'} is not Ready (${phase})`);
 }
 
-const ofKubernetes = /^kube-(?:apiserver|controller-manager|scheduler|proxy)-/;
+const componentPod = /^kube-(?:apiserver|controller-manager|scheduler|proxy)-/;
 
-/** Parts of Kubernetes that run in another version than wished: a kubelet says nothing of these. */
+/** Checks the image versions of the Kubernetes components, which the kubelet version does not reflect. */
 export const versionFindings = (pods: readonly PodView[], version: string): readonly string[] =>
   pods
-    .filter(({ name, image }) => ofKubernetes.test(name) && !['', version].includes(parseImageVersion(image)))
-    .map(({ name, node, image }) => `pod ${name} on ${node} runs ${parseImageVersion(image)}, wished ${version}`);
+    .filter(({ name }) => componentPod.test(name))
+    .flatMap(({ name, node, image }) =>
+      versionMismatch(`pod ${name} on ${node}`, parseImageVersion(image) || undefined, version),
+    );
 
-/** Pods whose containers were restarted between two looks. */
+/** Reports the pods whose containers restarted between two observations. */
 export function restartFindings(before: readonly PodView[], after: readonly PodView[]): readonly string[] {
   return after.flatMap(({ name, node, restarts }) => {
     const earlier = before.find((pod) => pod.name === name)?.restarts ?? 0;
-    return restarts > earlier ? [`pod ${name} on ${node} restarts: ${earlier} times before, ${restarts} now`] : [];
+    return restarts > earlier
+      ? [`pod ${name} on ${node} is restarting: the restart count rose from ${earlier} to ${restarts}`]
+      : [];
   });
 }
 
-/** Seconds until every container that runs now has run for so long; 0 where all have: what ran through did not restart. */
+/** Returns the seconds until every running container has been up for `stableSeconds`, or 0 if all have. */
 export function secondsUntilStable({ pods, now }: ClusterState, stableSeconds: number): number {
   const youngest = Math.max(...pods.map(({ since }) => since?.getTime() ?? 0));
   return Math.min(stableSeconds, Math.max(0, stableSeconds - (now.getTime() - youngest) / 1000));
 }
 
-/** The cluster's DNS lives on one Node, though it could be on several: they were started when only that one had a network. */
-export function dnsTogether({ nodes, pods }: Pick<ClusterState, 'nodes' | 'pods'>): string | undefined {
+/**
+ * Detects that all CoreDNS pods share a node although several are Ready. This happens if they start before other nodes
+ * have a network.
+ */
+export function findDnsOnOneNode({ nodes, pods }: Pick<ClusterState, 'nodes' | 'pods'>): Diagnostic | undefined {
   const dns = pods.filter(({ name, ready }) => name.startsWith('coredns-') && ready);
   const [first] = dns;
-  const isAlone = nodes.filter(({ ready }) => ready).length < 2;
-  if (first === undefined || isAlone || dns.length < 2 || dns.some(({ node }) => node !== first.node)) return undefined;
-  return `all ${dns.length} pods of CoreDNS are on ${first.node}: without it no name is found. Spread them: kubectl -n kube-system rollout restart deployment/coredns`;
+  const isSingleNode = nodes.filter(({ ready }) => ready).length < 2;
+  if (first === undefined || isSingleNode || dns.length < 2 || dns.some(({ node }) => node !== first.node))
+    return undefined;
+  return {
+    message: `all ${dns.length} CoreDNS pods run on ${first.node}, so DNS fails if that node does`,
+    fix: 'run `kubectl -n kube-system rollout restart deployment/coredns` to spread them',
+  };
 }

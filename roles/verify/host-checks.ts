@@ -8,78 +8,83 @@ import {
   kubeletConf,
 } from '../../lib/kubernetes/internal.ts';
 import { clockSynchronized } from '../chrony/index.ts';
+import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
 
-/** What is asked of every host. */
+/** The health of one host. */
 export interface HostHealth {
   readonly kubelet: string;
-  /** '' = the API is ready through the endpoint, else what kubectl said */
+  /** kubectl's error for the API endpoint. Empty if the endpoint is ready. */
   readonly endpoint: string;
-  /** of its own API server, by that one’s word; '' = it has none, or none that answers */
+  /** The version of the local API server. Empty if there is none or it does not respond. */
   readonly api: string;
-  /** '' = chrony follows a time server, or is not there to be asked; else what it says of its servers */
+  /** chrony's list of sources if the clock is not synchronized. Empty if it is, or if chrony is not installed. */
   readonly clock: string;
 }
 
-/** Its own servers are gone, and it goes on for those that ask it (`local` in chrony.conf): 127.127.1.1 in hexadecimal. */
-const servesAlone = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
+/**
+ * Succeeds if chrony has no upstream source and serves its local clock (`local` in chrony.conf). 7F7F0101 is
+ * 127.127.1.1.
+ */
+const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
 
-/** `own`: where the API server of the host is, if it has one. */
-export function hostHealthProbe({ endpoint, endpointPort }: VerifyVars, own: ApiServer): Probe<HostHealth> {
+/** Reads the health of a host. `localApi` is queried only on a control-plane node. */
+export function hostHealthProbe({ endpoint, endpointPort }: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
   const server = `https://${formatEndpoint({ endpoint, endpointPort })}`;
   return {
     script: concurrentProbe(sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
-peek ${server}/readyz >/dev/null && said= || said=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && said=
-echo "endpoint $(printf '%s' "$said" | tail -n 1)"
-if command -v chronyc >/dev/null && ! { ${clockSynchronized}; } 2>/dev/null && ! { ${servesAlone}; }; then
-  said=$(chronyc -n sources 2>&1 | sed -n 's/^\([\^=#].\) *\([^ ]*\) .*/\1 \2/p' | tr '\n' ',')
-  echo "clock \${said:-none answers}"
+peek ${server}/readyz >/dev/null && output= || output=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig "$conf" --server ${server} --request-timeout=${scaledTimeout(10)}s get --raw /readyz 2>&1 </dev/null) && output=
+echo "endpoint $(printf '%s' "$output" | tail -n 1)"
+if command -v chronyc >/dev/null && ! { ${clockSynchronized}; } 2>/dev/null && ! { ${usesLocalReference}; }; then
+  output=$(chronyc -n sources 2>&1 | sed -n 's/^\([\^=#].\) *\([^ ]*\) .*/\1 \2/p' | tr '\n' ',')
+  echo "clock \${output:-none responds}"
 fi
 [ -f ${adminConf} ] || exit 0
-${defineKubectl(own)}
+${defineKubectl(localApi)}
 k get --raw /version 2>/dev/null | grep gitVersion
 exit 0`),
     parse(out) {
-      const said = out.toString('utf8').split('\n');
-      const of = (word: string): string =>
-        said.find((line) => line.startsWith(`${word} `))?.slice(word.length + 1) ?? '';
+      const lines = out.toString('utf8').split('\n');
+      const getValue = (key: string): string =>
+        lines.find((line) => line.startsWith(`${key} `))?.slice(key.length + 1) ?? '';
       return {
-        kubelet: of('kubelet'),
-        endpoint: of('endpoint'),
-        api: /"v(\d+\.\d+\.\d+)/.exec(said.find((line) => line.includes('gitVersion')) ?? '')?.[1] ?? '',
-        clock: of('clock').replace(/,$/, ''),
+        kubelet: getValue('kubelet'),
+        endpoint: getValue('endpoint'),
+        api: /"v(\d+\.\d+\.\d+)/.exec(lines.find((line) => line.includes('gitVersion')) ?? '')?.[1] ?? '',
+        clock: getValue('clock').replace(/,$/, ''),
       };
     },
   };
 }
 
-export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly string[] {
-  return [
-    ...(state.kubelet === 'active' ? [] : [`${name}: the kubelet is ${state.kubelet || 'not there'}`]),
-    ...(state.endpoint === ''
-      ? []
-      : [`${name}: the API does not answer at ${formatEndpoint(vars)}: ${state.endpoint}`]),
-    ...(['', vars.version].includes(state.api)
-      ? []
-      : [`${name}: its API server runs ${state.api}, wished ${vars.version}`]),
-    ...(state.clock === '' ? [] : [`${name}: its clock follows no time server (chronyc -n sources: ${state.clock})`]),
-  ];
+// The following checks and messages are shared with `status`.
+export const kubeletFindings = (unitState: string): readonly string[] =>
+  unitState === 'active' ? [] : [`the kubelet is ${unitState || 'not installed'}`];
+export const endpointUnreachable = (endpoint: string): string => `the API is unreachable at ${endpoint}`;
+export const clockNotSynchronized = 'the clock is not synchronized to a time server';
+
+/** Checks that exactly one of the reachable control-plane nodes holds the VIP. */
+export function vipFindings(vip: string, holders: readonly string[]): readonly string[] {
+  if (holders.length === 1) return [];
+  if (holders.length > 1) return [`the VIP ${vip} is held by more than one node: ${holders.join(', ')}`];
+  return [`no reachable control-plane node holds the VIP ${vip}`];
 }
 
-/** Whether a host holds an address now. */
+export function hostFindings(name: string, state: HostHealth, vars: VerifyVars): readonly string[] {
+  return [
+    ...kubeletFindings(state.kubelet),
+    ...(state.endpoint === '' ? [] : [`${endpointUnreachable(formatEndpoint(vars))}: ${state.endpoint}`]),
+    ...versionMismatch('the API server', state.api || undefined, vars.version),
+    ...(state.clock === '' ? [] : [`${clockNotSynchronized} (chronyc -n sources: ${state.clock})`]),
+  ].map((message) => `${name}: ${message}`);
+}
+
+/** Reads whether a host currently has an address. */
 export function hasAddressProbe(address: string): Probe<boolean> {
   return {
     script: sh`ip -o addr show to ${`${address}/32`} | grep -q . && echo yes || echo no`,
     parse: (out) => out.toString('utf8').trim() === 'yes',
   };
-}
-
-/** What is wrong with the holders of the VIP; a control plane that could not be asked is `undefined`. */
-export function vipFindings(vip: string, holders: ReadonlyMap<string, boolean | undefined>): readonly string[] {
-  const having = [...holders].filter(([, has]) => has === true).map(([name]) => name);
-  if (having.length === 1) return [];
-  if (having.length > 1) return [`the VIP ${vip} is on ${having.join(' and ')} at once`];
-  return [`no control plane holds the VIP ${vip}`];
 }

@@ -3,9 +3,9 @@ import { verifyVars } from './vars.ts';
 import { verifyCluster } from './verify-cluster.ts';
 
 /**
- * Reads only. Succeeds when the cluster is what the inventory says: every Node Ready at its version and address, every
- * pod of kube-system Ready and not restarting, etcd whole, the VIP on one host, the API there for every host, and
- * pod traffic, Services and DNS working on every node.
+ * Verifies that the cluster matches the inventory: Nodes are Ready with the expected version and address, kube-system
+ * pods are Ready and stable, etcd is healthy, one node holds the VIP, every host reaches the API, and pod traffic,
+ * Services and DNS work on every node. It changes nothing.
  */
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 

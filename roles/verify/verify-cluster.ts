@@ -28,7 +28,7 @@ import {
   beforeNetwork,
   type ClusterState,
   clusterStateProbe,
-  dnsTogether,
+  findDnsOnOneNode,
   nodeFindings,
   onHosts,
   podFindings,
@@ -40,56 +40,61 @@ import { checkDataPlane } from './data-plane/check.ts';
 import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
 import type { VerifyVars } from './vars.ts';
 
-const pause = 2;
+const retrySeconds = 2;
 
 /**
- * Looks until nothing is wrong, or the time is over. Each host answers for itself; the first healthy control plane for
- * the cluster. @throws Refused with all that is wrong at once; under `--check` it is told in notes
+ * Repeats all checks until they pass or time out. Each host checks itself, and the first healthy control-plane node
+ * checks the cluster. Under `--check`, findings become notes. @throws Refused with all findings
  */
 export async function verifyCluster(context: Context, vars: VerifyVars): Promise<void> {
   const seconds = vars.seconds * (context.host.timeoutMultiplier ?? 1);
-  const end = Date.now() + seconds * 1000;
-  let seen = await look(context, vars);
-  while (seen.findings.length > 0 && Date.now() < end && !context.check) {
-    await sleep(pause * 1000);
-    // Nothing to ensure: this is where an interrupted run stops.
+  const deadline = Date.now() + seconds * 1000;
+  let result = await runChecks(context, vars);
+  while (result.findings.length > 0 && Date.now() < deadline && !context.check) {
+    await sleep(retrySeconds * 1000);
+    // An empty ensure lets an interrupted run stop here.
     await context.ensure();
-    seen = await look(context, vars);
+    result = await runChecks(context, vars);
   }
-  const { findings, notes, fixes = [], summary = [] } = seen;
+  const { findings, notes, fixes = [], summary = [] } = result;
   if (findings.length > 0 && !context.check) {
     throw refused(findings.join('\n'), {
-      fix: [...new Set(fixes), `the cluster was given ${seconds} s; each line names where to look`].join('\n'),
+      fix: [
+        ...new Set(fixes),
+        `the checks did not pass within ${seconds} s; investigate the hosts and pods named above`,
+      ].join('\n'),
     });
   }
   if (findings.length === 0 && context.host.groups.includes(vars.controlPlaneGroup)) {
-    await tellCertificates(context, vars);
+    await noteCertificateExpiry(context, vars);
   }
   for (const text of findings.length > 0 ? findings : notes) context.note(text);
-  const closing = findings.length > 0 ? ['Not verified: the notes above list what is wrong'] : summary;
+  const closing = findings.length > 0 ? ['Not verified: the notes above list the problems'] : summary;
   for (const text of closing) context.note(text, { summary: true });
 }
 
-/** What is wrong; and what is worth knowing when nothing is. */
-interface Seen {
+/** The result of one round of checks. The notes are shown only if there are no findings. */
+interface CheckResult {
   readonly findings: readonly string[];
   readonly notes: readonly string[];
   readonly fixes?: readonly string[];
-  /** what was verified and what was skipped, for the end of the run */
+  /** The verified and skipped checks, for the end of the run. */
   readonly summary?: readonly string[];
 }
 
-async function look(context: Context, vars: VerifyVars): Promise<Seen> {
-  const speaker = await findHealthyControlPlane(context, vars);
-  // Under --check there may be no cluster yet, and then nothing to say of any host.
-  if (speaker === undefined && context.check) return only(isFirst(context, vars) ? [noApi] : []);
-  const own = context
+async function runChecks(context: Context, vars: VerifyVars): Promise<CheckResult> {
+  const controlPlane = await findHealthyControlPlane(context, vars);
+  // Under --check the cluster may not exist yet, so the hosts are not checked.
+  if (controlPlane === undefined && context.check) return fromFindings(isFirst(context, vars) ? [noApi] : []);
+  const hostChecks = context
     .read(hostHealthProbe(vars, hostApiServer(context.host, vars)))
     .then((state) => hostFindings(context.host.name, state, vars));
-  if (speaker === undefined) return only([...(await own), ...(isFirst(context, vars) ? [noApi] : [])]);
-  if (speaker.host.name !== context.host.name) return { ...only(await own), summary: [hostSummary] };
-  const [host, cluster] = await awaitBoth(own, lookAtCluster(context, vars).catch(asFinding));
-  const [vip, dataPlane] = await awaitBoth(lookForVip(context, vars), testDataPlane(context, vars).catch(asFinding));
+  if (controlPlane === undefined)
+    return fromFindings([...(await hostChecks), ...(isFirst(context, vars) ? [noApi] : [])]);
+  if (controlPlane.host.name !== context.host.name)
+    return { ...fromFindings(await hostChecks), summary: [hostSummary] };
+  const [host, cluster] = await awaitBoth(hostChecks, checkClusterState(context, vars).catch(asFinding));
+  const [vip, dataPlane] = await awaitBoth(checkVip(context, vars), testDataPlane(context, vars).catch(asFinding));
   return {
     findings: [...host, ...cluster.findings, ...vip, ...dataPlane.findings],
     notes: [...cluster.notes, ...dataPlane.notes],
@@ -98,19 +103,19 @@ async function look(context: Context, vars: VerifyVars): Promise<Seen> {
   };
 }
 
-const hostSummary = 'Verified: on each host, the kubelet is active and the API answers through its endpoint';
+const hostSummary = 'Verified: on each host, the kubelet is active and the API endpoint responds';
 
 const clusterSummary = ({ inventory }: Context, vars: VerifyVars): readonly string[] => [
-  `Verified: every Node (${nodesOf(inventory, vars).length}) is ${vars.network ? 'Ready' : 'registered'} at ${vars.version}, and the ${vars.network ? '' : 'scheduled '}pods of kube-system are Ready`,
-  `Verified: etcd is healthy${vars.vip === undefined ? '' : `, and one control plane holds the VIP ${vars.vip}`}`,
+  `Verified: every Node (${listNodes(inventory, vars).length}) is ${vars.network ? 'Ready' : 'registered'} at ${vars.version}, and the ${vars.network ? '' : 'scheduled '}pods of kube-system are Ready`,
+  `Verified: etcd is healthy${vars.vip === undefined ? '' : `, and one control-plane node holds the VIP ${vars.vip}`}`,
 ];
 
-async function testDataPlane(context: Context, vars: VerifyVars): Promise<Seen> {
-  const { host, inventory, failedHosts: lost } = context;
+async function testDataPlane(context: Context, vars: VerifyVars): Promise<CheckResult> {
+  const { host, inventory, failedHosts } = context;
   const access = {
     controlPlane: host.name,
     api: hostApiServer(host, vars),
-    nodes: nodesOf(inventory, vars).flatMap(({ name }) => (lost.has(name) ? [] : [name])),
+    nodes: listNodes(inventory, vars).flatMap(({ name }) => (failedHosts.has(name) ? [] : [name])),
     read: async <T>(name: string, probe: Probe<T>): Promise<T> =>
       (name === host.name ? context : await context.on(name)).read(probe),
   };
@@ -123,40 +128,40 @@ async function testDataPlane(context: Context, vars: VerifyVars): Promise<Seen> 
   };
 }
 
-const only = (findings: readonly string[]): Seen => ({ findings, notes: [] });
+const fromFindings = (findings: readonly string[]): CheckResult => ({ findings, notes: [] });
 
-const noApi = 'no control plane with a ready API server can be reached';
+const noApi = 'no control-plane node with a ready API server is reachable';
 
 const isFirst = (context: Context, vars: VerifyVars): boolean => findInitCandidate(context, vars) === context.host.name;
 
-/** What could not be asked just now may be answered at the next look. */
-function asFinding(error: unknown): Seen {
+/** Turns a failed probe into a finding, so that the next round retries it. */
+function asFinding(error: unknown): CheckResult {
   const { code, message } = asKonvergeError(error);
   if (code !== 'ProbeFailed') throw error;
-  return only([message]);
+  return fromFindings([message]);
 }
 
-async function lookAtCluster(context: Context, vars: VerifyVars): Promise<Seen> {
+async function checkClusterState(context: Context, vars: VerifyVars): Promise<CheckResult> {
   const state = async () => {
     const all = await context.read(clusterStateProbe(hostApiServer(context.host, vars)));
-    const seen = onHosts(all, context.inventory);
-    return { all, seen: vars.network ? seen : beforeNetwork(seen) };
+    const result = onHosts(all, context.inventory);
+    return { all, result: vars.network ? result : beforeNetwork(result) };
   };
-  const [{ all, seen: before }, etcd] = await awaitBoth(
+  const [{ all, result: before }, etcd] = await awaitBoth(
     state(),
-    context.read(etcdStateProbe(etcdctlOn(context, vars))),
+    context.read(etcdStateProbe(defineEtcdctl(context, vars))),
   );
   const findings = [
-    ...nodeFindings(before.nodes, nodesOf(context.inventory, vars), vars.version),
+    ...nodeFindings(before.nodes, listNodes(context.inventory, vars), vars.version),
     ...podFindings(before.pods),
     ...versionFindings(before.pods, vars.version),
-    ...findEtcdProblems(etcd, membersOf(context.inventory, vars)),
+    ...findEtcdProblems(etcd, listEtcdMembers(context.inventory, vars)),
   ];
   const notes = clusterNotes(context, vars, all, etcd);
   const seconds = findings.length > 0 || context.check ? 0 : secondsUntilStable(before, vars.stableSeconds);
   if (seconds === 0) return { findings, notes };
   await sleep(seconds * 1000);
-  const { seen: after } = await state();
+  const { result: after } = await state();
   return { findings: [...podFindings(after.pods), ...restartFindings(before.pods, after.pods)], notes };
 }
 
@@ -166,48 +171,53 @@ function clusterNotes(
   state: ClusterState,
   etcd: EtcdState,
 ): readonly string[] {
-  const count = nodesOf(inventory, vars).length;
-  const strangers = state.nodes.map(({ name }) => name).filter((node) => !inventory.some(({ name }) => name === node));
-  const together = dnsTogether(state);
+  const count = listNodes(inventory, vars).length;
+  const unknownNodes = state.nodes
+    .map(({ name }) => name)
+    .filter((node) => !inventory.some(({ name }) => name === node));
+  const dns = findDnsOnOneNode(state);
   return [
     `${count} Nodes are Ready at ${vars.version}; etcd has ${etcd.members.length} healthy members, its leader is ${findLeader(etcd)}`,
-    ...(strangers.length === 0
+    ...(unknownNodes.length === 0
       ? []
       : [
-          `not looked at, as they are no hosts of the inventory: ${strangers.join(', ')} (npx konverge remove takes Nodes out)`,
+          `skipped Nodes that are not in the inventory: ${unknownNodes.join(', ')} (remove them with npx konverge remove)`,
         ]),
-    ...(together === undefined ? [] : [together]),
+    ...(dns === undefined ? [] : [`${dns.message}; ${dns.fix}`]),
   ];
 }
 
-/** The hosts that are Nodes: an external etcd may run on others. */
-const nodesOf = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
+/** Lists the hosts that are Nodes, which excludes dedicated etcd hosts. */
+const listNodes = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
   inventory.filter(({ groups }) => groups.includes(vars.controlPlaneGroup) || groups.includes(vars.workerGroup));
 
-const membersOf = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
+const listEtcdMembers = (inventory: readonly HostView[], vars: VerifyVars): readonly HostView[] =>
   inventory.filter(({ groups }) =>
     groups.includes(vars.externalEtcd === undefined ? vars.controlPlaneGroup : vars.etcdGroup),
   );
 
-const etcdctlOn = (speaker: HostHandle, vars: VerifyVars): Script =>
+const defineEtcdctl = (controlPlane: HostHandle, vars: VerifyVars): Script =>
   vars.externalEtcd === undefined
-    ? defineStackedEtcdctl(controlPlaneTarget(speaker, vars))
+    ? defineStackedEtcdctl(controlPlaneTarget(controlPlane, vars))
     : defineExternalEtcdctl(vars.externalEtcd);
 
-async function lookForVip(context: Context, vars: VerifyVars): Promise<readonly string[]> {
+async function checkVip(context: Context, vars: VerifyVars): Promise<readonly string[]> {
   const { vip } = vars;
   if (vip === undefined) return [];
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
-  const answers = await queryHosts(context, controlPlanes, (reach) => reach.read(hasAddressProbe(vip)));
-  return vipFindings(vip, new Map(answers.map(({ host: { name }, answer }) => [name, answer])));
+  const answers = await queryHosts(context, controlPlanes, (handle) => handle.read(hasAddressProbe(vip)));
+  return vipFindings(
+    vip,
+    answers.filter(({ answer }) => answer === true).map(({ host }) => host.name),
+  );
 }
 
-async function tellCertificates(context: Context, { certificateDays }: VerifyVars): Promise<void> {
+async function noteCertificateExpiry(context: Context, { certificateDays }: VerifyVars): Promise<void> {
   const first = firstToExpire(await context.read(certificateExpiryProbe), new Date());
   if (first === undefined) return;
-  const soon = first.days < certificateDays ? `: renew it (${renewal(first.path)})` : '';
-  context.note(`the first certificate to expire is ${first.path}, in ${first.days} days${soon}`);
+  const advice = first.days < certificateDays ? `: renew it (${getRenewCommand(first.path)})` : '';
+  context.note(`the first certificate to expire is ${first.path}, in ${first.days} days${advice}`);
 }
 
-const renewal = (path: string): string =>
+const getRenewCommand = (path: string): string =>
   path.startsWith('etcd-client/') ? 'npx konverge site --tags etcd-client' : 'npx konverge renew';

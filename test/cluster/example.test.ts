@@ -10,7 +10,7 @@ import { loadInventory } from '../../lib/inventory/load.ts';
 const root = resolve(import.meta.dirname, '../..');
 const load = (env = {}) => loadInventory(inventory, { file: join(root, 'hosts.ts'), cwd: root, env });
 
-test('hosts.ts and its group_vars are right, and need no environment', async () => {
+test('the example inventory is valid without environment variables', async () => {
   const loaded = await load();
   expect(loaded.notes).toEqual([]);
   expect(loaded.hosts.map(({ name }) => name)).toEqual(['k8s-mn01', 'k8s-mn02', 'k8s-mn03', 'k8s-wn01', 'k8s-wn02']);
@@ -20,32 +20,32 @@ test('hosts.ts and its group_vars are right, and need no environment', async () 
   });
 });
 
-test('no password is in the files', async () => {
+test('the example contains no VRRP password', async () => {
   for (const { vars } of (await load()).hosts) expect(vars.keepalived.authPass).toBeUndefined();
 });
 
-test('the VRRP password comes from the environment once its line is uncommented', () => {
+test('the example shows how to read the VRRP password from the environment', () => {
   const text = readFileSync(join(root, 'group_vars/control-plane.yaml'), 'utf8');
   expect(text).toContain('\n  # authPass: !env KONVERGE_VRRP_PASS\n');
 });
 
-test('schema.json is up to date, else: node --import tsx scripts/generate/schema.ts', () => {
+test('schema.json is up to date (npm run generate)', () => {
   const written: unknown = JSON.parse(readFileSync(join(root, 'group_vars/schema.json'), 'utf8'));
   expect(written).toEqual(JSON.parse(JSON.stringify(varsJsonSchema(clusterVars))));
 });
 
-test('an editor that reads !age and !env as text finds nothing wrong with it', () => {
+test('the schema accepts a secret as a string, which is how editors read !age and !env', () => {
   const { properties } = JSON.parse(readFileSync(join(root, 'group_vars/schema.json'), 'utf8'));
   expect(properties.keepalived.properties.authPass).toEqual({ type: 'string', description: expect.any(String) });
 });
 
-test.each(['all', 'control-plane', 'workers'])('an editor finds the schema of %s.yaml', (name) => {
+test.each(['all', 'control-plane', 'workers'])('%s.yaml refers editors to the schema', (name) => {
   const text = readFileSync(join(root, `group_vars/${name}.yaml`), 'utf8');
   expect(text.split('\n')[0]).toBe('# yaml-language-server: $schema=./schema.json');
 });
 
-test('every var is described or says enough by its name and type', () => {
+test('the schema has descriptions and no required keys, because each file holds only some vars', () => {
   const schema = JSON.stringify(varsJsonSchema(clusterVars));
-  expect(schema).toContain('the virtual address of the API server');
+  expect(schema).toContain('virtual IP of the API');
   expect(schema).not.toContain('"required"');
 });

@@ -1,7 +1,7 @@
 import { fiveHosts, type InventoryFixture } from '../support/inventory.ts';
 import { appendVars, replaceVars } from './checks/invalid-case.ts';
 
-/** Clusters that are unlike each other, by what is unlike. */
+/** Sample inventories, named after how they differ from the standard one. */
 export const inventories: Readonly<Record<string, InventoryFixture>> = {
   stacked: {},
   'external etcd': {
@@ -16,7 +16,7 @@ export const inventories: Readonly<Record<string, InventoryFixture>> = {
     hosts: { mn01: { address: '192.168.10.11' }, wn01: { address: '192.168.10.100' } },
     groups: { controlPlane: ['mn01'], workers: ['wn01'] },
   },
-  'names and mirrors of its own': {
+  'endpoint name and custom mirrors': {
     ...replaceVars(
       '  endpoint:\n',
       '  endpoint:\n    name: k8s-api.test\n',

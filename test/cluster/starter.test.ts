@@ -8,13 +8,13 @@ import { root } from '../architecture/imports.ts';
 
 const file = join(root, 'starter/hosts.ts');
 
-test('what init writes is right, and needs no environment', async () => {
+test('the starter inventory is valid without environment variables', async () => {
   const loaded = await loadInventory(inventory, { file, cwd: root, env: {} });
   expect(loaded.notes).toEqual([]);
   expect(loaded.hosts.map(({ name }) => name)).toEqual(['cp1', 'cp2', 'cp3', 'worker1', 'worker2']);
 });
 
-test('init begins with the newest Kubernetes of releases/', () => {
+test('the starter selects the newest Kubernetes version in the catalogue', () => {
   const text = readFileSync(join(root, 'starter/group_vars/all.yaml'), 'utf8');
   const newest = knownMinors().at(-1)?.[1].set.kubernetes;
   expect(text).toContain(`kubernetes: "${newest}"`);

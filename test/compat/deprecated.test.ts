@@ -13,7 +13,7 @@ import { buildInitConfig, clusterShape } from '../../lib/kubernetes/internal.ts'
 import { host, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { crictl } from '../../roles/crictl/index.ts';
 import { firewalld } from '../../roles/firewalld/index.ts';
-import { preflight } from '../../roles/preflight/index.ts';
+import { preflight, refuse } from '../../roles/preflight/index.ts';
 import { baseVars, loadFixture, rejectionMessage } from '../support/inventory.ts';
 import { noPriorChanges, probeOn } from '../support/resource-harness.ts';
 import { shellSession } from '../support/shell-session.ts';
@@ -37,43 +37,45 @@ test.each([
   ['calico: { enabled: true }\nnetwork: { plugin: none }\n', 'none', true],
 ])('%j selects the plugin %s', async (text, plugin, enabled) => {
   const { hosts } = await withVars(text);
-  const found = hosts.map((each) => [networkPlugin(each.vars).name, hasNetworkPlugin(each), each.vars.calico.enabled]);
-  expect(found[0]).toEqual([plugin, plugin !== 'none', enabled]);
+  const actual = hosts.map((entry) => [
+    networkPlugin(entry.vars).name,
+    hasNetworkPlugin(entry),
+    entry.vars.calico.enabled,
+  ]);
+  expect(actual[0]).toEqual([plugin, plugin !== 'none', enabled]);
 });
 
-test('a string from refuse is the message', () => {
+test('a string returned by refuse becomes the message', () => {
   const role = defineRole({ name: 'logs', vars: z.object({}), refuse: () => ['0 is no limit'], run: async () => {} });
   expect(() => role({}).prepare(host('a', '10.0.0.1', 'web'), [])).toThrow('0 is no limit');
 });
 
-test('arguments that were optional still are', () => {
+test('badInput works without a fix, and createCluster without a folder', () => {
   expect(badInput('wrong')).toMatchObject({ code: 'BadInput', message: 'wrong' });
   expect(createCluster({ hosts: [], groups: new Map() }).folder).toBe(process.cwd());
 });
 
 describe('role vars', () => {
-  async function opened(vars: Parameters<typeof firewalld>[0]) {
+  async function listOpenPorts(vars: Parameters<typeof firewalld>[0]) {
     const xml = plannedContent(await planRole(firewalld(vars)), '/etc/firewalld/services/konverge.xml');
     return [...xml.matchAll(/(?:port port|value)="([^"]+)"/g)].map(([, what = '']) => what).toSorted();
   }
-  const ofWorker = ['10250', '10256', '179', '30000-32767', '30000-32767', '5473', '9098', 'ipencap'];
+  const workerPorts = ['10250', '10256', '179', '30000-32767', '30000-32767', '5473', '9098', 'ipencap'];
 
   test("firewalld opens the cluster's ports", async () => {
-    expect(await opened({ mode: 'rules', podSubnet: subnets.podSubnet })).toEqual(ofWorker);
-    expect(await opened({ mode: 'rules', ...subnets, controlPlane: true, timeServer: true })).toEqual(
-      [...ofWorker, '6443', '8443', '10257', '10259', 'vrrp', '2379', '2380', '123'].toSorted(),
+    expect(await listOpenPorts({ mode: 'rules', podSubnet: subnets.podSubnet })).toEqual(workerPorts);
+    expect(await listOpenPorts({ mode: 'rules', ...subnets, controlPlane: true, timeServer: true })).toEqual(
+      [...workerPorts, '6443', '8443', '10257', '10259', 'vrrp', '2379', '2380', '123'].toSorted(),
     );
-    expect(await opened({ mode: 'rules', ...subnets, calico: 'vxlan', typha: false, nodePorts: false })).toEqual([
-      '10250',
-      '10256',
-      '4789',
-    ]);
-    expect(await opened({ mode: 'rules', ...subnets, node: false, etcd: true })).toEqual(['2379', '2380']);
+    expect(await listOpenPorts({ mode: 'rules', ...subnets, calico: 'vxlan', typha: false, nodePorts: false })).toEqual(
+      ['10250', '10256', '4789'],
+    );
+    expect(await listOpenPorts({ mode: 'rules', ...subnets, node: false, etcd: true })).toEqual(['2379', '2380']);
   });
 
   test('firewalld trusts the subnets without nodeNetwork, and uses policies with it', async () => {
-    const older = resourceTitles(await planRole(firewalld({ mode: 'rules', ...subnets })));
-    expect(older).toContain('command firewalld lets the cluster through');
+    const legacy = resourceTitles(await planRole(firewalld({ mode: 'rules', ...subnets })));
+    expect(legacy).toContain('command firewalld zones allow cluster traffic');
     const plan = await planRole(firewalld({ mode: 'rules', ...subnets, nodeNetwork: '10.0.0.0/24' }));
     expect(plannedContent(plan, '/etc/firewalld/services/konverge-hosts.xml')).toContain('port="10250"');
   });
@@ -91,13 +93,13 @@ describe('role vars', () => {
   });
 
   test("kubeadm's configuration has criSocket and the image of etcd", () => {
-    const older = {
+    const legacy = {
       criSocket: 'unix:///run/other.sock',
       etcd: { imageRepository: 'example.com/x', imageTag: '3.5.9-0' },
     };
     const settings = z
       .strictObject(clusterShape)
-      .parse({ version: '1.29.6', endpoint: '10.0.0.9', ...subnets, ...older });
+      .parse({ version: '1.29.6', endpoint: '10.0.0.9', ...subnets, ...legacy });
     const machine = host('a', '10.0.0.1', 'controlPlane');
     const config = JSON.stringify(buildInitConfig({ settings, machine, controlPlanes: [machine] }));
     for (const value of ['unix:///run/other.sock', 'example.com/x', '3.5.9-0']) expect(config).toContain(value);
@@ -119,7 +121,7 @@ describe('apply(host, changes, state)', () => {
       apply,
     };
     const session = shellSession();
-    const bench: EnsureContext = {
+    const context: EnsureContext = {
       session,
       check: false,
       probe: (scripts) => session.run(scripts, { repeatable: true }),
@@ -131,7 +133,7 @@ describe('apply(host, changes, state)', () => {
       report: () => undefined,
       reportOutput: () => undefined,
     };
-    return ensureAll(bench, [resource]).then(
+    return ensureAll(context, [resource]).then(
       () => 'applied',
       (error: Error) => `${existsSync(marker) ? 'too late' : 'stopped'}: ${error.message}`,
     );
@@ -140,7 +142,7 @@ describe('apply(host, changes, state)', () => {
   test.each<AnyResource['apply']>([
     (writer, _changes, _state) => writer.run(sh`touch ${marker}`),
     (writer, changes) => writer.run(sh`echo ${String(changes)} >${marker}`),
-    (writer, _, found) => writer.run(sh`echo ${String(Reflect.get(found, 'gid'))} >${marker}`),
+    (writer, _, actual) => writer.run(sh`echo ${String(Reflect.get(actual, 'gid'))} >${marker}`),
   ])('is stopped before it runs a command: %#', async (apply) => {
     expect(await run(apply)).toMatch(/^stopped: .*has become apply\(host, state, seen\)/);
   });
@@ -151,12 +153,18 @@ describe('apply(host, changes, state)', () => {
   });
 });
 
-describe('values that do no harm', () => {
+describe('harmless values', () => {
   test.each([
     ['kubelet: { clusterDNS: [172.16.0.10] }', 'already sets this value'],
     ['kubeProxy: { clusterCIDR: 10.244.0.0/16 }', 'already sets this value'],
     ['etcdExtraArgs: { data-dir: /var/lib/etcd }', 'already sets this value'],
-    ['kubeProxy: { metricsBindAddress: 0.0.0.0 }', 'names no port'],
+    ['kubeProxy: { metricsBindAddress: 0.0.0.0 }', 'has no port'],
+    ['kubeletExtraArgs: { root-dir: /var/lib/kubelet }', 'already sets this value'],
+    ['kubeletExtraArgs: { root-dir: /data/kubelet }', 'reset does not unmount or empty /data/kubelet'],
+    ["apiServerExtraArgs: { bind-address: '::' }", 'listens on all addresses'],
+    ["controllerManagerExtraArgs: { controllers: '*,bootstrapsigner,-ttl' }", 'expired bootstrap tokens'],
+    ["controllerManagerExtraArgs: { controllers: '*,bootstrap-signer-controller' }", 'expired bootstrap tokens'],
+    ['etcdExtraArgs: { initial-cluster-token: lab }', 'when etcd is first created'],
     ['controllerManagerExtraArgs: { cluster-name: other }', 'overrides cluster.name'],
     ["controllerManagerExtraArgs: { node-cidr-mask-size-ipv4: '25' }", 'is ignored when'],
     ["kubeletExtraArgs: { pod-infra-container-image: 'pause:1' }", 'before Kubernetes 1.35'],
@@ -164,7 +172,21 @@ describe('values that do no harm', () => {
     expect((await withVars(`kubeadm: { ${text} }\n`)).notes.join('\n')).toContain(note);
   });
 
-  test('another value stays refused', async () => {
+  test.each([
+    'apiServerExtraArgs: { bind-address: 192.168.10.11 }',
+    "controllerManagerExtraArgs: { leader-elect: 'false' }",
+    "schedulerExtraArgs: { leader-elect: 'false' }",
+  ])('%s is accepted only with one control-plane node', async (text) => {
+    const files = { 'all.yaml': `${baseVars}kubeadm: { ${text} }\n` };
+    const { notes } = await loadFixture({
+      files,
+      groups: { controlPlane: ['mn01'], workers: ['mn02', 'mn03', 'wn01', 'wn02'] },
+    });
+    expect(notes).toEqual([expect.stringContaining('before a second control-plane node')]);
+    await expect(loadFixture({ files })).rejects.toMatchObject({ code: 'BadInput' });
+  });
+
+  test("a clusterDNS other than konverge's is refused", async () => {
     expect(await rejectionMessage(withVars('kubeadm: { kubelet: { clusterDNS: [172.16.0.11] } }\n'))).toContain(
       'clusterDNS',
     );
@@ -175,4 +197,15 @@ describe('values that do no harm', () => {
     expect(tmp.diff(await probeOn('dash', tmp), noPriorChanges)).toEqual([]);
     expect(tmp.diff({ type: 'absent' }, noPriorChanges)).toHaveLength(1);
   });
+});
+
+test("preflight's refuse accepts { what, mend }", () => {
+  expect(() => refuse([])).not.toThrow();
+  expect(() => refuse([{ what: 'too old', mend: 'upgrade it' }])).toThrow(
+    expect.objectContaining({
+      code: 'Refused',
+      message: 'too old',
+      details: expect.objectContaining({ mend: 'upgrade it' }),
+    }),
+  );
 });

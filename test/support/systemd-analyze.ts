@@ -6,7 +6,7 @@ import { tempDir } from './resource-harness.ts';
 
 const targets = '/lib/systemd/system';
 
-/** What systemd-analyze(1) says of these units on a root where their programs exist; '' = nothing to complain about. */
+/** Runs `systemd-analyze verify` on the units in a root that has their programs. Returns its errors, or an empty string. */
 export async function verifyUnits(
   units: Readonly<Record<string, string>>,
   programs: readonly string[],
@@ -15,7 +15,7 @@ export async function verifyUnits(
   for (const folder of ['etc/systemd/system', 'usr/lib/systemd/system', ...programs.map(dirname)]) {
     mkdirSync(join(root, folder), { recursive: true });
   }
-  for (const name of readdirSync(targets).filter((each) => each.endsWith('.target'))) {
+  for (const name of readdirSync(targets).filter((file) => file.endsWith('.target'))) {
     cpSync(join(targets, name), join(root, 'usr/lib/systemd/system', name), { verbatimSymlinks: true });
   }
   for (const program of programs) {

@@ -137,6 +137,8 @@ export {
 export {
   /** @deprecated Internal. */
   batchable as kindOf,
+  /** @deprecated Use `concurrentProbe`. */
+  concurrentProbe as sideBySide,
   /** @deprecated Internal. */
   splitOutput as answersApart,
 } from '../../script/batch.ts';
@@ -144,10 +146,6 @@ export {
   /** @deprecated Internal. */
   type ProbeBatch as Joint,
 } from '../../script/sh.ts';
-export {
-  /** @deprecated Use `concurrentProbe`. */
-  concurrentProbe as sideBySide,
-} from '../../script/batch.ts';
 export {
   /** @deprecated Use `scaledTimeout`. */
   scaledTimeout as patiently,

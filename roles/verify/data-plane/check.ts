@@ -7,25 +7,25 @@ import { dataPlaneProbe } from './probe.ts';
 import { allPoliciesProbe, topologyProbe } from './topology.ts';
 
 export interface DataPlaneAccess {
-  /** the control plane that queries the API */
+  /** The control-plane node that queries the API. */
   readonly controlPlane: string;
   readonly api: ApiServer;
-  /** the hosts to test from */
+  /** The hosts to test from. */
   readonly nodes: readonly string[];
   readonly read: <T>(host: string, probe: Probe<T>) => Promise<T>;
 }
 
 export interface DataPlaneSettings {
-  /** `verify.dataPlane` */
+  /** The value of `verify.dataPlane`. */
   readonly dataPlane: boolean;
-  /** konverge installs the network plugin */
+  /** Whether konverge installs the network plugin. */
   readonly network: boolean;
 }
 
-const notTested = (why: string): DataPlaneReport => ({
+const notTested = (reason: string): DataPlaneReport => ({
   problems: [],
   verified: [],
-  skipped: [`the data plane: ${why}`],
+  skipped: [`the data plane: ${reason}`],
 });
 
 /**
@@ -38,7 +38,7 @@ export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlan
   const { controlPlane, api, nodes, read } = access;
   const cluster = await read(controlPlane, topologyProbe(api, nodes.length));
   const errors = new Map<string, string>();
-  const answers = await Promise.all(
+  const outcomes = await Promise.all(
     planTests(cluster, nodes).map(async (plan) => {
       try {
         return [{ plan, results: await read(plan.node.name, dataPlaneProbe(plan, cluster)) }];
@@ -49,7 +49,7 @@ export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlan
       }
     }),
   );
-  const tested = answers.flat();
+  const tested = outcomes.flat();
   const first = diagnose(cluster, tested);
   const report =
     first.problems.length === 0

@@ -1,27 +1,23 @@
+import type { Diagnostic } from '../../../lib/index.ts';
 import type { NodePlan, Target } from './plan.ts';
 import { type Connection, lookupName, type NodeResults, type Results } from './probe.ts';
 import { findPolicy, type NetworkPod, type Policy, type Topology } from './topology.ts';
 
-export interface Tested {
+export interface TestedNode {
   readonly plan: NodePlan;
   readonly results: NodeResults;
 }
 
-export interface DataPlaneProblem {
-  readonly message: string;
-  readonly fix: string;
-}
-
 export interface DataPlaneReport {
-  readonly problems: readonly DataPlaneProblem[];
-  /** what passed everywhere it was tested */
+  readonly problems: readonly Diagnostic[];
+  /** The tests that passed on every node. */
   readonly verified: readonly string[];
-  /** what was not tested or is inconclusive, and why */
+  /** The tests that were skipped or inconclusive, with the reason. */
   readonly skipped: readonly string[];
 }
 
 /** A network namespace that tests ran in: a pod's, or without `pod` the node's. */
-interface Source extends Tested, Results {
+interface Source extends TestedNode, Results {
   readonly pod: NetworkPod | undefined;
 }
 
@@ -30,9 +26,9 @@ interface Check {
   readonly test: 'traffic' | 'service' | 'dns';
   readonly source: Source;
   readonly target?: Target;
-  /** absent = it passed */
-  readonly failure?: { readonly what: string; readonly cause: string; readonly fix: string };
-  /** the pods whose network policies could explain a failure */
+  /** Unset if the test passed. */
+  readonly failure?: { readonly symptom: string; readonly cause: string; readonly fix: string };
+  /** The pods whose network policies could explain a failure. */
   readonly pods: readonly (NetworkPod | undefined)[];
 }
 
@@ -42,37 +38,37 @@ const podName = ({ namespace, name }: NetworkPod): string => `${namespace}/${nam
 const sourceName = ({ plan, pod }: Source): string =>
   pod === undefined ? plan.node.name : `${plan.node.name} (pod ${podName(pod)})`;
 
-function listOf(names: readonly string[]): string {
+function formatList(names: readonly string[]): string {
   const unique = [...new Set(names)];
   return unique.length > 6 ? `${unique.slice(0, 5).join(', ')} and ${unique.length - 5} more` : unique.join(', ');
 }
 
 /** Turns the results of all nodes into problems with their likely causes. Pure. */
-export function diagnose(topology: Topology, tested: readonly Tested[]): DataPlaneReport {
-  const filtering = tested.flatMap(selfFiltering);
-  const unusable = new Set([...filtering.map(({ address }) => address), ...unreachedTunnels(tested)]);
-  const sources = tested.flatMap(sourcesOf).filter(({ pod }) => !unusable.has(pod?.address ?? ''));
+export function diagnose(topology: Topology, tested: readonly TestedNode[]): DataPlaneReport {
+  const filtering = tested.flatMap(findSelfFilteringPod);
+  const unusable = new Set([...filtering.map(({ address }) => address), ...findUnreachedTunnels(tested)]);
+  const sources = tested.flatMap(listSources).filter(({ pod }) => !unusable.has(pod?.address ?? ''));
   const checks = sources.flatMap((source) => [
     ...source.plan.targets.filter(({ address }) => !unusable.has(address)).flatMap((to) => trafficCheck(source, to)),
     serviceCheck(source, topology),
     ...dnsChecks(source, topology),
   ]);
-  const excuse = ({ pods }: Check): Policy | undefined =>
+  const findBlockingPolicy = ({ pods }: Check): Policy | undefined =>
     pods.map((pod) => findPolicy(topology.policies, pod)).find(Boolean);
   const failed = checks.filter(({ failure }) => failure !== undefined);
   const noResolver = sources.filter(({ lookups }) => [...lookups.values()].includes('unavailable'));
   const tunnels = tested.filter(({ plan }) => unusable.has(plan.node.tunnelAddress ?? ''));
   const skip = (names: readonly string[], text: (list: string) => string): readonly string[] =>
-    names.length === 0 ? [] : [text(listOf(names))];
+    names.length === 0 ? [] : [text(formatList(names))];
   return {
     problems: [
       ...forwardingProblems(tested),
       ...nameServerProblems(topology),
-      ...grouped(failed.filter((check) => excuse(check) === undefined)),
+      ...groupFailures(failed.filter((check) => findBlockingPolicy(check) === undefined)),
     ],
-    verified: verifiedOf(checks, topology),
+    verified: listVerified(checks, topology),
     skipped: [
-      ...policySkips(failed, excuse),
+      ...policySkips(failed, findBlockingPolicy),
       ...skip(filtering.map(podName), (list) => `tests with pod ${list}: a firewall separates it from its own node`),
       ...skip(
         tunnels.map(({ plan }) => plan.node.name),
@@ -83,7 +79,7 @@ export function diagnose(topology: Topology, tested: readonly Tested[]): DataPla
   };
 }
 
-function sourcesOf(tested: Tested): readonly Source[] {
+function listSources(tested: TestedNode): readonly Source[] {
   const { fromNode, fromPod } = tested.results;
   return [
     { ...tested, ...fromNode, pod: undefined },
@@ -92,7 +88,10 @@ function sourcesOf(tested: Tested): readonly Source[] {
 }
 
 /** A workload may filter its own traffic, as VPN clients do. It is used only if it and its own node reach each other. */
-function selfFiltering({ plan: { node, pod }, results: { fromNode, fromPod } }: Tested): readonly NetworkPod[] {
+function findSelfFilteringPod({
+  plan: { node, pod },
+  results: { fromNode, fromPod },
+}: TestedNode): readonly NetworkPod[] {
   if (pod === undefined || pod.namespace === 'kube-system') return [];
   const isOpen =
     isReached(fromNode.connections.get(pod.address)) &&
@@ -100,8 +99,11 @@ function selfFiltering({ plan: { node, pod }, results: { fromNode, fromPod } }: 
   return isOpen ? [] : [pod];
 }
 
-/** A host firewall may close a tunnel address to all. A node that is cut off shows in its own tests. */
-function unreachedTunnels(tested: readonly Tested[]): readonly string[] {
+/**
+ * Lists tunnel addresses that no node reaches, which a host firewall can cause. An isolated node fails its own tests
+ * anyway.
+ */
+function findUnreachedTunnels(tested: readonly TestedNode[]): readonly string[] {
   const tries = tested.flatMap(({ plan, results }) =>
     plan.targets
       .filter(({ pod }) => pod === undefined)
@@ -119,11 +121,11 @@ function trafficCheck(source: Source, target: Target): readonly Check[] {
   const { pod, node, address } = target;
   const to = `${node} (${pod === undefined ? 'tunnel address' : `pod ${podName(pod)},`} ${address})`;
   if (connection === 'failed') {
-    return [{ ...check, failure: { what: `pod traffic to ${to} is dropped`, ...dropCause(source, target) } }];
+    return [{ ...check, failure: { symptom: `pod traffic to ${to} is dropped`, ...dropCause(source, target) } }];
   }
   if (connection !== 'stalled' || pod?.isDns === false) return [check];
   const failure = {
-    what: `large packets to ${to} are lost`,
+    symptom: `large packets to ${to} are lost`,
     cause: 'the MTU of the pod network is too large: a connection opens, and then stalls',
     fix: 'set calico.mtu (or the MTU of your network plugin) to the MTU between the nodes, minus 20 for IPIP or 50 for VXLAN',
   };
@@ -166,14 +168,14 @@ const reachesService = ({ connections }: Results, { apiService }: Topology): boo
 function serviceCheck(source: Source, topology: Topology): Check {
   const check = { test: 'service', source, pods: [source.pod] } as const;
   if (reachesService(source, topology)) return check;
-  const what = `the Service kubernetes (${topology.apiService}:443) is unreachable`;
+  const symptom = `the Service kubernetes (${topology.apiService}:443) is unreachable`;
   const failure = reachesService(source.results.fromNode, topology)
     ? {
-        what,
+        symptom,
         cause: "the node reaches it, but does not forward or masquerade its pods' packets",
         fix: 'allow the pod subnet in the firewall of that node: see `iptables -S FORWARD` and `nft list ruleset`',
       }
-    : { what, cause: 'the node has no Service rules from kube-proxy', fix: kubeProxyFix };
+    : { symptom, cause: 'the node has no Service rules from kube-proxy', fix: kubeProxyFix };
   return { ...check, failure };
 }
 
@@ -186,12 +188,12 @@ function dnsChecks(source: Source, topology: Topology): readonly Check[] {
     if (lookup === 'resolved') return [check];
     const pod = dnsPods.find(({ address }) => address === server);
     const name = pod === undefined ? `cluster DNS (${server})` : `DNS pod ${pod.name} on ${pod.node} (${server})`;
-    const what = `${name} does not resolve ${lookupName(topology)}`;
-    return [{ ...check, failure: { what, ...dnsCause(source, pod, topology) } }];
+    const symptom = `${name} does not resolve ${lookupName(topology)}`;
+    return [{ ...check, failure: { symptom, ...dnsCause(source, pod, topology) } }];
   });
 }
 
-/** `pod`: the DNS pod that was queried; undefined = the Service. */
+/** Explains a failed lookup. `pod` is the queried DNS pod, or undefined if the Service was queried. */
 function dnsCause(source: Source, pod: NetworkPod | undefined, topology: Topology) {
   const { fromNode } = source.results;
   const direct = (pod === undefined ? source.plan.dnsPods : [pod]).map(({ address }) => fromNode.lookups.get(address));
@@ -216,24 +218,24 @@ function dnsCause(source: Source, pod: NetworkPod | undefined, topology: Topolog
   };
 }
 
-function forwardingProblems(tested: readonly Tested[]): readonly DataPlaneProblem[] {
+function forwardingProblems(tested: readonly TestedNode[]): readonly Diagnostic[] {
   const names = tested.filter(({ results }) => !results.forwards).map(({ plan }) => plan.node.name);
   if (names.length === 0) return [];
-  const message = `pod traffic is not forwarded on ${listOf(names)}: net.ipv4.ip_forward is 0`;
+  const message = `pod traffic is not forwarded on ${formatList(names)}: net.ipv4.ip_forward is 0`;
   return [{ message, fix: 'npx konverge site' }];
 }
 
-function nameServerProblems({ dnsService, pods }: Topology): readonly DataPlaneProblem[] {
+function nameServerProblems({ dnsService, pods }: Topology): readonly Diagnostic[] {
   if (dnsService !== undefined && pods.some(({ isDns }) => isDns)) return [];
-  const why = dnsService === undefined ? 'kube-system has no Service kube-dns' : 'no CoreDNS pod is Ready';
+  const reason = dnsService === undefined ? 'kube-system has no Service kube-dns' : 'no CoreDNS pod is Ready';
   const fix = 'see `kubectl -n kube-system get deployments,pods,services -l k8s-app=kube-dns`';
-  return [{ message: `the cluster has no name server: ${why}`, fix }];
+  return [{ message: `the cluster has no name server: ${reason}`, fix }];
 }
 
 const maxGroups = 15;
 
-function grouped(failed: readonly Check[]): readonly DataPlaneProblem[] {
-  const key = ({ failure }: Check): string => `${failure?.what} ${failure?.cause}`;
+function groupFailures(failed: readonly Check[]): readonly Diagnostic[] {
+  const key = ({ failure }: Check): string => `${failure?.symptom} ${failure?.cause}`;
   const order = ['service', 'traffic', 'dns'];
   const groups = new Map<string, Check[]>();
   for (const check of failed.toSorted((a, b) => order.indexOf(a.test) - order.indexOf(b.test))) {
@@ -242,10 +244,12 @@ function grouped(failed: readonly Check[]): readonly DataPlaneProblem[] {
   const problems = [...groups.values()].flatMap((checks) => {
     const failure = checks[0]?.failure;
     if (failure === undefined) return [];
-    // A pod fails where its node does: it is named only when it fails alone.
+    // A pod fails whenever its node does, so it is named only if its node passed.
     const nodes = new Set(checks.filter(({ source }) => source.pod === undefined).map(({ source }) => source.plan));
     const names = checks.map(({ source }) => (nodes.has(source.plan) ? source.plan.node.name : sourceName(source)));
-    return [{ message: `from ${listOf(names)}: ${failure.what}. Likely cause: ${failure.cause}`, fix: failure.fix }];
+    return [
+      { message: `from ${formatList(names)}: ${failure.symptom}. Likely cause: ${failure.cause}`, fix: failure.fix },
+    ];
   });
   if (problems.length <= maxGroups) return problems;
   const message = `${count(problems.length - maxGroups, 'more data plane failure')} not listed`;
@@ -254,26 +258,29 @@ function grouped(failed: readonly Check[]): readonly DataPlaneProblem[] {
 
 const testNames = { traffic: 'pod traffic', service: 'the Service kubernetes', dns: 'cluster DNS' } as const;
 
-function policySkips(failed: readonly Check[], excuse: (check: Check) => Policy | undefined): readonly string[] {
+function policySkips(
+  failed: readonly Check[],
+  findBlockingPolicy: (check: Check) => Policy | undefined,
+): readonly string[] {
   return Object.entries(testNames).flatMap(([test, name]) => {
-    const checks = failed.filter((check) => check.test === test && excuse(check) !== undefined);
+    const checks = failed.filter((check) => check.test === test && findBlockingPolicy(check) !== undefined);
     const policies = checks
-      .flatMap((check) => excuse(check) ?? [])
+      .flatMap((check) => findBlockingPolicy(check) ?? [])
       .map((policy) => `${policy.kind} ${policy.namespace}${policy.namespace && '/'}${policy.name}`);
-    const from = listOf(checks.map(({ source }) => source.plan.node.name));
+    const from = formatList(checks.map(({ source }) => source.plan.node.name));
     return checks.length === 0
       ? []
-      : [`${name} from ${from}: tests got no answer, and ${listOf(policies)} may deny them`];
+      : [`${name} from ${from}: tests got no answer, and ${formatList(policies)} may deny them`];
   });
 }
 
-function verifiedOf(checks: readonly Check[], topology: Topology): readonly string[] {
+function listVerified(checks: readonly Check[], topology: Topology): readonly string[] {
   const passed = (test: Check['test']): readonly Check[] => {
     const all = checks.filter((check) => check.test === test);
     return all.some(({ failure }) => failure !== undefined) ? [] : all;
   };
-  const from = (some: readonly Check[]): string => {
-    const sources = [...new Set(some.map(({ source }) => source))];
+  const from = (subset: readonly Check[]): string => {
+    const sources = [...new Set(subset.map(({ source }) => source))];
     const pods = sources.filter(({ pod }) => pod !== undefined).length;
     return `from ${count(sources.length - pods, 'node')} and ${count(pods, 'pod')}`;
   };

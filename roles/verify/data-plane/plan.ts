@@ -7,29 +7,29 @@ export interface Target {
   readonly pod: NetworkPod | undefined;
 }
 
-/** What one node tests. */
+/** The tests that one node runs. */
 export interface NodePlan {
   readonly node: NetworkNode;
   /** The pod from whose network namespace the tests are repeated. */
   readonly pod: NetworkPod | undefined;
   readonly dnsPods: readonly NetworkPod[];
-  /** the DNS pods, and an address on each of the next nodes */
+  /** The DNS pods, and one address on each of the next nodes. */
   readonly targets: readonly Target[];
 }
 
-// Constants per node keep the work linear. With four peers, every pair of up to nine nodes is tested.
+// A constant number of tests per node keeps the total linear. Four peers cover every pair of up to nine nodes.
 const maxPeers = 4;
 const maxDnsPods = 3;
 
-/** Up to `count` items from `start` on, wrapping around. */
+/** Returns up to `count` items from `start`, wrapping around. */
 const window = <T>(items: readonly T[], start: number, count: number): readonly T[] =>
   Array.from({ length: Math.min(count, items.length) }, (_, i) => items[(start + i) % items.length]).filter(
     (item) => item !== undefined,
   );
 
-const targetOf = (pod: NetworkPod): Target => ({ node: pod.node, address: pod.address, pod });
+const toTarget = (pod: NetworkPod): Target => ({ node: pod.node, address: pod.address, pod });
 
-/** One plan for each Ready Node among `names`. */
+/** Returns one plan for each Ready Node in `names`. */
 export function planTests({ nodes: all, pods, policies }: Topology, names: readonly string[]): readonly NodePlan[] {
   const known = new Set(names);
   const nodes = all.filter(({ name }) => known.has(name));
@@ -42,13 +42,13 @@ export function planTests({ nodes: all, pods, policies }: Topology, names: reado
   const podOn = new Map(candidates.toReversed().map((pod) => [pod.node, pod]));
   const addresses = nodes.map(({ name, tunnelAddress }): Target | undefined => {
     const pod = podOn.get(name);
-    if (pod !== undefined) return targetOf(pod);
+    if (pod !== undefined) return toTarget(pod);
     return tunnelAddress === undefined ? undefined : { node: name, address: tunnelAddress, pod: undefined };
   });
   return nodes.map((node, i) => {
     const dnsPods = window(dns, i, maxDnsPods);
     const next = [...addresses.slice(i + 1), ...addresses.slice(0, i)].filter((target) => target !== undefined);
     const peers = next.slice(0, maxPeers).filter(({ address }) => !dnsPods.some((pod) => pod.address === address));
-    return { node, pod: podOn.get(node.name), dnsPods, targets: [...dnsPods.map(targetOf), ...peers] };
+    return { node, pod: podOn.get(node.name), dnsPods, targets: [...dnsPods.map(toTarget), ...peers] };
   });
 }

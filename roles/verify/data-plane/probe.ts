@@ -16,10 +16,10 @@ export interface Results {
 
 export interface NodeResults {
   readonly fromNode: Results;
-  /** undefined = the node has no pod to test from */
+  /** Undefined if the node has no pod to test from. */
   readonly fromPod: Results | undefined;
   readonly forwards: boolean;
-  /** by target address: the routes that match it, without the default route */
+  /** The matching routes for each target address, excluding the default route. */
   readonly routes: ReadonlyMap<string, string>;
 }
 
@@ -30,13 +30,13 @@ export const lookupName = ({ dnsDomain }: Services): string => `kubernetes.defau
 const kubeletUrl = (address: string): string => `https://${address}:10250/healthz`;
 
 /** CoreDNS's metrics fill several packets. Other pods are tried on the discard port, so no application sees a request. */
-function urlOf({ address, pod }: Pick<Target, 'address' | 'pod'>): string {
+function getTargetUrl({ address, pod }: Pick<Target, 'address' | 'pod'>): string {
   if (pod === undefined) return kubeletUrl(address);
   return pod.isDns ? `http://${address}:9153/metrics` : `http://${address}:9/`;
 }
 
 // The padding makes the request larger than a jumbo frame. curl before 7.68 has no parallel mode, and exits with 2.
-// Only the verbose log tells a refused connection from an unreachable address. One write a line keeps the jobs' lines apart.
+// Only the verbose log distinguishes a refused connection from an unreachable address. One write per line prevents interleaving.
 const defineConnect = sh`limit=${scaledTimeout(4)}; echo "node limit $limit"
 request() {
   $enter curl -q -skv --http1.1 --noproxy '*' --max-time "$limit" \
@@ -49,8 +49,8 @@ connect() {
     while read -r line; do echo "$line"; done
 }`;
 
-// getent is the one UDP resolver that every host has, and it takes its server from /etc/resolv.conf alone. So it gets an
-// empty /etc in a private mount namespace, which ends with it. With noclobber, no existing file can be overwritten.
+// getent is the only UDP resolver on every host, and it reads its server only from /etc/resolv.conf. It therefore runs with
+// an empty /etc in a temporary private mount namespace. noclobber prevents overwriting an existing file.
 const resolve = `set -C
 mount -n -t tmpfs tmpfs /etc && printf 'nameserver %s\\noptions timeout:%s attempts:5\\n' "$1" "$3" >/etc/resolv.conf || exit 125
 exec timeout $(($3 * 3)) getent -s dns ahostsv4 "$2."`;
@@ -80,16 +80,16 @@ function tests(urls: readonly string[], servers: readonly string[], services: Se
 export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, services: Services): Probe<NodeResults> {
   const service = services.dnsService === undefined ? [] : [services.dnsService];
   const servers = dnsPods.map(({ address }) => address);
-  const ownPod = pod === undefined ? [] : [urlOf({ address: pod.address, pod })];
+  const ownPod = pod === undefined ? [] : [getTargetUrl({ address: pod.address, pod })];
   const remote = targets.filter((target) => target.node !== node.name);
-  const fromPod = tests([...remote.map(urlOf), kubeletUrl(node.address)], pod?.isDns ? [] : service, services);
+  const fromPod = tests([...remote.map(getTargetUrl), kubeletUrl(node.address)], pod?.isDns ? [] : service, services);
   return {
     script: lines(
       sh`command -v curl >/dev/null || { echo 'curl is not installed' >&2; exit 1; }`,
       defineConnect,
       defineLookup,
       sh`from=node enter=`,
-      tests([...targets.map(urlOf), ...ownPod], [...service, ...servers], services),
+      tests([...targets.map(getTargetUrl), ...ownPod], [...service, ...servers], services),
       pod === undefined ? sh`:` : lines(enterPod(pod.address), sh`if [ -n "$enter" ]; then`, fromPod, sh`fi`),
       sh`read -r forwards </proc/sys/net/ipv4/ip_forward; echo "node forwards $forwards"`,
       ...remote.map(
@@ -103,20 +103,20 @@ export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, servic
 
 function parseResults(text: string, { apiService }: Services): NodeResults {
   const table = text.split('\n').map((line) => line.split(' '));
-  const of = (from: string, kind: string): readonly (readonly string[])[] =>
+  const getRows = (from: string, kind: string): readonly (readonly string[])[] =>
     table.filter((cells) => cells[0] === from && cells[1] === kind).map((cells) => cells.slice(2));
-  const limit = Number(of('node', 'limit')[0]?.[0]);
+  const limit = Number(getRows('node', 'limit')[0]?.[0]);
   const results = (from: string): Results => {
-    const refused = new Set(of(from, 'refused').map(([address]) => address));
+    const refused = new Set(getRows(from, 'refused').map(([address]) => address));
     // time_connect stays 0 when the TLS handshake does not finish.
-    const connected = new Set(of(from, 'connected').map(([address]) => address));
-    const connections = of(from, 'http').map(([url = '', connect, total]): [string, Connection] => {
+    const connected = new Set(getRows(from, 'connected').map(([address]) => address));
+    const connections = getRows(from, 'http').map(([url = '', connect, total]): [string, Connection] => {
       const address = /\/\/([^:/]+)/.exec(url)?.[1] ?? '';
       if (Number(connect) > 0 || connected.has(address))
         return [address, Number(total) > limit * 0.98 ? 'stalled' : 'answered'];
       return [address, refused.has(address) ? 'refused' : 'failed'];
     });
-    const lookups = of(from, 'lookup').map(([server = '', code, answer]): [string, Lookup] => {
+    const lookups = getRows(from, 'lookup').map(([server = '', code, answer]): [string, Lookup] => {
       if (code === '0' || code === '2') return [server, answer === apiService ? 'resolved' : 'negative'];
       return [server, code === '124' ? 'silent' : 'unavailable'];
     });
@@ -124,8 +124,8 @@ function parseResults(text: string, { apiService }: Services): NodeResults {
   };
   return {
     fromNode: results('node'),
-    fromPod: of('pod', 'http').length === 0 ? undefined : results('pod'),
-    forwards: of('node', 'forwards')[0]?.[0] !== '0',
-    routes: new Map(of('node', 'route').map(([address = '', ...route]) => [address, route.join(' ')])),
+    fromPod: getRows('pod', 'http').length === 0 ? undefined : results('pod'),
+    forwards: getRows('node', 'forwards')[0]?.[0] !== '0',
+    routes: new Map(getRows('node', 'route').map(([address = '', ...route]) => [address, route.join(' ')])),
   };
 }

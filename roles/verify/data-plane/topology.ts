@@ -4,7 +4,7 @@ import { type ApiServer, defineKubectl, jsonpathRows, kubeletConfig } from '../.
 export interface NetworkNode {
   readonly name: string;
   readonly address: string;
-  /** Its own address in the pod network: that of Calico's IPIP or VXLAN device. */
+  /** The node's address in the pod network, on Calico's IPIP or VXLAN device. */
   readonly tunnelAddress: string | undefined;
 }
 
@@ -18,21 +18,21 @@ export interface NetworkPod {
 
 export interface Policy {
   readonly kind: string;
-  /** '' = it applies to the whole cluster */
+  /** Empty for a cluster-wide policy. */
   readonly namespace: string;
   readonly name: string;
 }
 
-/** What the API knows of the pod network. */
+/** The pod network as the API reports it. */
 export interface Topology {
-  /** Ready Nodes */
+  /** The Ready Nodes. */
   readonly nodes: readonly NetworkNode[];
-  /** Ready pods that have an address in the pod network */
+  /** The Ready pods that have an address in the pod network. */
   readonly pods: readonly NetworkPod[];
   readonly policies: readonly Policy[];
-  /** cluster IP of the Service `kubernetes` */
+  /** The cluster IP of the Service `kubernetes`. */
   readonly apiService: string;
-  /** cluster IP of the DNS Service; undefined = there is none */
+  /** The cluster IP of the DNS Service, if it exists. */
   readonly dnsService: string | undefined;
   readonly dnsDomain: string;
 }
@@ -85,23 +85,27 @@ printf 'Domain|%s\n' "$(sed -n 's/^clusterDomain: *//p' ${kubeletConfig} | tr -d
 
 function parseTopology(text: string): Topology {
   const table = text.split('\n').map((line) => line.split('|'));
-  const of = (kind: string): readonly (readonly string[])[] =>
+  const getRows = (kind: string): readonly (readonly string[])[] =>
     table.filter(([first]) => first === kind).map((cells) => cells.slice(1));
-  const dns = of('Service').find(
+  const dns = getRows('Service').find(
     ([namespace, name, address, label]) =>
       namespace === 'kube-system' && address !== 'None' && (name === 'kube-dns' || label === 'kube-dns'),
   );
   return {
-    nodes: of('Node').flatMap(([name = '', isReady, addresses = '', ipip, vxlan]) =>
+    nodes: getRows('Node').flatMap(([name = '', isReady, addresses = '', ipip, vxlan]) =>
       isReady === 'True'
         ? [{ name, address: addresses.split(' ')[0] ?? '', tunnelAddress: ipip || vxlan || undefined }]
         : [],
     ),
-    pods: of('Pod').flatMap(parsePod),
-    policies: of('NetworkPolicy').map(([namespace = '', name = '']) => ({ kind: 'NetworkPolicy', namespace, name })),
-    apiService: of('ApiService')[0]?.[0] ?? '',
+    pods: getRows('Pod').flatMap(parsePod),
+    policies: getRows('NetworkPolicy').map(([namespace = '', name = '']) => ({
+      kind: 'NetworkPolicy',
+      namespace,
+      name,
+    })),
+    apiService: getRows('ApiService')[0]?.[0] ?? '',
     dnsService: dns?.[2],
-    dnsDomain: of('Domain')[0]?.[0] || 'cluster.local',
+    dnsDomain: getRows('Domain')[0]?.[0] || 'cluster.local',
   };
 }
 
@@ -114,7 +118,7 @@ function parsePod(cells: readonly string[]): readonly NetworkPod[] {
 
 const policyRows = 'jsonpath={range .items[*]}{.kind}|{.metadata.namespace}|{.metadata.name}{"\\n"}{end}';
 
-/** Network policies of every kind, also those of Calico and Cilium. Slower than `topology`: read only after a failure. */
+/** Lists network policies of every kind, including Calico's and Cilium's. It is slow, so it runs only after a failure. */
 export function allPoliciesProbe(api: ApiServer): Probe<readonly Policy[]> {
   return {
     script: sh`${defineKubectl(api)}
@@ -132,6 +136,6 @@ k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyR
   };
 }
 
-/** A policy that may apply to the pod. Selectors and rules are not evaluated. */
+/** Returns a policy that may apply to the pod. Selectors and rules are not evaluated. */
 export const findPolicy = (policies: readonly Policy[], pod: NetworkPod | undefined): Policy | undefined =>
   pod && policies.find(({ namespace }) => namespace === '' || namespace === pod.namespace);

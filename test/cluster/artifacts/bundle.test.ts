@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { bundleHosts } from '../../../cluster/artifacts/bundle-host.ts';
 import { bundleSources } from '../../../cluster/artifacts/bundle-sources.ts';
-import { packageRepositories } from '../../../cluster/kubernetes.ts';
+import { packageRepositories } from '../../../cluster/artifacts/sources.ts';
 import { roleVars } from '../../../cluster/role-vars/index.ts';
 import type { ClusterVars } from '../../../cluster/schema/index.ts';
 import { collectNeeds } from '../../../lib/engine/needs.ts';
@@ -15,61 +15,67 @@ const withVars = (yaml: string) => loadFixture({ files: { 'control-plane.yaml': 
 describe('hosts that install from a bundle', () => {
   const bundled = () => withVars('mirror: http://192.168.10.100:5080\n');
 
-  it('take everything from it, and the one that serves it its packages from its own disk', async () => {
+  it('use it for all downloads, and the bundle host reads packages from disk', async () => {
     const { hosts, groups, folder } = await bundled();
     const cluster = createCluster({ hosts, groups, folder }, ['etcd']);
-    const to = roleVars(cluster.group);
+    const vars = roleVars(cluster.group);
     const [first, server] = [hosts[0], hosts.find(({ address }) => address === '192.168.10.100')];
     if (first === undefined || server === undefined) throw new Error('no such hosts');
-    const at = 'http://192.168.10.100:5080';
-    expect(to.runc(first).source.amd64?.urls).toEqual([expect.stringMatching(`^${at}/github/opencontainers/runc/`)]);
-    expect(to.kubePackages(first).deb.uri).toMatch(`${at}/kubernetes/v1.`);
-    expect(to.containerd(first).registries).toMatchObject({ _default: { mirrors: [at] } });
-    expect(to.containerd(first).sandboxImage).toMatch('registry.k8s.io/pause:');
-    expect(to.packageRepos(first)).toMatchObject({ rocky: `${at}/rocky`, debian: `${at}/debian`, frozen: true });
-    expect(to.packageRepos(server)).toMatchObject({ debian: 'file:/srv/bundle/debian', frozen: true });
-    expect(to.firewalld(server).ports).toContainEqual({ what: '5080/tcp', owner: 'nginx', askedBy: 'hosts' });
+    const bundleUrl = 'http://192.168.10.100:5080';
+    expect(vars.runc(first).source.amd64?.urls).toEqual([
+      expect.stringMatching(`^${bundleUrl}/github/opencontainers/runc/`),
+    ]);
+    expect(vars.kubePackages(first).deb.uri).toMatch(`${bundleUrl}/kubernetes/v1.`);
+    expect(vars.containerd(first).registries).toMatchObject({ _default: { mirrors: [bundleUrl] } });
+    expect(vars.containerd(first).sandboxImage).toMatch('registry.k8s.io/pause:');
+    expect(vars.packageRepos(first)).toMatchObject({
+      rocky: `${bundleUrl}/rocky`,
+      debian: `${bundleUrl}/debian`,
+      frozen: true,
+    });
+    expect(vars.packageRepos(server)).toMatchObject({ debian: 'file:/srv/bundle/debian', frozen: true });
+    expect(vars.firewalld(server).ports).toContainEqual({ what: '5080/tcp', owner: 'nginx', askedBy: 'hosts' });
     expect(bundleHosts(cluster.all).hosts).toEqual([server]);
   });
 
-  it('without one, nobody can serve it: the var to write is named', async () => {
+  it('bundleHosts fails if mirror is not a bundle URL', async () => {
     const { hosts, groups, folder } = await loadFixture();
     const { all } = createCluster({ hosts, groups, folder }, ['etcd']);
     expect(() => bundleHosts(all)).toThrow('no host of the inventory serves a bundle');
   });
 });
 
-it('kubernetesKeyUrl is where hosts get the key, or where their bundle gets it', async () => {
+it('kubernetesKeyUrl is the key source of hosts, or of their bundle', async () => {
   const url = 'https://example.org/Release.key';
   const direct = (await withVars(`kubernetesKeyUrl: ${url}\n`)).hosts;
   const bundled = (await withVars(`kubernetesKeyUrl: ${url}\nmirror: http://192.168.10.100:5080\n`)).hosts;
-  const keysOf = (hosts: typeof direct) =>
-    hosts.slice(0, 1).flatMap(({ vars }) => Object.values(packageRepositories(vars)).map(({ key }) => key.url));
-  expect(keysOf(direct)).toEqual([url, url]);
-  const paths = keysOf(bundled).map((each) => each.replace('http://192.168.10.100:5080/', ''));
+  const getKeyUrls = (hosts: typeof direct) =>
+    hosts.slice(0, 1).flatMap((host) => Object.values(packageRepositories(host.vars)).map(({ key }) => key.url));
+  expect(getKeyUrls(direct)).toEqual([url, url]);
+  const paths = getKeyUrls(bundled).map((keyUrl) => keyUrl.replace('http://192.168.10.100:5080/', ''));
   const { urlsOf } = bundleSources(bundled, {});
   expect(paths.map(urlsOf)).toEqual([[url], [url]]);
   expect(urlsOf('kubernetes/v1.29/deb/InRelease')).not.toContain(url);
   await expect(withVars('kubernetesKeyUrl: Release.key\n')).rejects.toMatchObject({ code: 'BadInput' });
 });
 
-describe('what is needed of whom', () => {
+describe('bundleSources', () => {
   const host = (mirror: ClusterVars['mirror'], vars: ClusterVars) => ({
     address: '10.0.0.1',
     vars: { ...vars, mirror },
   });
 
-  it('a file and an image are asked for at the mirror of today, then at the others, each under its own name there', async () => {
+  it('tries the configured mirror first, then the others, with the image name of each', async () => {
     const [first] = (await loadFixture()).hosts;
     if (first === undefined) throw new Error('no host');
-    const own = {
+    const customMirror = {
       kubernetesPackages: 'http://m.test/k8s',
       imageRepository: 'm.test/k8s',
       calicoImages: 'm.test/calico',
       releases: 'http://m.test/github',
       calicoManifests: 'http://m.test/calico',
     };
-    const { urlsOf, namesOf } = bundleSources([host(own, first.vars)], { debian: 'http://here.test/debian' });
+    const { urlsOf, namesOf } = bundleSources([host(customMirror, first.vars)], { debian: 'http://here.test/debian' });
     expect(urlsOf('github/a/b')).toEqual(['http://m.test/github/a/b', 'https://github.com/a/b']);
     expect(urlsOf('debian/pool/a.deb')).toEqual([
       'http://here.test/debian/pool/a.deb',
@@ -94,24 +100,23 @@ describe('what is needed of whom', () => {
     ['debian', 'arm64'],
     ['rhel', 'amd64'],
     ['rhel', 'arm64'],
-  ] as const)(
-    'every file that a role fetches for hosts of the family %s, %s, has its place in a bundle',
-    async (family, arch) => {
-      const today = await loadFixture();
-      const sources = bundleSources(today.hosts, {});
-      const { hosts, groups, folder } = await withVars(`${sources.override.replace('=', ': ')}\n`);
-      const plays = [mirrors, site].flatMap((book) => book.build(createCluster({ hosts, groups, folder }, ['etcd'])));
-      const needs = await collectNeeds(plays, hosts, { family, arch });
-      const paths = needs.flatMap(({ files = [] }) => files.map(({ urls }) => sources.pathOf(urls[0] ?? '')));
-      expect(paths).not.toContain(undefined);
-      const names = ['containerd', 'runc', 'plugins', 'cri-tools', 'nerdctl'].map((name) => `/${name}/releases/`);
-      for (const name of names) expect(paths.some((path) => path?.includes(name))).toBe(true);
-      const packages = needs.flatMap((each) => each.packages?.map(({ name }) => name) ?? []);
-      for (const name of ['chrony', 'haproxy', 'keepalived', 'kubeadm', 'curl']) expect(packages).toContain(name);
-      // A host of Debian alone serves a bundle.
-      expect(packages.includes('nginx')).toBe(family === 'debian');
-      const repositories = needs.flatMap(({ repository }) => repository?.rpm?.baseurl ?? []);
-      expect(repositories.map(sources.pathOf)).toContainEqual(expect.stringMatching(/^kubernetes\/v1\.\d+\/rpm\/$/));
-    },
-  );
+  ] as const)('covers every file that the roles download on %s, %s', async (family, arch) => {
+    const current = await loadFixture();
+    const sources = bundleSources(current.hosts, {});
+    const { hosts, groups, folder } = await withVars(`${sources.override.replace('=', ': ')}\n`);
+    const plays = [mirrors, site].flatMap((playbook) =>
+      playbook.build(createCluster({ hosts, groups, folder }, ['etcd'])),
+    );
+    const needs = await collectNeeds(plays, hosts, { family, arch });
+    const paths = needs.flatMap(({ files = [] }) => files.map(({ urls }) => sources.pathOf(urls[0] ?? '')));
+    expect(paths).not.toContain(undefined);
+    const names = ['containerd', 'runc', 'plugins', 'cri-tools', 'nerdctl'].map((name) => `/${name}/releases/`);
+    for (const name of names) expect(paths.some((path) => path?.includes(name))).toBe(true);
+    const packages = needs.flatMap((need) => need.packages?.map(({ name }) => name) ?? []);
+    for (const name of ['chrony', 'haproxy', 'keepalived', 'kubeadm', 'curl']) expect(packages).toContain(name);
+    // Only a Debian host can serve a bundle.
+    expect(packages.includes('nginx')).toBe(family === 'debian');
+    const repositories = needs.flatMap(({ repository }) => repository?.rpm?.baseurl ?? []);
+    expect(repositories.map(sources.pathOf)).toContainEqual(expect.stringMatching(/^kubernetes\/v1\.\d+\/rpm\/$/));
+  });
 });

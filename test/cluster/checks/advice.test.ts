@@ -2,54 +2,54 @@ import { expect, test } from 'vitest';
 import { fiveHosts, type InventoryFixture, loadFixture } from '../../support/inventory.ts';
 import { appendVars, replaceVars } from './invalid-case.ts';
 
-/** 121 hosts, the first a control plane. */
-function many(given: InventoryFixture): InventoryFixture {
+/** Gives a fixture 121 hosts, of which the first is a control-plane node. */
+function withManyHosts(fixture: InventoryFixture): InventoryFixture {
   const hosts = Array.from({ length: 121 }, (_, i) => [`n${i}`, { address: `192.168.10.${i + 1}` }] as const);
   const [first = '', ...others] = hosts.map(([name]) => name);
-  return { ...given, hosts: Object.fromEntries(hosts), groups: { controlPlane: [first], workers: others } };
+  return { ...fixture, hosts: Object.fromEntries(hosts), groups: { controlPlane: [first], workers: others } };
 }
 
-const cases: readonly (readonly [name: string, given: InventoryFixture, said: string])[] = [
-  ['an idle time of seconds', appendVars('haproxy: { idleTimeout: 35 }\n'), 'haproxy.idleTimeout: kubectl exec, logs'],
+test.each<[string, InventoryFixture, RegExp]>([
+  ['a short haproxy idle timeout', appendVars('haproxy: { idleTimeout: 35 }\n'), /haproxy\.idleTimeout: .*35 s/],
   [
-    'few connections',
+    'a low connection limit',
     appendVars('haproxy: { maxConnections: 100 }\n'),
-    'haproxy.maxConnections: 100 are few for 5 hosts',
-  ],
-  ['few for so many', many(appendVars('haproxy: { maxConnections: 2000 }\n')), '2000 are few for 121 hosts'],
-  ['a check each minute', appendVars('haproxy: { interval: 60 }\n'), 'haproxy.interval: a dead API server is sent'],
-  [
-    'a VIP that moves late',
-    replaceVars('weight: -60', 'interval: 30'),
-    'keepalived.interval: the API has no address for 90 s',
+    /haproxy\.maxConnections: 100 .* 5 hosts/,
   ],
   [
-    'one Typha',
-    many(replaceVars('typhaReplicas: 3', 'typhaReplicas: 1')),
-    'calico.typhaReplicas: 1 Typha for 121 hosts',
+    'a connection limit too low for the cluster size',
+    withManyHosts(appendVars('haproxy: { maxConnections: 2000 }\n')),
+    /haproxy\.maxConnections: 2000 .* 121 hosts/,
   ],
-  ['few open files', appendVars('containerd: { openFiles: 1024 }\n'), 'containerd.openFiles: 1024 are few'],
-  ['clocks apart', appendVars('preflight: { clockSkew: 600 }\n'), 'preflight.clockSkew: certificates and tokens'],
-  ['a port for all', appendVars('kubeadm: { kubelet: { readOnlyPort: 10255 } }\n'), 'readOnlyPort: whoever reaches it'],
+  ['a slow haproxy health check', appendVars('haproxy: { interval: 60 }\n'), /haproxy\.interval: .*120 s/],
+  ['a slow VIP failover', replaceVars('weight: -60', 'interval: 30'), /keepalived\.interval: .*90 s/],
   [
-    'no NodeRestriction',
+    'one Typha replica in a large cluster',
+    withManyHosts(replaceVars('typhaReplicas: 3', 'typhaReplicas: 1')),
+    /calico\.typhaReplicas: 1 .* 121 hosts/,
+  ],
+  ['a low open-file limit', appendVars('containerd: { openFiles: 1024 }\n'), /containerd\.openFiles: .*1024/],
+  ['a large clock skew', appendVars('preflight: { clockSkew: 600 }\n'), /preflight\.clockSkew: certificates/],
+  [
+    'the read-only kubelet port',
+    appendVars('kubeadm: { kubelet: { readOnlyPort: 10255 } }\n'),
+    /readOnlyPort: .*without authentication/,
+  ],
+  [
+    'admission plugins without NodeRestriction',
     appendVars('kubeadm: { apiServerExtraArgs: { enable-admission-plugins: AlwaysPullImages } }\n'),
-    'enable-admission-plugins: without NodeRestriction',
+    /enable-admission-plugins: without NodeRestriction/,
   ],
   [
-    'any certificate',
+    'skipVerify on a registry',
     appendVars("containerd: { registries: { quay.io: { mirrors: ['https://m.test'], skipVerify: true } } }\n"),
-    'containerd.registries.quay.io.skipVerify: whoever stands between',
+    /quay\.io\.skipVerify: without TLS verification/,
   ],
   [
     'a host in no group',
     { hosts: { ...fiveHosts, spare: { address: '192.168.10.77' } } },
-    'is prepared, and joins no cluster (spare)',
+    /does not join the cluster \(spare\)/,
   ],
-];
-
-test.each(cases)('%s is noted, and no reason to stop', async (_, given, said) => {
-  const [note, ...more] = (await loadFixture(given)).notes;
-  expect(note).toContain(said);
-  expect(more).toEqual([]);
+])('%s is accepted with a note', async (_, fixture, note) => {
+  expect((await loadFixture(fixture)).notes).toEqual([expect.stringMatching(note)]);
 });

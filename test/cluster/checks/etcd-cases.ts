@@ -5,7 +5,7 @@ const groups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02
 const stores = Object.fromEntries([1, 2, 3].map((i) => [`store0${i}`, { address: `192.168.10.5${i}` }]));
 const hosts = { ...fiveHosts, ...stores };
 
-/** The five hosts and three that only hold etcd, of which these are in the group. */
+/** The five standard hosts plus three dedicated ones, with the given hosts in the group etcd. */
 export const withExternalEtcd = (etcd: readonly string[], more = ''): InventoryFixture => {
   const text = baseVars.replace('versions:', `  etcd: external\nversions:`);
   return { files: { 'all.yaml': text + more }, hosts, groups: { ...groups, etcd } };
@@ -25,29 +25,29 @@ export const etcdCases: readonly InvalidCase[] = [
     'fix: take 1 or 3',
   ],
   [
-    'hosts that only hold etcd, and a stacked one',
+    'dedicated etcd hosts with a stacked etcd',
     { hosts: { ...fiveHosts, store01: { address: '192.168.10.51' } }, groups: { ...groups, etcd: ['store01'] } },
     'hosts.ts  is in etcd and in no other group, but cluster.etcd is stacked: nothing would run on it (store01)',
     'fix: for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
   ],
   [
-    'flags of a stacked etcd for an external one',
+    'stacked etcd flags with an external etcd',
     withExternalEtcd(['store01'], "kubeadm: { etcdExtraArgs: { snapshot-count: '5000' } }\n"),
     'group_vars/all.yaml:22:12  kubeadm.etcdExtraArgs: these are of a stacked etcd, and this one is external',
     'fix: write them under etcd.extraArgs',
   ],
   [
-    'an etcd nobody has a checksum of',
+    'an etcd version without a checksum',
     { ...withExternalEtcd(['store01']), files: { 'all.yaml': withEtcd('3.5.99') } },
     'group_vars/all.yaml:15:3  versions.etcd: no sha256 is known for etcd-3.5.99',
   ],
   [
-    'a value that a unit would read otherwise',
+    'an etcd flag value that systemd would split',
     withExternalEtcd(['store01'], 'etcd: { extraArgs: { log-level: "info debug" } }\n'),
     "group_vars/all.yaml:22:22  etcd.extraArgs.log-level: 'info debug': holds more than letters, digits and ./:,@=+-_",
   ],
   [
-    'an election before the heartbeat',
+    'an election timeout too short for the heartbeat',
     withExternalEtcd(['store01'], 'etcd: { heartbeatInterval: 500 }\n'),
     'group_vars/all.yaml:22:1  etcd: electionTimeout is less than five heartbeats',
     'fix: take ten times heartbeatInterval',

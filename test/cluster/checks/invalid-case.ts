@@ -1,21 +1,21 @@
 import { baseVars, fiveHosts, type InventoryFixture } from '../../support/inventory.ts';
 
-/** what is wrong · how it is written · what is said, first line · how it is to be mended, second line */
-export type InvalidCase = readonly [name: string, given: InventoryFixture, said: string, fix?: string];
+/** An invalid inventory, the start of its problem line, and a part of its fix line. */
+export type InvalidCase = readonly [name: string, fixture: InventoryFixture, message: string, fix?: string];
 
-/** The base with one text replaced by another; it must be there. `more` comes at its end. */
+/** Returns the base vars with `from` replaced by `to` and `more` appended. */
 export function replaceVars(from: string, to: string, more = ''): InventoryFixture {
-  if (!baseVars.includes(from)) throw new Error(`the base has no '${from}'`);
+  if (!baseVars.includes(from)) throw new Error(`the base vars do not contain '${from}'`);
   return { files: { 'all.yaml': baseVars.replace(from, to) + more } };
 }
 
-/** The base with more at its end. */
+/** Returns the base vars with `text` appended. */
 export const appendVars = (text: string): InventoryFixture => ({ files: { 'all.yaml': baseVars + text } });
 
-/** The line after the base. */
+/** The line number of the first appended line. */
 export const appendedLine = baseVars.split('\n').length;
 
-/** The five hosts, some of them changed. */
+/** Returns the five standard hosts with some fields changed. */
 export function changeHosts(changes: Readonly<Record<string, object>>): InventoryFixture {
   const changed = Object.entries(fiveHosts).map(([name, entry]) => [name, { ...entry, ...changes[name] }] as const);
   return { hosts: Object.fromEntries(changed) };

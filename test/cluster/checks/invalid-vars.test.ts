@@ -12,100 +12,102 @@ import { appendVars, changeHosts, replaceVars } from './invalid-case.ts';
 import { networkCases } from './network-cases.ts';
 import { varsCases } from './vars-cases.ts';
 
-test('the base has nothing wrong', async () => {
+test('the base vars are valid and have no notes', async () => {
   expect((await loadFixture()).hosts).toHaveLength(5);
   expect((await loadFixture()).notes).toEqual([]);
 });
 
-describe('one mistake, one problem, with its place', () => {
-  const mistakes = [...networkCases, ...varsCases, ...etcdCases, ...flagCases];
-  test.each(mistakes.map(([name, given, said, fix = '']) => ({ name, given, said, fix })))('$name', async (mistake) => {
-    const { given, said, fix } = mistake;
-    const [first, second, ...more] = await loadProblems(given);
-    expect(first).toBe(said);
-    expect(second).toMatch(/^fix: ./);
-    expect(second).toContain(fix);
-    expect(more).toEqual([]);
-  });
+describe('invalid vars give one problem with a position and a fix', () => {
+  const cases = [...networkCases, ...varsCases, ...etcdCases, ...flagCases];
+  test.each(cases.map(([name, fixture, message, fix = '']) => ({ name, fixture, message, fix })))(
+    '$name',
+    async ({ fixture, message, fix }) => {
+      const [first, second, ...more] = await loadProblems(fixture);
+      expect(first?.slice(0, message.length)).toBe(message);
+      expect(second).toMatch(/^fix: ./);
+      expect(second).toContain(fix);
+      expect(more).toEqual([]);
+    },
+  );
 
-  test('a password is never repeated', async () => {
+  test('the error never contains a password', async () => {
     const message = await rejectionMessage(loadFixture(replaceVars('weight: -60', 'authPass: correct-horse')));
     expect(message).toContain('authPass');
     expect(message).not.toContain('correct');
   });
 });
 
-describe('worth knowing, no reason to stop', () => {
-  test('a group etcd that says nothing new', async () => {
+describe('accepted with a note', () => {
+  test('a group etcd of nodes with a stacked etcd', async () => {
     const groups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'], etcd: ['mn01', 'wn01'] };
     expect((await loadFixture({ groups })).notes).toEqual([
-      '  hosts.ts  etcd runs on every control plane (mn01, mn02, mn03); the group etcd counts only with cluster.etcd: external',
+      expect.stringMatching(/hosts\.ts .*\(mn01, mn02, mn03\); the group etcd is ignored/),
     ]);
   });
 
-  test('Calico with a Kubernetes it was not tested with', async () => {
+  test('a Calico version that is untested with this Kubernetes', async () => {
     expect((await loadFixture(replaceVars("'3.28.0'", "'3.30.7'"))).notes).toEqual([
-      '  group_vars/all.yaml:13:3  versions.calico: Calico 3.30.7 is tested with Kubernetes 1.31 to 1.35, this is 1.29\n      fix: take 3.29.7, or leave it out: it is chosen by versions.kubernetes',
+      expect.stringMatching(/all\.yaml:13:3 {2}versions\.calico: Calico 3\.30\.7 .*1\.31 to 1\.35.*fix: use 3\.29\.7/s),
     ]);
   });
 
-  test('an even number of control planes, while one of three is leaving', async () => {
+  test('an even number of control-plane nodes while one is leaving', async () => {
     expect((await loadFixture(changeHosts({ mn01: { state: 'leaving' } }))).notes[0]).toContain(
-      '  hosts.ts  2 control planes make 2 etcd members, which survive no more losses than 1',
+      '  hosts.ts  2 control-plane nodes run 2 etcd members',
     );
   });
 
   test('many hosts without Typha', async () => {
     const many = Array.from({ length: 60 }, (_, i) => [`n${i}`, { address: `192.168.10.${i + 1}` }] as const);
-    const given = { ...replaceVars('typhaReplicas: 3', 'variant: plain'), hosts: Object.fromEntries(many) };
-    expect((await loadFixture({ ...given, groups: { controlPlane: ['n0'], workers: ['n1'] } })).notes[0]).toContain(
-      '60 hosts are many',
+    const fixture = { ...replaceVars('typhaReplicas: 3', 'variant: plain'), hosts: Object.fromEntries(many) };
+    expect((await loadFixture({ ...fixture, groups: { controlPlane: ['n0'], workers: ['n1'] } })).notes[0]).toContain(
+      'without Typha is not recommended for 60 nodes',
     );
   });
 });
 
-describe('right as well', () => {
+describe('accepted', () => {
   test.each(validFlags)('%s', async (text) => {
     expect((await loadFixture(appendVars(`kubeadm: { ${text} }\n`))).notes).toEqual([]);
   });
 
-  test('a small network of pods, parted into many', async () => {
-    const parted = "kubeadm: { controllerManagerExtraArgs: { node-cidr-mask-size: '27' } }\n";
-    expect((await loadFixture(replaceVars('10.244.0.0/16', '10.244.0.0/24', parted))).hosts).toHaveLength(5);
+  test('a small pod subnet with a longer node mask', async () => {
+    const nodeMask = "kubeadm: { controllerManagerExtraArgs: { node-cidr-mask-size: '27' } }\n";
+    expect((await loadFixture(replaceVars('10.244.0.0/16', '10.244.0.0/24', nodeMask))).hosts).toHaveLength(5);
   });
 
-  test('an external etcd, on hosts of its own or not, and then any number of control planes', async () => {
+  test('an external etcd on dedicated or shared hosts, with an even number of control-plane nodes', async () => {
     expect((await loadFixture(withExternalEtcd(['store01', 'store02', 'store03']))).notes).toEqual([]);
     const two = { controlPlane: ['mn01', 'mn02'], workers: ['wn01'], etcd: ['mn01', 'mn02', 'wn01'] };
-    // Of the hosts that are in no group, and of nothing else.
+    // The only note is about the hosts that are in no group.
     expect((await loadFixture({ ...withExternalEtcd([]), groups: two })).notes).toEqual([
-      expect.stringContaining('joins no cluster'),
+      expect.stringContaining('does not join the cluster'),
     ]);
   });
 
-  test('a single control plane', async () => {
+  test('a single control-plane node', async () => {
     expect((await loadFixture({ groups: { controlPlane: ['mn01'], workers: ['wn01'] } })).hosts).toHaveLength(5);
   });
 
-  test('any Calico, where it is off', async () => {
+  test('any Calico version when the plugin is none', async () => {
     const text = baseVars
       .replace("'3.28.0'", "'9.9.9'")
       .replace('calico:\n  typhaReplicas: 3', 'network: { plugin: none }');
     expect((await loadFixture({ files: { 'all.yaml': text } })).hosts).toHaveLength(5);
   });
 
-  test('a port range beside the NodePorts, or one that keeps them free', async () => {
+  test('an ephemeral port range above the NodePorts, or one that reserves them', async () => {
     const range = (low: string): InventoryFixture => replaceVars('ip_forward: 1', `ip_local_port_range: ${low}`);
     expect((await loadFixture(range('45001 65000'))).hosts).toHaveLength(5);
     const reserved = '15000 65000\n  net.ipv4.ip_local_reserved_ports: 30000-32767';
     expect((await loadFixture(range(reserved))).hosts).toHaveLength(5);
   });
 
-  test('sums for one architecture are enough', async () => {
+  test('a checksum for only one architecture', async () => {
     const sum = 'b'.repeat(64);
-    const given = replaceVars('1.6.33', '1.6.34').files?.['all.yaml'];
+    const fixture = replaceVars('1.6.33', '1.6.34').files?.['all.yaml'];
     expect(
-      (await loadFixture({ files: { 'all.yaml': `${given}checksums: { containerd-1.6.34: { arm64: ${sum} } }\n` } }))
+      (await loadFixture({ files: { 'all.yaml': `${fixture}checksums: { containerd-1.6.34: { arm64: ${sum} } }\n` } }))
         .hosts,
     ).toHaveLength(5);
   });

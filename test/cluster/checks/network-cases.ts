@@ -55,7 +55,7 @@ export const networkCases: readonly InvalidCase[] = [
     'group_vars/all.yaml:3:3  cluster.podSubnet: 169.254.0.0/16 touches 169.254.0.0/16, which is reserved',
   ],
   [
-    'no network at all',
+    'a subnet without a prefix length',
     replaceVars('10.244.0.0/16', '10.244.0.0'),
     "group_vars/all.yaml:3:3  cluster.podSubnet: '10.244.0.0' is no IPv4 network",
     'fix: write text such as 10.244.0.0/16',
@@ -82,7 +82,7 @@ export const networkCases: readonly InvalidCase[] = [
     "group_vars/all.yaml:6:5  cluster.endpoint.vip: 192.168.10.0 is the network's own or its broadcast address",
   ],
   [
-    'VIP is no address',
+    'an invalid VIP address',
     replaceVars('192.168.10.240', '192.168.10.256'),
     "group_vars/all.yaml:6:5  cluster.endpoint.vip: '192.168.10.256' is no IPv4 address",
   ],
@@ -131,7 +131,7 @@ export const networkCases: readonly InvalidCase[] = [
     'hosts.ts  keepalived.priority: mn02 has the priority 100, and so has mn01 (mn02)',
   ],
   [
-    'a VRRP group of its own',
+    'a different virtual router id on one host',
     changeHosts({ mn02: { vars: { keepalived: { virtualRouterId: 52 } } } }),
     "hosts.ts  keepalived.virtualRouterId: 52 differs from mn01's 51: both would take the VIP (mn02)",
   ],
@@ -170,7 +170,7 @@ export const networkCases: readonly InvalidCase[] = [
     'group_vars/all.yaml:6:5  cluster.endpoint.port: 30443 lies among the NodePorts 30000-32767',
   ],
   [
-    'a NodePort of an own range',
+    'an endpoint port in a custom NodePort range',
     appendVars("kubeadm: { apiServerExtraArgs: { service-node-port-range: '8000-9000' } }\n"),
     'group_vars/all.yaml:5:3  cluster.endpoint.port: 8443 lies among the NodePorts 8000-9000',
     'fix: take a port outside, such as 9443',
@@ -188,7 +188,7 @@ export const networkCases: readonly InvalidCase[] = [
   ],
   ['no control plane', { groups: { workers: ['wn01', 'wn02'] } }, 'hosts.ts  there is no control plane'],
   [
-    'control plane and worker at once',
+    'a host in both node groups',
     { groups: { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['mn03'] } },
     'hosts.ts  is in controlPlane and in workers (mn03)',
   ],

@@ -1,19 +1,20 @@
 import { describe, expect, test } from 'vitest';
 import { artifactSources, calicoManifest } from '../../../cluster/artifacts/sources.ts';
-import { compareVersions, knownMinor, knownMinors, minorOf } from '../../../releases/index.ts';
+import { compareVersions, minorVersion } from '../../../lib/internal.ts';
+import { knownMinor, knownMinors } from '../../../releases/index.ts';
 import { baseVars, loadFixture, loadProblems } from '../../support/inventory.ts';
 
 const start = baseVars.indexOf('versions:\n');
 const rest = baseVars.slice(baseVars.indexOf('chrony:'));
 
-/** The base with these versions and nothing else said of them. */
-const only = (versions: string, more = '') => ({
+/** Returns the base vars with only these versions set. */
+const withVersions = (versions: string, more = '') => ({
   files: { 'all.yaml': `${baseVars.slice(0, start)}versions: { ${versions} }\n${rest}${more}` },
 });
 
 describe.each(knownMinors())('Kubernetes %s', (minor, { set, endOfLife, containerd, etcd }) => {
-  test('one line chooses everything, for both architectures', async () => {
-    const loaded = await loadFixture(only(`kubernetes: '${set.kubernetes}'`, 'buildkit: { enabled: true }\n'));
+  test('versions.kubernetes alone selects all versions, with checksums for both architectures', async () => {
+    const loaded = await loadFixture(withVersions(`kubernetes: '${set.kubernetes}'`, 'buildkit: { enabled: true }\n'));
     expect(loaded.notes).toEqual([]);
     const [host] = loaded.hosts;
     expect(host?.vars.versions).toEqual(set);
@@ -27,8 +28,8 @@ describe.each(knownMinors())('Kubernetes %s', (minor, { set, endOfLife, containe
     }
   });
 
-  test('its facts are in order', () => {
-    expect(minorOf(set.kubernetes)).toBe(minor);
+  test('the catalogue entry is consistent and sorted', () => {
+    expect(minorVersion(set.kubernetes)).toBe(minor);
     expect(Number.isNaN(Date.parse(endOfLife))).toBe(false);
     expect(containerd.length).toBeGreaterThan(0);
     expect(containerd.toSorted(compareVersions)).toEqual(containerd);
@@ -36,9 +37,9 @@ describe.each(knownMinors())('Kubernetes %s', (minor, { set, endOfLife, containe
   });
 });
 
-const external = (versions: string) => {
-  const given = only(versions, 'etcd: { quota: 1024 }\n');
-  const text = given.files['all.yaml'].replace('cluster:\n', 'cluster:\n  etcd: external\n');
+const withExternalEtcd = (versions: string) => {
+  const fixture = withVersions(versions, 'etcd: { quota: 1024 }\n');
+  const text = fixture.files['all.yaml'].replace('cluster:\n', 'cluster:\n  etcd: external\n');
   return {
     files: { 'all.yaml': text },
     groups: { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'], etcd: ['mn01', 'mn02', 'mn03'] },
@@ -46,53 +47,80 @@ const external = (versions: string) => {
 };
 
 test.each([
-  ['containerd 1.x with 1.36', only("kubernetes: '1.36.4', containerd: '1.7.34'"), 'is too old for Kubernetes 1.36'],
-  ['an old patch of containerd', only("kubernetes: '1.34.11', containerd: '1.7.27'"), 'needs 1.7.28 or later'],
-  ['a containerd before all', only("kubernetes: '1.33.13', containerd: '1.5.0'"), 'is too old for Kubernetes 1.33'],
-  ['etcd 3.5.12 with 1.34', external("kubernetes: '1.34.11', etcd: '3.5.12'"), 'wants 3.5.24 or later'],
-  ['etcd of an earlier patch', external("kubernetes: '1.31.14', etcd: '3.5.12'"), 'wants 3.5.24 or later'],
   [
-    'a Kubernetes from before the catalogue',
-    only(
+    'containerd without CRI v1',
+    withVersions("kubernetes: '1.33.13', containerd: '1.5.0'"),
+    'is too old for Kubernetes 1.33',
+  ],
+  ['etcd 3.5.12 with 1.34', withExternalEtcd("kubernetes: '1.34.11', etcd: '3.5.12'"), 'requires 3.5.24 or later'],
+  [
+    'etcd that only earlier patch releases accept',
+    withExternalEtcd("kubernetes: '1.31.14', etcd: '3.5.12'"),
+    'requires 3.5.24 or later',
+  ],
+  [
+    'a Kubernetes older than the catalogue',
+    withVersions(
       `kubernetes: '1.28.15', ${Object.entries(knownMinor('1.29.6')?.set ?? {})
         .slice(1)
         .map(([name, version]) => `${name}: '${version}'`)
         .join(', ')}`,
     ),
-    'konverge has 1.29 and later',
+    'konverge supports 1.29 and later',
   ],
-  ['an unknown Kubernetes alone', only("kubernetes: '1.99.0'"), 'nothing is known of what goes with Kubernetes 1.99.0'],
-])('refused: %s', async (_, given, message) => {
-  expect((await loadProblems(given)).join('\n')).toContain(message);
+  [
+    'an unknown Kubernetes without other versions',
+    withVersions("kubernetes: '1.99.0'"),
+    'Kubernetes 1.99.0 is not in the catalogue',
+  ],
+])('refused: %s', async (_, fixture, message) => {
+  expect((await loadProblems(fixture)).join('\n')).toContain(message);
 });
 
 test.each([
-  ['etcd that the patch before took', external("kubernetes: '1.31.13', etcd: '3.5.12'"), undefined],
+  [
+    'containerd 1.x with 1.36',
+    withVersions("kubernetes: '1.36.4', containerd: '1.7.34'"),
+    '1.7.34 is not supported upstream with Kubernetes 1.36',
+  ],
+  ['an old containerd patch release', withVersions("kubernetes: '1.34.11', containerd: '1.7.27'"), '1.7.28 or later'],
+  ['containerd 1.6.33 with 1.32', withVersions("kubernetes: '1.32.3', containerd: '1.6.33'"), '1.6.36 or later'],
   [
     'a later containerd',
-    only("kubernetes: '1.29.15', containerd: '2.3.4'"),
+    withVersions("kubernetes: '1.29.15', containerd: '2.3.4'"),
     '2.3.4 was not tested with Kubernetes 1.29',
   ],
-  ['Calico that is too old', only("kubernetes: '1.34.11', calico: '3.28.0'"), 'is tested with Kubernetes 1.27 to 1.30'],
-  ['Calico that is too new', only("kubernetes: '1.29.15', calico: '3.32.1'"), 'is tested with Kubernetes 1.34 to '],
-  ['an old crictl', only("kubernetes: '1.34.11', crictl: '1.29.0'"), '1.29.0 is old for Kubernetes 1.34'],
   [
-    'a buildkit with holes',
-    only("kubernetes: '1.34.11', buildkit: '0.12.5'", 'buildkit: { enabled: true }\n'),
+    'Calico that is too old',
+    withVersions("kubernetes: '1.34.11', calico: '3.28.0'"),
+    'is tested with Kubernetes 1.27 to 1.30',
+  ],
+  [
+    'Calico that is too new',
+    withVersions("kubernetes: '1.29.15', calico: '3.32.1'"),
+    'is tested with Kubernetes 1.34 to ',
+  ],
+  ['an old crictl', withVersions("kubernetes: '1.34.11', crictl: '1.29.0'"), '1.29.0 is outdated for Kubernetes 1.34'],
+  [
+    'a vulnerable buildkit',
+    withVersions("kubernetes: '1.34.11', buildkit: '0.12.5'", 'buildkit: { enabled: true }\n'),
     'CVE-2026-33747',
   ],
-  ['any buildkit where none is installed', only("kubernetes: '1.34.11', buildkit: '0.12.5'"), undefined],
-])('noted, or not: %s', async (_, given, message) => {
-  const notes = (await loadFixture(given)).notes.join('\n');
-  expect(notes === '' ? undefined : notes.includes(message ?? 'nothing')).toBe(
-    message === undefined ? undefined : true,
-  );
+])('accepted with a note: %s', async (_, fixture, message) => {
+  expect((await loadFixture(fixture)).notes).toEqual([expect.stringContaining(message)]);
 });
 
-test('a release that nobody knows works with its checksums', async () => {
+test.each([
+  ['etcd 3.5.12 with 1.31.13', withExternalEtcd("kubernetes: '1.31.13', etcd: '3.5.12'")],
+  ['a vulnerable buildkit that is not enabled', withVersions("kubernetes: '1.34.11', buildkit: '0.12.5'")],
+])('accepted without a note: %s', async (_, fixture) => {
+  expect((await loadFixture(fixture)).notes).toEqual([]);
+});
+
+test('a version outside the catalogue is accepted with checksums', async () => {
   const sums = ['containerd-9.9.9', 'runc-9.9.9'].map((key) => `  ${key}: { amd64: ${'a'.repeat(64)} }\n`).join('');
   const loaded = await loadFixture(
-    only("kubernetes: '1.34.11', containerd: '9.9.9', runc: '9.9.9'", `checksums:\n${sums}`),
+    withVersions("kubernetes: '1.34.11', containerd: '9.9.9', runc: '9.9.9'", `checksums:\n${sums}`),
   );
   expect(loaded.hosts[0]?.vars.versions.runc).toBe('9.9.9');
   expect(knownMinor('1.99.0')).toBeUndefined();

@@ -21,13 +21,13 @@ export const varsCases: readonly InvalidCase[] = [
     "fix: write text such as '1.34.11' (kubeadm, kubelet, kubectl and the control plane; chooses all others)",
   ],
   [
-    'a version nobody has a checksum of',
+    'a version without a checksum',
     replaceVars('1.6.33', '1.6.34'),
     'group_vars/all.yaml:9:3  versions.containerd: no sha256 is known for containerd-1.6.34',
     'fix: write under checksums: containerd-1.6.34: { amd64: …, arm64: … }',
   ],
   [
-    'a manifest nobody has a checksum of',
+    'a manifest without a checksum',
     replaceVars("'3.28.0'", "'3.28.99'"),
     'group_vars/all.yaml:13:3  versions.calico: no sha256 is known for calico-typha-3.28.99',
     'fix: write under checksums: calico-typha-3.28.99: …',
@@ -48,12 +48,12 @@ export const varsCases: readonly InvalidCase[] = [
     `group_vars/all.yaml:${appendedLine + 1}:3  checksums.calico-typha-3.28.0: is one file for all architectures`,
   ],
   [
-    'a checksum of nothing',
+    'a checksum without an architecture',
     appendVars('checksums: { runc-1.1.12: {} }\n'),
     `group_vars/all.yaml:${appendedLine}:14  checksums.runc-1.1.12: names no architecture`,
   ],
   [
-    'a checksum that is none',
+    'a malformed checksum',
     appendVars('checksums: { runc-1.1.12: { amd64: abc } }\n'),
     `group_vars/all.yaml:${appendedLine}:29  checksums.runc-1.1.12.amd64: is no sha256: 64 hexadecimal digits in lower case`,
   ],
@@ -68,13 +68,13 @@ export const varsCases: readonly InvalidCase[] = [
     'group_vars/all.yaml:20:3  calico.typhaReplicas: 6 replicas need a host each, as they listen on port 5473 of it, and there are 5',
   ],
   [
-    'a mode that Calico does not know',
+    'an unknown Calico mode',
     replaceVars('typhaReplicas: 3', 'mode: CrossSubne'),
     "group_vars/all.yaml:20:3  calico.mode: 'CrossSubne' is not one of Always, CrossSubnet, Never",
     "fix: did you mean 'CrossSubnet'?",
   ],
   [
-    'a sysctl with a full stop of another alphabet',
+    'a sysctl with a non-ASCII character',
     replaceVars('net.ipv4.ip_forward: 1', 'fs.inotify.max_user_watches: 524288   。'),
     "group_vars/all.yaml:16:3  sysctl.fs.inotify.max_user_watches: '524288   。' holds '。'",
     'fix: write a number, or words of plain ASCII',
@@ -86,7 +86,7 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: keep the one you mean',
   ],
   [
-    'a sysctl that is no number',
+    'a boolean sysctl',
     replaceVars('net.ipv4.ip_forward: 1', 'net.ipv4.ip_forward: true'),
     'group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: is true or false where a number is wanted; or is true or false where text is wanted',
   ],
@@ -96,7 +96,7 @@ export const varsCases: readonly InvalidCase[] = [
     "group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: ' ' is empty or has blanks around it",
   ],
   [
-    'a sysctl with a key that is none',
+    'a sysctl with an invalid name',
     replaceVars('net.ipv4.ip_forward: 1', 'net ipv4: 1'),
     'group_vars/all.yaml:16:3  sysctl.net ipv4: is not the name of a kernel setting',
     'fix: write text such as net.ipv4.ip_forward',
@@ -108,17 +108,17 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: write 1',
   ],
   [
-    'the same under its other name',
+    'routing switched off through a sysctl alias',
     replaceVars('net.ipv4.ip_forward: 1', 'net/ipv4/conf/all/forwarding: 0'),
     'group_vars/all.yaml:16:3  sysctl.net/ipv4/conf/all/forwarding: pods reach nothing unless it is 1',
   ],
   [
-    'an API server that haproxy cannot ask',
+    'anonymous-auth off, which haproxy needs',
     appendVars("kubeadm: { apiServerExtraArgs: { anonymous-auth: 'false' } }\n"),
     `group_vars/all.yaml:${appendedLine}:34  kubeadm.apiServerExtraArgs.anonymous-auth: haproxy asks /readyz without a name: it would take every API server for down`,
   ],
   [
-    'two who say how many connections are tracked',
+    'nf_conntrack_max set by both sysctl and kube-proxy',
     {
       files: {
         'control-plane.yaml':
@@ -129,7 +129,7 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: leave one of the two out',
   ],
   [
-    'a cluster in two minds',
+    'cluster vars that differ between hosts',
     { files: { 'workers.yaml': 'cluster:\n  dnsDomain: other.local\n' } },
     'group_vars/workers.yaml:2:3  cluster.dnsDomain: differs from the one of mn01, but a cluster has only one (wn01, wn02)',
     'fix: set it in all.yaml alone',
@@ -153,14 +153,14 @@ export const varsCases: readonly InvalidCase[] = [
     "fix: did you mean 'aliyun'?",
   ],
   [
-    'a mirror that is not whole',
+    'an incomplete custom mirror',
     appendVars(
       'mirror:\n  kubernetesPackages: http://m/k8s\n  imageRepository: m/k8s\n  calicoImages: m/calico\n  calicoManifests: http://m\n',
     ),
     `group_vars/all.yaml:${appendedLine}:1  mirror.releases: is missing`,
   ],
   [
-    'an authority without a certificate',
+    'authorities without a certificate',
     appendVars('authorities: company-ca.crt\n'),
     `group_vars/all.yaml:${appendedLine}:1  authorities: holds no certificate`,
     'fix: give the certificate itself, as PEM',
@@ -189,18 +189,18 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: give servers or pools: clocks that drift apart break tokens and certificates',
   ],
   [
-    'a time server that is none',
+    'an invalid time server',
     replaceVars('[ntp.aliyun.com]', '[ntp_aliyun_com]'),
     "group_vars/all.yaml:14:19  chrony.pools.0: 'ntp_aliyun_com' is neither an IPv4 address nor a DNS name",
   ],
   [
-    'a time zone that is none',
+    'an unknown time zone',
     appendVars('timezone: Asia/Shangai\n'),
     `group_vars/all.yaml:${appendedLine}:1  timezone: 'Asia/Shangai' is no time zone`,
     'fix: see: timedatectl list-timezones',
   ],
   [
-    'a time zone in other capitals',
+    'a time zone with the wrong case',
     appendVars('timezone: Asia/shanghai\n'),
     `group_vars/all.yaml:${appendedLine}:1  timezone: 'Asia/shanghai' is no time zone`,
     'fix: write Asia/Shanghai',
@@ -228,7 +228,7 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: write it without quotes: -60',
   ],
   [
-    'a group file nobody has',
+    'a vars file for an unknown group',
     { files: { 'worker.yaml': 'firewall: rules\n' } },
     'group_vars/worker.yaml  belongs to no group, so its vars would reach no host',
     "fix: did you mean 'workers'? files of this inventory's groups: all.yaml, control-plane.yaml, workers.yaml",

@@ -19,46 +19,46 @@ import { prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
-const top = fs.mkdtempSync(join(tmpdir(), 'konverge-kubeconfig-'));
+const root = fs.mkdtempSync(join(tmpdir(), 'konverge-kubeconfig-'));
 const read = (...path: string[]): string => fs.readFileSync(join(...path), 'utf8');
-const base64 = (name: string): string => Buffer.from(read(top, name)).toString('base64');
-const adminConf = join(top, 'etc/kubernetes/admin.conf');
+const base64 = (name: string): string => Buffer.from(read(root, name)).toString('base64');
+const adminConf = join(root, 'etc/kubernetes/admin.conf');
 let sshd: Sshd;
 
-function certify(name: string, ...more: string[]): void {
+function createCertificate(name: string, ...more: string[]): void {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${name}.key`];
   const args = ['req', '-x509', ...key, '-subj', `/CN=${name}`, '-out', `${name}.crt`, ...more];
-  execFileSync('openssl', args, { cwd: top, stdio: 'ignore' });
+  execFileSync('openssl', args, { cwd: root, stdio: 'ignore' });
 }
 
 beforeAll(async () => {
   prepareMachine();
-  installIn(top);
+  installIn(root);
   const signed = ['-CA', 'ca.crt', '-CAkey', 'ca.key'];
-  certify('ca');
-  certify('admin', ...signed);
-  certify('apiserver', ...signed, '-addext', 'subjectAltName=DNS:kubernetes,IP:192.168.10.240');
-  fs.mkdirSync(join(top, 'etc/kubernetes/pki'), { recursive: true });
-  fs.copyFileSync(join(top, 'apiserver.crt'), join(top, 'etc/kubernetes/pki/apiserver.crt'));
+  createCertificate('ca');
+  createCertificate('admin', ...signed);
+  createCertificate('apiserver', ...signed, '-addext', 'subjectAltName=DNS:kubernetes,IP:192.168.10.240');
+  fs.mkdirSync(join(root, 'etc/kubernetes/pki'), { recursive: true });
+  fs.copyFileSync(join(root, 'apiserver.crt'), join(root, 'etc/kubernetes/pki/apiserver.crt'));
   const cluster = { server: 'https://api.internal:8443', 'certificate-authority-data': base64('ca.crt') };
   const user = { 'client-certificate-data': base64('admin.crt'), 'client-key-data': base64('admin.key') };
   fs.writeFileSync(adminConf, stringify({ clusters: [{ name: 'k', cluster }], users: [{ name: 'k', user }] }));
   // Each session sees these files in its own /etc.
-  const session = `mount -t overlay overlay -o lowerdir=${top}/etc:/etc /etc && exec sh -c "$SSH_ORIGINAL_COMMAND"\n`;
-  fs.writeFileSync(join(top, 'session.sh'), session);
-  sshd = await startSshd({ ownRun: true, config: `ForceCommand unshare --mount sh ${top}/session.sh` });
+  const session = `mount -t overlay overlay -o lowerdir=${root}/etc:/etc /etc && exec sh -c "$SSH_ORIGINAL_COMMAND"\n`;
+  fs.writeFileSync(join(root, 'session.sh'), session);
+  sshd = await startSshd({ ownRun: true, config: `ForceCommand unshare --mount sh ${root}/session.sh` });
 });
 
 afterAll(async () => {
   await sshd.remove();
-  fs.rmSync(top, { recursive: true });
+  fs.rmSync(root, { recursive: true });
 });
 
-/** A project with three control-plane nodes. Those that are down have the port of an sshd that was stopped. */
+/** Creates a project with three control-plane nodes. The first `down` of them use the port of a stopped sshd. */
 async function project(down = 0) {
   const stopped = await startSshd();
   await stopped.remove();
-  const folder = fs.mkdtempSync(join(top, 'project-'));
+  const folder = fs.mkdtempSync(join(root, 'project-'));
   const hosts = [1, 2, 3].map((n) => {
     const port = n <= down ? stopped.port : sshd.port;
     const ssh = { host: '127.0.0.1', port, user: 'root', identity: sshd.key, knownHosts: sshd.knownHosts };
@@ -76,13 +76,13 @@ export const inventory = defineInventory({
   groups: { controlPlane: ['cp1', 'cp2', 'cp3'], workers: [] },
 });`,
   );
-  const at = (args: string[]) => ({ folder, file: join(folder, 'x.ts'), args: ['-i', 'hosts.ts', ...args] });
+  const invocation = (args: string[]) => ({ folder, file: join(folder, 'x.ts'), args: ['-i', 'hosts.ts', ...args] });
   const run = async (...args: string[]) => {
-    const ended = await runInProcess(createReadCommand(kubeconfig), at(args));
-    expect(ended.stdout + ended.stderr).not.toContain(base64('admin.key').slice(40, 100));
-    return ended;
+    const result = await runInProcess(createReadCommand(kubeconfig), invocation(args));
+    expect(result.stdout + result.stderr).not.toContain(base64('admin.key').slice(40, 100));
+    return result;
   };
-  return { folder, file: join(folder, 'kubeconfig'), at, run };
+  return { folder, file: join(folder, 'kubeconfig'), invocation, run };
 }
 
 test('--check lists what the run writes, and a second run changes nothing', async () => {
@@ -108,7 +108,7 @@ test('--check lists what the run writes, and a second run changes nothing', asyn
 });
 
 test('with the first node down, kubectl authenticates to a stub API server with the merged file', async () => {
-  const tls = { key: read(top, 'apiserver.key'), cert: read(top, 'apiserver.crt'), ca: read(top, 'ca.crt') };
+  const tls = { key: read(root, 'apiserver.key'), cert: read(root, 'apiserver.crt'), ca: read(root, 'ca.crt') };
   const stub = createServer({ ...tls, requestCert: true }, (_request, response) => response.end('authenticated'));
   await new Promise<void>((listening) => stub.listen(0, '127.0.0.1', listening));
   onTestFinished(() => void stub.close());
@@ -152,7 +152,7 @@ test.each([
   expect(await run(...args)).toMatchObject({ code: 3, stderr: expect.stringContaining(message) });
 });
 
-test('nothing is written when no node answers, or none has joined a cluster', async () => {
+test('nothing is written if no node is reachable or has joined a cluster', async () => {
   const unreachable = await project(3);
   expect(await unreachable.run()).toMatchObject({ code: 4, stdout: expect.stringContaining('cp3: ') });
   fs.renameSync(adminConf, `${adminConf}.away`);
@@ -162,7 +162,7 @@ test('nothing is written when no node answers, or none has joined a cluster', as
   expect([unreachable.file, bare.file].filter((file) => fs.existsSync(file))).toEqual([]);
 });
 
-test('an expired certificate is not handed out', async () => {
+test('an expired certificate is not written', async () => {
   const { run } = await project();
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60 * 86_400_000, shouldAdvanceTime: true });
   onTestFinished(() => void vi.useRealTimers());
@@ -170,7 +170,7 @@ test('an expired certificate is not handed out', async () => {
 });
 
 test('the epilogue of site follows only a successful run of the whole playbook', async () => {
-  const { file, at } = await project();
+  const { file, invocation } = await project();
   const role = defineRole({
     name: 'stub',
     vars: z.strictObject({ fails: z.boolean() }),
@@ -183,7 +183,7 @@ test('the epilogue of site follows only a successful run of the whole playbook',
     const book = playbook('stub', ({ all }) => [play('Run', hostSet(all.hosts.slice(0, 1)), [role({ fails })])]);
     const { code, stdout } = await runInProcess(
       playbookCommand({ ...site, build: (cluster) => book.build(cluster) }),
-      at(args),
+      invocation(args),
     );
     expect(code).toBe(fails ? 2 : 0);
     return stdout;

@@ -12,7 +12,7 @@ async function kubeProxy(more: string): Promise<unknown> {
 
 const limit = 'sysctl: { net.netfilter.nf_conntrack_max: 2310720 }\n';
 
-test('kube-proxy does not undo the limit of tracked connections that sysctl sets', async () => {
+test('kube-proxy does not manage conntrack if sysctl sets nf_conntrack_max', async () => {
   expect(await kubeProxy(limit)).toEqual({ conntrack: { maxPerCore: 0, min: 0 } });
   expect(await kubeProxy('sysctl: { net/nf_conntrack_max: 9 }\n')).toEqual({ conntrack: { maxPerCore: 0, min: 0 } });
   const more = `${limit}kubeadm: { kubeProxy: { mode: ipvs, conntrack: { tcpCloseWaitTimeout: 1h } } }\n`;
@@ -22,6 +22,6 @@ test('kube-proxy does not undo the limit of tracked connections that sysctl sets
   });
 });
 
-test('without one it is kube-proxy’s own affair', async () => {
+test('kube-proxy keeps its conntrack defaults otherwise', async () => {
   expect(await kubeProxy('')).toEqual({});
 });

@@ -12,16 +12,16 @@ const modules = ['overlay', 'br_netfilter', 'nf_conntrack'];
 const forwarding = { 'net.ipv4.ip_forward': 1, 'net.bridge.bridge-nf-call-iptables': 1 };
 const protect = 'kubeadm: { kubelet: { protectKernelDefaults: true } }\n';
 
-/** What wn01 gets, or wn02, which runs an external etcd here. */
+/** Returns the modules, sysctls and packages of a host. wn01 is a worker, and wn02 only runs an external etcd. */
 async function derived(more: string, { name = 'wn01', files = {} } = {}) {
   const groups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01'], etcd: ['wn02'] };
   const all = minimal.replace('cluster:\n', 'cluster:\n  etcd: external\n') + more;
   const loaded = await loadFixture({ files: { 'all.yaml': all, ...files }, groups });
-  const to = roleVars(createCluster(loaded, ['etcd']).group);
-  const host = loaded.hosts.find((each) => each.name === name);
+  const vars = roleVars(createCluster(loaded, ['etcd']).group);
+  const host = loaded.hosts.find((candidate) => candidate.name === name);
   assert(host);
-  const { networkManager: _, ...kernel } = to.sysctl(host);
-  return { ...kernel, packages: to.packageRepos(host).extra };
+  const { networkManager: _, ...kernel } = vars.sysctl(host);
+  return { ...kernel, packages: vars.packageRepos(host).extra };
 }
 
 test('a node forwards packets without any sysctl in the vars', async () => {
@@ -54,7 +54,7 @@ test.each([
   expect(await derived('', { files })).toEqual({ modules: [...modules, ...more], settings: forwarding, packages });
 });
 
-test('protectKernelDefaults brings the six sysctls that the kubelet checks', async () => {
+test('protectKernelDefaults adds the six sysctls that the kubelet checks', async () => {
   expect((await derived(protect)).settings).toEqual({
     ...forwarding,
     'vm.overcommit_memory': 1,
@@ -70,7 +70,7 @@ test('a sysctl that the kubelet rejects is refused, and one that it overwrites g
   const text = `${minimal}sysctl: { kernel.panic: 0 }\n`;
   const [problem] = await loadProblems({ files: { 'all.yaml': text + protect } });
   expect(problem).toContain(
-    'sysctl.kernel.panic: with protectKernelDefaults the kubelet does not start unless it is 10',
+    'sysctl.kernel.panic: must be 10, or the kubelet does not start with protectKernelDefaults',
   );
   const { hosts } = await loadFixture({ files: { 'all.yaml': text } });
   expect(checkCluster(hosts)).toContainEqual(
@@ -102,7 +102,7 @@ test.each([
   });
   for (const play of site.build(createCluster(loaded, ['etcd'])))
     for (const step of play.steps)
-      for (const host of play.hosts.filter((each) => step.isFor(each))) step.prepare(host, loaded.hosts);
+      for (const host of play.hosts.filter((candidate) => step.isFor(candidate))) step.prepare(host, loaded.hosts);
   const withEtcd = [...loaded.hosts, { groups: ['etcd'] }];
   for (const host of loaded.hosts) expect(capTyphaReplicas(buildCalicoVars(host), withEtcd)).toBe(replicas);
   const pending = checkCluster(loaded.hosts).filter(({ message }) => message.includes('will stay Pending'));

@@ -7,7 +7,7 @@ import { upgrade } from '../../../playbooks/upgrade.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { inventories } from '../inventories.ts';
 
-const later = {
+const newerVersions = {
   kubernetes: '1.30.14',
   containerd: '1.7.34',
   runc: '1.3.6',
@@ -19,8 +19,8 @@ const later = {
   etcd: '3.5.27',
 };
 
-/** What each role of a playbook is told, all hosts together. */
-async function told(playbook: typeof site, versions: Readonly<Record<string, string>>) {
+/** Returns the serialized vars of each role of a playbook, for all hosts. */
+async function collectRoleVars(playbook: typeof site, versions: Readonly<Record<string, string>>) {
   const external = inventories['external etcd'];
   const overrides = [
     ...Object.entries(versions).map(([name, version]) => `versions.${name}=${version}`),
@@ -40,8 +40,11 @@ async function told(playbook: typeof site, versions: Readonly<Record<string, str
   return roles;
 }
 
-/** They only look, or begin what there is already; kubeadm-package, kubeadm-upgrade and kubelet-upgrade stand for them. */
-const otherwise = [
+/**
+ * Roles that only check or only install. kubeadm-package, kubeadm-upgrade and kubelet-upgrade replace them in an
+ * upgrade.
+ */
+const replacedRoles = [
   'preflight',
   'package-repos',
   'kube-packages',
@@ -50,10 +53,10 @@ const otherwise = [
   'control-plane-config',
 ];
 
-test('whoever follows the versions in site.ts does so in upgrade.ts, so that nothing is left to do', async () => {
-  const [before, after] = [await told(site, {}), await told(site, later)];
-  const following = [...before.keys()].filter((role) => before.get(role) !== after.get(role));
-  const upgraded = await told(upgrade, later);
-  expect(following.filter((role) => !upgraded.has(role) && !otherwise.includes(role))).toEqual([]);
-  expect(following).toEqual(expect.arrayContaining(['etcd', 'etcd-client', 'containerd', 'backup-schedule']));
+test('upgrade runs every site role whose vars depend on the versions, so site changes nothing afterwards', async () => {
+  const [before, after] = [await collectRoleVars(site, {}), await collectRoleVars(site, newerVersions)];
+  const versioned = [...before.keys()].filter((role) => before.get(role) !== after.get(role));
+  const upgraded = await collectRoleVars(upgrade, newerVersions);
+  expect(versioned.filter((role) => !upgraded.has(role) && !replacedRoles.includes(role))).toEqual([]);
+  expect(versioned).toEqual(expect.arrayContaining(['etcd', 'etcd-client', 'containerd', 'backup-schedule']));
 });

@@ -12,15 +12,15 @@ export const at = new Date('2026-12-19T12:00:00Z');
 export const inDays = (days: number): Date => new Date(at.getTime() + days * 86_400_000 + 1000);
 export const controlPlanes = ['mn01', 'mn02', 'mn03'];
 
-const look = (name: string): HostStatus & { certificates: { path: string; until: Date }[] } => ({
+const healthyHost = (name: string): HostStatus & { certificates: { path: string; until: Date }[] } => ({
   kubelet: 'active',
   version: '1.29.6',
   clockMs: 0.2,
-  synchronised: true,
+  synchronized: true,
   holdsVip: name === 'mn01',
   endpointMs: 12,
   api: controlPlanes.includes(name) ? { ready: true, version: '1.29.6' } : undefined,
-  balancer: new Map(controlPlanes.includes(name) ? controlPlanes.map((each) => [each, 'UP']) : []),
+  balancer: new Map(controlPlanes.includes(name) ? controlPlanes.map((backend) => [backend, 'UP']) : []),
   etcd: controlPlanes.includes(name) ? { hasLeader: true, bytes: 1e7, quota: 2 ** 31 } : undefined,
   unfinished: [],
   backup: undefined,
@@ -28,64 +28,67 @@ const look = (name: string): HostStatus & { certificates: { path: string; until:
   certificates: [{ path: 'pki/apiserver.crt', until: inDays(300) }],
 });
 
-type Look = ReturnType<typeof look>;
+type ProbedHost = ReturnType<typeof healthyHost>;
 
-export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'looks' | 'hosts' | 'cluster'>> {
-  /** by host; an error: it does not answer */
-  readonly hosts?: Readonly<Record<string, Partial<Look> | KonvergeError>>;
+export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'statuses' | 'hosts' | 'cluster'>> {
+  /** Overrides by host. An error makes the host unreachable. */
+  readonly hosts?: Readonly<Record<string, Partial<ProbedHost> | KonvergeError>>;
   readonly cluster?: Partial<ApiState> | undefined;
-  /** by Node; undefined: there is none */
+  /** Overrides by Node. Undefined removes the Node. */
   readonly nodes?: Readonly<Record<string, Partial<ApiState['nodes'][number]> | undefined>>;
-  /** of every member of etcd, by its number */
+  /** Overrides by etcd member number. */
   readonly members?: Readonly<Record<number, { readonly healthy?: boolean; readonly raftIndex?: number }>>;
   readonly alarms?: EtcdState['alarms'];
-  /** control planes make backups themselves */
+  /** The value of `backup.schedule`. */
   readonly schedule?: string;
 }
 
-/** A whole cluster, but for what is said to be otherwise. */
+/** Builds the status of a healthy cluster with these overrides. */
 export async function statusWith({
   schedule,
   nodes,
   members,
   alarms = [],
-  ...otherwise
+  ...overrides
 }: SnapshotOverrides = {}): Promise<Status> {
-  const overrides = await parseOverrides(schedule === undefined ? [] : [`backup.schedule=${schedule}`]);
-  const { hosts } = await loadFixture({ overrides });
-  const looks = hosts.map(({ name }): readonly [string, ProbeOutcome<Look>] => {
-    const own = otherwise.hosts?.[name];
-    return [name, own instanceof KonvergeError ? { error: own } : { said: { ...look(name), ...own } }];
+  const extraVars = await parseOverrides(schedule === undefined ? [] : [`backup.schedule=${schedule}`]);
+  const { hosts } = await loadFixture({ overrides: extraVars });
+  const statuses = hosts.map(({ name }): readonly [string, ProbeOutcome<ProbedHost>] => {
+    const override = overrides.hosts?.[name];
+    return [
+      name,
+      override instanceof KonvergeError ? { error: override } : { value: { ...healthyHost(name), ...override } },
+    ];
   });
-  const isSilent = 'cluster' in otherwise && otherwise.cluster === undefined;
+  const isApiDown = 'cluster' in overrides && overrides.cluster === undefined;
   const status = buildStatus({
     at,
-    etcd: { said: { ...view(hosts, members), alarms } },
+    etcd: { value: { ...buildEtcdState(hosts, members), alarms } },
     known: new Set(hosts.map(({ name }) => name)),
     backup: { file: '/b/kubernetes-x.tgz', at: inDays(-1), bytes: 1e6 },
     drift: undefined,
-    ...otherwise,
+    ...overrides,
     hosts,
-    looks: new Map(looks),
-    cluster: isSilent ? undefined : { said: { ...answer(hosts, nodes), ...otherwise.cluster } },
+    statuses: new Map(statuses),
+    cluster: isApiDown ? undefined : { value: { ...buildApiState(hosts, nodes), ...overrides.cluster } },
   });
   expect(statusSchema.parse(status)).toEqual(status);
   return status;
 }
 
-function answer(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['nodes'] = {}): ApiState {
-  const there = hosts.filter(({ name }) => !(name in otherwise) || otherwise[name] !== undefined);
-  const nodes = there.map(({ name, address }) => {
-    const isControl = controlPlanes.includes(name);
+function buildApiState(hosts: ClusterSnapshot['hosts'], overrides: SnapshotOverrides['nodes'] = {}): ApiState {
+  const registered = hosts.filter(({ name }) => !(name in overrides) || overrides[name] !== undefined);
+  const nodes = registered.map(({ name, address }) => {
+    const isControlPlane = controlPlanes.includes(name);
     return {
       name,
       ready: true,
       internalIP: address,
       version: '1.29.6',
-      controlPlane: isControl,
+      controlPlane: isControlPlane,
       networkUnavailable: false,
       lease: undefined,
-      ...otherwise[name],
+      ...overrides[name],
     };
   });
   const dns = ['mn01', 'mn02'].map((node) => ({
@@ -99,7 +102,7 @@ function answer(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['n
   return { nodes, pods: dns, now: at, cordoned: new Set(), images: new Map(), pending: [] };
 }
 
-function view(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['members'] = {}): EtcdState {
+function buildEtcdState(hosts: ClusterSnapshot['hosts'], overrides: SnapshotOverrides['members'] = {}): EtcdState {
   const members = hosts.filter(({ name }) => controlPlanes.includes(name));
   return {
     members: members.map(({ name, address }, i) => ({
@@ -109,7 +112,7 @@ function view(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['mem
       clientUrls: [`https://${address}:2379`],
       learner: false,
       healthy: true,
-      ...otherwise[i + 1],
+      ...overrides[i + 1],
     })),
     statuses: members.map((_, i) => ({
       id: `${i + 1}`,
@@ -119,7 +122,7 @@ function view(hosts: ClusterSnapshot['hosts'], otherwise: SnapshotOverrides['mem
       raftIndex: 100,
       revision: 90,
       leader: '2',
-      ...otherwise[i + 1],
+      ...overrides[i + 1],
     })),
     alarms: [],
   };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { formatMetrics, formatStatus } from '../../../cluster/status/index.ts';
 import { statusWith } from './snapshot.ts';
 
-test('a whole cluster: nothing to say', async () => {
+test('a healthy cluster has no findings, as text and as metrics', async () => {
   const status = await statusWith();
   expect({ findings: status.findings, exitCode: status.exitCode }).toEqual({ findings: [], exitCode: 0 });
   expect(formatStatus(status, (_, text) => text)).toMatchInlineSnapshot(`

@@ -76,7 +76,7 @@ describe('refused before any connection, exit 3, with file and line and how to m
     'a number in quotes',
     'a version without quotes',
     'a sysctl given twice',
-    'a sysctl with a full stop of another alphabet',
+    'a sysctl with a non-ASCII character',
     'podSubnet with host bits',
     'pods and services overlap',
     'pods and hosts overlap',

@@ -19,7 +19,7 @@ const cluster = [
   'ApiService|10.96.0.1',
 ].join('\n');
 
-/** The API's answers are given; the nodes' scripts run for real. */
+/** Runs the checks with stubbed API responses and real scripts on the nodes. */
 function check({
   shell = 'dash',
   policies = '',
@@ -68,7 +68,7 @@ test.each(shells)('a healthy network passes, and resolv.conf is untouched: %s', 
   expect(readFileSync('/etc/resolv.conf')).toEqual(before);
 });
 
-test('VXLAN dropped between two nodes names both, also where one has no pod', async () => {
+test('VXLAN dropped between two nodes names both, even if one has no pod', async () => {
   rule('n3', 'INPUT -s 192.0.2.2 -p udp --dport 4789 -j DROP');
   const cause = 'is dropped. Likely cause: a firewall or the network drops VXLAN (UDP port 4789) between the nodes';
   expect(await problems()).toEqual([
@@ -77,7 +77,7 @@ test('VXLAN dropped between two nodes names both, also where one has no pod', as
   ]);
 });
 
-test('a filter that hits only pods is found from the pod', async () => {
+test('a filter that affects only pods is detected from the pod', async () => {
   rule('n2', 'FORWARD -s 10.244.2.2 -d 10.244.1.2 -m conntrack --ctstate NEW -j DROP');
   expect(await problems()).toEqual([
     expect.stringMatching(/^from n2 \(pod default\/web\): pod traffic to n1 .* a packet filter/),
@@ -85,18 +85,18 @@ test('a filter that hits only pods is found from the pod', async () => {
   ]);
 });
 
-test('a missing route', async () => {
+test('a missing route is reported', async () => {
   const route = '10.244.2.0/24 via 10.244.2.1 dev vxlan.calico onlink';
   change('n3', `ip route del ${route}`, `ip route add ${route}`);
   expect(await problems()).toContainEqual(expect.stringMatching(/^from n3: pod traffic to n2 .* has no route/));
 });
 
-test('lost large packets point at the MTU', async () => {
+test('lost large packets suggest the MTU', async () => {
   rule('n3', 'INPUT -s 192.0.2.1 -p udp -m length --length 1400:65535 -j DROP');
   expect(await problems()).toContainEqual(expect.stringMatching(/^from n3: large packets to n1 .* MTU/));
 });
 
-test('a DNS pod that is Ready but unreachable', async () => {
+test('a DNS pod that is Ready but unreachable is reported', async () => {
   rule('p1', 'INPUT -p udp --dport 53 -j DROP');
   expect(await problems()).toEqual([
     expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/),
@@ -104,13 +104,13 @@ test('a DNS pod that is Ready but unreachable', async () => {
   ]);
 });
 
-test('a DNS pod that does not serve the cluster domain', async () => {
+test('a DNS pod that does not serve the cluster domain is reported', async () => {
   expect(await problems({ domain: 'other.test' })).toContainEqual(
     expect.stringMatching(/kubernetes\.default\.svc\.other\.test\. .* does not serve the cluster domain/),
   );
 });
 
-test('a node without Service rules', async () => {
+test('a node without Service rules is reported', async () => {
   rule('n3', 'SERVICES -t nat -j RETURN');
   expect(await problems()).toEqual([
     'from n3: the Service kubernetes (10.96.0.1:443) is unreachable. Likely cause: the node has no Service rules from kube-proxy',
@@ -118,7 +118,7 @@ test('a node without Service rules', async () => {
   ]);
 });
 
-test('a default-deny policy is no failure, and is named', async () => {
+test('a default-deny policy is named and is not a failure', async () => {
   rule('n1', 'FORWARD -d 10.244.1.2 -m conntrack --ctstate NEW -j DROP');
   const report = await check({ policies: 'GlobalNetworkPolicy||deny\n' });
   expect(report).toEqual({
@@ -131,7 +131,7 @@ test('a default-deny policy is no failure, and is named', async () => {
   });
 });
 
-test('a workload with a firewall of its own is no failure', async () => {
+test('a workload with its own firewall is not a failure', async () => {
   rule('p2', 'OUTPUT -j DROP');
   expect(await check()).toMatchObject({
     problems: [],
@@ -139,6 +139,6 @@ test('a workload with a firewall of its own is no failure', async () => {
   });
 });
 
-test('it passes again afterwards', async () => {
+test('the network passes again after the faults are undone', async () => {
   expect(await check()).toEqual(healthy);
 });

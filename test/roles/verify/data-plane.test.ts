@@ -16,14 +16,14 @@ function cluster(count: number, rows: readonly string[] = dns) {
   );
 }
 
-/** Diagnoses nodes on which everything works but the connections that `fails` names. */
+/** Diagnoses a cluster in which only the connections selected by `fails` fail. */
 function diagnosis(
-  seen: ReturnType<typeof cluster>,
+  topology: ReturnType<typeof cluster>,
   fails: (from: string, to: string) => boolean,
   route = '',
   forwards = true,
 ) {
-  const tested = planTests(seen, names(seen.nodes.length)).map((plan) => {
+  const tested = planTests(topology, names(topology.nodes.length)).map((plan) => {
     const addresses = ['10.96.0.1', ...plan.targets.map(({ address }) => address)];
     const connections = new Map(
       addresses.map((to) => [to, fails(plan.node.name, to) ? 'failed' : 'answered'] as const),
@@ -31,7 +31,7 @@ function diagnosis(
     const routes = new Map(addresses.map((to) => [to, route]));
     return { plan, results: { fromNode: { connections, lookups: new Map() }, fromPod: undefined, forwards, routes } };
   });
-  return diagnose(seen, tested);
+  return diagnose(topology, tested);
 }
 
 test('only Ready pods with a network namespace of their own are used', () => {
@@ -46,11 +46,15 @@ test('only Ready pods with a network namespace of their own are used', () => {
 });
 
 test('a pod in a namespace with a policy is not chosen', () => {
-  const seen = cluster(1, ['Pod|a|x|n0|10.244.0.2||True|||', 'Pod|b|y|n0|10.244.0.3||True|||', 'NetworkPolicy|a|deny']);
-  expect(planTests(seen, ['n0'])[0]?.pod?.name).toBe('y');
+  const topology = cluster(1, [
+    'Pod|a|x|n0|10.244.0.2||True|||',
+    'Pod|b|y|n0|10.244.0.3||True|||',
+    'NetworkPolicy|a|deny',
+  ]);
+  expect(planTests(topology, ['n0'])[0]?.pod?.name).toBe('y');
 });
 
-test('nine nodes test all their pairs; 500 test five addresses each at most', () => {
+test('nine nodes test all pairs, and 500 nodes test at most five addresses each', () => {
   expect(diagnosis(cluster(9), () => false).verified[0]).toContain('36 node pairs');
   const plans = planTests(cluster(500), names(500));
   expect(Math.max(...plans.map(({ targets }) => targets.length))).toBe(5);
@@ -68,7 +72,7 @@ test.each([
   expect(problems[0]?.message).toMatch(/^from n2: pod traffic to n0 /);
 });
 
-test('an outage of 500 nodes is one line', () => {
+test('an outage of 500 nodes is grouped into a few lines', () => {
   const { problems } = diagnosis(cluster(500), (from, to) => to !== '10.96.0.1' && from !== 'n0', 'x dev tunl0');
   expect(problems.length).toBeLessThan(6);
   expect(problems.map(({ message }) => message)).toContainEqual(
@@ -87,12 +91,12 @@ test.each([
   [dns.slice(0, 1), true, 'the cluster has no name server: kube-system has no Service kube-dns'],
   [dns.slice(1), true, 'the cluster has no name server: no CoreDNS pod is Ready'],
   [dns, false, 'pod traffic is not forwarded on n0: net.ipv4.ip_forward is 0'],
-])('no name server, no forwarding: %#', (rows, forwards, message) => {
+])('reports a missing name server or disabled forwarding: %#', (rows, forwards, message) => {
   expect(diagnosis(cluster(1, rows), () => false, '', forwards).problems).toMatchObject([{ message }]);
 });
 
-test('without a network plugin no host is asked', async () => {
-  const access = { controlPlane: 'n0', api, nodes: ['n0'], read: () => Promise.reject(new Error('asked')) };
+test('no host is probed without a network plugin', async () => {
+  const access = { controlPlane: 'n0', api, nodes: ['n0'], read: () => Promise.reject(new Error('unexpected probe')) };
   expect(await checkDataPlane(access, { dataPlane: true, network: false })).toEqual({
     problems: [],
     verified: [],
@@ -100,15 +104,15 @@ test('without a network plugin no host is asked', async () => {
   });
 });
 
-test('status: a problem is an error, and what was skipped is a note', async () => {
-  const said = { problems: [{ message: 'dropped', fix: 'allow it' }], verified: ['DNS'], skipped: ['x: why'] };
-  expect(await statusWith({ dataPlane: { said } })).toMatchObject({
+test('status reports a problem as an error and a skipped test as a note', async () => {
+  const value = { problems: [{ message: 'dropped', fix: 'allow it' }], verified: ['DNS'], skipped: ['x: why'] };
+  expect(await statusWith({ dataPlane: { value } })).toMatchObject({
     exitCode: 2,
     dataPlane: { problems: ['dropped'], verified: ['DNS'], skipped: ['x: why'] },
     findings: [
-      { severity: 'error', message: 'dropped', fix: 'allow it' },
+      { severity: 'error', message: 'dropped', mend: 'allow it' },
       { severity: 'note', message: 'skipped x: why' },
     ],
   });
-  expect((await statusWith({ dataPlane: { said: { ...said, problems: [] } } })).exitCode).toBe(0);
+  expect((await statusWith({ dataPlane: { value: { ...value, problems: [] } } })).exitCode).toBe(0);
 });

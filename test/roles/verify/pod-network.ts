@@ -3,7 +3,7 @@ import { once } from 'node:events';
 
 // Three nodes joined by VXLAN, each a network namespace. n1 has a DNS pod (dnsmasq), n2 a workload, n3 no pod.
 // Service rules are DNAT rules, as kube-proxy writes them. The API server, kubelets and metrics are HTTP stubs.
-// All of it lives in namespaces of its own, without a route to this machine, and ends with its first process.
+// Everything runs in private namespaces without a route to this machine, and ends with its first process.
 const setup = `set -eu
 mount -t tmpfs tmpfs /run
 ip link add lan type bridge; ip link set lan up
@@ -55,7 +55,7 @@ export async function podNetwork() {
   if (String(first) !== 'ready\n') throw new Error(`the pod network could not be set up: ${first}`);
   const enter = (name: string) => ['nsenter', '-t', String(holder.pid), '-m', 'nsenter', `--net=/run/netns/${name}`];
   return {
-    /** the words that run a program in this node or pod */
+    /** Returns the command prefix that runs a program in this node or pod. */
     enter,
     run: (name: string, command: string) => execFileSync('env', [...enter(name), 'sh', '-ec', command]),
     stop: () => holder.stdin.end(),

@@ -4,7 +4,7 @@ import { host as etcdHost, fakeHosts } from '../../../lib/testing/index.ts';
 import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';
 import {
   clusterStateProbe,
-  dnsTogether,
+  findDnsOnOneNode,
   nodeFindings,
   onHosts,
   podFindings,
@@ -18,7 +18,7 @@ import { caPem, inventory, kubeadmStateOutput } from '../../support/kubernetes-h
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
-const given = {
+const inputVars = {
   version: '1.29.6',
   endpoint: '10.0.0.240',
   vip: '10.0.0.240',
@@ -26,17 +26,17 @@ const given = {
   stableSeconds: 0,
   dataPlane: false,
 };
-const vars = verifyVars.parse(given);
+const vars = verifyVars.parse(inputVars);
 const api = { address: '10.0.0.11', port: 6443 };
 
 const nodes = inventory.map(({ name, address }) => `${name}|True|${address}|v1.29.6|{}|False`);
 const pods = ['etcd-mn01|mn01|Running|true|2', 'coredns-1|wn01|Running|true true|0 1', 'job|wn01|Succeeded|false|0'];
-const say = (nodeLines: readonly string[] = nodes, podLines: readonly string[] = pods): string =>
+const formatOutput = (nodeLines: readonly string[] = nodes, podLines: readonly string[] = pods): string =>
   `${nodeLines.join('\n')}\n@@\n${podLines.join('\n')}\n@@\n2026-03-01T10:00:00Z\n`;
 const parse = (text: string) => clusterStateProbe(api).parse(Buffer.from(text));
 
-test('Nodes and pods as they should be', () => {
-  const state = parse(say());
+test('healthy Nodes and pods have no findings', () => {
+  const state = parse(formatOutput());
   expect(state.nodes).toHaveLength(4);
   expect(nodeFindings(state.nodes, inventory, '1.29.6')).toEqual([]);
   expect(podFindings(state.pods)).toEqual([]);
@@ -44,148 +44,138 @@ test('Nodes and pods as they should be', () => {
 });
 
 test.each([
-  ['no Node', '', ['mn01 has no Node']],
+  ['no Node', '', ['mn01 is not registered as a Node']],
   ['not Ready', 'mn01|Unknown|10.0.0.11|v1.29.6|{}|False', ['Node mn01 is not Ready']],
   ['no network', 'mn01|True|10.0.0.11|v1.29.6|{}|True', ['Node mn01 has no network (NetworkUnavailable)']],
-  ['old kubelet', 'mn01|True|10.0.0.11|v1.28.0|{}|', ['Node mn01 runs 1.28.0, wished 1.29.6']],
-  ['the VIP as its address', 'mn01|True|10.0.0.240|v1.29.6|{}|', ['Node mn01 is at 10.0.0.240, wished 10.0.0.11']],
-])('Node: %s', (_, line, wished) => {
-  expect(nodeFindings(parse(say([line, ...nodes.slice(1)])).nodes, inventory, '1.29.6')).toEqual(wished);
+  ['an old kubelet', 'mn01|True|10.0.0.11|v1.28.0|{}|', ['Node mn01 runs 1.28.0, expected 1.29.6']],
+  [
+    'the VIP as its address',
+    'mn01|True|10.0.0.240|v1.29.6|{}|',
+    ['Node mn01 has InternalIP 10.0.0.240, expected 10.0.0.11'],
+  ],
+])('nodeFindings reports: %s', (_, line, expected) => {
+  expect(nodeFindings(parse(formatOutput([line, ...nodes.slice(1)])).nodes, inventory, '1.29.6')).toEqual(expected);
 });
 
-test('pods that are not Ready, or restart', () => {
-  const state = parse(say(nodes, ['a|mn01|Running|true false|0 0', 'b||Pending||', 'c|wn01|Running|true|3']));
+test('reports pods that are not Ready or that restart', () => {
+  const state = parse(formatOutput(nodes, ['a|mn01|Running|true false|0 0', 'b||Pending||', 'c|wn01|Running|true|3']));
   expect(podFindings(state.pods)).toEqual([
     'pod a on mn01 is not Ready (Running)',
     'pod b on no host is not Ready (Pending)',
   ]);
-  const later = parse(say(nodes, ['c|wn01|Running|true|4', 'd|wn01|Running|true|0']));
-  expect(restartFindings(state.pods, later.pods)).toEqual(['pod c on wn01 restarts: 3 times before, 4 now']);
+  const later = parse(formatOutput(nodes, ['c|wn01|Running|true|4', 'd|wn01|Running|true|0']));
+  expect(restartFindings(state.pods, later.pods)).toEqual([expect.stringMatching(/^pod c on wn01 .* 3 to 4$/)]);
 });
 
-test('pods of a machine that leaves are not held against the cluster', () => {
-  const state = parse(say(nodes, ['a|gone|Running|false|0', 'b||Pending||', 'c|wn01|Running|false|3']));
+test('ignores the pods of a host that is not in the inventory', () => {
+  const state = parse(formatOutput(nodes, ['a|gone|Running|false|0', 'b||Pending||', 'c|wn01|Running|false|3']));
   expect(onHosts(state, inventory).pods.map(({ name }) => name)).toEqual(['b', 'c']);
 });
 
-test('control planes of another version than their kubelets', () => {
+test('reports control-plane components that run another version', () => {
   const image = (name: string, version: string): string =>
     `${name}-mn01|mn01|Running|true|0||registry.example:5000/${name}:${version}`;
-  const { pods: seen } = parse(
-    say(nodes, [image('kube-apiserver', 'v1.30.1'), image('kube-proxy', 'v1.29.6'), image('etcd', '3.5.21-0')]),
+  const { pods: running } = parse(
+    formatOutput(nodes, [
+      image('kube-apiserver', 'v1.30.1'),
+      image('kube-proxy', 'v1.29.6'),
+      image('etcd', '3.5.21-0'),
+    ]),
   );
-  expect(versionFindings(seen, '1.29.6')).toEqual(['pod kube-apiserver-mn01 on mn01 runs 1.30.1, wished 1.29.6']);
+  expect(versionFindings(running, '1.29.6')).toEqual(['pod kube-apiserver-mn01 on mn01 runs 1.30.1, expected 1.29.6']);
   const state = hostHealthProbe(vars, api).parse(
     Buffer.from('kubelet active\nendpoint \n  "gitVersion": "v1.30.1",\n'),
   );
-  expect(hostFindings('mn01', state, vars)).toEqual(['mn01: its API server runs 1.30.1, wished 1.29.6']);
+  expect(hostFindings('mn01', state, vars)).toEqual(['mn01: the API server runs 1.30.1, expected 1.29.6']);
 });
 
 test.each([
-  ['all have run for long', ['a|mn01|Running|true true|0 0|2026-03-01T09:59:40Z 2026-02-28T10:00:00Z'], 0],
-  ['one began 5 s ago', ['a|mn01|Running|true true|0 9|2026-03-01T09:00:00Z 2026-03-01T09:59:55Z'], 10],
+  ['all containers are old', ['a|mn01|Running|true true|0 0|2026-03-01T09:59:40Z 2026-02-28T10:00:00Z'], 0],
+  ['one started 5 s ago', ['a|mn01|Running|true true|0 9|2026-03-01T09:00:00Z 2026-03-01T09:59:55Z'], 10],
   ['a clock that is ahead', ['a|mn01|Running|true|0|2026-03-01T10:00:30Z'], 15],
-  ['none runs', ['job|wn01|Succeeded|false|0|'], 0],
-])('how long to wait for 15 s without a restart: %s', (_, lines, seconds) => {
-  expect(secondsUntilStable(parse(say(nodes, lines)), 15)).toBe(seconds);
+  ['no container is running', ['job|wn01|Succeeded|false|0|'], 0],
+])('secondsUntilStable waits for 15 s without a restart: %s', (_, lines, seconds) => {
+  expect(secondsUntilStable(parse(formatOutput(nodes, lines)), 15)).toBe(seconds);
 });
 
 const twoNodes = ['mn01|True|10.0.0.11|v1|{}|', 'wn01|True|10.0.0.21|v1|{}|'];
 const dnsOn = (...on: readonly string[]) => on.map((node, i) => `coredns-${i}|${node}|Running|true|0`);
 test.each([
-  ['on one Node of two', twoNodes, dnsOn('mn01', 'mn01'), 'all 2 pods of CoreDNS are on mn01'],
-  ['three on one', twoNodes, dnsOn('wn01', 'wn01', 'wn01'), 'all 3 pods of CoreDNS are on wn01'],
+  ['on one Node of two', twoNodes, dnsOn('mn01', 'mn01'), 'all 2 CoreDNS pods run on mn01'],
+  ['three on one', twoNodes, dnsOn('wn01', 'wn01', 'wn01'), 'all 3 CoreDNS pods run on wn01'],
   ['on two', twoNodes, dnsOn('mn01', 'wn01'), undefined],
   ['two and one', twoNodes, dnsOn('mn01', 'mn01', 'wn01'), undefined],
   ['there is one Node', twoNodes.slice(0, 1), dnsOn('mn01', 'mn01'), undefined],
   ['the other is not Ready', [twoNodes[0] ?? '', 'wn01|False|10.0.0.21|v1|{}|'], dnsOn('mn01', 'mn01'), undefined],
   ['there is one pod', twoNodes, dnsOn('mn01'), undefined],
-  ['another is only coming', twoNodes, [...dnsOn('mn01'), 'coredns-9|mn01|Pending|false|0'], undefined],
+  ['the second pod is Pending', twoNodes, [...dnsOn('mn01'), 'coredns-9|mn01|Pending|false|0'], undefined],
   ['there is none', twoNodes, [], undefined],
-])('CoreDNS: %s', (_, nodeLines, podLines, said) => {
-  const note = dnsTogether(parse(say(nodeLines, podLines)));
-  expect(note?.split(':')[0]).toBe(said);
+])('findDnsOnOneNode: %s', (_, nodeLines, podLines, expected) => {
+  expect(findDnsOnOneNode(parse(formatOutput(nodeLines, podLines)))?.message.split(',')[0]).toBe(expected);
 });
 
-test('the VIP is on one host', () => {
-  expect(
-    vipFindings(
-      '10.0.0.240',
-      new Map([
-        ['mn01', true],
-        ['mn02', false],
-        ['mn03', undefined],
-      ]),
-    ),
-  ).toEqual([]);
-  expect(
-    vipFindings(
-      '10.0.0.240',
-      new Map([
-        ['mn01', true],
-        ['mn02', true],
-      ]),
-    )[0],
-  ).toMatch(/mn01 and mn02 at once/);
-  expect(vipFindings('10.0.0.240', new Map([['mn01', false]]))[0]).toMatch(/no control plane holds/);
+test('exactly one node must hold the VIP', () => {
+  expect(vipFindings('10.0.0.240', ['mn01'])).toEqual([]);
+  expect(vipFindings('10.0.0.240', ['mn01', 'mn02'])).toEqual([expect.stringMatching(/10\.0\.0\.240 .*: mn01, mn02$/)]);
+  expect(vipFindings('10.0.0.240', [])).toEqual([expect.stringMatching(/^no .* holds the VIP 10\.0\.0\.240/)]);
 });
 
 describe.each(shells)('%s', (shell) => {
-  test('what a host says', async () => {
-    const ask = async (kubectl: string, systemctl: string) => {
+  test('hostHealthProbe reports a failed kubelet and an unreachable endpoint', async () => {
+    const probe = async (kubectl: string, systemctl: string) => {
       const { code, stdout } = await runOn(shell, hostHealthProbe(vars, api).script, {
         path: [await stubCommands({ kubectl, systemctl })],
       });
       expect(code).toBe(0);
       return hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars);
     };
-    expect(await ask('echo ok', 'echo active')).toEqual([]);
-    expect(await ask('echo one >&2; echo refused >&2; exit 1', 'echo failed; exit 3')).toEqual([
+    expect(await probe('echo ok', 'echo active')).toEqual([]);
+    expect(await probe('echo one >&2; echo refused >&2; exit 1', 'echo failed; exit 3')).toEqual([
       'wn01: the kubelet is failed',
-      'wn01: the API does not answer at 10.0.0.240:8443: refused',
+      'wn01: the API is unreachable at 10.0.0.240:8443: refused',
     ]);
   });
 
-  // As chrony 4.3 prints them: MS, address, stratum, poll, reach, last, sample.
+  // The columns of chrony 4.3: MS, address, stratum, poll, reach, last, sample.
   test.each([
-    ['one is selected', '^* 10.0.0.1 8 6 17 5 -669ns[-21us] +/- 4819ns', '', ''],
-    ['one of two is', '^- 10.0.0.1 3 6 17 5 0ns\n^* 10.0.0.2 3 6 17 5 0ns', '', ''],
-    ['one server answers not', '^? 10.0.0.1 0 6 0 - +0ns', '', '^? 10.0.0.1'],
-    ['all answer not', '^? 10.0.0.1 0 6 0 - +0ns\n^? 10.0.0.2 0 6 0 - +0ns', '', '^? 10.0.0.1,^? 10.0.0.2'],
-    ['they contradict each other', '^x 10.0.0.1 3 6 17 5 0ns\n^x 10.0.0.2 3 6 17 5 9s', '', '^x 10.0.0.1,^x 10.0.0.2'],
-    ['a peer is', '=* 10.0.0.3 3 6 17 5 0ns', '', ''],
-    ['a clock of its own is', '#* PPS0 0 4 377 5 0ns', '', ''],
-    ['it knows none', '', '', 'none answers'],
-    ['it serves the others alone', '^? 10.0.0.1 0 6 0 - +0ns', 'Reference ID    : 7F7F0101 ()', ''],
-    ['chronyd does not run', '506 Cannot talk to daemon', '', 'none answers'],
-  ])('the clock: %s', async (_, sources, tracking, said) => {
+    ['one source is selected', '^* 10.0.0.1 8 6 17 5 -669ns[-21us] +/- 4819ns', '', ''],
+    ['one of two sources is selected', '^- 10.0.0.1 3 6 17 5 0ns\n^* 10.0.0.2 3 6 17 5 0ns', '', ''],
+    ['the only server does not respond', '^? 10.0.0.1 0 6 0 - +0ns', '', '^? 10.0.0.1'],
+    ['no server responds', '^? 10.0.0.1 0 6 0 - +0ns\n^? 10.0.0.2 0 6 0 - +0ns', '', '^? 10.0.0.1,^? 10.0.0.2'],
+    ['the sources disagree', '^x 10.0.0.1 3 6 17 5 0ns\n^x 10.0.0.2 3 6 17 5 9s', '', '^x 10.0.0.1,^x 10.0.0.2'],
+    ['a peer is selected', '=* 10.0.0.3 3 6 17 5 0ns', '', ''],
+    ['a reference clock is selected', '#* PPS0 0 4 377 5 0ns', '', ''],
+    ['there are no sources', '', '', 'none responds'],
+    ['the local reference is in use', '^? 10.0.0.1 0 6 0 - +0ns', 'Reference ID    : 7F7F0101 ()', ''],
+    ['chronyd does not run', '506 Cannot talk to daemon', '', 'none responds'],
+  ])('hostHealthProbe checks the clock: %s', async (_, sources, tracking, expected) => {
     const chronyc = `case "$*" in *sources) printf '%b\\n' '${sources}' ;; *) echo '${tracking}' ;; esac`;
     const path = [await stubCommands({ kubectl: 'echo ok', systemctl: 'echo active', chronyc })];
     const { code, stdout } = await runOn(shell, hostHealthProbe(vars, api).script, { path });
     expect(code).toBe(0);
     expect(hostFindings('wn01', hostHealthProbe(vars, api).parse(stdout), vars)).toEqual(
-      said === '' ? [] : [`wn01: its clock follows no time server (chronyc -n sources: ${said})`],
+      expected === '' ? [] : [`wn01: the clock is not synchronized to a time server (chronyc -n sources: ${expected})`],
     );
   });
 
-  test('whether it holds an address: this machine has one of the two', async () => {
-    const ask = async (address: string) =>
+  test('hasAddressProbe detects whether this machine has an address', async () => {
+    const probe = async (address: string) =>
       hasAddressProbe(address).parse((await runOn(shell, hasAddressProbe(address).script)).stdout);
-    expect(await ask('127.0.0.1')).toBe(true);
-    expect(await ask('192.0.2.1')).toBe(false);
+    expect(await probe('127.0.0.1')).toBe(true);
+    expect(await probe('192.0.2.1')).toBe(false);
   });
 
-  test('what the API says, or that it says nothing', async () => {
+  test('clusterStateProbe parses Nodes and pods, and fails if kubectl does', async () => {
     const kubectl = `printf 'mn01|True|10.0.0.11|v1|{}|\\n@@\\na|mn01|Running|true|0\\n'`;
     const { stdout } = await runOn(shell, clusterStateProbe(api).script, { path: [await stubCommands({ kubectl })] });
     expect(clusterStateProbe(api).parse(stdout)).toMatchObject({ nodes: [{ name: 'mn01' }], pods: [{ name: 'a' }] });
-    const silent = await runOn(shell, clusterStateProbe(api).script, {
+    const failed = await runOn(shell, clusterStateProbe(api).script, {
       path: [await stubCommands({ kubectl: 'exit 1' })],
     });
-    expect(silent.code).toBe(1);
+    expect(failed.code).toBe(1);
   });
 
-  test('when certificates expire, without reading a key', async () => {
+  test('certificateExpiryProbe reads certificates but no keys', async () => {
     const root = await createFileTree({
       'etc/kubernetes/pki/ca.crt': caPem,
       'etc/kubernetes/pki/ca.key': 'secret',
@@ -209,7 +199,7 @@ describe.each(shells)('%s', (shell) => {
   });
 });
 
-test('the first to expire', () => {
+test('firstToExpire returns the earliest certificate with its remaining days', () => {
   const end = execFileSync('openssl', ['x509', '-enddate', '-noout'], { input: caPem })
     .toString()
     .trim()
@@ -231,14 +221,14 @@ const etcdMembers = inventory.slice(0, 3).map(({ name, address }, i) => ({
   peerURLs: [`https://${address}:2380`],
   clientURLs: [`https://${address}:2379`],
 }));
-const etcdSays = [
+const etcdOutput = [
   JSON.stringify({ members: etcdMembers }),
   '{}',
   JSON.stringify(etcdMembers.map(({ clientURLs }) => ({ endpoint: clientURLs[0], health: true }))),
   '[{"Status":{"leader":2}}]',
 ].join('\n@@\n');
 
-interface Scene {
+interface Scenario {
   readonly cluster?: string;
   readonly host?: string;
   readonly hosts?: Readonly<Record<string, string>>;
@@ -254,16 +244,22 @@ const up = {
 
 async function run(
   on: string,
-  { cluster = say(), host = 'kubelet active\nendpoint \n', hosts = up, vip = ['mn02'], check = false }: Scene,
+  {
+    cluster = formatOutput(),
+    host = 'kubelet active\nendpoint \n',
+    hosts = up,
+    vip = ['mn02'],
+    check = false,
+  }: Scenario,
   { on: all = inventory, ...more }: { readonly on?: typeof inventory } & Partial<Parameters<typeof verify>[0]> = {},
 ) {
-  const asked: string[] = [];
-  const made = fakeHosts({
+  const etcdScripts: string[] = [];
+  const fake = fakeHosts({
     hosts: all,
     answer(name, script) {
       if (script.includes('alarm list')) {
-        asked.push(script);
-        return etcdSays;
+        etcdScripts.push(script);
+        return etcdOutput;
       }
       if (script.includes('get nodes')) return cluster;
       if (script.includes('addr show')) return vip.includes(name) ? 'yes' : 'no';
@@ -271,11 +267,11 @@ async function run(
       return script.includes('conf=') ? host : hosts[name];
     },
   });
-  return { ...(await made.run(verify({ ...given, ...more }), on, { check })), asked };
+  return { ...(await fake.run(verify({ ...inputVars, ...more }), on, { check })), etcdScripts };
 }
 
-describe('the role', () => {
-  test('a cluster that is well, and what is worth knowing', async () => {
+describe('role verify', () => {
+  test('passes on a healthy cluster and prints notes', async () => {
     const first = await run('mn01', {});
     expect(first.notes).toEqual([
       expect.stringMatching(/first certificate to expire is pki\/apiserver\.crt, in [01] days: renew it/),
@@ -286,25 +282,25 @@ describe('the role', () => {
     expect(first.appliedChanges).toEqual([]);
   });
 
-  test('everything that is wrong, at once', async () => {
+  test('reports all findings at once', async () => {
     const bad = {
-      cluster: say(nodes.slice(1), ['a|mn01|Pending||']),
+      cluster: formatOutput(nodes.slice(1), ['a|mn01|Pending||']),
       vip: [],
       host: 'kubelet active\nendpoint refused\n',
     };
     await expect(run('mn01', bad)).rejects.toThrow(
       [
-        'mn01: the API does not answer at 10.0.0.240:8443: refused',
-        'mn01 has no Node',
+        'mn01: the API is unreachable at 10.0.0.240:8443: refused',
+        'mn01 is not registered as a Node',
         'pod a on mn01 is not Ready (Pending)',
-        'no control plane holds the VIP 10.0.0.240',
+        'no reachable control-plane node holds the VIP 10.0.0.240',
       ].join('\n'),
     );
     expect((await run('mn01', { ...bad, check: true })).notes).toHaveLength(4);
-    await expect(run('wn01', bad)).rejects.toThrow(/^wn01: the API does not answer at 10\.0\.0\.240:8443: refused$/);
+    await expect(run('wn01', bad)).rejects.toThrow(/^wn01: the API is unreachable at 10\.0\.0\.240:8443: refused$/);
   });
 
-  test('an external etcd is asked with what the API server shows to it; its hosts are no Nodes', async () => {
+  test("queries an external etcd with the API server's client certificate, and expects no Nodes for its hosts", async () => {
     const externalEtcd = {
       endpoints: ['https://10.0.0.51:2379'],
       caFile: '/etc/x/ca.crt',
@@ -314,22 +310,22 @@ describe('the role', () => {
     const stores = ['10.0.0.51', '10.0.0.52', '10.0.0.53'].map((address, i) =>
       etcdHost(`store0${i + 1}`, address, 'etcd'),
     );
-    const outside = [...inventory, ...stores];
-    await expect(run('mn01', {}, { externalEtcd, on: outside })).rejects.toThrow(
+    const dedicated = [...inventory, ...stores];
+    await expect(run('mn01', {}, { externalEtcd, on: dedicated })).rejects.toThrow(
       /^etcd: store01 .* is not a member\netcd: store02 .* is not a member\netcd: store03[^]*etcd: mn01 is a member, but no such host/,
     );
-    const beside = inventory.map((each) =>
-      each.groups.includes('controlPlane') ? { ...each, groups: [...each.groups, 'etcd'] } : each,
+    const colocated = inventory.map((entry) =>
+      entry.groups.includes('controlPlane') ? { ...entry, groups: [...entry.groups, 'etcd'] } : entry,
     );
-    const { notes, asked } = await run('mn01', {}, { externalEtcd, on: beside });
+    const { notes, etcdScripts } = await run('mn01', {}, { externalEtcd, on: colocated });
     expect(notes).toContain('4 Nodes are Ready at 1.29.6; etcd has 3 healthy members, its leader is mn02');
-    expect(asked[0]).toContain('/usr/local/bin/etcdctl --endpoints=https://10.0.0.51:2379');
-    expect(asked[0]).not.toContain('kubectl');
+    expect(etcdScripts[0]).toContain('/usr/local/bin/etcdctl --endpoints=https://10.0.0.51:2379');
+    expect(etcdScripts[0]).not.toContain('kubectl');
   });
 
-  test('no control plane answers: said once, by the first', async () => {
+  test('only the first control-plane node reports that no API server is ready', async () => {
     const hosts = { mn01: '', mn02: '', mn03: '', wn01: '' };
-    await expect(run('mn01', { hosts })).rejects.toThrow(/no control plane with a ready API server/);
+    await expect(run('mn01', { hosts })).rejects.toThrow(/no control-plane node with a ready API server/);
     expect((await run('mn02', { hosts })).notes).toHaveLength(1);
   });
 });

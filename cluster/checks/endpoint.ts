@@ -1,0 +1,128 @@
+import { fields, type Problem } from '../../lib/index.ts';
+import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
+import { keepalivedPriority } from '../role-vars/load-balancer.ts';
+import { getNodePortRange, listHostPorts } from '../role-vars/ports.ts';
+import { type ClusterHost, listControlPlanes } from '../topology.ts';
+import type { ClusterCheck } from './topology.ts';
+
+// sshd runs on every host but is not in the cluster's port table.
+const sshPort = 22;
+
+/**
+ * Checks the endpoint. haproxy runs on the control-plane nodes, so its port must be free there and outside the
+ * NodePort range.
+ */
+export const checkEndpoint: ClusterCheck = (hosts) => {
+  const vars = hosts[0]?.vars;
+  if (vars === undefined) return [];
+  const { port, name } = vars.cluster.endpoint;
+  const problems: Problem[] = [];
+  const report = (message: string, fix: string): number =>
+    problems.push({ path: ['cluster', 'endpoint', 'port'], message, fix });
+  const owner = findPortOwner(port, hosts);
+  const free = [8443, 9443, 7443].find((candidate) => findPortOwner(candidate, hosts) === undefined) ?? 10443;
+  if (owner === 'NodePorts') {
+    report(
+      `${port} is in the NodePort range ${getNodePortRange(vars)}`,
+      `use a port outside the range, such as ${free}`,
+    );
+  } else if (owner !== undefined) report(`${port} is used by ${owner}`, `use a free port, such as ${free}`);
+  if (hosts.some((host) => host.name === name)) {
+    const message = `'${name}' is the name of a host`;
+    problems.push({ path: ['cluster', 'endpoint', 'name'], message, fix: 'choose a name that no host has' });
+  }
+  return problems;
+};
+
+/** Returns what uses a port on a control-plane node, apart from haproxy's API frontend. */
+function findPortOwner(port: number, hosts: readonly ClusterHost[]): string | undefined {
+  if (port === sshPort) return 'sshd';
+  const taken = listControlPlanes(hosts)
+    .slice(0, 1)
+    .flatMap((host) => listHostPorts(host));
+  // The frontend accounts for one haproxy entry. A second entry is the liveness port.
+  const others = taken
+    .filter((entry) => includesTcpPort(entry, port))
+    .map(({ owner }) => owner ?? 'the network plugin');
+  const [frontend, liveness] = others.filter((owner) => owner === 'haproxy');
+  return others.find((owner) => owner !== 'haproxy') ?? (frontend === undefined ? undefined : liveness);
+}
+
+/** Checks that the NodePort range contains no port of the cluster. A control-plane node has the most such ports. */
+export const checkNodePorts: ClusterCheck = (hosts) => listControlPlanes(hosts).slice(0, 1).flatMap(checkNodePortRange);
+
+function checkNodePortRange(host: ClusterHost): readonly Problem[] {
+  const path = ['kubeadm', 'apiServerExtraArgs', 'service-node-port-range'];
+  const range = getNodePortRange(host.vars);
+  const [low, high] = parsePortLimits(range);
+  if (!/^\d+-\d+$/.test(range) || low > high || ![low, high].every((port) => fields.port.safeParse(port).success)) {
+    const fix = "give the first and last port, such as '30000-32767'";
+    return [{ path, message: `'${range}' is not a valid port range`, fix }];
+  }
+  const overlaps = (what: string): boolean => {
+    const [first, last] = parsePortLimits(what);
+    return first <= high && last >= low;
+  };
+  // checkEndpoint reports this case.
+  if (overlaps(`${host.vars.cluster.endpoint.port}`)) return [];
+  const others = listHostPorts(host).filter(({ owner, what }) => owner !== 'NodePorts' && overlaps(what));
+  if (others.length === 0) return [];
+  const names = others.map(({ what, owner }) => `${what} (${owner ?? 'the network plugin'})`);
+  const message = `${range} contains ${[...new Set(names)].join(', ')}`;
+  return [{ path, message, fix: 'use a range without these ports, such as 30000-32767' }];
+}
+
+/** Parses `30000-32767/tcp` or `8443`. An entry without a port number gives NaN, which overlaps no range. */
+function parsePortLimits(what: string): readonly [number, number] {
+  const [, low, high] = /^(\d+)(?:-(\d+))?/.exec(what) ?? [];
+  return [Number(low), Number(high ?? low)];
+}
+
+/** Checks that keepalived priorities are unique, and that a failed health check can move the VIP to any other node. */
+export const checkFailover: ClusterCheck = (hosts) => {
+  const controlPlanes = listControlPlanes(hosts);
+  const ranked = controlPlanes.map((host) => ({ host, priority: keepalivedPriority(host, controlPlanes) }));
+  return [...checkUniquePriorities(ranked), ...checkWeights(ranked), ...checkRouterIds(controlPlanes)];
+};
+
+interface HostPriority {
+  readonly host: ClusterHost;
+  readonly priority: number;
+}
+
+function checkUniquePriorities(ranked: readonly HostPriority[]): readonly Problem[] {
+  return ranked.flatMap(({ host, priority }, index) => {
+    const duplicate = ranked.slice(0, index).find((other) => other.priority === priority);
+    if (duplicate === undefined) return [];
+    const message = `${host.name} and ${duplicate.host.name} both have priority ${priority}`;
+    const fix = 'give each control-plane node a unique priority, or remove them all to use 100, 99, 98 …';
+    return [{ path: ['keepalived', 'priority'], host: host.name, message, fix }];
+  });
+}
+
+// keepalived.conf(5), vrrp_script: a negative weight applies while the check fails, a positive one while it succeeds.
+function checkWeights(ranked: readonly HostPriority[]): readonly Problem[] {
+  const priorities = ranked.map(({ priority }) => priority);
+  const high = Math.max(...priorities);
+  const low = Math.min(...priorities);
+  if (ranked.length < 2) return [];
+  return ranked.flatMap(({ host }) => {
+    const { weight } = host.vars.keepalived;
+    if (Math.abs(weight) > high - low) return [];
+    const message = `${weight} is too small to move the VIP: priorities range from ${low} to ${high}`;
+    const fix = `use an absolute value above ${high - low}, such as -60 with priorities 100, 99, 98`;
+    return [{ path: ['keepalived', 'weight'], host: host.name, message, fix }];
+  });
+}
+
+function checkRouterIds([first, ...others]: readonly ClusterHost[]): readonly Problem[] {
+  const id = first?.vars.keepalived.virtualRouterId;
+  return others
+    .filter(({ vars }) => vars.keepalived.virtualRouterId !== id)
+    .map(({ name, vars }) => ({
+      path: ['keepalived', 'virtualRouterId'],
+      host: name,
+      message: `${vars.keepalived.virtualRouterId} differs from ${id} on ${first?.name}, so both hosts would claim the VIP`,
+      fix: 'set it once, in all.yaml or control-plane.yaml',
+    }));
+}

@@ -1,13 +1,14 @@
+import { isIPv6 } from 'node:net';
 import { secret } from '../core/secret.ts';
-import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
-import type { Origin, VarTree } from '../inventory/tree.ts';
+import type { Origin } from '../inventory/tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
-import { note, tell, type Vars } from './parsed-inventory.ts';
-import { firstWins, parseSshArgs } from './ssh-args.ts';
-import { unreadable } from './unreadable.ts';
+import { findUnsupportedValue } from './jinja.ts';
+import { isTruthy } from './kubespray/converters.ts';
+import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
+import { mergeSshSettings, parseSshArgs } from './ssh-args.ts';
 
-/** The vars of Ansible that are understood; the first name of a line counts, the others are older ones of the same. */
-const names = {
+/** The supported connection vars. The first name in each list takes precedence over its older aliases. */
+const varNames = {
   host: ['ansible_host', 'ansible_ssh_host'],
   port: ['ansible_port', 'ansible_ssh_port'],
   user: ['ansible_user', 'ansible_ssh_user'],
@@ -22,120 +23,135 @@ const names = {
   commonArgs: ['ansible_ssh_common_args'],
   extraArgs: ['ansible_ssh_extra_args'],
   hostKeys: ['ansible_host_key_checking', 'ansible_ssh_host_key_checking'],
-  /** the address inside the cluster's network, as Kubespray calls it */
+  /** Kubespray's name for the address in the cluster network. */
   ip: ['ip'],
 } as const;
 
-/** Every var that says how a host is reached. */
-export const reachNames: ReadonlySet<string> = new Set([...Object.values(names).flat(), 'ansible_group_priority']);
+type Setting = keyof typeof varNames;
 
-interface Said {
+export const connectionVarNames: ReadonlySet<string> = new Set([
+  ...Object.values(varNames).flat(),
+  'ansible_group_priority',
+]);
+
+interface ScalarVar {
+  readonly name: string;
   readonly text: string;
   readonly origin: Origin;
-  readonly name: string;
 }
 
-interface Asked {
-  readonly host: string;
-  readonly notes: LocatedNote[];
-  readonly problems: LocatedProblem[];
-  /** undefined = nobody wrote it, or it cannot be read, which is told */
-  readonly said: (what: keyof typeof names) => Said | undefined;
+interface VarReader {
+  /** Returns undefined if the var is unset or unusable. An unsupported value is reported. */
+  readonly get: (setting: Setting) => ScalarVar | undefined;
+  readonly reject: (variable: ScalarVar, message: string, fix: string) => void;
+  readonly warn: (variable: ScalarVar, message: string) => void;
 }
 
-/** How a host is reached and who one becomes there, from the vars it has by Ansible's precedence. */
-export function reachOf(host: string, vars: Vars, notes: LocatedNote[], problems: LocatedProblem[]): HostEntry {
-  const asked: Asked = { host, notes, problems, said: (what) => readText(names[what], vars, problems, host) };
-  const sshHost = asked.said('host')?.text;
-  const address = asked.said('ip')?.text ?? sshHost ?? host;
-  const ssh = sshOf(asked);
-  const own: SshSettings = sshHost === undefined || sshHost === address ? ssh : { ...ssh, host: sshHost };
-  const become = becomeOf(asked);
+/** Builds a host's address, SSH and become settings from its effective Ansible vars. */
+export function buildHostEntry(host: string, vars: Vars, diagnostics: Diagnostics): HostEntry {
+  const reader: VarReader = {
+    get: (setting) => readScalar(varNames[setting], vars, host, diagnostics),
+    reject: ({ origin, name }, message, fix) => addProblem(diagnostics, origin, message, fix, [name]),
+    warn: ({ origin, name }, message) => diagnostics.notes.push({ origin, path: [name], message }),
+  };
+  const sshHost = reader.get('host')?.text;
+  const address = reader.get('ip')?.text ?? sshHost ?? host;
+  const ssh = {
+    ...readSshSettings(reader),
+    ...(sshHost === undefined || sshHost === address ? {} : { host: sshHost }),
+  };
+  const become = readBecomeSettings(reader);
   return {
     address,
-    ...(Object.keys(own).length === 0 ? {} : { ssh: own }),
+    ...(Object.keys(ssh).length === 0 ? {} : { ssh }),
     ...(become === undefined ? {} : { become }),
-    ...(isLocal(asked) ? { local: true } : {}),
+    ...(isLocal(reader) ? { local: true } : {}),
   };
 }
 
-function readText(of: readonly string[], vars: Vars, problems: LocatedProblem[], host: string): Said | undefined {
-  const name = of.find((each) => vars.has(each));
-  const tree: VarTree | undefined = name === undefined ? undefined : vars.get(name);
+function readScalar(
+  names: readonly string[],
+  vars: Vars,
+  host: string,
+  { problems }: Diagnostics,
+): ScalarVar | undefined {
+  const name = names.find((candidate) => vars.has(candidate));
+  const tree = name === undefined ? undefined : vars.get(name);
   if (name === undefined || tree === undefined) return undefined;
-  const wrong = unreadable(tree);
-  if (wrong !== undefined) problems.push({ ...wrong, path: [name], host });
-  if (wrong !== undefined || tree.kind !== 'leaf') return undefined;
+  const problem = findUnsupportedValue(tree);
+  if (problem !== undefined) problems.push({ ...problem, path: [name], host });
+  if (problem !== undefined || tree.kind !== 'leaf') return undefined;
   const { value, source, origin } = tree;
-  const isText = typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
-  return isText ? { text: source ?? String(value), origin, name } : undefined;
+  const isScalar = typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
+  return isScalar ? { text: source ?? String(value), origin, name } : undefined;
 }
 
-function sshOf(asked: Asked): SshSettings {
-  const { said, problems } = asked;
-  const port = said('port');
-  const user = said('user')?.text;
-  const password = said('password')?.text;
-  const identity = said('identity')?.text;
-  if (port !== undefined && !/^\d+$/.test(port.text)) {
-    tell(problems, port.origin, `'${port.text}' is no port`, 'write a number', [port.name]);
-  }
-  const checking = said('hostKeys');
-  const own: SshSettings = {
-    ...(checking === undefined || isTrue(checking.text) ? {} : { hostKeys: 'accept-new' }),
+function readSshSettings(reader: VarReader): SshSettings {
+  const port = reader.get('port');
+  const user = reader.get('user')?.text;
+  const password = reader.get('password')?.text;
+  const identity = reader.get('identity')?.text;
+  if (port !== undefined && !/^\d+$/.test(port.text))
+    reader.reject(port, `'${port.text}' is not a valid port`, 'set it to a number');
+  const keyChecking = reader.get('hostKeys');
+  const fromVars: SshSettings = {
+    ...(keyChecking === undefined || isTruthy(keyChecking.text) ? {} : { hostKeys: 'accept-new' }),
     ...(port === undefined ? {} : { port: Number(port.text) }),
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { password: secret(password) }),
   };
-  // In the order in which Ansible writes them behind `ssh`.
-  const line = [argsOf('sshArgs', asked), own, argsOf('commonArgs', asked), argsOf('extraArgs', asked)];
-  return { ...line.reduce(firstWins), ...(identity === undefined ? {} : { identity }) };
+  // Ansible passes them to ssh in this order.
+  const sources = [
+    readArgs('sshArgs', reader),
+    fromVars,
+    readArgs('commonArgs', reader),
+    readArgs('extraArgs', reader),
+  ];
+  return { ...sources.reduce(mergeSshSettings), ...(identity === undefined ? {} : { identity }) };
 }
 
-function argsOf(what: keyof typeof names, { said, notes, problems }: Asked): SshSettings {
-  const args = said(what);
+function readArgs(setting: Setting, { get, reject, warn }: VarReader): SshSettings {
+  const args = get(setting);
   if (args === undefined) return {};
   const { ssh, refused, ignored, lax } = parseSshArgs(args.text);
-  const fix = 'put it into ~/.ssh/config, which is honoured, or use ProxyJump';
-  const tellOf = (message: string): void => note(notes, args.origin, message, undefined, [args.name]);
-  for (const each of refused) tell(problems, args.origin, `'${each}' is not understood here`, fix, [args.name]);
-  if (ignored.length > 0) tellOf(`not needed, ignored: ${ignored.join(' ')}`);
-  if (lax.length > 0) {
-    tellOf(`new host keys are accepted and remembered, a changed one is refused all the same: ${lax.join(' ')}`);
-  }
+  for (const option of refused)
+    reject(args, `'${option}' is not supported`, 'move it to ~/.ssh/config, which konverge reads, or use ProxyJump');
+  if (ignored.length > 0) warn(args, `ignored options that are not needed: ${ignored.join(' ')}`);
+  if (lax.length > 0)
+    warn(args, `new host keys are accepted and recorded, but a changed key is still rejected: ${lax.join(' ')}`);
   return ssh;
 }
 
-function becomeOf({ said, problems }: Asked): BecomeSettings | undefined {
-  const wanted = said('become');
-  const method = said('becomeMethod');
-  const user = said('becomeUser');
-  const password = said('becomePassword')?.text;
-  if (method !== undefined && method.text !== 'sudo') {
-    tell(problems, method.origin, `'${method.text}' is no way to become root here`, 'sudo is the only one', [
-      method.name,
-    ]);
-  }
-  if (user !== undefined && user.text !== 'root') {
-    tell(problems, user.origin, `'${user.text}': every role works as root`, 'remove the line', [user.name]);
-  }
-  if (wanted !== undefined && !isTrue(wanted.text)) return { method: 'none' };
-  if (wanted === undefined && password === undefined) return undefined;
+function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefined {
+  const become = get('become');
+  const method = get('becomeMethod');
+  const user = get('becomeUser');
+  const password = get('becomePassword')?.text;
+  if (method !== undefined && method.text !== 'sudo') reject(method, `'${method.text}' is not supported`, 'use sudo');
+  if (user !== undefined && user.text !== 'root')
+    reject(user, `'${user.text}' is not supported: all roles run as root`, 'remove the line');
+  if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
+  if (become === undefined && password === undefined) return undefined;
   return {
-    method: wanted === undefined ? 'auto' : 'sudo',
+    method: become === undefined ? 'auto' : 'sudo',
     ...(password === undefined ? {} : { password: secret(password) }),
   };
 }
 
-function isLocal({ said, problems }: Asked): boolean {
-  const connection = said('connection');
+function isLocal({ get, reject }: VarReader): boolean {
+  const connection = get('connection');
   if (connection === undefined || /^(ssh|smart|paramiko(_ssh)?|ansible\.builtin\.ssh)$/.test(connection.text))
     return false;
   if (connection.text === 'local' || connection.text === 'ansible.builtin.local') return true;
-  const fix = 'ssh and local are the ways there are';
-  tell(problems, connection.origin, `'${connection.text}' is not understood here`, fix, [connection.name]);
+  reject(connection, `'${connection.text}' is not supported`, 'use ssh or local');
   return false;
 }
 
-/** What YAML 1.1 and Ansible take for true. */
-const isTrue = (text: string): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(text);
+/** Routes a host through the bastion, unless it is local or has its own jump host. */
+export function withBastion(entry: HostEntry, { address, ssh = {} }: HostEntry): HostEntry {
+  if (entry.local === true || entry.ssh?.jump !== undefined) return entry;
+  const { host = address, user, port, identity, hostKeys } = ssh;
+  const jump = `${user === undefined ? '' : `${user}@`}${isIPv6(host) ? `[${host}]` : host}${port === undefined ? '' : `:${port}`}`;
+  const bastion = { ...(identity === undefined ? {} : { identity }), ...(hostKeys === undefined ? {} : { hostKeys }) };
+  return { ...entry, ssh: { ...entry.ssh, jump, ...(Object.keys(bastion).length === 0 ? {} : { bastion }) } };
+}

@@ -3,14 +3,15 @@ import { fileURLToPath } from 'node:url';
 import { inventoryError, type LocatedProblem } from '../inventory/problems.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { InventoryDefinition, InventorySource, VarsSource } from '../inventory/types.ts';
-import { keptVars, leftOutNotes, outOfTheWay } from './ignored-vars.ts';
-import { type Naming, survey } from './read-inventory.ts';
-import { unreadable } from './unreadable.ts';
+import { describeIgnoredVars, ignoreHint, selectKonvergeVars } from './ignored-vars.ts';
+import { findUnsupportedValue } from './jinja.ts';
+import { type AnsibleInventory, readAnsibleInventory } from './read-inventory.ts';
 
 /**
- * Hosts, groups and vars of an Ansible inventory (INI or YAML, with `group_vars` and `host_vars` beside it). `groups` says
- * which of its groups is which of the playbook's; hosts in none of these are left out. A path is relative to the working
- * directory. The file is read at once, nothing is contacted. @throws BadInput with every problem, each with file and line
+ * Reads hosts, groups and vars from an Ansible inventory (INI or YAML, with `group_vars` and `host_vars` next to it).
+ * `groups` maps each playbook group to Ansible groups; hosts in none of them are ignored. A relative path is resolved
+ * against the working directory. The file is read immediately, and no host is contacted.
+ * @throws BadInput listing every problem with its file and line
  */
 export function fromAnsible<V, const Group extends string>(
   file: string | URL,
@@ -19,55 +20,46 @@ export function fromAnsible<V, const Group extends string>(
     vars,
   }: { readonly groups: { readonly [G in Group]: string | readonly string[] }; readonly vars: VarsSource<V> },
 ): InventoryDefinition<Group, V> {
-  return read(file instanceof URL ? fileURLToPath(file) : resolve(file), vars, { given: groups });
+  const entries = Object.entries<string | readonly string[]>(groups);
+  const mapping = new Map(entries.map(([name, sources]) => [name, [sources].flat()]));
+  return toDefinition(readAnsibleInventory(file instanceof URL ? fileURLToPath(file) : resolve(file), mapping), vars);
 }
 
-/** The same with the groups recognised by their names: our own in any spelling, and Kubespray's; `optional` may be missing. */
+/** Like `fromAnsible`, but detects groups by their konverge or Kubespray names. Groups in `optional` may be missing. */
 export function detectAnsibleInventory<Group extends string, V>(
   file: string,
   { groups, vars }: Pick<InventoryDefinition<Group, V>, 'groups' | 'vars'>,
   optional: readonly string[] = [],
 ): InventoryDefinition<Group, V> {
-  return read(file, vars, { wanted: Object.keys(groups), optional });
+  return toDefinition(readAnsibleInventory(file, { required: Object.keys(groups), optional }), vars);
 }
 
-function read<Group extends string, V>(
-  path: string,
-  vars: VarsSource<V>,
-  naming: Naming,
-): InventoryDefinition<Group, V> {
-  const { file, hosts, groups, layers, originOf, notes, ...found } = survey(path, naming);
+function toDefinition<V>(inventory: AnsibleInventory, vars: VarsSource<V>): InventoryDefinition<string, V> {
+  const { file, hosts, groups, locate, notes } = inventory;
   const names = Object.keys(hosts);
-  const varsOf = (host: string, without?: string): MapTree => ({
+  const hostVars = (host: string, skipFolder?: string): MapTree => ({
     kind: 'map',
-    origin: originOf(host),
-    entries: keptVars(layers.of(host, without), vars.schema),
+    origin: locate(host),
+    entries: selectKonvergeVars(inventory.vars.forHost(host, skipFolder), vars.schema),
   });
-  const problems = [...found.problems, ...names.flatMap((host) => unreadableIn(varsOf(host), host))];
+  const problems = [...inventory.problems, ...names.flatMap((host) => findUnsupportedVars(hostVars(host), host))];
   if (problems.length > 0) throw inventoryError(problems, names.length);
   const source: InventorySource = {
-    places: { file: { file }, of: originOf },
-    notes: ({ folder, valueAt }) => {
-      const theirs = { hosts: names, varsOf: (host: string) => layers.of(host, folder), schema: vars.schema };
-      return [...notes, ...layers.stray(folder), ...leftOutNotes({ ...theirs, file: { file }, valueAt })];
-    },
-    outOfTheWay,
-    varsOf,
+    locations: { file: { file }, find: locate },
+    notes: (loaded) => [
+      ...notes,
+      ...inventory.vars.findUnmatchedFiles(loaded.folder),
+      ...describeIgnoredVars(inventory, vars.schema, loaded),
+    ],
+    ignoreHint,
+    hostVars,
   };
-  return withGroups<Group, V>({ vars, hosts, source }, groups);
+  return { vars, hosts, groups, source };
 }
 
-// The groups are those that were asked for, and more, which `--limit` knows.
-function withGroups<Group extends string, V>(
-  rest: Omit<InventoryDefinition<Group, V>, 'groups'>,
-  groups: Readonly<Record<string, readonly string[]>>,
-): InventoryDefinition<Group, V> {
-  return { ...rest, groups };
-}
-
-function unreadableIn({ entries }: MapTree, host: string): readonly LocatedProblem[] {
+function findUnsupportedVars({ entries }: MapTree, host: string): readonly LocatedProblem[] {
   return [...entries].flatMap(([name, tree]) => {
-    const wrong = unreadable(tree);
-    return wrong === undefined ? [] : [{ ...wrong, path: [name], host }];
+    const problem = findUnsupportedValue(tree);
+    return problem === undefined ? [] : [{ ...problem, path: [name], host }];
   });
 }

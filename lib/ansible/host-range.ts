@@ -1,23 +1,23 @@
 import { isIPv6 } from 'node:net';
 
-/** A host as it is written: `node[01:10].x`, `db-[a:c]:2222`, `[2001:db8::1]:22`. */
-export type Written =
+/** The result of expanding a pattern such as `node[01:10].x`, `db-[a:c]:2222` or `[2001:db8::1]:22`. */
+export type ExpandedHosts =
   | { readonly names: readonly string[]; readonly port?: number }
   | { readonly names?: undefined; readonly problem: string };
 
-/** More is a slip of the keyboard. */
-const mostHosts = 10_000;
+/** A larger range is almost certainly a typo. */
+const maxHosts = 10_000;
 
-/** A name of DNS has at most 253 signs; the rest is room for ranges. */
-const longest = 1000;
+/** A DNS name has at most 253 characters. The remainder allows for ranges. */
+const maxPatternLength = 1000;
 
 /**
- * The hosts that a pattern stands for. Both ends of a range belong to it, a third number is the step, and a leading zero
- * says how many digits there are (Ansible, "Adding ranges of hosts").
+ * Expands a host pattern. Ranges are inclusive, a third number is the step, and a leading zero fixes the width
+ * (Ansible, "Adding ranges of hosts").
  */
-export function expandHosts(pattern: string): Written {
-  if (pattern.length > longest)
-    return { problem: `${pattern.slice(0, 40)}…: no host has a name of ${pattern.length} signs` };
+export function expandHosts(pattern: string): ExpandedHosts {
+  if (pattern.length > maxPatternLength)
+    return { problem: `${pattern.slice(0, 40)}…: a host name of ${pattern.length} characters is too long` };
   const { name, port } = splitPort(pattern);
   const names = expand(name);
   if (!Array.isArray(names)) return { problem: `${pattern}: ${names}` };
@@ -25,48 +25,48 @@ export function expandHosts(pattern: string): Written {
 }
 
 function splitPort(pattern: string): { readonly name: string; readonly port?: number } {
-  const [, inside = '', behind] = /^\[([0-9a-fA-F:.]+)\](?::(\d+))?$/.exec(pattern) ?? [];
-  if (isIPv6(inside)) return { name: inside, ...(behind === undefined ? {} : { port: Number(behind) }) };
-  // A colon inside brackets belongs to a range, several outside to an IPv6 address.
+  const [, inside = '', portText] = /^\[([0-9a-fA-F:.]+)\](?::(\d+))?$/.exec(pattern) ?? [];
+  if (isIPv6(inside)) return { name: inside, ...(portText === undefined ? {} : { port: Number(portText) }) };
+  // A colon inside brackets belongs to a range. Several colons outside brackets indicate an IPv6 address.
   const outside = pattern.replaceAll(/\[[^\]]*\]/g, '');
   const port = outside.split(':').length === 2 ? /:(\d+)$/.exec(pattern)?.[1] : undefined;
   return port === undefined ? { name: pattern } : { name: pattern.slice(0, -port.length - 1), port: Number(port) };
 }
 
-/** The names, or what is wrong. */
+/** Returns the names, or an error message. */
 function expand(pattern: string): string[] | string {
-  const found = /^(.*?)\[([^\]]*)\](.*)$/s.exec(pattern);
-  if (found === null) return /[[\]]/.test(pattern) ? 'a bracket is not closed' : [pattern];
-  const [, before = '', inside = '', after = ''] = found;
-  const items = range(inside);
+  const match = /^(.*?)\[([^\]]*)\](.*)$/s.exec(pattern);
+  if (match === null) return /[[\]]/.test(pattern) ? 'a bracket is not closed' : [pattern];
+  const [, before = '', inside = '', after = ''] = match;
+  const items = expandRange(inside);
   if (!Array.isArray(items)) return items;
   const rest = expand(after);
   if (!Array.isArray(rest)) return rest;
-  if (items.length * rest.length > mostHosts) return `stands for ${items.length * rest.length} hosts`;
+  if (items.length * rest.length > maxHosts) return `expands to ${items.length * rest.length} hosts`;
   return items.flatMap((item) => rest.map((tail) => `${before}${item}${tail}`));
 }
 
-function range(text: string): string[] | string {
-  const [first = '', last, step = '1', ...more] = text.split(':');
-  const wrong = `[${text}] is no range such as [01:10], [a:c] or [1:9:2]`;
-  if (last === undefined || more.length > 0 || !/^[1-9]\d*$/.test(step)) return wrong;
+function expandRange(text: string): string[] | string {
+  const [first = '', last, step = '1', ...extra] = text.split(':');
+  const error = `[${text}] is not a valid range such as [01:10], [a:c] or [1:9:2]`;
+  if (last === undefined || extra.length > 0 || !/^[1-9]\d*$/.test(step)) return error;
   if (/^\d+$/.test(last) && /^\d*$/.test(first))
-    return numbers(first === '' ? '0' : first, last, Number(step)) ?? wrong;
-  return letters(first, last, Number(step)) ?? wrong;
+    return expandNumbers(first === '' ? '0' : first, last, Number(step)) ?? error;
+  return expandLetters(first, last, Number(step)) ?? error;
 }
 
-function numbers(first: string, last: string, step: number): string[] | undefined {
+function expandNumbers(first: string, last: string, step: number): string[] | undefined {
   const width = first.length > 1 && first.startsWith('0') ? first.length : 0;
-  // 01 to 100 would be two widths for one range.
+  // In [01:100], the two ends disagree about the width.
   if ((width > 0 && width !== last.length) || Number(last) < Number(first)) return undefined;
   const count = Math.floor((Number(last) - Number(first)) / step) + 1;
-  if (count > mostHosts) return undefined;
+  if (count > maxHosts) return undefined;
   return Array.from({ length: count }, (_, i) => String(Number(first) + i * step).padStart(width, '0'));
 }
 
 const alphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
-function letters(first: string, last: string, step: number): string[] | undefined {
+function expandLetters(first: string, last: string, step: number): string[] | undefined {
   const from = first.length === 1 ? alphabet.indexOf(first) : -1;
   const to = last.length === 1 ? alphabet.indexOf(last) : -1;
   if (from < 0 || to < from) return undefined;

@@ -1,113 +1,111 @@
-import type { LocatedNote } from '../inventory/problems.ts';
+import { findTypeMismatch } from '../compat/foreign-ansible-vars.ts';
+import { abbreviateNames, type LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
-import { formatOrigin, type Origin, type VarPath } from '../inventory/tree.ts';
-import { reachNames } from './connection-vars.ts';
-import { meantBy } from './jinja.ts';
-import { type Left, shortText, type Translated, type Translation, translate } from './kubespray/translate.ts';
+import { formatOrigin, type Origin } from '../inventory/tree.ts';
+import type { LoadedVars } from '../inventory/types.ts';
+import { connectionVarNames } from './connection-vars.ts';
+import { resolveValue } from './jinja.ts';
+import { formatUntranslated, formatValue, type Translation, translateVars } from './kubespray/translate.ts';
 import type { Vars } from './parsed-inventory.ts';
+import type { AnsibleInventory } from './read-inventory.ts';
 
-/** Names that are some other tool's, though a var here is called the same. */
-const wayOut = 'konverge_ignore';
+/** Lists vars that have the name of a konverge var but are meant for another tool. */
+const ignoreVar = 'konverge_ignore';
 
-/** The vars that the schema knows, but for those that `konverge_ignore` names. */
-export function keptVars(vars: Vars, schema: unknown): Vars {
-  const known = keysAt(schema, []);
-  const tree = vars.get(wayOut);
-  const given = tree === undefined ? [] : [meantBy(tree, vars)?.value].flat().map(String);
-  const others = given.flatMap((names) => names.split(/[\s,]+/));
-  const isOurs = (name: string): boolean =>
-    !reachNames.has(name) && !name.startsWith('ansible_') && name !== wayOut && !others.includes(name);
-  return new Map([...vars].filter(([name]) => isOurs(name) && known?.includes(name) !== false));
+export const ignoreHint = (name: string): string =>
+  `if '${name}' is meant for another tool, add ${ignoreVar}=${name} to [all:vars]`;
+
+const isReserved = (name: string): boolean =>
+  connectionVarNames.has(name) || name.startsWith('ansible_') || name === ignoreVar;
+
+/** Returns the vars whose names are in the schema and not in `konverge_ignore`. */
+function selectByName(vars: Vars, schema: unknown) {
+  const schemaKeys = keysAt(schema, []);
+  const setting = vars.has(ignoreVar) ? [resolveValue(vars.get(ignoreVar), vars)].flat() : [];
+  const ignored = setting.flatMap((names) => String(names).split(/[\s,]+/));
+  return [...vars].filter(
+    ([name]) => !isReserved(name) && !ignored.includes(name) && schemaKeys?.includes(name) !== false,
+  );
 }
 
-/** How a var gets out of the way that is meant for somebody else. */
-export const outOfTheWay = (name: string): string =>
-  `if '${name}' is meant for another tool, write ${wayOut}=${name} into [all:vars]`;
+/** Returns the vars that are meant for konverge. */
+export const selectKonvergeVars = (vars: Vars, schema: unknown): Vars =>
+  new Map(selectByName(vars, schema).filter(([name, tree]) => findTypeMismatch(name, tree, schema) === undefined));
 
-export interface LeftOut {
-  readonly hosts: readonly string[];
-  readonly varsOf: (host: string) => Vars;
-  readonly schema: unknown;
-  /** the inventory file */
-  readonly file: Origin;
-  /** our var, as it is now */
-  readonly valueAt: (host: string, path: VarPath) => unknown;
+/** Returns a note for each var that has the name of a konverge var but another type. */
+export function findForeignVars(vars: Vars, schema: unknown): readonly LocatedNote[] {
+  return selectByName(vars, schema).flatMap(([name, tree]) => {
+    const mismatch = findTypeMismatch(name, tree, schema);
+    if (mismatch === undefined) return [];
+    const fix = `correct its type if it is meant for konverge; ${ignoreHint(name)}`;
+    return [{ origin: tree.origin, path: [name], message: `ignored as another tool's var: ${mismatch}`, fix }];
+  });
 }
+
+/** Returns the names that konverge does not know, except for Ansible's own. */
+export const listUnknownVars = ({ unknown }: Translation): readonly string[] =>
+  unknown.filter((name) => !isReserved(name));
 
 /**
- * A word on all that does not count: first what is said in other words here and has another value, then what has no
- * counterpart and would be missed, then the others by number.
+ * Returns notes on every var that has no effect: Ansible's own vars, vars of other tools, Kubespray settings that differ
+ * from their konverge equivalent, Kubespray settings without an equivalent, and unknown vars.
  */
-export function leftOutNotes({ hosts, varsOf, schema, file, valueAt }: LeftOut): readonly LocatedNote[] {
-  if (keysAt(schema, []) === undefined) return [];
-  const steering = new Map<string, Map<string, Origin>>();
-  const differing = new Set<string>();
-  const left = new Set<string>();
-  const rest = new Set<string>();
-  for (const host of hosts) {
-    const vars = varsOf(host);
-    for (const [name, { origin }] of vars) {
-      if (!name.startsWith('ansible_') || reachNames.has(name)) continue;
-      steering.set(name, (steering.get(name) ?? new Map<string, Origin>()).set(formatOrigin(origin), origin));
-    }
-    const found = translate(vars, schema);
-    for (const each of found.translated) {
-      const here = valueAt(host, each.ours);
-      if (!agrees(here, each.value)) differing.add(differingLine(each, here));
-    }
-    for (const each of found.left) left.add(leftLine(each));
-    for (const name of restOf(found)) rest.add(name);
-  }
-  return [...[...steering].map(steeringNote), ...notesOf(file, differing, left, [...rest])];
-}
-
-/** Names that mean nothing here, those of Ansible's own left out. */
-export const restOf = ({ rest }: Translation): readonly string[] =>
-  rest.filter((name) => !name.startsWith('ansible_') && !reachNames.has(name) && name !== wayOut);
-
-function notesOf(
-  origin: Origin,
-  differing: ReadonlySet<string>,
-  left: ReadonlySet<string>,
-  rest: readonly string[],
+export function describeIgnoredVars(
+  inventory: AnsibleInventory,
+  schema: unknown,
+  { folder, valueAt }: LoadedVars,
 ): readonly LocatedNote[] {
+  if (keysAt(schema, []) === undefined) return [];
+  const ansibleVars = new Map<string, Map<string, Origin>>();
   const notes: LocatedNote[] = [];
-  const add = (message: string, lines: Iterable<string> = [], fix?: string): void => {
-    const text = [message, ...lines].join('\n      ');
-    notes.push({ origin, path: [], message: text, ...(fix === undefined ? {} : { fix }) });
-  };
-  const fix = 'say them in our words; npx konverge import-kubespray writes them down';
-  if (differing.size > 0) add('these settings have another name here, and another value:', differing, fix);
-  if (left.size > 0) add('these settings have no counterpart here:', left);
-  const names = rest.toSorted();
-  const more = names.length > shown ? ` and ${names.length - shown} more` : '';
-  if (names.length > 0) add(`no vars of konverge, ignored: ${names.slice(0, shown).join(', ')}${more}`);
-  return notes;
-}
-
-const shown = 4;
-
-const differingLine = ({ theirs, text, ours }: Translated, here: unknown): string =>
-  `${theirs}: ${text} → ${ours.join('.')} (here ${here === undefined ? 'not set' : shortText(here)})`;
-
-export const leftLine = ({ theirs, text, instead }: Left): string => `${theirs}: ${text} (${instead})`;
-
-/** Whether what is said here holds all that is wished: of a map, the parts that are named. */
-function agrees(here: unknown, wished: unknown): boolean {
-  if (
-    typeof here !== 'object' ||
-    here === null ||
-    typeof wished !== 'object' ||
-    wished === null ||
-    Array.isArray(here)
-  ) {
-    return JSON.stringify(here) === JSON.stringify(wished);
+  const differing = new Set<string>();
+  const untranslated = new Set<string>();
+  const unknown = new Set<string>();
+  for (const host of Object.keys(inventory.hosts)) {
+    const vars = inventory.vars.forHost(host, folder);
+    for (const [name, { origin }] of vars) {
+      if (!name.startsWith('ansible_') || connectionVarNames.has(name)) continue;
+      ansibleVars.set(name, (ansibleVars.get(name) ?? new Map<string, Origin>()).set(formatOrigin(origin), origin));
+    }
+    notes.push(...findForeignVars(vars, schema));
+    const translation = translateVars(vars, schema);
+    for (const { name, text, path, value } of translation.translated) {
+      const current = valueAt(host, path);
+      if (includesValue(current, value)) continue;
+      differing.add(
+        `${name}: ${text} → ${path.join('.')} (currently ${current === undefined ? 'not set' : formatValue(current)})`,
+      );
+    }
+    for (const variable of translation.untranslated) untranslated.add(formatUntranslated(variable));
+    for (const name of listUnknownVars(translation)) unknown.add(name);
   }
-  return Object.entries(wished).every(([key, value]) => agrees(Reflect.get(here, key), value));
+  const summarize = (title: string, lines: Iterable<string> = []): LocatedNote => {
+    return { origin: { file: inventory.file }, path: [], message: [title, ...lines].join('\n      ') };
+  };
+  if (differing.size > 0) {
+    const fix = 'set the konverge vars, or convert the inventory with npx konverge import-kubespray';
+    notes.push({
+      ...summarize('ignored Kubespray settings that differ from their konverge equivalent:', differing),
+      fix,
+    });
+  }
+  if (untranslated.size > 0)
+    notes.push(summarize('ignored Kubespray settings that cannot be converted:', untranslated));
+  if (unknown.size > 0) notes.push(summarize(`ignored unknown vars: ${abbreviateNames([...unknown].toSorted())}`));
+  return [...[...ansibleVars].map(describeAnsibleVar), ...notes];
 }
 
-function steeringNote([name, places]: readonly [string, ReadonlyMap<string, Origin>]): LocatedNote {
-  const [origin = { file: '' }] = places.values();
-  const more = places.size > 1 ? ` (here and in ${places.size - 1} more places)` : '';
-  return { origin, path: [name], message: `has no meaning here, ignored${more}` };
+/** Tests whether `current` equals `expected`. For maps, only the keys of `expected` are compared. */
+function includesValue(current: unknown, expected: unknown): boolean {
+  if (!isObject(current) || !isObject(expected) || Array.isArray(current))
+    return JSON.stringify(current) === JSON.stringify(expected);
+  return Object.entries(expected).every(([key, value]) => includesValue(Reflect.get(current, key), value));
+}
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+function describeAnsibleVar([name, origins]: readonly [string, ReadonlyMap<string, Origin>]): LocatedNote {
+  const [origin = { file: '' }] = origins.values();
+  const others = origins.size > 1 ? ` (here and in ${origins.size - 1} more places)` : '';
+  return { origin, path: [name], message: `is not used by konverge and is ignored${others}` };
 }

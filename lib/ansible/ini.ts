@@ -1,147 +1,101 @@
 import { didYouMean } from '../core/suggest.ts';
-import { envValue } from '../inventory/env-value.ts';
-import type { LocatedProblem } from '../inventory/problems.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
+import { resolveEnvTag } from '../inventory/yaml-tree.ts';
 import type { Environment } from '../secrets/index.ts';
-import { expandHosts } from './host-range.ts';
 import {
-  addHost,
-  groupIn,
-  newOutline,
-  type OutlineGroup,
+  addHosts,
+  addProblem,
+  emptyInventory,
+  getOrAddGroup,
+  type ParsedGroup,
   type ParsedInventory,
-  tell,
   type Vars,
 } from './parsed-inventory.ts';
 import { parseIniValue, splitWords } from './python-syntax.ts';
 
 interface Section {
-  readonly group: OutlineGroup;
+  readonly group: ParsedGroup;
   readonly kind: 'hosts' | 'children' | 'vars';
 }
 
-/** What is written behind `name=`: Ansible's literals, and our `!env NAME`, which Ansible has not. */
-type Values = (name: string, written: string, origin: Origin) => VarTree;
+interface IniContext {
+  readonly inventory: ParsedInventory;
+  readonly env: Environment;
+  /** Groups that are referenced as a child or by a `:vars` section, but not defined so far. */
+  readonly undefinedGroups: Map<string, { readonly origin: Origin; readonly fix: string }>;
+}
 
-/** The INI form of Ansible's inventory (its plugin `ini`): groups, `[g:children]`, `[g:vars]`, host ranges, comments. */
+/** Parses the format of Ansible's `ini` inventory plugin: groups, `[g:children]`, `[g:vars]`, host ranges and comments. */
 export function parseIniInventory(text: string, file: string, env: Environment): ParsedInventory {
-  const outline = newOutline();
-  const valueOf: Values = (name, written, origin) => {
-    const variable = /^!env\s+(\w+)$/.exec(written)?.[1];
-    const place = { origin, path: [name], problems: outline.problems };
-    return variable === undefined ? parseIniValue(written, origin) : envValue(variable, env, place);
-  };
-  /** groups that so far are only spoken of: as children, or by their vars */
-  const spokenOf = new Map<string, LocatedProblem>();
+  const inventory = emptyInventory();
+  const context: IniContext = { inventory, env, undefinedGroups: new Map() };
   let section: Section | undefined;
   for (const [i, raw] of text.split('\n').entries()) {
     const line = raw.trim();
     const origin: Origin = { file, line: i + 1, column: Math.max(1, raw.search(/\S/) + 1) };
     if (line === '' || line.startsWith('#') || line.startsWith(';')) continue;
-    if (line.startsWith('[') && /^\[[^\]]*\]\s*(?:#.*)?$/.test(line)) section = header(line, origin, outline, spokenOf);
-    else if (section?.kind === 'children') childLine(line, section.group, origin, outline, spokenOf);
-    else if (section?.kind === 'vars') varLine(line, section.group, origin, outline, valueOf);
-    else hostLine(line, section?.group ?? groupIn(outline, 'ungrouped', origin), origin, outline, valueOf);
+    if (line.startsWith('[') && /^\[[^\]]*\]\s*(?:#.*)?$/.test(line)) section = parseHeader(line, origin, context);
+    else if (section?.kind === 'children') parseChildLine(line, section.group, origin, context);
+    else if (section?.kind === 'vars') parseVarLine(line, section.group, origin, context);
+    else parseHostLine(line, section?.group ?? getOrAddGroup(inventory, 'ungrouped', origin), origin, context);
   }
-  const known = [...outline.groups.keys()].filter((name) => !spokenOf.has(name));
-  for (const [name, problem] of spokenOf)
-    outline.problems.push({ ...problem, fix: didYouMean(name, known) ?? problem.fix ?? '' });
-  return outline;
+  const defined = [...inventory.groups.keys()].filter((name) => !context.undefinedGroups.has(name));
+  for (const [name, { origin, fix }] of context.undefinedGroups)
+    addProblem(inventory, origin, `unknown group '${name}'`, didYouMean(name, defined) ?? fix);
+  return inventory;
 }
 
-function header(
-  line: string,
-  origin: Origin,
-  outline: ParsedInventory,
-  spokenOf: Map<string, LocatedProblem>,
-): Section | undefined {
+function parseHeader(line: string, origin: Origin, { inventory, undefinedGroups }: IniContext): Section | undefined {
   const [, name, kind = 'hosts'] = /^\[([^:\]\s]+)(?::(\w+))?\]/.exec(line) ?? [];
   if (name === undefined || (kind !== 'hosts' && kind !== 'children' && kind !== 'vars')) {
-    tell(outline.problems, origin, `${line} is no section`, 'write [group], [group:children] or [group:vars]');
+    addProblem(inventory, origin, `${line} is not a valid section`, 'use [group], [group:children] or [group:vars]');
     return undefined;
   }
-  const isNew = !outline.groups.has(name);
-  const group = groupIn(outline, name, origin);
-  if (kind !== 'vars') spokenOf.delete(name);
-  else if (isNew && name !== 'all' && name !== 'ungrouped') {
-    spokenOf.set(name, {
-      origin,
-      path: [],
-      message: `there is no group '${name}'`,
-      fix: `write [${name}] before its vars`,
-    });
-  }
-  return { group, kind };
+  if (kind !== 'vars') undefinedGroups.delete(name);
+  else if (!inventory.groups.has(name) && name !== 'all' && name !== 'ungrouped')
+    undefinedGroups.set(name, { origin, fix: `add a section [${name}] before its vars` });
+  return { group: getOrAddGroup(inventory, name, origin), kind };
 }
 
-function childLine(
-  line: string,
-  parent: OutlineGroup,
-  origin: Origin,
-  outline: ParsedInventory,
-  spokenOf: Map<string, LocatedProblem>,
-): void {
+function parseChildLine(line: string, parent: ParsedGroup, origin: Origin, context: IniContext): void {
+  const { inventory, undefinedGroups } = context;
   const name = /^([^:\]\s]+)\s*(?:#.*)?$/.exec(line)?.[1];
-  if (name === undefined) return tell(outline.problems, origin, `'${line}' is no group`, 'write one group a line');
-  if (!outline.groups.has(name)) {
-    spokenOf.set(name, {
-      origin,
-      path: [],
-      message: `there is no group '${name}'`,
-      fix: `write its section [${name}]`,
-    });
-  }
-  groupIn(outline, name, origin);
+  if (name === undefined)
+    return addProblem(inventory, origin, `'${line}' is not a valid group name`, 'write one group per line');
+  if (!inventory.groups.has(name)) undefinedGroups.set(name, { origin, fix: `add a section [${name}]` });
+  getOrAddGroup(inventory, name, origin);
   parent.children.set(name, origin);
 }
 
-function varLine(line: string, group: OutlineGroup, origin: Origin, outline: ParsedInventory, valueOf: Values): void {
-  const at = line.indexOf('=');
-  if (at <= 0) return tell(outline.problems, origin, `'${line}' is no var`, 'write name=value');
-  const name = line.slice(0, at).trim();
-  group.vars.set(name, valueOf(name, line.slice(at + 1).trim(), origin));
+function parseVarLine(line: string, group: ParsedGroup, origin: Origin, context: IniContext): void {
+  const equals = line.indexOf('=');
+  if (equals <= 0) return addProblem(context.inventory, origin, `'${line}' is not an assignment`, 'write name=value');
+  const name = line.slice(0, equals).trim();
+  group.vars.set(name, parseValue(name, line.slice(equals + 1).trim(), origin, context));
 }
 
-function hostLine(line: string, group: OutlineGroup, origin: Origin, outline: ParsedInventory, valueOf: Values): void {
-  // The blank of `name=!env NAME` parts no words.
+function parseHostLine(line: string, group: ParsedGroup, origin: Origin, context: IniContext): void {
+  const { inventory } = context;
+  // The space in `name=!env NAME` does not separate words.
   const words = splitWords(line.replaceAll(/(=!env) +(?=\w+(?:\s|$))/g, '$1\\ '));
   if (words === undefined)
-    return tell(
-      outline.problems,
-      origin,
-      'a quote is not closed',
-      'close it; a quote that is meant has a \\ before it',
-    );
+    return addProblem(inventory, origin, 'a quote is not closed', 'close it, or escape a literal quote with \\');
   const [pattern = '', ...assignments] = words;
   const vars: Vars = new Map();
   for (const word of assignments) {
-    const at = word.indexOf('=');
-    // The word itself may be a secret that lost its name.
-    if (at <= 0)
-      tell(
-        outline.problems,
-        origin,
-        'after the host come name=value pairs',
-        'quote a value that holds blanks: name="a b"',
-      );
-    else vars.set(word.slice(0, at), valueOf(word.slice(0, at), word.slice(at + 1), origin));
+    const equals = word.indexOf('=');
+    const name = word.slice(0, equals);
+    if (equals > 0) vars.set(name, parseValue(name, word.slice(equals + 1), origin, context));
+    // The message omits the word, which may be part of an unquoted password.
+    else
+      addProblem(inventory, origin, 'expected name=value pairs after the host', 'quote values with spaces: name="a b"');
   }
-  addHosts(pattern, { group, vars, origin }, outline);
+  addHosts(inventory, group, pattern, vars, origin);
 }
 
-interface Named {
-  readonly group: OutlineGroup;
-  readonly vars: Vars;
-  readonly origin: Origin;
-}
-
-/** Adds every host that the pattern stands for. */
-export function addHosts(pattern: string, { group, vars, origin }: Named, outline: ParsedInventory): void {
-  const written = expandHosts(pattern);
-  if (written.names === undefined)
-    return tell(outline.problems, origin, written.problem, 'write one name, or a range such as node[01:10]');
-  if (written.port !== undefined && !vars.has('ansible_port')) {
-    vars.set('ansible_port', { kind: 'leaf', origin, value: written.port });
-  }
-  for (const name of written.names) addHost(outline, group, name, vars, origin);
+/** Parses the text after `name=`: a Python literal as in Ansible, or konverge's `!env NAME`. */
+function parseValue(name: string, text: string, origin: Origin, { inventory, env }: IniContext): VarTree {
+  const variable = /^!env\s+(\w+)$/.exec(text)?.[1];
+  if (variable === undefined) return parseIniValue(text, origin);
+  return resolveEnvTag(variable, env, { origin, path: [name], problems: inventory.problems });
 }

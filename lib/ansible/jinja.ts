@@ -1,45 +1,56 @@
+import type { LocatedProblem } from '../inventory/problems.ts';
 import type { VarTree } from '../inventory/tree.ts';
 import type { Vars } from './parsed-inventory.ts';
 
-/** More is a circle. */
-const deepest = 8;
+/** Deeper nesting is taken to be a reference cycle. */
+const maxDepth = 8;
 
-/** A value as it is meant; absent = it is encrypted, or holds an expression that only Ansible can work out. */
-export interface Meant {
-  readonly value: unknown;
-}
+const hasExpression = (text: string): boolean => /\{\{|\{%/.test(text);
 
 /**
- * The plain value of a var, with `{{ name }}` put in from the other vars: `dns_domain: "{{ cluster_name }}"` is in every
- * inventory of Kubespray. A number whose digits would be lost (1.30) stays the text that was written.
+ * Returns a var's plain value with `{{ name }}` references substituted, because every Kubespray inventory has
+ * `dns_domain: "{{ cluster_name }}"`. A number that would lose digits (1.30) stays a string. Returns undefined if the
+ * value is encrypted or contains any other expression.
  */
-export function meantBy(tree: VarTree, vars: Vars, depth = 0): Meant | undefined {
-  if (depth > deepest) return undefined;
+export function resolveValue(tree: VarTree | undefined, vars: Vars, depth = 0): unknown {
+  if (tree === undefined || depth > maxDepth) return undefined;
   if (tree.kind === 'list') {
-    const items = tree.items.map((item) => meantBy(item, vars, depth + 1));
-    return items.every((item) => item !== undefined) ? { value: items.map(({ value }) => value) } : undefined;
+    const items = tree.items.map((item) => resolveValue(item, vars, depth + 1));
+    return items.includes(undefined) ? undefined : items;
   }
   if (tree.kind === 'map') {
-    const entries = [...tree.entries].map(([key, child]) => [key, meantBy(child, vars, depth + 1)?.value] as const);
-    return entries.some(([, value]) => value === undefined) ? undefined : { value: Object.fromEntries(entries) };
+    const entries = [...tree.entries].map(([key, child]) => [key, resolveValue(child, vars, depth + 1)] as const);
+    return entries.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(entries);
   }
-  if (tree.vault === true || tree.value === undefined) return undefined;
+  if (tree.vault === true) return undefined;
   const { value, source } = tree;
-  if (typeof value === 'number' && source !== undefined && String(value) !== source) return { value: source };
-  return typeof value === 'string' ? filledIn(value, vars, depth) : { value };
+  if (typeof value === 'number' && source !== undefined && String(value) !== source) return source;
+  return typeof value === 'string' ? substitute(value, vars, depth) : value;
 }
 
-function filledIn(text: string, vars: Vars, depth: number): Meant | undefined {
-  const named = (name: string): Meant | undefined => {
-    const tree = vars.get(name);
-    return tree === undefined ? undefined : meantBy(tree, vars, depth + 1);
-  };
-  const whole = /^\{\{\s*(\w+)\s*\}\}$/.exec(text)?.[1];
-  // Alone it stands for the value itself, be it a list; among other text for its words.
-  if (whole !== undefined) return named(whole);
-  const filled = text.replaceAll(/\{\{\s*(\w+)\s*\}\}/g, (all, name: string) => {
-    const value = named(name)?.value;
-    return typeof value === 'string' || typeof value === 'number' ? String(value) : all;
+function substitute(text: string, vars: Vars, depth: number): unknown {
+  const lookUp = (name: string): unknown => resolveValue(vars.get(name), vars, depth + 1);
+  // A lone reference keeps the type of its value. Within a string, only scalars are substituted.
+  const loneName = /^\{\{\s*(\w+)\s*\}\}$/.exec(text)?.[1];
+  if (loneName !== undefined) return lookUp(loneName);
+  const result = text.replaceAll(/\{\{\s*(\w+)\s*\}\}/g, (reference, name: string) => {
+    const value = lookUp(name);
+    return typeof value === 'string' || typeof value === 'number' ? String(value) : reference;
   });
-  return /\{\{|\{%/.test(filled) ? undefined : { value: filled };
+  return hasExpression(result) ? undefined : result;
+}
+
+export const vaultMessage = 'is encrypted with ansible-vault, which is not supported';
+
+/** Returns a problem for the first Jinja expression or ansible-vault value in the tree, or undefined if it has none. */
+export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origin' | 'message' | 'fix'> | undefined {
+  if (tree.kind !== 'leaf') {
+    const children = tree.kind === 'list' ? tree.items : [...tree.entries.values()];
+    return children.map((child) => findUnsupportedValue(child)).find((problem) => problem !== undefined);
+  }
+  const { origin, value, vault } = tree;
+  if (vault === true) return { origin, message: vaultMessage, fix: 'use !env NAME, and export NAME=… before the run' };
+  if (typeof value !== 'string' || !hasExpression(value)) return undefined;
+  const fix = 'write the value itself, or !env NAME for a secret';
+  return { origin, message: 'contains a Jinja expression, which is not supported', fix };
 }

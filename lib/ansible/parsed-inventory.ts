@@ -1,66 +1,64 @@
 import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
-import type { Origin, VarTree } from '../inventory/tree.ts';
+import type { Origin, VarPath, VarTree } from '../inventory/tree.ts';
+import { expandHosts } from './host-range.ts';
 
-/** Vars by name, each with its place; what is given again replaces, as Ansible's default is. */
+/** Vars by name. Setting a var again replaces its whole value, which is Ansible's default. */
 export type Vars = Map<string, VarTree>;
 
-export interface OutlineGroup {
+export interface ParsedGroup {
   readonly origin: Origin;
-  /** in the order in which they are named */
+  /** The direct members, in file order. */
   readonly hosts: Set<string>;
   readonly children: Map<string, Origin>;
   readonly vars: Vars;
 }
 
-/** An Ansible inventory as it is written, before anybody asks what belongs to whom. */
-export interface ParsedInventory {
-  readonly groups: Map<string, OutlineGroup>;
-  readonly hosts: Map<string, { readonly origin: Origin; readonly vars: Vars }>;
+export interface Diagnostics {
   readonly problems: LocatedProblem[];
   readonly notes: LocatedNote[];
 }
 
-export function newOutline(): ParsedInventory {
-  return { groups: new Map(), hosts: new Map(), problems: [], notes: [] };
+/** An Ansible inventory file, before group membership and var precedence are resolved. */
+export interface ParsedInventory extends Diagnostics {
+  readonly groups: Map<string, ParsedGroup>;
+  readonly hosts: Map<string, { readonly origin: Origin; readonly vars: Vars }>;
 }
 
-export function groupIn({ groups }: ParsedInventory, name: string, origin: Origin): OutlineGroup {
-  const known = groups.get(name) ?? { origin, hosts: new Set(), children: new Map(), vars: new Map() };
-  groups.set(name, known);
-  return known;
+export const emptyInventory = (): ParsedInventory => ({ groups: new Map(), hosts: new Map(), problems: [], notes: [] });
+
+export function getOrAddGroup({ groups }: ParsedInventory, name: string, origin: Origin): ParsedGroup {
+  const group = groups.get(name) ?? { origin, hosts: new Set(), children: new Map(), vars: new Map() };
+  groups.set(name, group);
+  return group;
 }
 
-export function addHost(
-  { hosts }: ParsedInventory,
-  group: OutlineGroup,
-  name: string,
+/** Adds every host that the pattern expands to. */
+export function addHosts(
+  inventory: ParsedInventory,
+  group: ParsedGroup,
+  pattern: string,
   vars: Vars,
   origin: Origin,
 ): void {
-  const known = hosts.get(name) ?? { origin, vars: new Map() };
-  for (const [key, value] of vars) known.vars.set(key, value);
-  hosts.set(name, known);
-  group.hosts.add(name);
+  const expanded = expandHosts(pattern);
+  if (expanded.names === undefined)
+    return addProblem(inventory, origin, expanded.problem, 'use one name, or a range such as node[01:10]');
+  if (expanded.port !== undefined && !vars.has('ansible_port'))
+    vars.set('ansible_port', { kind: 'leaf', origin, value: expanded.port });
+  for (const name of expanded.names) {
+    const host = inventory.hosts.get(name) ?? { origin, vars: new Map() };
+    for (const [key, value] of vars) host.vars.set(key, value);
+    inventory.hosts.set(name, host);
+    group.hosts.add(name);
+  }
 }
 
-/** A reason to stop. */
-export function tell(
-  to: LocatedProblem[],
+export function addProblem(
+  { problems }: Diagnostics,
   origin: Origin,
   message: string,
   fix: string,
-  path: LocatedProblem['path'] = [],
+  path: VarPath = [],
 ): void {
-  to.push({ origin, path, message, fix });
-}
-
-/** Something worth knowing. */
-export function note(
-  to: LocatedNote[],
-  origin: Origin,
-  message: string,
-  fix?: string,
-  path: LocatedNote['path'] = [],
-): void {
-  to.push({ origin, path, message, ...(fix === undefined ? {} : { fix }) });
+  problems.push({ origin, path, message, fix });
 }

@@ -4,8 +4,8 @@ import type { LeafTree, Origin, VarTree } from '../inventory/tree.ts';
 import { toVarTree } from '../inventory/tree.ts';
 
 /**
- * The words of a line as Python's shlex.split(comments=True) takes them apart (POSIX mode): quotes go, a backslash
- * keeps the next character, `#` begins a comment. undefined = a quote is not closed.
+ * Splits a line as Python's shlex.split(comments=True) does in POSIX mode: quotes are removed, a backslash escapes the
+ * next character, and `#` starts a comment. Returns undefined if a quote is not closed.
  */
 export function splitWords(line: string): readonly string[] | undefined {
   const words: string[] = [];
@@ -15,9 +15,9 @@ export function splitWords(line: string): readonly string[] | undefined {
     while (rest !== '' && !/^[\s#]/.test(rest)) {
       const piece = /^'([^']*)'|^"((?:[^"\\]|\\.)*)"|^\\(.)|^[^\s#'"\\]+/s.exec(rest);
       if (piece === null) return undefined;
-      const [whole, single, double, escaped] = piece;
-      word += single ?? double?.replaceAll(/\\(["\\])/g, '$1') ?? escaped ?? whole;
-      rest = rest.slice(whole.length);
+      const [unquoted, single, double, escaped] = piece;
+      word += single ?? double?.replaceAll(/\\(["\\])/g, '$1') ?? escaped ?? unquoted;
+      rest = rest.slice(unquoted.length);
     }
     words.push(word);
     rest = rest.trimStart();
@@ -26,21 +26,23 @@ export function splitWords(line: string): readonly string[] | undefined {
 }
 
 /**
- * A value of an INI inventory: a literal of Python where it is one (number, quoted text, True, None, list, dict), else the
- * text itself. A comment behind a literal goes, behind plain text it stays, as Ansible has it.
+ * Parses an INI value as a Python literal (number, quoted string, True, None, list, dict), or else keeps it as a string.
+ * As in Ansible, a trailing comment is removed after a literal but kept after a plain string.
  */
 export function parseIniValue(text: string, origin: Origin): VarTree {
-  const bare = withoutComment(text);
+  const stripped = stripComment(text);
   return (
-    scalar(text, origin) ?? scalar(bare, origin) ?? collection(bare, origin) ?? { kind: 'leaf', origin, value: text }
+    parseScalar(text, origin) ??
+    parseScalar(stripped, origin) ??
+    parseCollection(stripped, origin) ?? { kind: 'leaf', origin, value: text }
   );
 }
 
-/** Up to the first `#` that stands behind a blank and outside of quotes. */
-function withoutComment(text: string): string {
+/** Cuts the text at the first unquoted `#`, if whitespace precedes it. */
+function stripComment(text: string): string {
   const piece = /'[^']*'|"[^"]*"|#|[^'"#]+/gy;
-  for (let at = 0, found = piece.exec(text); found !== null; at = piece.lastIndex, found = piece.exec(text)) {
-    if (found[0] === '#') return /\s/.test(text.charAt(at - 1)) ? text.slice(0, at).trimEnd() : text;
+  for (let start = 0, match = piece.exec(text); match !== null; start = piece.lastIndex, match = piece.exec(text)) {
+    if (match[0] === '#') return /\s/.test(text.charAt(start - 1)) ? text.slice(0, start).trimEnd() : text;
   }
   return text;
 }
@@ -51,9 +53,9 @@ const constants = new Map<string, unknown>([
   ['None', null],
 ]);
 
-function scalar(text: string, origin: Origin): LeafTree | undefined {
+function parseScalar(text: string, origin: Origin): LeafTree | undefined {
   if (constants.has(text)) return { kind: 'leaf', origin, value: constants.get(text), source: text };
-  // Python takes no number with leading zeros.
+  // Python does not allow leading zeros.
   if (/^[-+]?(?:0|[1-9]\d*)(?:\.\d*)?(?:[eE][-+]?\d+)?$/.test(text)) {
     return { kind: 'leaf', origin, value: Number(text), source: text };
   }
@@ -62,26 +64,26 @@ function scalar(text: string, origin: Origin): LeafTree | undefined {
   return { kind: 'leaf', origin, value: (quoted[1] ?? quoted[2] ?? '').replaceAll(/\\(['"\\])/g, '$1') };
 }
 
-/** `['a', 1]` and `{'a': True}` are YAML too, but for the names of the constants. */
-function collection(text: string, origin: Origin): VarTree | undefined {
+/** Parses a list or dict as YAML, which has the same syntax except for the names of the constants. */
+function parseCollection(text: string, origin: Origin): VarTree | undefined {
   if (!/^(?:\[.*\]|\{.*\})$/s.test(text) || text.includes('{{')) return undefined;
-  const yaml = text.replaceAll(/'[^']*'|"[^"]*"|\b(True|False|None)\b/g, (all, name?: string) =>
-    name === undefined ? all : String(constants.get(name)),
+  const yaml = text.replaceAll(/'[^']*'|"[^"]*"|\b(True|False|None)\b/g, (token, name?: string) =>
+    name === undefined ? token : String(constants.get(name)),
   );
   const document = parseYamlDocument(yaml, { prettyErrors: false });
-  // Python has no aliases: what holds one is text.
+  // Python has no aliases, so a value that contains one is a string.
   if (document.errors.length > 0 || hasAlias(document)) return undefined;
   const value = yamlToValue(document);
   return typeof value === 'object' && value !== null ? toVarTree(value, origin) : undefined;
 }
 
 function hasAlias(document: Document): boolean {
-  let found = false;
+  let hasAny = false;
   visit(document, {
     Alias() {
-      found = true;
+      hasAny = true;
       return visit.BREAK;
     },
   });
-  return found;
+  return hasAny;
 }

@@ -1,69 +1,93 @@
-import { dirname } from 'node:path';
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, extname } from 'node:path';
+import { badInput } from '../core/errors.ts';
 import { pathFormatter } from '../inventory/locations.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin } from '../inventory/tree.ts';
 import type { HostEntry } from '../inventory/types.ts';
-import { assign } from './assign.ts';
-import { reachOf } from './connection-vars.ts';
-import { type GroupNames, namedGroups, recogniseGroups } from './groups.ts';
-import { readInventoryFile } from './inventory-file.ts';
-import { type Layers, layersOf } from './layers.ts';
-import { addMadeGroups } from './made-groups.ts';
-import { type Membership, resolveMembership } from './membership.ts';
+import { buildHostEntry, withBastion } from './connection-vars.ts';
+import {
+  addDynamicGroups,
+  assignHosts,
+  checkGroupMapping,
+  detectGroups,
+  type GroupMapping,
+  type GroupRequirements,
+} from './groups.ts';
+import { parseIniInventory } from './ini.ts';
+import { vaultMessage } from './jinja.ts';
+import { resolveMembership } from './membership.ts';
 import type { ParsedInventory } from './parsed-inventory.ts';
-import { throughBastion } from './through-bastion.ts';
+import { createVarsResolver, type VarsResolver } from './vars-files.ts';
+import { convertToYamlFix, parseYamlInventory } from './yaml.ts';
 
-/** Which group is which: as the operator says, or recognised by their names; `optional` may be missing. */
-export type Naming =
-  | { readonly given: GroupNames; readonly wanted?: undefined }
-  | { readonly wanted: readonly string[]; readonly optional: readonly string[] };
-
-/** What an Ansible inventory says of the hosts that the playbook's groups have. */
-export interface Survey {
-  /** as printed */
+/** An Ansible inventory, reduced to the hosts in the playbook's groups. */
+export interface AnsibleInventory {
+  /** The file name to use in messages. */
   readonly file: string;
   readonly hosts: Readonly<Record<string, HostEntry>>;
   readonly groups: Readonly<Record<string, readonly string[]>>;
-  readonly layers: Layers;
-  readonly originOf: (name: string) => Origin;
+  readonly vars: VarsResolver;
+  /** Returns where a host or group is defined. */
+  readonly locate: (name: string) => Origin;
   readonly notes: readonly LocatedNote[];
-  /** of values that are needed and cannot be read */
+  /** Problems with connection vars and vars files. */
   readonly problems: readonly LocatedProblem[];
 }
 
-/** @throws BadInput when the file is no inventory, or its groups are not known */
-export function survey(path: string, naming: Naming): Survey {
-  const display = pathFormatter(process.cwd());
-  const file = display(path);
-  const outline = readInventoryFile(path, file);
-  const written = resolveMembership(outline);
-  if (outline.problems.length > 0) throw inventoryError(outline.problems, 0);
-  const found = ['all', ...[...outline.groups.keys()].filter((name) => name !== 'all')];
-  const isRecognised = naming.wanted !== undefined;
-  const names = isRecognised ? recogniseGroups(naming, found, file) : namedGroups(naming.given, found, file);
-  const membership = addMadeGroups(outline, written) ? resolveMembership(outline) : written;
-  const { hosts, groups } = assign(outline, membership, names, isRecognised);
-  const layers = layersOf(outline, membership, { folder: dirname(path), env: process.env, display });
+/**
+ * Reads an Ansible inventory. If groups are detected by name, Kubespray's conventions also apply.
+ * @throws BadInput if the file is not a valid inventory or its groups cannot be matched
+ */
+export function readAnsibleInventory(path: string, selection: GroupMapping | GroupRequirements): AnsibleInventory {
+  const formatPath = pathFormatter(process.cwd());
+  const file = formatPath(path);
+  const inventory = parseInventoryFile(path, file);
+  const staticMembership = resolveMembership(inventory);
+  if (inventory.problems.length > 0) throw inventoryError(inventory.problems, 0);
+  const available = [...new Set(['all', ...inventory.groups.keys()])];
+  const isDetected = 'required' in selection;
+  const mapping = isDetected ? detectGroups(selection, available, file) : checkGroupMapping(selection, available, file);
+  const membership = addDynamicGroups(inventory, staticMembership) ? resolveMembership(inventory) : staticMembership;
+  const { hosts, groups } = assignHosts(inventory, membership, mapping, isDetected);
+  const vars = createVarsResolver(dirname(path), membership, { inventory, env: process.env, formatPath });
+  const buildEntry = (host: string): HostEntry => buildHostEntry(host, vars.forHost(host), inventory);
+  // Kubespray reaches all hosts through the first host in the group `bastion` (role bastion-ssh-config).
+  const bastionName = isDetected ? membership.hostsOf('bastion')?.[0] : undefined;
+  const bastion = bastionName === undefined ? undefined : buildEntry(bastionName);
+  const entries = hosts.map((host) => {
+    const entry = buildEntry(host);
+    return [host, bastion === undefined || host === bastionName ? entry : withBastion(entry, bastion)] as const;
+  });
   return {
     file,
-    hosts: reached(hosts, outline, layers, isRecognised ? membership : undefined),
+    hosts: Object.fromEntries(entries),
     groups,
-    layers,
-    originOf: (name) => outline.hosts.get(name)?.origin ?? outline.groups.get(name)?.origin ?? { file },
-    notes: outline.notes,
-    problems: [...outline.problems, ...layers.problems],
+    vars,
+    locate: (name) => inventory.hosts.get(name)?.origin ?? inventory.groups.get(name)?.origin ?? { file },
+    notes: inventory.notes,
+    problems: [...inventory.problems],
   };
 }
 
-/** How each host is reached; over the first of the group `bastion` where that is Kubespray's. */
-function reached(
-  hosts: readonly string[],
-  { notes, problems }: ParsedInventory,
-  layers: Layers,
-  kubespray: Membership | undefined,
-): Readonly<Record<string, HostEntry>> {
-  const reach = (host: string): HostEntry => reachOf(host, layers.of(host), notes, problems);
-  const direct = Object.fromEntries(hosts.map((host) => [host, reach(host)]));
-  const [bastion] = kubespray?.hostsOf('bastion') ?? [];
-  return bastion === undefined ? direct : throughBastion(direct, bastion, reach(bastion));
+/** Chooses between YAML and INI by the file extension, as Ansible does. */
+function parseInventoryFile(path: string, file: string): ParsedInventory {
+  const text = readText(path, file);
+  const extension = extname(path);
+  const fix = convertToYamlFix(file);
+  if (extension === '.toml') throw badInput(`${file}: TOML inventories are not supported`, { fix });
+  if (['.yaml', '.yml', '.json'].includes(extension)) return parseYamlInventory(text, file, process.env);
+  if (text.startsWith('#!')) throw badInput(`${file}: inventory scripts are not supported`, { fix });
+  if (text.startsWith('$ANSIBLE_VAULT')) throw badInput(`${file} ${vaultMessage}`, { fix: 'decrypt it first' });
+  return parseIniInventory(text, file, process.env);
+}
+
+function readText(path: string, file: string): string {
+  try {
+    if (!statSync(path).isDirectory()) return readFileSync(path, 'utf8');
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw badInput(`${file} cannot be read: ${reason}`, { cause, fix: 'check the path and its permissions' });
+  }
+  throw badInput(`${file} is a directory`, { fix: 'pass the inventory file inside it' });
 }

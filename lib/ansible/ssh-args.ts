@@ -1,59 +1,79 @@
 import type { SshSettings } from '../inventory/types.ts';
 import { splitWords } from './python-syntax.ts';
-import { flagsOf, type SshFlag } from './ssh-flags.ts';
 
-export interface SshArgs {
+interface SshArgs {
   readonly ssh: SshSettings;
-  /** understood, but not needed here or done in another way */
+  /** Options that konverge does not need, or handles in another way. */
   readonly ignored: readonly string[];
-  /** would change how the host is reached */
+  /** Unsupported options that would change how the host is reached. */
   readonly refused: readonly string[];
-  /** would let a changed host key pass: new ones do, and are remembered */
+  /** Options that would accept a changed host key. konverge accepts and records only new keys. */
   readonly lax: readonly string[];
 }
 
-/** What `ansible_ssh_common_args` and its like ask of ssh(1), as far as it is about how to reach a host. */
-export function parseSshArgs(text: string): SshArgs {
-  const words = splitWords(text);
-  return words === undefined ? { ...nothing, refused: [text] } : join(flagsOf(words).map(readFlag));
+/** One ssh(1) flag with its value, if it takes one. A positional argument has an empty letter. */
+interface SshFlag {
+  readonly letter: string;
+  readonly value: string;
 }
 
-const nothing: SshArgs = { ssh: {}, ignored: [], refused: [], lax: [] };
+/** Extracts connection settings from ssh(1) arguments such as `ansible_ssh_common_args`. */
+export function parseSshArgs(text: string): SshArgs {
+  const words = splitWords(text);
+  return combine(words === undefined ? [{ refused: [text] }] : parseFlags(words).map(interpretFlag));
+}
 
-const join = (parts: readonly Partial<SshArgs>[]): SshArgs => ({
-  ssh: parts.map(({ ssh = {} }) => ssh).reduce(firstWins, {}),
+const combine = (parts: readonly Partial<SshArgs>[]): SshArgs => ({
+  ssh: parts.map(({ ssh = {} }) => ssh).reduce(mergeSshSettings, {}),
   ignored: parts.flatMap(({ ignored = [] }) => ignored),
   refused: parts.flatMap(({ refused = [] }) => refused),
   lax: parts.flatMap(({ lax = [] }) => lax),
 });
 
-/** What the second adds to the first, as ssh(1) has it. A way over bastions belongs to one of the two as a whole. */
-export function firstWins(first: SshSettings, { jump, bastion, ...second }: SshSettings): SshSettings {
-  const isOther = first.jump !== undefined || jump === undefined;
-  const way = isOther ? {} : { jump, ...(bastion === undefined ? {} : { bastion }) };
-  return { ...second, ...way, ...first };
+/** Merges settings so that the first value wins, as in ssh(1). `jump` and `bastion` are taken as a pair. */
+export function mergeSshSettings(first: SshSettings, { jump, bastion, ...second }: SshSettings): SshSettings {
+  if (first.jump !== undefined || jump === undefined) return { ...second, ...first };
+  return { ...second, jump, ...(bastion === undefined ? {} : { bastion }), ...first };
 }
 
-function readFlag({ letter, value }: SshFlag): Partial<SshArgs> {
-  const written = letter === '' ? value : `-${letter}${value === '' ? '' : ` ${value}`}`;
+const flagsWithValue = 'BbcDEeFIiJLlmOoPpQRSWw';
+
+/** Splits arguments as getopt(3) does: `-qW %h:%p` is `-q` and `-W`. */
+function parseFlags(words: readonly string[]): readonly SshFlag[] {
+  const flags: SshFlag[] = [];
+  const rest = [...words];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (!/^-./.test(word)) flags.push({ letter: '', value: word });
+    for (let letters = word.startsWith('-') ? word.slice(1) : ''; letters !== ''; letters = letters.slice(1)) {
+      const letter = letters.slice(0, 1);
+      const takesValue = flagsWithValue.includes(letter);
+      flags.push({ letter, value: takesValue ? letters.slice(1) || (rest.shift() ?? '') : '' });
+      if (takesValue) break;
+    }
+  }
+  return flags;
+}
+
+function interpretFlag({ letter, value }: SshFlag): Partial<SshArgs> {
+  const flag = letter === '' ? value : `-${letter}${value === '' ? '' : ` ${value}`}`;
   if (letter === 'J') return { ssh: { jump: value } };
   if (letter === 'l') return { ssh: { user: value } };
   if (letter === 'p') return { ssh: { port: Number(value) } };
   if (letter === 'i') return { ssh: { identity: value } };
-  if (letter === 'o') return readOption(value, written);
-  const isHarmless = /^[46AaCKkqTtvXxYyn]$/.test(letter) || written === '-F /dev/null';
-  return isHarmless ? { ignored: [written] } : { refused: [written] };
+  if (letter === 'o') return interpretOption(value, flag);
+  const isHarmless = /^[46AaCKkqTtvXxYyn]$/.test(letter) || flag === '-F /dev/null';
+  return isHarmless ? { ignored: [flag] } : { refused: [flag] };
 }
 
-/** Matters of speed and of waiting, which are the engine's own. */
-const harmless =
+/** Options for multiplexing, timeouts and authentication methods, which konverge manages itself. */
+const harmlessOptions =
   /^(control(master|persist|path)|serveralive\w+|tcpkeepalive|connecttimeout|connectionattempts|compression|loglevel|forwardagent|preferredauthentications|\w*authentication|identitiesonly|addkeystoagent|batchmode|checkhostip)$/;
 
-function readOption(text: string, written: string): Partial<SshArgs> {
+function interpretOption(text: string, flag: string): Partial<SshArgs> {
   const [, key = '', value = ''] = /^\s*(\w+)\s*[=\s]\s*(.*)$/s.exec(text) ?? [];
   const name = key.toLowerCase();
   if (name === 'proxyjump') return { ssh: { jump: value } };
-  if (name === 'proxycommand') return parseProxyCommand(value) ?? { refused: [withoutPassword(written)] };
+  if (name === 'proxycommand') return parseProxyCommand(value) ?? { refused: [redactSshpass(flag)] };
   if (name === 'user') return { ssh: { user: value } };
   if (name === 'port') return { ssh: { port: Number(value) } };
   if (name === 'identityfile') return { ssh: { identity: value } };
@@ -62,30 +82,31 @@ function readOption(text: string, written: string): Partial<SshArgs> {
     const isLax = /^(no|off)$/.test(value);
     return { ssh: { hostKeys: isLax || value === 'accept-new' ? 'accept-new' : 'yes' }, lax: isLax ? [text] : [] };
   }
-  return harmless.test(name) ? { ignored: [written] } : { refused: [written] };
+  return harmlessOptions.test(name) ? { ignored: [flag] } : { refused: [flag] };
 }
 
-/** A known_hosts that forgets takes every key for a new one. */
+/** Tests for a known_hosts setting that records nothing, so that every key would look new. */
 export const isNullKnownHosts = (file: string): boolean => file === '/dev/null' || file === 'none';
 
 /**
- * The bastions of a ProxyCommand: `ssh -W %h:%p user@bastion` with whatever flags, as was written before there was ProxyJump,
- * and `none`. undefined = it is another program, or does more.
+ * Converts a ProxyCommand of the form `ssh [FLAGS] -W %h:%p user@bastion`, which predates ProxyJump, or `none` to jump
+ * settings. Returns undefined for any other command.
  */
 export function parseProxyCommand(command: string): Partial<SshArgs> | undefined {
   if (command.trim() === 'none') return { ssh: { jump: 'none' } };
   const [program = '', ...words] = (splitWords(command) ?? []).filter((word, i) => i > 0 || word !== 'exec');
-  const flags = flagsOf(words);
-  const [bastion, ...more] = flags.filter(({ letter }) => letter === '');
+  const flags = parseFlags(words);
+  const [destination, ...extra] = flags.filter(({ letter }) => letter === '');
   const forwards = flags.some(({ letter, value }) => letter === 'W' && /^(%h|\[%h\]):%p$/.test(value));
-  if (!/(^|\/)ssh$/.test(program) || bastion === undefined || more.length > 0 || !forwards) return undefined;
-  const { ssh, refused, lax } = join(flags.filter(({ letter }) => !/^W?$/.test(letter)).map(readFlag));
+  if (!/(^|\/)ssh$/.test(program) || destination === undefined || extra.length > 0 || !forwards) return undefined;
+  const { ssh, refused, lax } = combine(flags.filter(({ letter }) => !/^W?$/.test(letter)).map(interpretFlag));
   if (refused.length > 0) return undefined;
-  const { jump, user, port, bastion: _before, ...own } = ssh;
-  const name = user === undefined ? bastion.value : `${user}@${bastion.value.replace(/^.*@/, '')}`;
-  const last = `${name}${port === undefined ? '' : `:${port}`}`;
-  const jumps = [jump, last].filter((each) => each !== undefined && each !== 'none').join(',');
-  return { ssh: { jump: jumps, ...(Object.keys(own).length === 0 ? {} : { bastion: own }) }, lax };
+  const { jump, user, port, bastion: _earlierHops, ...bastion } = ssh;
+  const login = user === undefined ? destination.value : `${user}@${destination.value.replace(/^.*@/, '')}`;
+  const hops = [jump, `${login}${port === undefined ? '' : `:${port}`}`].filter(
+    (hop) => hop !== undefined && hop !== 'none',
+  );
+  return { ssh: { jump: hops.join(','), ...(Object.keys(bastion).length === 0 ? {} : { bastion }) }, lax };
 }
 
-const withoutPassword = (text: string): string => text.replace(/\bsshpass\s.*?(?=\sssh\b|$)/s, 'sshpass …');
+const redactSshpass = (text: string): string => text.replace(/\bsshpass\s.*?(?=\sssh\b|$)/s, 'sshpass …');

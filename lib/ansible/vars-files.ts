@@ -1,62 +1,122 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join, relative } from 'node:path';
-import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
+import { didYouMean } from '../core/suggest.ts';
+import type { PathFormatter } from '../inventory/locations.ts';
+import type { LocatedNote } from '../inventory/problems.ts';
 import { parseVarsYaml } from '../inventory/yaml-tree.ts';
 import type { Environment } from '../secrets/index.ts';
-import { note, tell, type Vars } from './parsed-inventory.ts';
+import { vaultMessage } from './jinja.ts';
+import type { Membership } from './membership.ts';
+import { addProblem, type ParsedInventory, type Vars } from './parsed-inventory.ts';
 
-export interface VarsFiles {
-  /** vars of a group or host: the first there is of `FOLDER/NAME`, `.yml`, `.yaml`, `.json`; of a folder every such file */
-  readonly of: (name: string) => Vars;
+/** In both methods, `skipFolder` is a folder that konverge reads and checks by its own rules. */
+export interface VarsResolver {
+  /** Returns a host's effective vars. Files are read on first use, and their problems are added to the inventory's. */
+  forHost(host: string, skipFolder?: string): Vars;
+  /** Returns notes on files that match no group or host. A misspelled name would otherwise be ignored silently. */
+  findUnmatchedFiles(skipFolder?: string): readonly LocatedNote[];
 }
 
-export interface VarsFilesOptions {
+interface VarsContext {
+  readonly inventory: ParsedInventory;
   readonly env: Environment;
-  readonly display: (path: string) => string;
-  readonly problems: LocatedProblem[];
-  readonly notes: LocatedNote[];
+  readonly formatPath: PathFormatter;
 }
 
-/** What Ansible takes for a file of vars, in the order in which it looks (`find_vars_files` of its loader). */
-const endings: readonly string[] = ['', '.yml', '.yaml', '.json'];
-
-/** `group_vars` or `host_vars` beside an Ansible inventory; a folder that is not there has no vars. */
-export function varsFilesIn(folder: string, options: VarsFilesOptions): VarsFiles {
-  const { display, notes } = options;
+/**
+ * Resolves vars by Ansible's precedence ("Understanding variable precedence", 4 to 10, without a playbook's vars).
+ * From lowest to highest: group vars in the inventory, group_vars/all, other group_vars, host vars in the inventory,
+ * host_vars. `folder` is the directory of the inventory file.
+ */
+export function createVarsResolver(folder: string, membership: Membership, context: VarsContext): VarsResolver {
+  const { inventory, formatPath } = context;
+  const groupFolder = join(folder, 'group_vars');
+  const hostFolder = join(folder, 'host_vars');
+  const readGroupVars = cachedReader(groupFolder, context);
+  const readHostVars = cachedReader(hostFolder, context);
   return {
-    of: (name) => {
-      const [first, ...others] = endings.map((ending) => join(folder, `${name}${ending}`)).filter(existsSync);
-      if (first === undefined) return new Map();
-      for (const other of others) {
-        const fix = statSync(first).isDirectory() ? `move it into ${relative(folder, first)}/` : 'keep one of them';
-        note(notes, { file: display(other) }, `is not read, by Ansible neither, as there is ${display(first)}`, fix);
-      }
-      return new Map(filesAt(first).flatMap((file) => [...readFile(file, options)]));
+    findUnmatchedFiles: (skipFolder) => [
+      ...(skipFolder === groupFolder
+        ? []
+        : findUnmatched(groupFolder, 'group', ['all', ...inventory.groups.keys()], formatPath)),
+      ...findUnmatched(hostFolder, 'host', [...inventory.hosts.keys()], formatPath),
+    ],
+    forHost(host, skipFolder) {
+      const groups = membership.groupsOf(host);
+      const layers = [
+        ...groups.map((group) => inventory.groups.get(group)?.vars),
+        ...(skipFolder === groupFolder ? [] : groups.map((group) => readGroupVars(group))),
+        inventory.hosts.get(host)?.vars,
+        readHostVars(host),
+      ];
+      return new Map(layers.flatMap((layer) => [...(layer ?? [])]));
     },
   };
 }
 
-/** Hidden files and editors' backups are not vars, nor are a README's words. */
-function filesAt(path: string): readonly string[] {
+function cachedReader(folder: string, context: VarsContext): (name: string) => Vars {
+  const cache = new Map<string, Vars>();
+  return (name) => {
+    const vars = cache.get(name) ?? readVars(folder, name, context);
+    cache.set(name, vars);
+    return vars;
+  };
+}
+
+/** The extensions of vars files, in Ansible's search order (`find_vars_files` in its loader). */
+const extensions: readonly string[] = ['', '.yml', '.yaml', '.json'];
+
+/** Reads the first existing path for a group or host. If it is a directory, reads every vars file in it. */
+function readVars(folder: string, name: string, context: VarsContext): Vars {
+  const { inventory, formatPath } = context;
+  const [first, ...shadowed] = extensions.map((extension) => join(folder, `${name}${extension}`)).filter(existsSync);
+  if (first === undefined) return new Map();
+  for (const path of shadowed) {
+    const message = `is ignored, as in Ansible, because ${formatPath(first)} exists`;
+    const fix = statSync(first).isDirectory() ? `move it into ${relative(folder, first)}/` : 'keep only one of them';
+    inventory.notes.push({ origin: { file: formatPath(path) }, path: [], message, fix });
+  }
+  return new Map(listFiles(first).flatMap((file) => [...readVarsFile(file, context)]));
+}
+
+/** Skips hidden files, editor backups and files with other extensions. */
+function listFiles(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
   const names = readdirSync(path).filter((name) => !name.startsWith('.') && !name.endsWith('~'));
   return names.toSorted().flatMap((name) => {
-    const below = join(path, name);
-    const isFolder = statSync(below, { throwIfNoEntry: false })?.isDirectory() === true;
-    return (isFolder ? [''] : endings).includes(extname(name)) && existsSync(below) ? filesAt(below) : [];
+    const child = join(path, name);
+    const isDirectory = statSync(child, { throwIfNoEntry: false })?.isDirectory() === true;
+    return (isDirectory ? [''] : extensions).includes(extname(name)) && existsSync(child) ? listFiles(child) : [];
   });
 }
 
-function readFile(path: string, { env, display, problems, notes }: VarsFilesOptions): Vars {
+function readVarsFile(path: string, { inventory, env, formatPath }: VarsContext): Vars {
   const text = readFileSync(path, 'utf8');
-  const file = display(path);
+  const file = formatPath(path);
   if (text.startsWith('$ANSIBLE_VAULT')) {
-    const fix =
-      'ansible-vault decrypt it, or write what is needed of it as name: !env NAME; a file that is not needed: move it away';
-    tell(problems, { file, line: 1 }, 'is encrypted by ansible-vault, which is not understood here', fix);
+    const fix = 'run ansible-vault decrypt on it, or move it away and set the vars you need as name: !env NAME';
+    addProblem(inventory, { file, line: 1 }, vaultMessage, fix);
     return new Map();
   }
-  const read = parseVarsYaml(text, file, env, { dialect: 'ansible', notes });
-  problems.push(...read.problems);
-  return new Map(read.tree?.entries);
+  const { tree, problems } = parseVarsYaml(text, file, env, { dialect: 'ansible', notes: inventory.notes });
+  inventory.problems.push(...problems);
+  return new Map(tree?.entries);
 }
+
+function findUnmatched(
+  folder: string,
+  kind: 'group' | 'host',
+  names: readonly string[],
+  formatPath: PathFormatter,
+): readonly LocatedNote[] {
+  if (!existsSync(folder)) return [];
+  const files = readdirSync(folder)
+    .filter((file) => /^[^.][^.]*(?:\.ya?ml|\.json|)$(?<!~)/.test(file) && !names.includes(stripExtension(file)))
+    .toSorted();
+  if (files[0] === undefined) return [];
+  const fix = files.length === 1 ? didYouMean(stripExtension(files[0]), names) : undefined;
+  const message = `ignored files that match no ${kind}: ${files.join(', ')}`;
+  return [{ origin: { file: formatPath(folder) }, path: [], message, ...(fix === undefined ? {} : { fix }) }];
+}
+
+const stripExtension = (file: string): string => file.replace(/\.(?:ya?ml|json)$/, '');

@@ -1,56 +1,52 @@
 import type { MapTree, VarTree } from '../inventory/tree.ts';
 import { parseVarsYaml } from '../inventory/yaml-tree.ts';
 import type { Environment } from '../secrets/index.ts';
-import { addHosts } from './ini.ts';
-import { groupIn, newOutline, note, type ParsedInventory, tell, type Vars } from './parsed-inventory.ts';
+import { addHosts, addProblem, emptyInventory, getOrAddGroup, type ParsedInventory } from './parsed-inventory.ts';
 
-/** The YAML form of Ansible's inventory (its plugin `yaml`): groups with `hosts`, `vars` and `children`. */
+/** Parses the format of Ansible's `yaml` inventory plugin: groups with `hosts`, `vars` and `children`. */
 export function parseYamlInventory(text: string, file: string, env: Environment): ParsedInventory {
-  const outline = newOutline();
-  const { tree, problems } = parseVarsYaml(text, file, env, { dialect: 'ansible', notes: outline.notes });
-  outline.problems.push(...problems);
+  const inventory = emptyInventory();
+  const { tree, problems } = parseVarsYaml(text, file, env, { dialect: 'ansible', notes: inventory.notes });
+  inventory.problems.push(...problems);
   const plugin = tree?.entries.get('plugin');
   if (plugin?.kind === 'leaf') {
-    const fix = `let Ansible ask it and read the answer: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`;
-    tell(outline.problems, plugin.origin, 'is the configuration of an inventory plugin, not an inventory', fix);
-    return outline;
+    const message = 'is the configuration of an inventory plugin, not an inventory';
+    addProblem(inventory, plugin.origin, message, convertToYamlFix(file));
+    return inventory;
   }
-  for (const [name, group] of tree?.entries ?? []) readGroup(name, group, outline);
-  return outline;
+  for (const [name, group] of tree?.entries ?? []) parseGroup(name, group, inventory);
+  return inventory;
 }
 
-function readGroup(name: string, tree: VarTree, outline: ParsedInventory): void {
-  const group = groupIn(outline, name, tree.origin);
-  for (const [key, part] of entriesOf(tree, `group ${name}`, outline)) {
+export const convertToYamlFix = (file: string): string =>
+  `convert it to a static inventory: ansible-inventory -i ${file} --list --yaml --output hosts.yaml`;
+
+function parseGroup(name: string, tree: VarTree, inventory: ParsedInventory): void {
+  const group = getOrAddGroup(inventory, name, tree.origin);
+  for (const [key, section] of readEntries(tree, `group ${name}`, inventory)) {
     if (key === 'hosts') {
-      for (const [pattern, own] of entriesOf(part, `hosts of ${name}`, outline)) {
-        const vars: Vars = new Map(entriesOf(own, `vars of ${pattern}`, outline));
-        addHosts(pattern, { group, vars, origin: own.origin }, outline);
-      }
+      for (const [pattern, host] of readEntries(section, `hosts of ${name}`, inventory))
+        addHosts(inventory, group, pattern, new Map(readEntries(host, `vars of ${pattern}`, inventory)), host.origin);
     } else if (key === 'vars') {
-      for (const [variable, value] of entriesOf(part, `vars of ${name}`, outline)) group.vars.set(variable, value);
+      for (const [varName, value] of readEntries(section, `vars of ${name}`, inventory)) group.vars.set(varName, value);
     } else if (key === 'children') {
-      for (const [child, below] of entriesOf(part, `children of ${name}`, outline)) {
-        group.children.set(child, below.origin);
-        readGroup(child, below, outline);
+      for (const [childName, child] of readEntries(section, `children of ${name}`, inventory)) {
+        group.children.set(childName, child.origin);
+        parseGroup(childName, child, inventory);
       }
     } else {
-      note(
-        outline.notes,
-        part.origin,
-        `group ${name}: '${key}' is ignored, as Ansible does; it knows hosts, vars and children`,
-      );
+      const message = `group ${name}: '${key}' is ignored, as in Ansible; valid keys are hosts, vars and children`;
+      inventory.notes.push({ origin: section.origin, path: [], message });
     }
   }
 }
 
-/** Nothing at all is an empty map; a single name is a map with that key. */
-function entriesOf(tree: VarTree, what: string, outline: ParsedInventory): MapTree['entries'] {
+/** Returns a map's entries. Null counts as an empty map, and a string as a map with that one key. */
+function readEntries(tree: VarTree, subject: string, inventory: ParsedInventory): MapTree['entries'] {
   if (tree.kind === 'map') return tree.entries;
   if (tree.kind === 'leaf' && tree.value === null) return new Map();
-  if (tree.kind === 'leaf' && typeof tree.value === 'string') {
+  if (tree.kind === 'leaf' && typeof tree.value === 'string')
     return new Map([[tree.value, { kind: 'leaf', origin: tree.origin, value: null }]]);
-  }
-  tell(outline.problems, tree.origin, `${what} must be a map`, 'write one name a line, each with a colon');
+  addProblem(inventory, tree.origin, `${subject} must be a map`, 'write one name per line, each followed by a colon');
   return new Map();
 }

@@ -3,26 +3,33 @@ import { createReadStream, existsSync, readFileSync, renameSync, writeFileSync }
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { badInput } from '../core/errors.ts';
-import { refuseNewerBundle } from './metadata.ts';
+import { tryReadFile } from '../core/paths.ts';
+import { bundleMetadataName, checkFormatVersion } from '../core/stored-format.ts';
 
-/** path in the bundle → sha256 */
-export type Lock = ReadonlyMap<string, string>;
+/** SHA-256 checksums by path in the bundle. */
+export type Checksums = ReadonlyMap<string, string>;
 
-/** As sha256sum(1) writes and checks it, so that a bundle can be checked where there is nothing of ours. */
-export const lockName = 'SHA256SUMS';
+/** The file has the format of sha256sum(1), so a bundle can be verified without konverge. */
+const checksumsName = 'SHA256SUMS';
 
-export const formatChecksums = (lock: Lock): string =>
-  [...lock]
+export const formatChecksums = (checksums: Checksums): string =>
+  [...checksums]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([path, sum]) => `${sum}  ${path}\n`)
+    .map(([path, sha256]) => `${sha256}  ${path}\n`)
     .join('');
 
-export const parseChecksums = (text: string): Lock =>
-  new Map([...text.matchAll(/^([0-9a-f]{64}) [ *](.+)$/gm)].map(([, sum = '', path = '']) => [path, sum]));
+export const parseChecksums = (text: string): Checksums =>
+  new Map([...text.matchAll(/^([0-9a-f]{64}) [ *](.+)$/gm)].map(([, sha256 = '', path = '']) => [path, sha256]));
 
-export function writeLock(folder: string, lock: Lock): void {
-  const path = join(folder, lockName);
-  writeFileSync(`${path}.new`, formatChecksums(lock));
+/** Returns undefined if the bundle has never been completed. */
+export function readChecksums(folder: string): Checksums | undefined {
+  const path = join(folder, checksumsName);
+  return existsSync(path) ? parseChecksums(readFileSync(path, 'utf8')) : undefined;
+}
+
+export function writeChecksums(folder: string, checksums: Checksums): void {
+  const path = join(folder, checksumsName);
+  writeFileSync(`${path}.new`, formatChecksums(checksums));
   renameSync(`${path}.new`, path);
 }
 
@@ -32,19 +39,27 @@ export async function hashFile(file: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** What is not as the lock says, a line each; [] = every byte is. @throws BadInput when there is no lock, or the format is newer */
+/** @throws BadInput if the folder holds a bundle in a newer format */
+export function refuseNewerBundle(folder: string): void {
+  const metadata = tryReadFile(join(folder, bundleMetadataName))?.toString('utf8') ?? '';
+  const problem = checkFormatVersion('bundle', `the bundle in ${folder}`, metadata);
+  if (problem !== undefined) throw badInput(problem.message, { fix: problem.fix });
+}
+
+/** Returns one line per missing or corrupt file. @throws BadInput if the bundle is incomplete or in a newer format */
 export async function verifyBundle(folder: string): Promise<readonly string[]> {
   refuseNewerBundle(folder);
-  if (!existsSync(join(folder, lockName))) {
-    throw badInput(`${folder} is no finished bundle: it has no ${lockName}`, {
-      fix: 'make it with the same command without --verify; it goes on where it was',
+  const checksums = readChecksums(folder);
+  if (checksums === undefined) {
+    throw badInput(`${folder} is not a complete bundle: ${checksumsName} is missing`, {
+      fix: 'run the same command without --verify to create or resume it',
     });
   }
-  const damages: string[] = [];
-  for (const [path, sum] of parseChecksums(readFileSync(join(folder, lockName), 'utf8'))) {
+  const problems: string[] = [];
+  for (const [path, sha256] of checksums) {
     const file = join(folder, path);
-    if (!existsSync(file)) damages.push(`${path} is missing`);
-    else if ((await hashFile(file)) !== sum) damages.push(`${path} is not what was put there`);
+    if (!existsSync(file)) problems.push(`${path} is missing`);
+    else if ((await hashFile(file)) !== sha256) problems.push(`${path} has a wrong checksum`);
   }
-  return damages;
+  return problems;
 }

@@ -1,34 +1,55 @@
 import pLimit from 'p-limit';
+import { badInput } from '../core/errors.ts';
 import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage, Needs } from '../resources/needs.ts';
 import type { Script } from '../script/sh.ts';
-import type { Sources } from './sources.ts';
 import type { BundleFile, Store } from './store.ts';
 
-/** What is gathered for the hosts of one system, from whom, and where. */
-export interface Gathering {
+/** Maps between upstream URLs and paths in a bundle. */
+export interface Sources {
+  /** The `-e` argument that makes hosts download everything they can from a bundle. */
+  readonly override: string;
+  /** Returns a URL's path in the bundle, or undefined if no mirror covers the URL. */
+  readonly pathOf: (url: string) => string | undefined;
+  /** Returns the URLs to download a path from, in order of preference. */
+  readonly urlsOf: (path: string) => readonly string[];
+  /** Returns the references to pull an image from, in order of preference. */
+  readonly namesOf: (ref: string) => readonly string[];
+}
+
+/** The inputs for bundling one system. */
+export interface BundleContext {
   readonly store: Store;
   readonly sources: Sources;
   readonly needs: readonly Needs[];
 }
 
-/** Packages of the roles' own repositories, made for this machine itself. */
-export interface Here {
-  readonly find: (wanted: NeededPackage) => Promise<BundleFile | undefined>;
-  /** prints the files of a package as tar(1) reads them */
+/** Packages from the roles' repositories for the architecture of this machine, so that their binaries can run here. */
+export interface NativePackages {
+  readonly find: (neededPackage: NeededPackage) => Promise<BundleFile | undefined>;
+  /** Returns a script that prints the package's files as a tar stream. */
   readonly unpack: (file: string) => Script;
 }
 
-export const archHere = (): Arch => (process.arch === 'arm64' ? 'arm64' : 'amd64');
+export const nativeArch = (): Arch => (process.arch === 'arm64' ? 'arm64' : 'amd64');
 
-export const packagesIn = ({ needs }: Pick<Gathering, 'needs'>): readonly NeededPackage[] =>
+export const listPackages = ({ needs }: BundleContext): readonly NeededPackage[] =>
   needs.flatMap(({ packages }) => packages ?? []);
 
-// Small files come as quickly as their sources answer; more at once is no kindness to these.
-const atOnce = 4;
+/** Finds the bundle path and sources for a file's URLs. @throws BadInput if no mirror covers any of them */
+export function toBundleFile(urls: readonly string[], { pathOf, urlsOf }: Sources): BundleFile {
+  const path = urls.map(pathOf).find((candidate) => candidate !== undefined);
+  if (path !== undefined) return { path, urls: urlsOf(path) };
+  throw badInput(`${urls.join(', ')} cannot be bundled: hosts would download it directly, whatever the mirror`, {
+    fix: 'store the file next to the inventory, and set its path in the vars instead of the URL',
+  });
+}
 
-export async function fetchAll(store: Store, wanted: readonly BundleFile[]): Promise<void> {
-  const unique = new Map(wanted.map((each) => [each.path, each]));
-  const limit = pLimit(atOnce);
-  await Promise.all([...unique.values()].map((each) => limit(() => store.fetch(each))));
+// Parallel requests hide the latency of small files. More than this would be unfair to public mirrors.
+const maxDownloads = 4;
+
+export async function fetchAll(store: Store, files: readonly BundleFile[]): Promise<void> {
+  const unique = new Map(files.map((file) => [file.path, file]));
+  const limit = pLimit(maxDownloads);
+  await Promise.all([...unique.values()].map((file) => limit(() => store.fetch(file))));
 }

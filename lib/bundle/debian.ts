@@ -5,89 +5,96 @@ import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { expiredKeyFix } from '../resources/packages/key-expiry.ts';
 import { sh } from '../script/sh.ts';
-import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
+import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
 import {
   type DebianArchive,
   parsePackageIndexes,
   parsePrintedUris,
-  releaseFolder,
-  sourcesText,
+  releaseDir,
+  renderAptSources,
 } from './debian-index.ts';
-import { fetchLists } from './lists.ts';
-import { hasProgram, shell } from './local-shell.ts';
-import { placesOf } from './repositories.ts';
+import { hasCommand, runLocal } from './local-shell.ts';
+import { fetchMetadata, prepareRepositories } from './repositories.ts';
 import type { BundleFile, Store } from './store.ts';
 
-/** Debian of one release: https://wiki.debian.org/DebianRepository/Format */
+/** One Debian release on one architecture. */
 export interface DebianSystem {
   readonly family: 'debian';
   readonly arch: Arch;
-  /** the distribution's own */
+  /** The distribution's archives. */
   readonly archives: readonly DebianArchive[];
 }
 
 /**
- * Afterwards the store has the archives' own signed lists, the packages and all that these depend on, were nothing installed: apt itself
- * chooses them, from the lists that the hosts will see, and finds their signatures good.
+ * Fetches the archives' signed indexes, the needed packages and all their dependencies, assuming that nothing is
+ * installed. apt resolves the packages and verifies the signatures, using the same indexes that the hosts will see.
  */
-export async function debianPackages({ arch, archives }: DebianSystem, gathering: Gathering): Promise<Here> {
-  const { store, needs } = gathering;
-  if (!(await hasProgram('apt-get'))) {
-    throw badInput('packages of Debian are chosen by apt, which this machine lacks', {
-      fix: 'make the bundle on Debian, or in a container of it',
+export async function fetchDebianPackages(
+  { arch, archives }: DebianSystem,
+  context: BundleContext,
+): Promise<NativePackages> {
+  const { store, needs } = context;
+  if (!(await hasCommand('apt-get'))) {
+    throw badInput('apt-get is required to bundle Debian packages, but is not installed', {
+      fix: 'create the bundle on Debian or in a Debian container',
     });
   }
   const declared = needs.flatMap(({ repository }) => repository?.deb ?? []);
-  const places = await placesOf(gathering, declared, ({ uri }) => uri);
-  const repositories = places.map(({ suite, components = [], ...place }) => ({
-    ...place,
+  const prepared = await prepareRepositories(context, declared, ({ uri }) => uri);
+  const repositories = prepared.map(({ suite, components = [], ...repository }) => ({
+    ...repository,
     suites: [suite],
     components,
   }));
-  const all = [...archives, ...repositories];
-  for (const archive of all) await lists(gathering, archive, arch);
-  const chosen = ['install', '--yes', '--no-install-recommends', ...packagesIn(gathering).map(pinned)];
-  await fetchAll(store, await printed(gathering, privateApt(store, arch, all), chosen));
+  const allArchives = [...archives, ...repositories];
+  for (const archive of allArchives) await fetchIndexes(context, archive, arch);
+  const installArgs = ['install', '--yes', '--no-install-recommends', ...listPackages(context).map(packageSpec)];
+  await fetchAll(store, await resolveFiles(context, writeAptConfig(store, arch, allArchives), installArgs));
   return {
-    async find(wanted) {
-      const apt = privateApt(store, archHere(), repositories);
-      const [file] = await printed(gathering, apt, ['download', pinned(wanted)]);
+    async find(needed) {
+      const config = writeAptConfig(store, nativeArch(), repositories);
+      const [file] = await resolveFiles(context, config, ['download', packageSpec(needed)]);
       return file;
     },
     unpack: (file) => sh`dpkg-deb --fsys-tarfile ${file}`,
   };
 }
 
-const pinned = ({ name, version }: NeededPackage): string => (version === undefined ? name : `${name}=${version}-*`);
+const packageSpec = ({ name, version }: NeededPackage): string =>
+  version === undefined ? name : `${name}=${version}-*`;
 
-async function lists(gathering: Gathering, { path, suites, components }: DebianArchive, arch: string): Promise<void> {
+async function fetchIndexes(
+  context: BundleContext,
+  { path, suites, components }: DebianArchive,
+  arch: string,
+): Promise<void> {
   for (const suite of suites) {
-    const folder = releaseFolder(path, suite);
-    await fetchLists(gathering, `${folder}/InRelease`, (text) =>
+    const folder = releaseDir(path, suite);
+    await fetchMetadata(context, `${folder}/InRelease`, (text) =>
       parsePackageIndexes(text, arch, components).map(({ name, sha256 }) => ({ path: `${folder}/${name}`, sha256 })),
     );
   }
 }
 
-/** The files that apt-get(8) would fetch for these words. */
-async function printed(
-  { store, sources }: Gathering,
-  apt: string,
-  words: readonly string[],
+/** Returns the files that apt-get(8) would download for these arguments. */
+async function resolveFiles(
+  { store, sources }: BundleContext,
+  config: string,
+  args: readonly string[],
 ): Promise<readonly BundleFile[]> {
-  await run(apt, ['update', '--error-on=any']);
-  const files = parsePrintedUris(await run(apt, [...words, '--print-uris']), store.folder);
+  await runApt(config, ['update', '--error-on=any']);
+  const files = parsePrintedUris(await runApt(config, [...args, '--print-uris']), store.folder);
   return [...files].map(([path, sha256]) => ({ path, sha256, urls: sources.urlsOf(path) }));
 }
 
-/** An apt that knows nothing of this machine: its configuration file. apt.conf(5) */
-function privateApt({ folder, unfinished }: Store, arch: string, archives: readonly DebianArchive[]): string {
-  const home = join(unfinished, `apt-${arch}`);
-  for (const each of ['state/lists/partial', 'cache/archives/partial', 'etc/apt.conf.d', 'etc/preferences.d']) {
-    mkdirSync(join(home, each), { recursive: true });
+/** Writes an apt.conf(5) that isolates apt from this machine's state, and returns its path. */
+function writeAptConfig({ folder, workDir }: Store, arch: string, archives: readonly DebianArchive[]): string {
+  const home = join(workDir, `apt-${arch}`);
+  for (const dir of ['state/lists/partial', 'cache/archives/partial', 'etc/apt.conf.d', 'etc/preferences.d']) {
+    mkdirSync(join(home, dir), { recursive: true });
   }
   writeFileSync(join(home, 'status'), '');
-  writeFileSync(join(home, 'etc/bundle.sources'), sourcesText(folder, arch, archives));
+  writeFileSync(join(home, 'etc/bundle.sources'), renderAptSources(folder, arch, archives));
   const settings = {
     'Dir::State': `${home}/state`,
     'Dir::State::status': `${home}/status`,
@@ -111,8 +118,8 @@ function privateApt({ folder, unfinished }: Store, arch: string, archives: reado
   return config;
 }
 
-async function run(config: string, args: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await shell(sh`APT_CONFIG=${config} apt-get ${args}`);
+async function runApt(config: string, args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runLocal(sh`APT_CONFIG=${config} apt-get ${args}`);
   if (code === 0) return stdout;
   if (/EXPKEYSIG|Expired on/.test(stderr)) {
     throw commandFailed('the key of a repository has expired, and no source has an extended copy', {
@@ -120,9 +127,9 @@ async function run(config: string, args: readonly string[]): Promise<string> {
       fix: expiredKeyFix,
     });
   }
-  throw commandFailed('apt cannot choose the packages of the bundle', {
+  throw commandFailed('apt cannot resolve the packages for the bundle', {
     ran: `apt-get ${args.join(' ')}`,
     said: stderr,
-    fix: 'a signature that is not good: install debian-archive-keyring of today on this machine. A package that is not there: see its name and version in group_vars',
+    fix: 'for an invalid signature, update debian-archive-keyring on this machine; for a missing package, check its name and version in group_vars',
   });
 }

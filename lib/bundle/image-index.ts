@@ -5,7 +5,7 @@ import { manifestKinds } from './manifest-kinds.ts';
 
 const descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
 const manifest = z.object({
-  // An OCI manifest need not say its type; what it holds tells it.
+  // An OCI manifest may omit its media type, which is then inferred from its content.
   mediaType: z.string().optional(),
   manifests: z
     .array(descriptor.extend({ platform: z.object({ os: z.string(), architecture: z.string() }).optional() }))
@@ -15,15 +15,15 @@ const manifest = z.object({
 });
 
 export interface Manifest {
-  /** one of `manifestKinds` */
+  /** One of `manifestKinds`. */
   readonly kind: string;
-  /** hex, of the manifests for these architectures; undefined = it is no list but a manifest itself */
+  /** For an index, the hex digests of the manifests for the requested architectures. Otherwise undefined. */
   readonly images: readonly string[] | undefined;
-  /** hex, of what a manifest consists of */
+  /** The hex digests of the config and the layers. */
   readonly blobs: readonly string[];
 }
 
-/** @throws CommandFailed when the text is no manifest of a kind that is in use: a registry, or what stands in for one, answers anything */
+/** @throws CommandFailed if the text is not a supported manifest; a registry or proxy may return anything */
 export function parseImageManifest(text: string, archs: readonly string[]): Manifest {
   const {
     mediaType,
@@ -32,27 +32,29 @@ export function parseImageManifest(text: string, archs: readonly string[]): Mani
     layers = [],
   } = parseOrThrow(
     () => manifest.parse(JSON.parse(text)),
-    (cause) => commandFailed('what it answers is no manifest of an image', { cause }),
+    (cause) => commandFailed('the response is not an image manifest', { cause }),
   );
   const type = mediaType ?? `application/vnd.oci.image.${manifests === undefined ? 'manifest' : 'index'}.v1+json`;
   const kind = Object.entries(manifestKinds).find(([known]) => known === type)?.[1];
-  if (kind === undefined) throw commandFailed(`its manifest is of type ${type}, which no containerd of today reads`);
+  if (kind === undefined) throw commandFailed(`the manifest has the type ${type}, which containerd does not support`);
   const images = manifests?.filter(({ platform }) => platform?.os === 'linux' && archs.includes(platform.architecture));
   const blobs = [...(config === undefined ? [] : [config]), ...layers];
-  return { kind, images: images?.map(hexOf), blobs: [...new Set(blobs.map(hexOf))] };
+  return { kind, images: images?.map(digestHex), blobs: [...new Set(blobs.map(digestHex))] };
 }
 
-const hexOf = ({ digest }: z.output<typeof descriptor>): string => digest.replace('sha256:', '');
+const digestHex = ({ digest }: z.output<typeof descriptor>): string => digest.replace('sha256:', '');
 
-/** skopeo's last words, without the time and level that it puts before them: quoted by Go, which knows more escapes than JSON. */
-export function parseSkopeoError(said: string): string {
-  const [, quoted] = /level=fatal msg="((?:[^"\\]|\\.)*)"/.exec(said) ?? [];
-  return quoted === undefined ? said : quoted.replaceAll(/\\(["\\n])/g, (_, sign) => (sign === 'n' ? '\n' : sign));
+/** Extracts skopeo's fatal message without its time and level. Go's quoting has more escapes than JSON's. */
+export function parseSkopeoError(stderr: string): string {
+  const [, quoted] = /level=fatal msg="((?:[^"\\]|\\.)*)"/.exec(stderr) ?? [];
+  return quoted === undefined
+    ? stderr
+    : quoted.replaceAll(/\\(["\\n])/g, (_, escaped) => (escaped === 'n' ? '\n' : escaped));
 }
 
-/** `registry.k8s.io/pause:3.9` → where the bundle has its tag; undefined = it is named by its digest alone. */
-export function imagePlace(ref: string): string | undefined {
+/** Returns the bundle path for a tag such as `registry.k8s.io/pause:3.9`, or undefined for a reference by digest. */
+export function imageTagPath(ref: string): string | undefined {
   const [, name, tag] = /^([^@]+):([\w][\w.-]*)$/.exec(ref) ?? [];
-  // A colon is no name on the file systems of USB sticks.
+  // The file systems of USB drives do not allow colons in names.
   return name === undefined ? undefined : `images/${name.replace(':', '_')}/${tag}`;
 }

@@ -4,108 +4,108 @@ import { join } from 'node:path';
 import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
 import { hashFile } from './checksums.ts';
-import { imagePlace, parseImageManifest, parseSkopeoError } from './image-index.ts';
-import { hasProgram, shell } from './local-shell.ts';
+import { imageTagPath, parseImageManifest, parseSkopeoError } from './image-index.ts';
+import { hasCommand, runLocal } from './local-shell.ts';
 import { manifestKinds } from './manifest-kinds.ts';
 import type { Store } from './store.ts';
 
-export interface ImageWish {
-  /** as a host names it: `registry.k8s.io/pause:3.9` */
+export interface ImageSpec {
+  /** The reference that hosts use, such as `registry.k8s.io/pause:3.9`. */
   readonly ref: string;
-  /** what it is called where it may come from, tried in order */
+  /** The references to pull from, in order of preference. */
   readonly names: readonly string[];
   readonly archs: readonly string[];
 }
 
 /**
- * Afterwards the image is in the store for these architectures, byte by byte as upstream has it, under its own digests.
- * @throws CommandFailed when no source gave it
+ * Copies an image into the store for the given architectures, preserving its upstream digests.
+ * @throws CommandFailed if every source fails
  */
-export async function fetchImage(store: Store, wish: ImageWish): Promise<void> {
-  if (await isComplete(store, wish)) return;
-  if (!(await hasProgram('skopeo'))) {
-    throw badInput('images are fetched by skopeo, which this machine lacks', { fix: 'apt-get install skopeo' });
+export async function fetchImage(store: Store, image: ImageSpec): Promise<void> {
+  if (await isComplete(store, image)) return;
+  if (!(await hasCommand('skopeo'))) {
+    throw badInput('skopeo is required to bundle images, but is not installed', { fix: 'run apt-get install skopeo' });
   }
   const failures: string[] = [];
-  for (const name of wish.names) {
-    const said = await copied(store, wish, name).catch(inWords);
-    if (said === undefined) {
-      for (const each of failures) store.warn(`${wish.ref}: ${each}; the next source had it`);
+  for (const name of image.names) {
+    const error = await tryCopyImage(store, image, name).catch(toFailureMessage);
+    if (error === undefined) {
+      for (const failure of failures) store.warn(`${image.ref}: ${failure}; used the next source`);
       return;
     }
-    failures.push(`${name}: ${said}`);
+    failures.push(`${name}: ${error}`);
   }
-  throw commandFailed(`${wish.ref}: no source gave it`, {
+  throw commandFailed(`${image.ref}: pull failed from every source`, {
     said: failures.join('\n'),
-    fix: 'see the name and tag; a registry without TLS must be named insecure in /etc/containers/registries.conf, one that wants a password needs skopeo login',
+    fix: 'check the name and tag; mark a registry without TLS as insecure in /etc/containers/registries.conf, and run skopeo login for one that needs a password',
   });
 }
 
-/** One source that answers nonsense is no reason to leave the others unasked. @throws what is no failure of a source */
-function inWords(error: unknown): string {
+/** Returns the message of a source's failure, so that the next source is tried. Rethrows unexpected errors. */
+function toFailureMessage(error: unknown): string {
   if (error instanceof KonvergeError) return error.message;
   throw error;
 }
 
-/** What went wrong; undefined = it is there. The tag comes last: where it stands, all that it leads to does. */
-async function copied(store: Store, { ref, archs }: ImageWish, source: string): Promise<string | undefined> {
-  const scratch = mkdtempSync(join(store.unfinished, 'image-'));
-  const raw = await shell(sh`skopeo inspect --raw ${`docker://${source}`}`);
+/** Returns an error message, or undefined on success. The tag is written last, so its presence implies a complete image. */
+async function tryCopyImage(store: Store, { ref, archs }: ImageSpec, source: string): Promise<string | undefined> {
+  const tempDir = mkdtempSync(join(store.workDir, 'image-'));
+  const raw = await runLocal(sh`skopeo inspect --raw ${`docker://${source}`}`);
   if (raw.code !== 0) return parseSkopeoError(raw.stderr);
   const { images } = parseImageManifest(raw.stdout, archs);
-  if (images?.length === 0) return `it has nothing for ${archs.join(' and ')}`;
+  if (images?.length === 0) return `it has no image for ${archs.join(' and ')}`;
   const repository = source.replace(/(?::[\w.-]+)?(?:@sha256:[0-9a-f]{64})?$/, '');
   for (const [i, from] of (images?.map((hex) => `${repository}@sha256:${hex}`) ?? [source]).entries()) {
-    const folder = join(scratch, String(i));
-    const copy = await shell(sh`skopeo copy --quiet --preserve-digests ${`docker://${from}`} ${`dir:${folder}`}`);
+    const folder = join(tempDir, String(i));
+    const copy = await runLocal(sh`skopeo copy --quiet --preserve-digests ${`docker://${from}`} ${`dir:${folder}`}`);
     if (copy.code !== 0) return parseSkopeoError(copy.stderr);
-    for (const name of readdirSync(folder).filter((each) => /^[0-9a-f]{64}$/.test(each))) {
+    for (const name of readdirSync(folder).filter((file) => /^[0-9a-f]{64}$/.test(file))) {
       store.put(`images/blobs/${name}`, join(folder, name), name);
     }
     putManifest(store, readFileSync(join(folder, 'manifest.json')), undefined);
   }
-  putManifest(store, Buffer.from(raw.stdout), imagePlace(ref));
+  putManifest(store, Buffer.from(raw.stdout), imageTagPath(ref));
   return undefined;
 }
 
-/** Under its digest, and then under its tag. */
-function putManifest(store: Store, bytes: Buffer, tagged: string | undefined): void {
+/** Stores a manifest under its digest, and then under its tag. */
+function putManifest(store: Store, bytes: Buffer, tagPath: string | undefined): void {
   const { kind } = parseImageManifest(bytes.toString(), []);
-  const sum = createHash('sha256').update(bytes).digest('hex');
-  for (const place of [`images/manifests/${sum}`, tagged]) {
-    if (place === undefined) continue;
-    const from = join(store.unfinished, `${sum}-${process.pid}`);
+  const sha256 = createHash('sha256').update(bytes).digest('hex');
+  for (const path of [`images/manifests/${sha256}`, tagPath]) {
+    if (path === undefined) continue;
+    const from = join(store.workDir, `${sha256}-${process.pid}`);
     writeFileSync(from, bytes);
-    store.put(`${place}.${kind}`, from, sum);
+    store.put(`${path}.${kind}`, from, sha256);
   }
 }
 
-/** Everything that the tag leads to is there, unchanged: then nobody is asked where the tag leads today. */
-async function isComplete(store: Store, { ref, archs }: ImageWish): Promise<boolean> {
-  const found = new Map<string, string>();
-  const isWhole = async (hex: string): Promise<boolean> => {
-    const path = fileAt(store, `images/manifests/${hex}`) ?? fileAt(store, `images/blobs/${hex}`);
+/** Tests whether everything that the stored tag references is intact. If so, the registry is not queried again. */
+async function isComplete(store: Store, { ref, archs }: ImageSpec): Promise<boolean> {
+  const verified = new Map<string, string>();
+  const isIntact = async (hex: string): Promise<boolean> => {
+    const path = findFile(store, `images/manifests/${hex}`) ?? findFile(store, `images/blobs/${hex}`);
     if (path === undefined || (await hashFile(join(store.folder, path))) !== hex) return false;
-    found.set(path, hex);
+    verified.set(path, hex);
     if (path.startsWith('images/blobs/')) return true;
     const { images = [], blobs } = parseImageManifest(readFileSync(join(store.folder, path), 'utf8'), archs);
-    for (const below of [...images, ...blobs]) if (!(await isWhole(below))) return false;
+    for (const child of [...images, ...blobs]) if (!(await isIntact(child))) return false;
     return true;
   };
-  const place = imagePlace(ref);
-  const tag = place === undefined ? undefined : fileAt(store, place);
-  if (place !== undefined && tag === undefined) return false;
+  const tagPath = imageTagPath(ref);
+  const tag = tagPath === undefined ? undefined : findFile(store, tagPath);
+  if (tagPath !== undefined && tag === undefined) return false;
   const hex = tag === undefined ? ref.slice(-64) : await hashFile(join(store.folder, tag));
-  if (!(await isWhole(hex))) return false;
-  if (tag !== undefined) found.set(tag, hex);
-  for (const [path, sum] of found) store.keep(path, sum);
+  if (!(await isIntact(hex))) return false;
+  if (tag !== undefined) verified.set(tag, hex);
+  for (const [path, sha256] of verified) store.keep(path, sha256);
   return true;
 }
 
-const ends = ['', ...Object.values(manifestKinds).map((kind) => `.${kind}`)];
+const extensions = ['', ...Object.values(manifestKinds).map((kind) => `.${kind}`)];
 
-/** The file of this name, whatever kind of manifest it is. */
-const fileAt = ({ folder }: Store, path: string): string | undefined =>
-  ends
-    .map((end) => `${path}${end}`)
-    .find((each) => existsSync(join(folder, each)) && statSync(join(folder, each)).isFile());
+/** Finds the file at `path`, with or without a manifest extension. */
+const findFile = ({ folder }: Store, path: string): string | undefined =>
+  extensions
+    .map((extension) => `${path}${extension}`)
+    .find((file) => existsSync(join(folder, file)) && statSync(join(folder, file)).isFile());

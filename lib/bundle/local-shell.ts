@@ -2,20 +2,22 @@ import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { type Script, sh } from '../script/sh.ts';
 
-export interface Said {
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs a script on this machine, to its end. */
-export async function shell(script: Script): Promise<Said> {
+/** Runs a script on this machine and waits for it to exit. */
+export async function runLocal(script: Script): Promise<CommandResult> {
   const env = { ...process.env, LC_ALL: 'C' };
   const child = spawn('sh', ['-c', script.text], { env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = new Promise<number>((done, failed) => child.on('error', failed).on('close', (code) => done(code ?? 1)));
-  const [code, stdout, stderr] = await Promise.all([ended, text(child.stdout), text(child.stderr)]);
+  const exited = new Promise<number>((resolve, reject) =>
+    child.on('error', reject).on('close', (code) => resolve(code ?? 1)),
+  );
+  const [code, stdout, stderr] = await Promise.all([exited, text(child.stdout), text(child.stderr)]);
   return { code, stdout, stderr: stderr.trim() };
 }
 
-export const hasProgram = async (name: string): Promise<boolean> =>
-  (await shell(sh`command -v ${name} >/dev/null`)).code === 0;
+export const hasCommand = async (name: string): Promise<boolean> =>
+  (await runLocal(sh`command -v ${name} >/dev/null`)).code === 0;

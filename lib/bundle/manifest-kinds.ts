@@ -1,6 +1,6 @@
 /**
- * Ends of the names of manifests in a bundle, by their media types: a web server that knows this table is a registry to pull
- * from (https://github.com/opencontainers/distribution-spec, "Pull"). roles/mirror configures it.
+ * File extensions of manifests in a bundle, by media type. A web server with this table can serve as a pull-only
+ * registry (https://github.com/opencontainers/distribution-spec, "Pull"). roles/mirror configures one.
  */
 export const manifestKinds = {
   'application/vnd.oci.image.index.v1+json': 'oci-index',

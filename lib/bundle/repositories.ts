@@ -1,41 +1,110 @@
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { refused } from '../core/errors.ts';
 import type { RepositoryKey } from '../resources/needs.ts';
-import type { Gathering } from './context.ts';
-import { renewKey } from './key-renewal.ts';
-import { wantedAt } from './sources.ts';
+import {
+  describeExpiry,
+  isExtension,
+  isRenewalDue,
+  listFingerprints,
+  unknownFingerprints,
+} from '../resources/packages/key-expiry.ts';
+import { readKeys } from '../resources/packages/openpgp.ts';
+import { sh } from '../script/sh.ts';
+import { hashFile } from './checksums.ts';
+import { type BundleContext, toBundleFile } from './context.ts';
+import { runLocal } from './local-shell.ts';
+import { type BundleFile, createScratchDir, type Store } from './store.ts';
 
-/** Where a repository lies in the bundle, and the file with the keys that it is trusted by. */
-export interface Place {
+export interface BundledRepository {
+  /** The repository's directory in the bundle. */
   readonly path: string;
+  /** The file with its signing keys. */
   readonly signedBy: string;
 }
 
-/** The repositories beside the distribution's own that roles have packages from, each once. */
-export async function placesOf<Repository extends { readonly key: RepositoryKey }>(
-  gathering: Gathering,
+/** Assigns a bundle path to each distinct repository that roles declare, and fetches its key. */
+export async function prepareRepositories<Repository extends { readonly key: RepositoryKey }>(
+  context: BundleContext,
   repositories: readonly Repository[],
-  addressOf: (repository: Repository) => string,
-): Promise<readonly (Repository & Place)[]> {
-  const places = new Map<string, Repository & Place>();
+  getUrl: (repository: Repository) => string,
+): Promise<readonly (Repository & BundledRepository)[]> {
+  const byPath = new Map<string, Repository & BundledRepository>();
   for (const repository of repositories) {
-    const path = wantedAt([addressOf(repository)], gathering.sources).path.replace(/\/$/, '');
-    if (places.has(path)) continue;
-    const signedBy = await keyFile(gathering, `${path.replaceAll('/', '_')}.asc`, repository.key);
-    places.set(path, { ...repository, path, signedBy });
+    const path = toBundleFile([getUrl(repository)], context.sources).path.replace(/\/$/, '');
+    if (byPath.has(path)) continue;
+    // apt accepts an armored key only in a file that ends in .asc.
+    const signedBy = join(context.store.workDir, `${path.replaceAll('/', '_')}.asc`);
+    await writeKeyFile(context, signedBy, repository.key);
+    byPath.set(path, { ...repository, path, signedBy });
   }
-  return [...places.values()];
+  return [...byPath.values()];
 }
 
-/** apt takes an armored key only by the name of .asc. */
-async function keyFile({ store, sources }: Gathering, name: string, key: RepositoryKey): Promise<string> {
-  const at = join(store.unfinished, name);
-  if ('text' in key) writeFileSync(at, key.text);
-  else {
-    const wanted = wantedAt([key.url], sources);
-    await store.fetch({ ...wanted, sha256: key.sha256 });
-    if (key.sha256 === undefined) await renewKey(store, wanted);
-    copyFileSync(join(store.folder, wanted.path), at);
+async function writeKeyFile({ store, sources }: BundleContext, target: string, key: RepositoryKey): Promise<void> {
+  if ('text' in key) return writeFileSync(target, key.text);
+  const file = toBundleFile([key.url], sources);
+  await store.fetch({ ...file, sha256: key.sha256 });
+  if (key.sha256 === undefined) await renewKey(store, file);
+  copyFileSync(join(store.folder, file.path), target);
+}
+
+/**
+ * Replaces a key of the bundle that is about to expire with the first extended copy that a source has, and reports the result.
+ * @throws Refused when a source has a key with another fingerprint; the bundle keeps its key
+ */
+async function renewKey(store: Store, { path, urls }: BundleFile): Promise<void> {
+  const now = Date.now() / 1000;
+  const file = join(store.folder, path);
+  const current = readKeys(readFileSync(file));
+  if (!isRenewalDue(current, now)) return;
+  const candidate = join(createScratchDir(store, 'key'), 'candidate');
+  const status = `${path}: the key ${describeExpiry(current, now)}`;
+  for (const url of urls) {
+    const { code, stderr } = await runLocal(sh`curl -fsSL --connect-timeout 20 --max-time 120 -o ${candidate} ${url}`);
+    if (code !== 0) {
+      store.warn(`${path}: ${url}: ${stderr.trim()}`);
+      continue;
+    }
+    const offered = readKeys(readFileSync(candidate));
+    const unknown = unknownFingerprints(current, offered);
+    if (unknown.length > 0) {
+      throw refused(`${status}, and the key at ${url} has another fingerprint; the bundle's key was kept`, {
+        said: `in the bundle: ${listFingerprints(current).join(', ')}\noffered:       ${unknown.join(', ')}`,
+        fix: `check the offered fingerprint with the publisher. If it is correct, create the bundle in a new folder; otherwise correct the key's URL`,
+      });
+    }
+    if (isExtension(current, offered, now)) {
+      store.put(path, candidate, await hashFile(candidate));
+      store.warn(`${status}; renewed from ${url}, it now ${describeExpiry(offered, now)}`);
+      return;
+    }
   }
-  return at;
+  store.warn(`${status}, and no source has an extended copy`);
+}
+
+type IndexedFile = Omit<BundleFile, 'urls'>;
+
+/**
+ * Fetches a repository's top-level index and the files that it lists, then runs `verify`. On failure the index is
+ * deleted, because the sources may have moved on to a newer one, which the next run will fetch.
+ */
+export async function fetchMetadata(
+  { store, sources }: BundleContext,
+  index: string,
+  parseIndex: (text: string) => readonly IndexedFile[],
+  verify?: () => Promise<void>,
+): Promise<void> {
+  const fetch = (file: IndexedFile): Promise<void> => store.fetch({ ...file, urls: sources.urlsOf(file.path) });
+  await fetch({ path: index });
+  const files = parseIndex(readFileSync(join(store.folder, index), 'utf8'));
+  try {
+    for (const file of files) await fetch(file);
+    await verify?.();
+  } catch (error) {
+    // Files without a checksum, such as the signature, are valid only with this index.
+    const unpinned = files.filter(({ sha256 }) => sha256 === undefined);
+    for (const { path } of [{ path: index }, ...unpinned]) rmSync(join(store.folder, path), { force: true });
+    throw error;
+  }
 }

@@ -1,19 +1,19 @@
-/** A file that belongs to a repository, below its folder. */
-export interface ListedFile {
+/** A metadata file, with its path relative to the repository. */
+export interface MetadataFile {
   readonly path: string;
-  /** undefined = nobody has told it, or another kind of sum */
+  /** Undefined if repomd.xml has no SHA-256 checksum for it. */
   readonly sha256: string | undefined;
 }
 
 /**
- * The lists that dnf may fetch of a repository, from the text of its repomd.xml: all but the databases of yum.
+ * Returns the files in repomd.xml that dnf may fetch, which is all except yum's databases.
  * https://github.com/rpm-software-management/createrepo_c, "Repository metadata"
  */
-export function parseRepomd(repomd: string): readonly ListedFile[] {
-  const lists = [...repomd.matchAll(/<data type="([^"]+)">(.*?)<\/data>/gs)];
-  return lists.flatMap(([, type = '', about = '']) => {
-    const [, path] = /<location [^>]*href="([^"]+)"/.exec(about) ?? [];
-    const [, sha256] = /<checksum type="sha256">([0-9a-f]{64})</.exec(about) ?? [];
+export function parseRepomd(repomd: string): readonly MetadataFile[] {
+  const entries = [...repomd.matchAll(/<data type="([^"]+)">(.*?)<\/data>/gs)];
+  return entries.flatMap(([, type = '', body = '']) => {
+    const [, path] = /<location [^>]*href="([^"]+)"/.exec(body) ?? [];
+    const [, sha256] = /<checksum type="sha256">([0-9a-f]{64})</.exec(body) ?? [];
     return path === undefined || type.endsWith('_db') ? [] : [{ path, sha256 }];
   });
 }

@@ -4,123 +4,122 @@ import type { Arch } from '../resources/facts/facts.ts';
 import type { NeededPackage } from '../resources/needs.ts';
 import { isSha256 } from '../schema/fields.ts';
 import { sh } from '../script/sh.ts';
-import { archHere, fetchAll, type Gathering, type Here, packagesIn } from './context.ts';
-import { askDnf } from './dnf.ts';
-import { fetchLists } from './lists.ts';
-import { hasProgram } from './local-shell.ts';
-import { type Place, placesOf } from './repositories.ts';
+import { type BundleContext, fetchAll, listPackages, type NativePackages, nativeArch } from './context.ts';
+import { resolveWithDnf } from './dnf.ts';
+import { hasCommand } from './local-shell.ts';
+import { type BundledRepository, fetchMetadata, prepareRepositories } from './repositories.ts';
 import { parseRepomd } from './rpm-index.ts';
-import { checkSignature, checkSignatures, fetchKey, type KnownKey } from './rpm-signatures.ts';
-import { type BundleFile, scratch } from './store.ts';
+import { fetchKey, type PinnedKey, verifyDetachedSignature, verifyPackageSignatures } from './rpm-signatures.ts';
+import { type BundleFile, createScratchDir } from './store.ts';
 
-/** A distribution of the RHEL kind in one release. */
+/** One release of a RHEL-family distribution on one architecture. */
 export interface RpmSystem {
   readonly family: 'rhel';
   readonly arch: Arch;
-  /** of modules: `el9` */
+  /** The module platform, such as `el9`. */
   readonly platform: string;
-  /** folders of the distribution's own repositories */
+  /** The bundle paths of the distribution's repositories. */
   readonly repositories: readonly string[];
-  /** the key that signs their lists and packages */
-  readonly key: KnownKey;
+  /** The key that signs their metadata and packages. */
+  readonly key: PinnedKey;
   /**
-   * What every installation has, be it of another day: a package may ask for more where these are, and what comes with it may
-   * want them as new as itself.
+   * Packages that every installation has, possibly in older versions. They are bundled too, because they can trigger
+   * conditional dependencies, and new packages may require newer versions of them.
    */
   readonly installed: readonly string[];
 }
 
-interface RpmRepository extends Place {
-  /** its lists have a signature of their own */
+interface RpmRepository extends BundledRepository {
+  /** The metadata has a detached signature. */
   readonly repoGpgcheck?: boolean;
   readonly exclude?: readonly string[];
 }
 
 /**
- * Afterwards the store has the repositories' own lists, the packages and all that these depend on, were nothing installed: dnf itself
- * chooses them, from the lists that the hosts will see, and rpm finds their signatures good.
+ * Fetches the repositories' metadata, the needed packages and all their dependencies, assuming that nothing is
+ * installed. dnf resolves the packages from the same metadata that the hosts will see, and rpm verifies their signatures.
  */
-export async function rpmPackages(system: RpmSystem, gathering: Gathering): Promise<Here> {
-  const { store, needs } = gathering;
-  if (!(await hasProgram('dnf')) || !(await hasProgram('rpmkeys'))) {
-    throw badInput('packages of Rocky Linux are chosen by dnf and checked by rpm, and this machine lacks them', {
-      fix: 'apt-get install dnf rpm',
+export async function fetchRpmPackages(system: RpmSystem, context: BundleContext): Promise<NativePackages> {
+  const { store, needs } = context;
+  if (!(await hasCommand('dnf')) || !(await hasCommand('rpmkeys'))) {
+    throw badInput('dnf and rpm are required to bundle Rocky Linux packages, but are not installed', {
+      fix: 'run apt-get install dnf rpm',
     });
   }
-  const signedBy = await fetchKey(gathering, system.key);
-  const own = system.repositories.map((path) => ({ path, signedBy, repoGpgcheck: true }));
+  const signedBy = await fetchKey(context, system.key);
+  const base = system.repositories.map((path) => ({ path, signedBy, repoGpgcheck: true }));
   const declared = needs.flatMap(({ repository }) => repository?.rpm ?? []);
-  const others = await placesOf(gathering, declared, ({ baseurl }) => baseurl);
-  const repositories = [...own, ...others];
-  for (const repository of repositories) await lists(gathering, repository);
-  const names = [...system.installed, ...packagesIn(gathering).map(pinned)];
-  const chosen = await chosenOf(gathering, system, { repositories, names });
-  await fetchAll(store, chosen);
-  await checkSignatures(store, chosen, new Set(repositories.map((each) => each.signedBy)));
+  const thirdParty = await prepareRepositories(context, declared, ({ baseurl }) => baseurl);
+  const repositories = [...base, ...thirdParty];
+  for (const repository of repositories) await fetchRepodata(context, repository);
+  const names = [...system.installed, ...listPackages(context).map(packageSpec)];
+  const files = await resolveFiles(context, system, { repositories, names });
+  await fetchAll(store, files);
+  await verifyPackageSignatures(store, files, new Set(repositories.map((repository) => repository.signedBy)));
   return {
-    async find(wanted) {
-      const choice = { repositories: others, names: [pinned(wanted)], alone: true };
-      const [file] = await chosenOf(gathering, { ...system, arch: archHere() }, choice);
+    async find(needed) {
+      const query = { repositories: thirdParty, names: [packageSpec(needed)], noDependencies: true };
+      const [file] = await resolveFiles(context, { ...system, arch: nativeArch() }, query);
       return file;
     },
     unpack: (file) => sh`rpm2archive - <${file} | gzip -d`,
   };
 }
 
-const pinned = ({ name, version }: NeededPackage): string => (version === undefined ? name : `${name}-${version}`);
+const packageSpec = ({ name, version }: NeededPackage): string => (version === undefined ? name : `${name}-${version}`);
 
-function lists(gathering: Gathering, { path, signedBy, repoGpgcheck = false }: RpmRepository): Promise<void> {
+function fetchRepodata(context: BundleContext, { path, signedBy, repoGpgcheck = false }: RpmRepository): Promise<void> {
   const index = `${path}/repodata/repomd.xml`;
-  const listed = (text: string) => parseRepomd(text).map((each) => ({ ...each, path: `${path}/${each.path}` }));
-  if (!repoGpgcheck) return fetchLists(gathering, index, listed);
+  const listFiles = (text: string) => parseRepomd(text).map((file) => ({ ...file, path: `${path}/${file.path}` }));
+  if (!repoGpgcheck) return fetchMetadata(context, index, listFiles);
   const signature = `${index}.asc`;
-  return fetchLists(
-    gathering,
+  return fetchMetadata(
+    context,
     index,
-    (text) => [{ path: signature }, ...listed(text)],
-    () => checkSignature(gathering.store, { path: index, signature, signedBy }),
+    (text) => [{ path: signature }, ...listFiles(text)],
+    () => verifyDetachedSignature(context.store, { path: index, signature, signedBy }),
   );
 }
 
-interface Choice {
+interface PackageQuery {
   readonly repositories: readonly RpmRepository[];
   readonly names: readonly string[];
-  /** without what they depend on */
-  readonly alone?: boolean;
+  /** Skips dependencies. */
+  readonly noDependencies?: boolean;
 }
 
-async function chosenOf(
-  { store, sources }: Gathering,
+async function resolveFiles(
+  { store, sources }: BundleContext,
   { arch, platform }: RpmSystem,
-  { repositories, names, alone = false }: Choice,
+  { repositories, names, noDependencies = false }: PackageQuery,
 ): Promise<readonly BundleFile[]> {
-  const { code, stdout, stderr } = await askDnf({
-    // Anew each time: dnf would trust lists of another run for two days.
-    home: scratch(store, `dnf-${arch}`),
+  const { code, stdout, stderr } = await resolveWithDnf({
+    // A fresh directory, because dnf would trust an earlier run's metadata for two days.
+    home: createScratchDir(store, `dnf-${arch}`),
     machine: unameMachines[arch],
     platform,
     packages: names,
-    alone,
+    noDependencies,
     repositories: repositories.map(({ path, exclude = [] }) => ({
-      repoid: idOf(path),
+      repoid: repositoryId(path),
       baseurl: [`file://${encodeURI(store.folder)}/${path}`],
       excludepkgs: exclude,
     })),
   });
   if (code !== 0) {
-    throw commandFailed('dnf cannot choose the packages of the bundle', {
+    throw commandFailed('dnf cannot resolve the packages for the bundle', {
       ran: `dnf install ${names.join(' ')}`,
       said: stderr,
-      fix: 'a package that is not there: see its name and version in group_vars',
+      fix: 'for a missing package, check its name and version in group_vars',
     });
   }
-  const folders = new Map(repositories.map(({ path }) => [idOf(path), path]));
-  return [...stdout.matchAll(/^([0-9a-f]+) (\S+) (.+)$/gm)].map(([, sum = '', id = '', location]) => {
+  const folders = new Map(repositories.map(({ path }) => [repositoryId(path), path]));
+  return [...stdout.matchAll(/^([0-9a-f]+) (\S+) (.+)$/gm)].map(([, checksum = '', id = '', location]) => {
     const path = `${folders.get(id)}/${location}`;
-    // Another kind of sum is nothing to the store; rpm will look at the package itself.
-    return { path, sha256: isSha256(sum) ? sum : undefined, urls: sources.urlsOf(path) };
+    // The store supports only SHA-256. rpm verifies the package in any case.
+    return { path, sha256: isSha256(checksum) ? checksum : undefined, urls: sources.urlsOf(path) };
   });
 }
 
-/** What dnf calls a repository in its messages. */
-const idOf = (path: string): string => path.replace(/[^\w.-]/g, ':');
+/** Builds the repository id, which dnf prints in its messages. */
+const repositoryId = (path: string): string => path.replace(/[^\w.-]/g, ':');

@@ -1,8 +1,12 @@
 import { unameMachines } from '../resources/facts/arch.ts';
 import type { Arch } from '../resources/facts/facts.ts';
-import type { System } from './packages.ts';
+import type { DebianSystem } from './debian.ts';
+import type { RpmSystem } from './rpm.ts';
 
-/** Every release that a bundle can be made for. */
+/** A distribution release and architecture. */
+export type System = DebianSystem | RpmSystem;
+
+/** The releases that can be bundled. */
 const releases: Readonly<Record<string, (arch: Arch) => System>> = {
   debian11: (arch) => debian('bullseye', arch),
   debian12: (arch) => debian('bookworm', arch),
@@ -11,7 +15,7 @@ const releases: Readonly<Record<string, (arch: Arch) => System>> = {
   rocky9: (arch) => rocky('9', '21CB256AE16FC54C6E652949702D426D350D275D', arch),
 };
 
-/** `debian12/amd64`; undefined = none that a bundle can be made for */
+/** Parses a name such as `debian12/amd64`. Returns undefined if the system is not supported. */
 export function parseSystem(name: string): System | undefined {
   const [release = '', arch] = name.split('/');
   if (!Object.hasOwn(releases, release) || (arch !== 'amd64' && arch !== 'arm64')) return undefined;
@@ -21,7 +25,7 @@ export function parseSystem(name: string): System | undefined {
 export const systemNames = Object.keys(releases).map((name) => `${name}/amd64`);
 
 function debian(codename: string, arch: Arch): System {
-  // All that a host may have turned on: role package-repos leaves it so.
+  // Includes every component that a host may have enabled, because the role package-repos keeps them enabled.
   const components = ['main', 'contrib', 'non-free', 'non-free-firmware'];
   const signedBy = '/usr/share/keyrings/debian-archive-keyring.gpg';
   return {
@@ -35,7 +39,7 @@ function debian(codename: string, arch: Arch): System {
 }
 
 function rocky(major: string, fingerprint: string, arch: Arch): System {
-  // CRB too: where a host has turned it on, role package-repos leaves it so.
+  // Includes CRB, because the role package-repos keeps it enabled on a host that has it.
   const names = ['BaseOS', 'AppStream', 'CRB', 'extras'];
   return {
     family: 'rhel',

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { detectAnsibleInventory } from '../ansible/from-ansible.ts';
 import { badInput } from '../core/errors.ts';
 import {
-  detectAnsibleInventory,
   type Inventory,
   type InventoryDefinition,
   type LoadedInventory,

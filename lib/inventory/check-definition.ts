@@ -1,80 +1,81 @@
 import { isIPv4, isIPv6 } from 'node:net';
+import { readTimeoutMultiplier } from '../compat/inventory.ts';
 import type { Diagnostic } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { port } from '../schema/fields.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedProblem } from './problems.ts';
 import type { Origin } from './tree.ts';
-import type { InventoryDefinition } from './types.ts';
+import type { HostEntry, InventoryDefinition } from './types.ts';
 
-// RFC 1123 as Kubernetes reads it for node names: lower case, and a host's name becomes its node's name.
-const hostName = /^(?=.{1,63}$)[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/;
-const groupName = /^[A-Za-z][A-Za-z0-9_-]*$/;
+// A host's name becomes its Node's name, so it must be a lowercase RFC 1123 name.
+const hostNamePattern = /^(?=.{1,63}$)[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/;
+export const groupNamePattern = /^[A-Za-z][A-Za-z0-9_-]*$/;
 
-/** What is wrong with hosts and groups by themselves; most of it cannot even compile, but a file need not be compiled. */
+/** Validates hosts and groups. The compiler catches many of these mistakes, but hosts.ts may run without a type check. */
 export function checkDefinition(
   { hosts, groups }: InventoryDefinition,
-  { file, of }: InventoryLocations,
+  locations: InventoryLocations,
 ): readonly LocatedProblem[] {
   const problems: LocatedProblem[] = [];
-  const tell = (origin: Origin, message: string, fix: string): void => {
-    problems.push({ origin, path: [], message, fix });
+  const report = (origin: Origin, ...diagnostics: readonly Diagnostic[]): void => {
+    problems.push(...diagnostics.map((diagnostic) => ({ origin, path: [], ...diagnostic })));
   };
   const names = Object.keys(hosts);
-  if (names.length === 0) tell(file, 'there are no hosts', 'name one at least, with its address');
-  const [addressed, ...more] = names.filter(isAddress);
-  if (addressed !== undefined) tell(of(addressed), ...noName(addressed, more.length));
-  const owners = new Map<string, string>();
-  for (const [name, { address, ssh, state, timeoutMultiplier: patience = 1 }] of Object.entries(hosts)) {
-    if (!hostName.test(name) && !isAddress(name))
-      tell(of(name), `'${name}' is no host name`, 'use lower case letters, digits and -');
-    const owner = owners.get(address);
-    if (owner !== undefined)
-      tell(of(name), `${name} has the address ${address}, and so has ${owner}`, 'give each host its own');
-    owners.set(address, owner ?? name);
-    if (!isPort(ssh?.port))
-      tell(
-        of(name),
-        `${name}: ssh.port ${ssh?.port} is no port`,
-        'write the port that sshd listens on; 22 is the default',
-      );
-    if (!Number.isInteger(patience) || patience < 1)
-      tell(of(name), `${name}: patience ${patience} is no whole number from 1 on`, 'write 5 for five times the time');
-    if (!isState(state)) tell(of(name), `${name}: there is no state '${state}'`, "write 'leaving', or leave it out");
+  if (names.length === 0)
+    report(locations.file, { message: 'there are no hosts', fix: 'add at least one host with its address' });
+  // Reported once: an inventory that uses an address as one host's name usually does so for all.
+  const [address, ...others] = names.filter(isAddress);
+  if (address !== undefined) {
+    report(locations.find(address), {
+      message: `the address ${address}${others.length === 0 ? ' is' : ` and ${others.length} more are`} used as a host name, which would become the machine's hostname`,
+      fix: "give the host a name and set its address separately: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory",
+    });
   }
-  for (const [group, members] of Object.entries(groups)) {
-    for (const problem of groupProblems(group, members, names)) tell(of(group), problem.message, problem.fix);
+  const hostByAddress = new Map<string, string>();
+  for (const [name, entry] of Object.entries(hosts)) {
+    const duplicate = hostByAddress.get(entry.address);
+    hostByAddress.set(entry.address, duplicate ?? name);
+    const diagnostics = [...checkHost(name, entry, duplicate)];
+    if (diagnostics.length > 0) report(locations.find(name), ...diagnostics);
   }
+  for (const [group, members] of Object.entries(groups))
+    report(locations.find(group), ...checkGroup(group, members, names));
   return problems;
 }
 
-/** Once, however many there are: an inventory that names one host by its address names them all so. */
-const noName = (address: string, more: number): readonly [string, string] => [
-  `${address} is an address, which would become the machine's host name${more === 0 ? '' : `, and so are ${more} more names`}`,
-  "name it, and say the address beside the name: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory",
-];
-
-function groupProblems(group: string, members: readonly string[], hosts: readonly string[]): readonly Diagnostic[] {
-  const told: Diagnostic[] = [];
-  if (group === 'all') told.push({ message: "'all' is every host and cannot be defined", fix: 'leave it out' });
-  else if (!groupName.test(group)) told.push({ message: `'${group}' is no group name`, fix: 'use letters and digits' });
-  if (hosts.includes(group)) told.push({ message: `'${group}' is a host and a group`, fix: 'rename one of them' });
-  for (const [index, member] of members.entries()) {
-    if (!hosts.includes(member)) {
-      told.push({
-        message: `group ${group}: no host is named '${member}'`,
-        fix: didYouMean(member, hosts) ?? 'name it under hosts, or take it out here',
-      });
-    } else if (members.indexOf(member) !== index) {
-      told.push({ message: `group ${group} names ${member} twice`, fix: 'name it once' });
-    }
+function* checkHost(name: string, entry: HostEntry, duplicate: string | undefined): Iterable<Diagnostic> {
+  const { address, ssh } = entry;
+  const state: string | undefined = entry.state;
+  const multiplier = readTimeoutMultiplier(entry) ?? 1;
+  if (!hostNamePattern.test(name) && !isAddress(name))
+    yield { message: `'${name}' is not a valid host name`, fix: 'use lowercase letters, digits and hyphens' };
+  if (duplicate !== undefined)
+    yield { message: `${name} and ${duplicate} have the same address ${address}`, fix: 'give each host its own' };
+  if (ssh?.port !== undefined && !port.safeParse(ssh.port).success)
+    yield { message: `${name}: ssh.port ${ssh.port} is not a valid port`, fix: "set sshd's port; the default is 22" };
+  if (!Number.isInteger(multiplier) || multiplier < 1) {
+    const message = `${name}: timeoutMultiplier ${multiplier} is not a positive integer`;
+    yield { message, fix: 'set it to 5, for example, to make all timeouts five times longer' };
   }
-  return told;
+  if (state !== undefined && state !== 'leaving')
+    yield { message: `${name}: unknown state '${state}'`, fix: "set it to 'leaving', or remove it" };
 }
 
-const isState = (state: string | undefined): boolean => state === undefined || state === 'leaving';
+function* checkGroup(group: string, members: readonly string[], hosts: readonly string[]): Iterable<Diagnostic> {
+  if (group === 'all') yield { message: "the group 'all' is built in and cannot be defined", fix: 'remove it' };
+  else if (!groupNamePattern.test(group))
+    yield { message: `'${group}' is not a valid group name`, fix: 'use letters and digits' };
+  if (hosts.includes(group)) yield { message: `'${group}' is both a host and a group`, fix: 'rename one of them' };
+  for (const [index, member] of members.entries()) {
+    if (!hosts.includes(member)) {
+      const fix = didYouMean(member, hosts) ?? 'add it to hosts, or remove it from the group';
+      yield { message: `group ${group}: unknown host '${member}'`, fix };
+    } else if (members.indexOf(member) !== index) {
+      yield { message: `group ${group} lists ${member} twice`, fix: 'remove the duplicate' };
+    }
+  }
+}
 
-const isPort = (given: number | undefined): boolean => given === undefined || port.safeParse(given).success;
-
-// Node takes milliseconds to compile its pattern for IPv6.
+// Node takes milliseconds to compile its IPv6 pattern, so avoid it where possible.
 const isAddress = (name: string): boolean => (name.includes(':') ? isIPv6(name) : isIPv4(name));

@@ -3,11 +3,11 @@ import { badInput } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Cluster, HostSet, HostView, Inventory } from './types.ts';
 
-/** The hosts that are there to stay: what plays and roles see of an inventory. */
+/** Filters out hosts with `state: 'leaving'`. Plays and roles see only the remaining hosts. */
 export const withoutLeavingHosts = <H extends Pick<HostView, 'state'>>(hosts: readonly H[]): readonly H[] =>
   hosts.filter(({ state }) => state !== 'leaving');
 
-/** The loaded inventory by the names that a playbook uses; a group of `optional` that is not there is empty. */
+/** Creates a playbook's view of a loaded inventory. A missing group that is listed in `optional` is empty. */
 export function createCluster<G extends string, V>(
   inventory: InventoryInput<G, V>,
   optional: readonly NoInfer<G>[] = [],
@@ -16,7 +16,7 @@ export function createCluster<G extends string, V>(
   return {
     group: (...names) => {
       const present = names.filter((name) => inventory.groups.has(name) || !optional.includes(name));
-      const members = new Set(present.flatMap((name) => membersOf(inventory, name)));
+      const members = new Set(present.flatMap((name) => requireGroup(inventory, name)));
       return hostSet(hosts.filter(({ name }) => members.has(name)));
     },
     all: hostSet(hosts),
@@ -25,7 +25,7 @@ export function createCluster<G extends string, V>(
   };
 }
 
-/** `first` and `rest` of an empty set are empty. */
+/** Wraps hosts in a `HostSet`. `first` and `rest` of an empty set are empty. */
 export function hostSet<V>(hosts: readonly HostView<V>[]): HostSet<V> {
   return {
     hosts,
@@ -38,11 +38,10 @@ export function hostSet<V>(hosts: readonly HostView<V>[]): HostSet<V> {
   };
 }
 
-function membersOf<G extends string>({ groups }: Pick<Inventory<G>, 'groups'>, name: G): readonly string[] {
+function requireGroup<G extends string>({ groups }: Pick<Inventory<G>, 'groups'>, name: G): readonly string[] {
   const members = groups.get(name);
   if (members !== undefined) return members;
-  const near = didYouMean(name, groups.keys());
   throw badInput(`the inventory has no group '${name}'`, {
-    fix: near ?? `its groups are ${[...groups.keys()].join(', ')}`,
+    fix: didYouMean(name, groups.keys()) ?? `use one of ${[...groups.keys()].join(', ')}`,
   });
 }

@@ -2,7 +2,7 @@ import type { ZodType } from 'zod';
 import type { Secret } from '../core/secret.ts';
 import type { HostEntry, HostView, InventoryDefinition, Problem, VarsSource } from './types.ts';
 
-/** Some of the vars, as a host gives them in hosts.ts: maps are merged, the rest replaces. */
+/** A partial set of vars, as a host sets them in hosts.ts. Maps are merged; other values replace. */
 export type VarsPatch<T> =
   T extends Secret<infer S>
     ? S | Secret<S>
@@ -12,14 +12,14 @@ export type VarsPatch<T> =
         ? { readonly [K in keyof T]?: VarsPatch<T[K]> }
         : T;
 
-/** A host of hosts.ts whose own vars the compiler knows. */
+/** A host entry whose vars are type-checked. */
 export interface TypedHostEntry<V> extends HostEntry {
   readonly vars?: VarsPatch<V> & Readonly<Record<string, unknown>>;
 }
 
 /**
- * Hosts, groups and where their vars come from. Nothing is read and nothing is contacted. A group that names a host
- * that does not exist, and a host with a var that the schema does not know, do not compile.
+ * Defines hosts, groups and the source of their vars, without reading files or contacting hosts. An unknown host in a
+ * group and an unknown host var are compile errors.
  */
 export function defineInventory<V, const Name extends string, const Group extends string>(definition: {
   readonly vars: VarsSource<V>;
@@ -30,8 +30,8 @@ export function defineInventory<V, const Name extends string, const Group extend
 }
 
 /**
- * Vars from `FOLDER/all.yaml` and `FOLDER/GROUP.yaml` (kebab-case), `folder` being relative to the inventory file.
- * `check` sees all hosts at once, after the schema has passed each. Nothing is read before the inventory is loaded.
+ * Declares that vars come from `FOLDER/all.yaml` and `FOLDER/GROUP.yaml` (kebab-case), with `folder` relative to the
+ * inventory file. `check` receives all hosts after each has passed the schema. Files are read when the inventory loads.
  */
 export function groupVars<V>(
   folder: string,

@@ -1,17 +1,15 @@
 import type { ShownVar } from './show-vars.ts';
 
 /**
- * The var that a role complains of, as the operator wrote it. Roles know their own names for things: it is looked up among the
- * vars of the role's section (`containerd.extra` for the role containerd), then among those that stand alone, by being named in
- * the complaint. undefined = nothing that anybody wrote.
+ * Finds the var that a role's error message refers to, or undefined if the user set no such var. Roles have their own
+ * names for settings, so this matches a var's last key against the message's words: first in the role's section
+ * (`containerd.extra` for the role containerd), then among top-level vars.
  */
-export function findVarInMessage(vars: readonly ShownVar[], role: string, complaint: string): ShownVar | undefined {
+export function findVarInMessage(vars: readonly ShownVar[], role: string, message: string): ShownVar | undefined {
   const section = role.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-  const words = new Set(complaint.match(/[A-Za-z][A-Za-z0-9]*/g));
-  const written = vars.filter(({ origin }) => origin !== 'default');
-  const named = (each: ShownVar): boolean => words.has(each.path.split('.').at(-1) ?? '');
+  const words = new Set(message.match(/[A-Za-z][A-Za-z0-9]*/g));
+  const mentioned = vars.filter(({ origin, path }) => origin !== 'default' && words.has(path.split('.').at(-1) ?? ''));
   return (
-    written.find((each) => each.path.startsWith(`${section}.`) && named(each)) ??
-    written.find((each) => !each.path.includes('.') && named(each))
+    mentioned.find(({ path }) => path.startsWith(`${section}.`)) ?? mentioned.find(({ path }) => !path.includes('.'))
   );
 }

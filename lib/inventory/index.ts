@@ -1,4 +1,3 @@
-export { detectAnsibleInventory, fromAnsible } from '../ansible/from-ansible.ts';
 export { createCluster, withoutLeavingHosts } from './cluster.ts';
 export { defineInventory, groupVars } from './define.ts';
 export { type LoadedInventory, loadInventory } from './load.ts';

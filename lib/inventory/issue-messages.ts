@@ -1,114 +1,151 @@
-import type { core } from 'zod';
+import { type core, z } from 'zod';
 import { getOwn } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
+import { descriptionAt, schemasAt } from './schema-paths.ts';
 import { isSensitive, type LeafTree, type VarTree } from './tree.ts';
 
 type Issue = core.$ZodIssue;
 
-export interface Words {
+interface IssueText {
   readonly message: string;
-  /** undefined = nothing better than what the schema asks for anyway */
+  /** Undefined if there is no more specific fix than `describeExpectedValue` gives. */
   readonly fix?: string | undefined;
 }
 
-/** Whether a value would have been right there. */
-export type Fits = (value: unknown) => boolean;
+/** Tests whether the var would accept a value. */
+type Validator = (value: unknown) => boolean;
 
-/** What is wrong with a value, in the operator's words. What is hidden is never repeated. */
-export function wordsOf(issue: Issue, node: VarTree | undefined, fits: Fits): Words {
+/** Turns a zod issue into a message and a fix. Sensitive values are never quoted. */
+export function describeIssue(issue: Issue, node: VarTree | undefined, isValid: Validator): IssueText {
   switch (issue.code) {
     case 'invalid_union':
-      return ofUnion(issue, node, fits);
+      return describeUnion(issue, node, isValid);
     case 'invalid_type':
-      return wrongType(issue.expected, node, fits);
+      return describeWrongType(issue.expected, node, isValid);
     case 'invalid_value':
-      return notOneOf(issue.values, node);
+      return describeWrongChoice(issue.values, node);
     case 'custom':
-      return ofRule(issue, node);
+      return describeCustom(issue, node);
     case 'invalid_key':
-      return issue.issues[0] === undefined ? { message: issue.message } : wordsOf(issue.issues[0], undefined, fits);
+      return issue.issues[0] === undefined
+        ? { message: issue.message }
+        : describeIssue(issue.issues[0], undefined, isValid);
     case 'too_small':
     case 'too_big':
-      return { message: withValue(node, sizeOf(issue)) };
+      return { message: withValue(node, describeSize(issue)) };
     default:
-      return { message: withValue(node, lowered(issue.message)) };
+      return { message: withValue(node, lowerFirst(issue.message)) };
   }
 }
 
-/** zod's own words begin with a capital; what a schema says itself is kept. */
-const lowered = (text: string): string => text.replace(/^[A-Z]/, (letter) => letter.toLowerCase());
+/** zod's built-in messages start with a capital letter. */
+const lowerFirst = (text: string): string => text.replace(/^[A-Z]/, (letter) => letter.toLowerCase());
 
-function sizeOf({ code, origin, ...limits }: core.$ZodIssueTooSmall | core.$ZodIssueTooBig): string {
+function describeSize({ code, origin, ...limits }: core.$ZodIssueTooSmall | core.$ZodIssueTooBig): string {
   if (origin === 'number') return code === 'too_small' ? 'is too small' : 'is too large';
   if ('minimum' in limits && limits.minimum === 1) return 'is empty';
   return code === 'too_small' ? 'is too short' : 'is too long';
 }
 
-function withValue(node: VarTree | undefined, said: string): string {
-  return node?.kind === 'leaf' ? `${valueText(node)}${said.startsWith('is ') ? '' : ':'} ${said}` : said;
+function withValue(node: VarTree | undefined, message: string): string {
+  return node?.kind === 'leaf' ? `${formatValue(node)}${message.startsWith('is ') ? '' : ':'} ${message}` : message;
 }
 
-/** A rule of a schema's own has its own words, which may repeat the value. */
-function ofRule(issue: core.$ZodIssueCustom, node: VarTree | undefined): Words {
-  const { mend, fix: said = mend, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
-  const fix = typeof said === 'string' ? said : undefined;
-  if (repeats !== true || node?.kind !== 'leaf' || !isSensitive(node)) return { message: issue.message, fix };
-  return { message: issue.message.replaceAll(`'${String(node.value)}'`, valueText(node)) };
+/** A custom check sets `params.repeats` if its message and fix quote the value. `mend` is the old name of `fix`. */
+function describeCustom(issue: core.$ZodIssueCustom, node: VarTree | undefined): IssueText {
+  const { mend, fix = mend, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
+  if (repeats === true && node?.kind === 'leaf' && isSensitive(node))
+    return { message: issue.message.replaceAll(`'${String(node.value)}'`, formatValue(node)) };
+  return { message: issue.message, fix: typeof fix === 'string' ? fix : undefined };
 }
 
-function wrongType(expected: string, node: VarTree | undefined, fits: Fits): Words {
+function describeWrongType(expected: string, node: VarTree | undefined, isValid: Validator): IssueText {
   if (node === undefined) return { message: 'is missing' };
-  const wanted = getOwn(nouns, expected) ?? expected;
-  if (node.kind !== 'leaf') return { message: `is a ${node.kind} where ${wanted} is wanted` };
-  if (node.value === null) {
-    return { message: 'has no value', fix: fits(undefined) ? 'give it one, or remove the line' : undefined };
-  }
-  return { message: `is ${kindOf(node.value)} where ${wanted} is wanted`, fix: retype(expected, node, fits) };
+  if (node.kind === 'leaf' && node.value === null)
+    return { message: 'has no value', fix: isValid(undefined) ? 'set a value, or remove the line' : undefined };
+  const message = `expected ${typeName(expected)}, got ${describeType(node)}`;
+  return { message, fix: node.kind === 'leaf' ? suggestLiteral(expected, node, isValid) : undefined };
 }
 
-const nouns: Readonly<Record<string, string>> = {
-  string: 'text',
+const typeNames: Readonly<Record<string, string>> = {
+  string: 'a string',
   number: 'a number',
-  int: 'a whole number',
-  boolean: 'true or false',
+  int: 'an integer',
+  boolean: 'a boolean',
   object: 'a map',
   record: 'a map',
   array: 'a list',
 };
 
-function kindOf(value: unknown): string {
-  return getOwn(nouns, typeof value) ?? typeof value;
-}
+const typeName = (type: string): string => getOwn(typeNames, type) ?? type;
 
-/** The same value as it is meant, unless that is wrong as well. */
-function retype(expected: string, leaf: LeafTree, fits: Fits): string | undefined {
+const describeType = (node: VarTree): string => (node.kind === 'leaf' ? typeName(typeof node.value) : `a ${node.kind}`);
+
+/** Suggests the same value written as the expected type, if that would be valid. */
+function suggestLiteral(expected: string, leaf: LeafTree, isValid: Validator): string | undefined {
   if (isSensitive(leaf)) return undefined;
   const text = leaf.source ?? String(leaf.value);
-  if (expected === 'string') return fits(text) ? `write it in quotes: '${text}'` : undefined;
-  if (expected === 'boolean' && /^(?:yes|on|y)$/i.test(text)) return 'write true';
-  if (expected === 'boolean' && /^(?:no|off|n)$/i.test(text)) return 'write false';
-  const isNumber =
+  if (expected === 'string') return isValid(text) ? `quote it: '${text}'` : undefined;
+  if (expected === 'boolean' && /^(?:yes|on|y)$/i.test(text)) return 'set it to true';
+  if (expected === 'boolean' && /^(?:no|off|n)$/i.test(text)) return 'set it to false';
+  const isQuotedNumber =
     (expected === 'number' || expected === 'int') && typeof leaf.value === 'string' && text.trim() !== '';
-  return isNumber && fits(Number(text)) ? `write it without quotes: ${text}` : undefined;
+  return isQuotedNumber && isValid(Number(text)) ? `remove the quotes: ${text}` : undefined;
 }
 
-function notOneOf(values: readonly unknown[], node: VarTree | undefined): Words {
-  const known = values.map(String);
-  const message = `${node?.kind === 'leaf' ? valueText(node) : 'this'} is not one of ${known.join(', ')}`;
+function describeWrongChoice(values: readonly unknown[], node: VarTree | undefined): IssueText {
+  const choices = values.map(String);
+  const message = `${node?.kind === 'leaf' ? formatValue(node) : 'the value'} is not one of ${choices.join(', ')}`;
   if (node?.kind !== 'leaf' || isSensitive(node)) return { message };
-  return { message, fix: didYouMean(String(node.value), known) };
+  return { message, fix: didYouMean(String(node.value), choices) };
 }
 
-/** All that would have been right. */
-function ofUnion(issue: core.$ZodIssueInvalidUnion, node: VarTree | undefined, fits: Fits): Words {
+/** Lists why each branch of a union failed. */
+function describeUnion(issue: core.$ZodIssueInvalidUnion, node: VarTree | undefined, isValid: Validator): IssueText {
   if (node === undefined) return { message: 'is missing' };
-  const branches = issue.errors.flatMap((branch) => branch.map((each) => wordsOf(each, node, fits)));
+  const branches = issue.errors.flat().map((branchIssue) => describeIssue(branchIssue, node, isValid));
   const messages = [...new Set(branches.map(({ message }) => message))];
   return { message: messages.join('; or '), fix: branches.find(({ fix }) => fix !== undefined)?.fix };
 }
 
-function valueText(leaf: LeafTree): string {
+function formatValue(leaf: LeafTree): string {
   if (leaf.env !== undefined) return `the value of ${leaf.env}`;
   if (leaf.age !== undefined) return 'the encrypted value';
   return `'${leaf.source ?? String(leaf.value)}'`;
+}
+
+/** Builds the default fix from the schema at `path`: `set it to an integer from 1 to 255 (DESCRIPTION)`. */
+export function describeExpectedValue(schema: unknown, path: readonly PropertyKey[]): string {
+  const alternatives = [...new Set(schemasAt(schema, path).map(describeSchema))];
+  const description = descriptionAt(schema, path);
+  return `set it to ${alternatives.join(' or ') || 'another value'}${description === undefined ? '' : ` (${description})`}`;
+}
+
+/** Uses JSON Schema, which has the same form however the zod schema was built or wrapped. */
+function describeSchema(schema: unknown): string {
+  if (!(schema instanceof z.ZodType)) return 'another value';
+  if (schema instanceof z.ZodObject || schema instanceof z.ZodRecord) return 'a map';
+  const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' });
+  if (json.enum !== undefined) return json.enum.join(' or ');
+  if (json.const !== undefined) return String(json.const);
+  if (json.type === 'integer') return `an integer${describeRange(json)}`;
+  if (json.type === 'number') return `a number${describeRange(json)}`;
+  if (json.type === 'boolean') return 'true or false';
+  if (json.type === 'array') return `a list${json.minItems === undefined ? '' : ` of ${json.minItems} or more items`}`;
+  if (json.format === 'uri') return 'a URL such as https://example.com/file';
+  const [example] = json.examples ?? [];
+  if (typeof example === 'string') return `a string such as ${example}`;
+  return json.pattern === undefined ? 'a string' : `a string that matches ${json.pattern}`;
+}
+
+type Range = Pick<z.core.JSONSchema.BaseSchema, 'minimum' | 'exclusiveMinimum' | 'maximum'>;
+
+/** Omits the safe-integer bounds, which zod adds to every integer. */
+function describeRange({ minimum = -Infinity, exclusiveMinimum, maximum = Infinity }: Range): string {
+  const hasMinimum = minimum > Number.MIN_SAFE_INTEGER;
+  const hasMaximum = maximum < Number.MAX_SAFE_INTEGER;
+  if (typeof exclusiveMinimum === 'number') return ` above ${exclusiveMinimum}`;
+  if (hasMinimum && hasMaximum) return ` from ${minimum} to ${maximum}`;
+  if (hasMaximum) return ` of ${maximum} or less`;
+  return hasMinimum ? ` of ${minimum} or more` : '';
 }

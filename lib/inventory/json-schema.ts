@@ -1,8 +1,8 @@
 import { type ZodType, z } from 'zod';
 
 /**
- * The schema of the vars files as JSON Schema draft 2020-12, for completion and checking in an editor. Nothing is
- * required in it, as each file holds only a part of the vars.
+ * Converts a vars schema to JSON Schema draft 2020-12 for editor completion and validation. No property is required,
+ * because each file holds only some of the vars.
  */
 export function varsJsonSchema(schema: ZodType): unknown {
   return z.toJSONSchema(schema, {

@@ -1,88 +1,113 @@
 import { dirname, resolve } from 'node:path';
+import { missingFix } from '../compat/faults.ts';
+import { readFix } from '../compat/mend.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
 import { checkDefinition } from './check-definition.ts';
-import { crossCheck } from './cross-check.ts';
-import { type ByGroups, type Layers, type LoadedHost, loadHost, partAt } from './load-host.ts';
-import { findLocations, pathFormatter } from './locations.ts';
-import { formatProblems, inventoryError, type LocatedProblem } from './problems.ts';
+import { getAtPath, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
+import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
+import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
-import type { MapTree, VarPath } from './tree.ts';
-import type { Inventory, InventoryDefinition } from './types.ts';
+import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
+import type { Inventory, InventoryDefinition, Problem } from './types.ts';
 import { readVarsFolder } from './vars-folder.ts';
 
 export interface LoadOptions {
-  /** absolute path of the inventory file */
+  /** The absolute path of the inventory file. */
   readonly file: string;
-  /** vars of the command line, see `parseOverrides`; they win over everything */
+  /** Vars from the command line (see `parseOverrides`). They have the highest precedence. */
   readonly overrides?: MapTree;
-  /** for `!env NAME` and the age identity; default: process.env */
+  /** The environment for `!env NAME` and the age identity. Default: `process.env`. */
   readonly env?: Environment;
-  /** paths below it are printed relative to it; default: process.cwd() */
+  /** Paths under this directory are printed relative to it. Default: `process.cwd()`. */
   readonly cwd?: string;
 }
 
 export interface LoadedInventory<G extends string = string, V = unknown> extends Inventory<G, V> {
-  /** what the checks say without refusing, one line each */
+  /** Formatted warnings that do not stop a run. */
   readonly notes: readonly string[];
-  /** every var of a host, secrets masked, with the place it comes from; undefined = no such host */
+  /** Lists a host's vars with their origins and with secrets masked. Returns undefined for an unknown host. */
   readonly showVars: (host: string) => readonly ShownVar[] | undefined;
 }
 
 /**
- * Reads the vars, decrypts what of them is encrypted, and checks them for every host: `all.yaml`, then the host's groups in the order of the definition,
- * then the host's own vars, then the command line. Nothing is contacted.
- * @throws BadInput with every problem of every host, each with its file and line
+ * Reads, decrypts and validates the vars of every host, without contacting any. In rising precedence: `all.yaml`, the
+ * host's groups in the order of the definition, the host's own vars, the command line.
+ * @throws BadInput listing every problem with its file and line
  */
 export async function loadInventory<G extends string, V>(
   definition: InventoryDefinition<G, V>,
   options: LoadOptions,
 ): Promise<LoadedInventory<G, V>> {
-  const display = pathFormatter(options.cwd ?? process.cwd());
-  const places = definition.source?.places ?? findLocations(options.file, display);
+  const formatPath = pathFormatter(options.cwd ?? process.cwd());
+  const locations = definition.source?.locations ?? findLocations(options.file, formatPath);
   const groups = new Map<G, readonly string[]>();
   for (const group in definition.groups) groups.set(group, definition.groups[group]);
   const env = options.env ?? process.env;
-  const path = resolve(dirname(options.file), definition.vars.folder);
-  const folder = await readVarsFolder(path, {
-    groups: [...groups.keys()],
-    env,
-    open: createDecryptor(env),
-    display,
-  });
-  const layers = { groups, folder: path, layers: folder.layers, places, overrides: options.overrides };
-  const found = loadHosts(definition, layers);
-  const all = found.loaded.length + found.failed;
-  // The cross-checks speak of the cluster as a whole; with a host missing they would tell untruths.
-  const cross = found.failed === 0 ? crossCheck(definition, found.loaded, places) : { problems: [], notes: [] };
-  const problems = [checkDefinition(definition, places), folder.problems, found.problems, cross.problems].flat();
-  if (problems.length > 0) throw inventoryError(problems, all);
-  const byName = new Map(found.loaded.map((each) => [each.host.name, each]));
-  const valueAt = (host: string, at: VarPath): unknown => partAt(byName.get(host)?.host.vars, at);
-  const foreign = definition.source?.notes({ folder: path, valueAt }) ?? [];
+  const folder = resolve(dirname(options.file), definition.vars.folder);
+  const files = await readVarsFolder(folder, [...groups.keys()], { env, decrypt: createDecryptor(env), formatPath });
+  const context = { groups, folder, groupVars: files.groupVars, locations, overrides: options.overrides };
+  const { loaded, problems: hostProblems } = loadHosts(definition, context);
+  const hostCount = Object.keys(definition.hosts).length;
+  // Cross-host checks would report false problems if a host were missing.
+  const cross = loaded.length === hostCount ? crossCheck(definition, loaded, locations) : { problems: [], notes: [] };
+  const problems = [checkDefinition(definition, locations), files.problems, hostProblems, cross.problems].flat();
+  if (problems.length > 0) throw inventoryError(problems, hostCount);
+  const byName = new Map(loaded.map((entry) => [entry.host.name, entry]));
+  const valueAt = (host: string, path: VarPath): unknown => getAtPath(byName.get(host)?.host.vars, path);
+  const sourceNotes = definition.source?.notes({ folder, valueAt }) ?? [];
   return {
-    hosts: found.loaded.map(({ host }) => host),
+    hosts: loaded.map(({ host }) => host),
     groups,
     folder: dirname(options.file),
-    notes: formatProblems([...foreign, ...cross.notes], all),
+    notes: formatProblems([...sourceNotes, ...cross.notes], hostCount),
     showVars: (name) => {
-      const shown = byName.get(name);
-      return shown === undefined ? undefined : listVars(shown.host.vars, shown.tree);
+      const entry = byName.get(name);
+      return entry === undefined ? undefined : listVars(entry.host.vars, entry.tree);
     },
   };
 }
 
-function loadHosts<G extends string, V>(definition: InventoryDefinition<G, V>, layers: Layers<G>) {
+function loadHosts<G extends string, V>(definition: InventoryDefinition<G, V>, context: LoadContext<G>) {
   const loaded: LoadedHost<V>[] = [];
   const problems: LocatedProblem[] = [];
-  const byGroups: ByGroups<V> = new Map();
-  let failed = 0;
+  const cache: VarsCache<V> = new Map();
   for (const name of Object.keys(definition.hosts)) {
-    const found = loadHost(definition, name, layers, byGroups);
-    if ('host' in found) loaded.push(found);
-    else {
-      failed += 1;
-      problems.push(...found.problems);
-    }
+    const result = loadHost(definition, name, context, cache);
+    if ('host' in result) loaded.push(result);
+    else problems.push(...result.problems);
   }
-  return { loaded, failed, problems };
+  return { loaded, problems };
+}
+
+/** Runs the inventory's `check` over all hosts and adds an origin to each result. */
+function crossCheck<V>(
+  { vars }: InventoryDefinition<string, V>,
+  loaded: readonly LoadedHost<V>[],
+  locations: InventoryLocations,
+): { readonly problems: readonly LocatedProblem[]; readonly notes: readonly LocatedNote[] } {
+  const problems: LocatedProblem[] = [];
+  const notes: LocatedNote[] = [];
+  for (const problem of vars.check(loaded.map(({ host }) => host))) {
+    const { path, message, host } = problem;
+    const fix = readFix(problem);
+    const origin = findOrigin(problem, loaded, locations);
+    const located = { origin, path, message, ...(host === undefined ? {} : { host }) };
+    if (problem.severity === undefined) problems.push({ ...located, fix: fix ?? missingFix() });
+    else notes.push(fix === undefined ? located : { ...located, fix });
+  }
+  return { problems, notes };
+}
+
+/** Finds where the problem's var is set for its host, or else for the first host that sets it. */
+function findOrigin<V>(
+  { path, host }: Problem,
+  loaded: readonly LoadedHost<V>[],
+  locations: InventoryLocations,
+): Origin {
+  if (path.length === 0) return host === undefined ? locations.file : locations.find(host);
+  const match =
+    loaded.find((entry) => entry.host.name === host) ??
+    loaded.find(({ tree }) => treeAt(tree, path) !== undefined) ??
+    loaded[0];
+  return match === undefined ? locations.file : originAt(match.tree, path);
 }

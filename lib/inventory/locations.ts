@@ -3,49 +3,46 @@ import { isAbsolute, relative } from 'node:path';
 import type { Origin } from './tree.ts';
 
 export interface InventoryLocations {
-  /** the inventory file */
+  /** The inventory file itself. */
   readonly file: Origin;
-  /** where a host or group is named in it */
-  readonly of: (name: string) => Origin;
+  /** Returns where a host or group is defined. */
+  readonly find: (name: string) => Origin;
 }
 
-/** Where hosts and groups are named in the inventory file. */
-export function findLocations(file: string, display: (path: string) => string): InventoryLocations {
-  const shown = display(file);
-  const lines = textOf(file).split('\n');
-  const keys = lines.map(keyOf);
+export type PathFormatter = (path: string) => string;
+
+/** Locates hosts and groups in hosts.ts without parsing it: the first line with the name as a key is nearly always right. */
+export function findLocations(path: string, formatPath: PathFormatter): InventoryLocations {
+  const file = formatPath(path);
+  const lines = readSource(path).split('\n');
+  const keys = lines.map(parseKey);
   return {
-    file: { file: shown },
-    of: (name) => {
-      // A TypeScript file is not parsed for this: the first line on which the name is a key is right nearly always.
+    file: { file },
+    find: (name) => {
       const index = keys.indexOf(name);
-      return index < 0 ? { file: shown } : { file: shown, line: index + 1, column: columnOf(lines[index] ?? '') };
+      return index < 0 ? { file } : { file, line: index + 1, column: (lines[index] ?? '').search(/\S/) + 1 };
     },
   };
 }
 
-const columnOf = (line: string): number => line.search(/\S/) + 1;
-
-function keyOf(line: string): string | undefined {
-  return /^\s*(?:'([^']+)'|"([^"]+)"|([\w$]+))\s*:/
-    .exec(line)
-    ?.slice(1)
-    .find((key) => key !== undefined);
+function parseKey(line: string): string | undefined {
+  const match = /^\s*(?:'([^']+)'|"([^"]+)"|([\w$]+))\s*:/.exec(line);
+  return match?.[1] ?? match?.[2] ?? match?.[3];
 }
 
-// An inventory made in memory has no file to look into.
-function textOf(file: string): string {
+// An inventory that was built in memory has no file.
+function readSource(path: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return readFileSync(path, 'utf8');
   } catch {
     return '';
   }
 }
 
-/** Paths below `cwd` relative to it, others as they are. */
-export function pathFormatter(cwd: string): (path: string) => string {
+/** Returns a formatter that makes paths under `cwd` relative and leaves other paths unchanged. */
+export function pathFormatter(cwd: string): PathFormatter {
   return (path) => {
-    const below = relative(cwd, path);
-    return below.startsWith('..') || isAbsolute(below) ? path : below;
+    const relativePath = relative(cwd, path);
+    return relativePath.startsWith('..') || isAbsolute(relativePath) ? path : relativePath;
   };
 }

@@ -3,84 +3,81 @@ import { badInput } from '../core/errors.ts';
 import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
 import { inventoryError } from './problems.ts';
 import { type MapTree, mergeMaps, type Origin, toMapTree, type VarTree } from './tree.ts';
-import { readVarsFile, type VarsFileContext } from './vars-file.ts';
-import { readValue } from './yaml-tree.ts';
+import { parseVarsFile, type VarsFileContext } from './vars-file.ts';
+import { parseYamlValue } from './yaml-tree.ts';
 
-/** Keys, one in another; no schema has more. */
-const longestPath = 100;
+/** No schema nests keys more deeply. */
+const maxPathLength = 100;
 
-const nothing: MapTree = { kind: 'map', origin: { file: '-e' }, entries: new Map() };
+const emptyMap: MapTree = { kind: 'map', origin: { file: '-e' }, entries: new Map() };
 
 /**
- * The vars of `-e`: `versions.calico=3.28.1`, `-e '{ firewall: rules }'` (YAML or JSON), `-e @file.yaml`, and
- * `-e 'path=!env NAME'`. Later ones win. A key that holds dots is quoted: `sysctl."net.ipv4.ip_forward"=1`. Files may be
- * encrypted, as in group_vars.
+ * Parses the arguments of `-e`: `versions.calico=3.28.1`, `'{ firewall: rules }'` (YAML or JSON), `@file.yaml` and
+ * `'path=!env NAME'`. Later arguments take precedence. A key that contains dots is quoted:
+ * `sysctl."net.ipv4.ip_forward"=1`. Files may be encrypted, as in group_vars.
  * @throws BadInput
  */
-export async function parseOverrides(given: readonly string[], env: Environment = process.env): Promise<MapTree> {
-  const open = createDecryptor(env);
+export async function parseOverrides(args: readonly string[], env: Environment = process.env): Promise<MapTree> {
+  const decrypt = createDecryptor(env);
   const trees: MapTree[] = [];
-  for (const text of given) trees.push(await parseOne(text, env, open));
-  return trees.reduce(mergeMaps, nothing);
+  for (const text of args) trees.push(await parseOverride(text, env, decrypt));
+  return trees.reduce(mergeMaps, emptyMap);
 }
 
-async function parseOne(text: string, env: Environment, open: Decryptor): Promise<MapTree> {
+async function parseOverride(text: string, env: Environment, decrypt: Decryptor): Promise<MapTree> {
   if (text.startsWith('@')) {
     const file = text.slice(1);
-    return checked(await contentOf(file), { file, env, open });
+    return parseOrThrow(await readOverrideFile(file), { file, env, decrypt });
   }
-  if (text.trimStart().startsWith('{')) return checked(Buffer.from(text), { file: '-e', env, open });
-  const assignment = /^((?:[^="]|"[^"]*")+)=([\s\S]*)$/.exec(text);
-  const path = (assignment?.[1] ?? '').match(/"[^"]*"|[^."]+/g)?.map((key) => key.replaceAll('"', '')) ?? [];
-  if (assignment?.[2] === undefined || path.length === 0 || path.length > longestPath) {
-    throw badInput(`-e ${text}: not a var`, { fix: "write -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
+  if (text.trimStart().startsWith('{')) return parseOrThrow(Buffer.from(text), { file: '-e', env, decrypt });
+  const [, name = '', value] = /^((?:[^="]|"[^"]*")+)=([\s\S]*)$/.exec(text) ?? [];
+  const path = name.match(/"[^"]*"|[^."]+/g)?.map((key) => key.replaceAll('"', '')) ?? [];
+  if (value === undefined || path.length === 0 || path.length > maxPathLength) {
+    throw badInput(`-e ${text}: not a var`, { fix: "use -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
   }
-  if (/^\s*(?:[[{][^]*)?!env\s/.test(assignment[2])) {
-    const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, assignment[2]);
-    return checked(Buffer.from(yaml), { file: '-e', env, open });
+  if (/^\s*(?:[[{][^]*)?!env\s/.test(value)) {
+    const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, value);
+    return parseOrThrow(Buffer.from(yaml), { file: '-e', env, decrypt });
   }
-  // The origin names the var alone: the value may be a secret.
-  const place: Origin = { file: `-e ${assignment[1]}` };
-  const value = valueOf(assignment[2], place);
-  const nested = path.reduceRight<VarTree>((child, key) => map(key, child, place), value);
-  return nested.kind === 'map' ? nested : nothing;
+  // The origin omits the value, which may be a secret.
+  const origin: Origin = { file: `-e ${name}` };
+  const wrap = (child: VarTree, key: string): VarTree => ({ kind: 'map', origin, entries: new Map([[key, child]]) });
+  const nested = path.reduceRight(wrap, parseValue(value.trim(), origin));
+  return nested.kind === 'map' ? nested : emptyMap;
 }
 
-const map = (key: string, child: VarTree, origin: Origin): MapTree => ({
-  kind: 'map',
-  origin,
-  entries: new Map([[key, child]]),
-});
-
-/** A YAML value, but a word stays as it was typed: nobody means 1.3 by `1.30`, or `a` by `a #b`. What is no YAML is text. */
-function valueOf(typed: string, origin: Origin): VarTree {
-  const text = typed.trim();
-  const tree = readValue(text);
-  const asText: VarTree = { kind: 'leaf', origin, value: text };
-  if (tree === undefined || text === '') return asText;
-  if (tree.kind !== 'leaf' || /^['"|>]/.test(text)) return placed(tree, origin);
-  const isSame = typeof tree.value === 'boolean' ? tree.source === text : String(tree.value) === text;
-  return isSame ? placed(tree, origin) : asText;
+/** Parses a YAML value. Invalid YAML stays a string, as does a plain scalar that parsing would alter (`1.30`, `a #b`). */
+function parseValue(text: string, origin: Origin): VarTree {
+  const tree = parseYamlValue(text);
+  const verbatim: VarTree = { kind: 'leaf', origin, value: text };
+  if (tree === undefined || text === '') return verbatim;
+  if (tree.kind !== 'leaf' || /^['"|>]/.test(text)) return withOrigin(tree, origin);
+  const isUnaltered = typeof tree.value === 'boolean' ? tree.source === text : String(tree.value) === text;
+  return isUnaltered ? withOrigin(tree, origin) : verbatim;
 }
 
-/** On the command line there are no lines and columns. */
-function placed(tree: VarTree, origin: Origin): VarTree {
+/** Replaces every origin, because lines and columns are meaningless on the command line. */
+function withOrigin(tree: VarTree, origin: Origin): VarTree {
   if (tree.kind === 'leaf') return { ...tree, origin };
-  if (tree.kind === 'list') return { ...tree, origin, items: tree.items.map((item) => placed(item, origin)) };
-  return { ...tree, origin, entries: new Map([...tree.entries].map(([key, child]) => [key, placed(child, origin)])) };
+  if (tree.kind === 'list') return { ...tree, origin, items: tree.items.map((item) => withOrigin(item, origin)) };
+  const entries = new Map([...tree.entries].map(([key, child]) => [key, withOrigin(child, origin)]));
+  return { ...tree, origin, entries };
 }
 
-async function checked(bytes: Buffer, context: VarsFileContext): Promise<MapTree> {
-  const { tree, problems } = await readVarsFile(bytes, context);
+async function parseOrThrow(bytes: Buffer, context: VarsFileContext): Promise<MapTree> {
+  const { tree, problems } = await parseVarsFile(bytes, context);
   if (problems.length > 0) throw inventoryError(problems, 0);
   return tree ?? toMapTree({}, { file: context.file });
 }
 
-async function contentOf(path: string): Promise<Buffer> {
+async function readOverrideFile(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw badInput(`-e @${path} cannot be read: ${why}`, { cause: error, fix: 'type for example -e @vars.yaml' });
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw badInput(`-e @${path} cannot be read: ${reason}`, {
+      cause,
+      fix: 'pass a readable file, as in -e @vars.yaml',
+    });
   }
 }

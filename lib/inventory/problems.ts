@@ -1,7 +1,7 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
 import { formatOrigin, type Origin, type VarPath } from './tree.ts';
 
-/** Something worth telling, with the place it is about. */
+/** A warning about a location in the inventory. */
 export interface LocatedNote {
   readonly origin: Origin;
   readonly path: VarPath;
@@ -10,58 +10,54 @@ export interface LocatedNote {
   readonly host?: string;
 }
 
-/** A reason to stop, with the place it is to be mended at, and how. */
+/** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
 
-interface Folded extends LocatedNote {
+interface MergedNote extends LocatedNote {
   readonly hosts: readonly string[];
 }
 
-/** One error that lists every problem, in file order, each once however many of the `all` hosts have it. */
-export function inventoryError(problems: readonly LocatedProblem[], all: number): KonvergeError {
-  const folded = fold(problems);
-  const title = folded.length === 1 ? '1 problem' : `${folded.length} problems`;
-  const texts = problemLines(folded, all);
-  // Each has its own mend below it.
-  return new KonvergeError('BadInput', [`${title} in the inventory, nothing was contacted:`, ...texts].join('\n'), {
-    touched: false,
-  });
+/** Creates one error that lists all problems, each with its own fix. */
+export function inventoryError(problems: readonly LocatedProblem[], hostCount: number): KonvergeError {
+  const entries = formatProblems(problems, hostCount);
+  const title = `${entries.length === 1 ? '1 problem' : `${entries.length} problems`} in the inventory, nothing was contacted:`;
+  return new KonvergeError('BadInput', [title, ...entries].join('\n'), { touched: false });
 }
 
-/** Each problem as the operator reads it: `FILE:LINE:COLUMN  path: message`, and below it how to mend it. */
-export function formatProblems(problems: readonly LocatedNote[], all: number): readonly string[] {
-  return problemLines(fold(problems), all);
-}
-
-function problemLines(problems: readonly Folded[], all: number): readonly string[] {
-  return problems.map(({ origin, path, message, fix, hosts }) => {
-    const where = path.length === 0 ? '' : `${path.join('.')}: `;
-    const line = `  ${formatOrigin(origin)}  ${where}${message}${hostsText(hosts, all)}`;
+/** Formats problems in file order as `FILE:LINE:COLUMN  path: message` and a fix. One that several hosts share appears once. */
+export function formatProblems(problems: readonly LocatedNote[], hostCount: number): readonly string[] {
+  return mergeDuplicates(problems).map(({ origin, path, message, fix, hosts }) => {
+    const subject = path.length === 0 ? '' : `${path.join('.')}: `;
+    const line = `  ${formatOrigin(origin)}  ${subject}${message}${formatHosts(hosts, hostCount)}`;
     return fix === undefined ? line : `${line}\n      fix: ${fix}`;
   });
 }
 
-function fold(problems: readonly LocatedNote[]): readonly Folded[] {
-  const byText = new Map<string, Folded>();
+function mergeDuplicates(problems: readonly LocatedNote[]): readonly MergedNote[] {
+  const merged = new Map<string, MergedNote>();
   for (const problem of problems) {
     const key = JSON.stringify([formatOrigin(problem.origin), problem.path, problem.message, problem.fix]);
-    const before = byText.get(key);
-    const own = problem.host === undefined ? [] : [problem.host];
-    byText.set(key, { ...problem, hosts: [...new Set([...(before?.hosts ?? []), ...own])] });
+    const hosts = new Set(merged.get(key)?.hosts);
+    if (problem.host !== undefined) hosts.add(problem.host);
+    merged.set(key, { ...problem, hosts: [...hosts] });
   }
-  return [...byText.values()].toSorted(byPlace);
+  return [...merged.values()].toSorted(compareOrigins);
 }
 
-function byPlace({ origin: a }: LocatedNote, { origin: b }: LocatedNote): number {
+function compareOrigins({ origin: a }: LocatedNote, { origin: b }: LocatedNote): number {
   if (a.file !== b.file) return a.file < b.file ? -1 : 1;
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0);
 }
 
-const shown = 4;
+// A problem that affects every host is about the var, so no hosts are listed.
+function formatHosts(hosts: readonly string[], hostCount: number): string {
+  return hosts.length === 0 || (hosts.length === hostCount && hostCount > 1) ? '' : ` (${abbreviateNames(hosts)})`;
+}
 
-// What all hosts share is a fact about the var, not about a host.
-function hostsText(hosts: readonly string[], all: number): string {
-  if (hosts.length === 0 || (hosts.length === all && all > 1)) return '';
-  const names = hosts.slice(0, shown).join(', ');
-  return hosts.length > shown ? ` (${names} and ${hosts.length - shown} more)` : ` (${names})`;
+const maxNames = 4;
+
+/** Formats names as `a, b, c, d and 2 more`. */
+export function abbreviateNames(names: readonly string[]): string {
+  const listed = names.slice(0, maxNames).join(', ');
+  return names.length > maxNames ? `${listed} and ${names.length - maxNames} more` : listed;
 }

@@ -1,67 +1,72 @@
 import { z } from 'zod';
 
-/** The keys that a schema allows at `path`; undefined where any key is allowed or none can be. */
+/** Returns the keys that the schema allows at `path`, or undefined if it has no fixed keys there. */
 export function keysAt(schema: unknown, path: readonly PropertyKey[]): readonly string[] | undefined {
-  for (const each of schemasAt(schema, path)) if (each instanceof z.ZodObject) return Object.keys(each.shape);
+  for (const candidate of schemasAt(schema, path))
+    if (candidate instanceof z.ZodObject) return Object.keys(candidate.shape);
   return undefined;
 }
 
-/** What `.describe()` says of the var at `path`. */
+/** Returns the `.describe()` text of the var at `path`. */
 export function descriptionAt(schema: unknown, path: readonly PropertyKey[]): string | undefined {
-  const outer = wrapped(schema, path);
-  for (const each of [...outer, ...outer.flatMap(unwrap)]) {
-    if (each instanceof z.ZodType && each.description !== undefined) return each.description;
+  const outer = wrappedSchemasAt(schema, path);
+  for (const candidate of [...outer, ...outer.flatMap(unwrap)]) {
+    if (candidate instanceof z.ZodType && candidate.description !== undefined) return candidate.description;
   }
   return undefined;
 }
 
-/** Whether the var at `path` may have this value; undefined = it may be left out. */
+/** Tests whether the var at `path` accepts a value. Pass undefined to test whether it is optional. */
 export function isValidAt(schema: unknown, path: readonly PropertyKey[], value: unknown): boolean {
-  return wrapped(schema, path).some((each) => each instanceof z.ZodType && each.safeParse(value).success);
+  return wrappedSchemasAt(schema, path).some(
+    (candidate) => candidate instanceof z.ZodType && candidate.safeParse(value).success,
+  );
 }
 
-/** Whether the var at `path` may be text as well as a number. */
-export function takesTextOrNumber(schema: unknown, path: readonly PropertyKey[]): boolean {
-  const all = schemasAt(schema, path);
-  return all.some((each) => each instanceof z.ZodString) && all.some((each) => each instanceof z.ZodNumber);
+export function acceptsStringOrNumber(schema: unknown, path: readonly PropertyKey[]): boolean {
+  const options = schemasAt(schema, path);
+  return (
+    options.some((candidate) => candidate instanceof z.ZodString) &&
+    options.some((candidate) => candidate instanceof z.ZodNumber)
+  );
 }
 
-/** Every place below `schema` whose last key is `key`: where a misplaced var belongs. */
+/** Returns every path in `schema` that ends in `key`, to suggest where a misplaced var belongs. */
 export function findKeyPaths(
   schema: unknown,
   key: string,
-  under: readonly string[] = [],
+  prefix: readonly string[] = [],
 ): readonly (readonly string[])[] {
-  return unwrap(schema).flatMap((each) => {
-    if (!(each instanceof z.ZodObject)) return [];
-    return Object.entries(each.shape).flatMap(([name, child]) => {
-      const path = [...under, name];
+  return unwrap(schema).flatMap((candidate) => {
+    if (!(candidate instanceof z.ZodObject)) return [];
+    return Object.entries(candidate.shape).flatMap(([name, child]) => {
+      const path = [...prefix, name];
       return [...(name === key ? [path] : []), ...findKeyPaths(child, key, path)];
     });
   });
 }
 
-/** The schemas that a value at `path` is held against: one, or all of a union. */
+/** Returns the unwrapped schema at `path`, or all options if it is a union. */
 export function schemasAt(schema: unknown, path: readonly PropertyKey[]): readonly unknown[] {
-  return wrapped(schema, path).flatMap(unwrap);
+  return wrappedSchemasAt(schema, path).flatMap(unwrap);
 }
 
-function wrapped(schema: unknown, path: readonly PropertyKey[]): readonly unknown[] {
-  let at: readonly unknown[] = [schema];
-  for (const key of path) at = at.flatMap(unwrap).flatMap((each) => childOf(each, key));
-  return at;
+function wrappedSchemasAt(schema: unknown, path: readonly PropertyKey[]): readonly unknown[] {
+  let current: readonly unknown[] = [schema];
+  for (const key of path) current = current.flatMap(unwrap).flatMap((candidate) => childSchemas(candidate, key));
+  return current;
 }
 
-/** On the way into a map of free names: these names, instead of what they stand for. */
-export const nameItself = Symbol('name');
+/** A path segment that selects a record's key schema instead of its value schema. */
+export const recordKey = Symbol('recordKey');
 
-function childOf(schema: unknown, key: PropertyKey): readonly unknown[] {
+function childSchemas(schema: unknown, key: PropertyKey): readonly unknown[] {
   if (schema instanceof z.ZodObject) return Object.hasOwn(schema.shape, key) ? [schema.shape[String(key)]] : [];
-  if (schema instanceof z.ZodRecord) return [key === nameItself ? schema.keyType : schema.valueType];
+  if (schema instanceof z.ZodRecord) return [key === recordKey ? schema.keyType : schema.valueType];
   return schema instanceof z.ZodArray ? [schema.element] : [];
 }
 
-// Defaults, optionals and transforms stand around the schema that has the keys.
+// Strips wrappers such as defaults, optionals and transforms.
 function unwrap(schema: unknown): readonly unknown[] {
   if (
     schema instanceof z.ZodOptional ||

@@ -2,38 +2,37 @@ import { type ZodType, z } from 'zod';
 import type { Diagnostic } from '../core/errors.ts';
 import { isSecret, reveal, type Secret, secret } from '../core/secret.ts';
 
+/** Length limits, in characters. */
 export interface SecretLimits {
-  /** characters */
   readonly min?: number;
   readonly max?: number;
 }
 
 /**
- * Text that is a `Secret` from here on; a Secret already made passes as it is, so that group_vars and roles can use the
- * same schema. No problem it finds ever repeats the value.
+ * A schema that wraps a string in a `Secret`. An existing `Secret` passes through, so group vars and roles can share
+ * the schema. Its error messages never contain the value.
  */
 export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>, string | Secret<string>> {
   return z
     .custom<string | Secret<string>>()
-    .transform((given, context) => {
-      const text = isSecret(given) ? reveal(given) : given;
-      const wrong = problemOf(text, limits);
-      if (typeof text === 'string' && wrong === undefined) return isSecret<string>(given) ? given : secret(text);
-      context.addIssue({ code: 'custom', message: wrong?.message ?? '', params: { fix: wrong?.fix ?? '' } });
+    .transform((input, context) => {
+      const text = isSecret(input) ? reveal(input) : input;
+      const problem = checkSecret(text, limits);
+      if (typeof text === 'string' && problem === undefined) return isSecret<string>(input) ? input : secret(text);
+      context.addIssue({ code: 'custom', message: problem?.message ?? '', params: { fix: problem?.fix ?? '' } });
       return z.NEVER;
     })
     .meta({ type: 'string' });
 }
 
-function problemOf(text: unknown, { min = 1, max = Infinity }: SecretLimits): Diagnostic | undefined {
-  const fix = 'write text, encrypted or from the environment: node_modules/konverge/docs/secrets.md';
+function checkSecret(text: unknown, { min = 1, max = Infinity }: SecretLimits): Diagnostic | undefined {
+  const fix = 'set it to a string, encrypted or from the environment: see node_modules/konverge/docs/secrets.md';
   if (text === undefined) return { message: 'is missing', fix };
-  if (typeof text === 'number') return { message: 'is a number where text is wanted', fix: 'write it in quotes' };
-  if (typeof text !== 'string') return { message: 'must be text', fix };
-  if (text.length > max) {
-    return { message: `is ${text.length} characters long, at most ${max} are allowed`, fix: 'take a shorter one' };
-  }
+  if (typeof text === 'number') return { message: 'expected a string, got a number', fix: 'quote it' };
+  if (typeof text !== 'string') return { message: 'must be a string', fix };
+  if (text.length > max)
+    return { message: `is ${text.length} characters long, at most ${max} are allowed`, fix: 'use a shorter value' };
   if (text.length < min)
-    return { message: `is ${text.length} characters long, at least ${min} are wanted`, fix: 'take a longer one' };
+    return { message: `is ${text.length} characters long, at least ${min} are required`, fix: 'use a longer value' };
   return undefined;
 }

@@ -2,36 +2,36 @@ import { isSecret, redact } from '../core/secret.ts';
 import { formatOrigin, isSensitive, treeAt, type VarPath, type VarTree } from './tree.ts';
 
 export interface ShownVar {
-  /** `sysctl.net.ipv4.ip_forward` */
+  /** A dotted path, such as `sysctl.net.ipv4.ip_forward`. */
   readonly path: string;
-  /** JSON, secrets masked */
+  /** The value as JSON, with secrets masked. */
   readonly value: string;
-  /** `group_vars/all.yaml:12:3`, or `default` when nobody wrote it */
+  /** A location such as `group_vars/all.yaml:12:3`, or `default` if the var is not set. */
   readonly origin: string;
 }
 
-/** Every leaf of the parsed vars; a list is one leaf. */
+/** Lists every leaf of the parsed vars. A list counts as one leaf. */
 export function listVars(vars: unknown, tree: VarTree): readonly ShownVar[] {
-  return leaves(vars, []).map(([path, value]) => {
+  return listLeaves(vars, []).map(([path, value]) => {
     const node = treeAt(tree, path);
-    // What was kept out of sight was so for a reason, whatever the schema says of it.
-    const hidden = node !== undefined && isSensitive(node);
-    const shown = hidden ? '"•••••"' : redact(JSON.stringify(value) ?? 'undefined');
-    return { path: path.join('.'), value: shown, origin: node === undefined ? 'default' : shownOrigin(node) };
+    // Encrypted and `!env` values are masked even if the schema does not mark them as secrets.
+    const isMasked = node !== undefined && isSensitive(node);
+    const text = isMasked ? '"•••••"' : redact(JSON.stringify(value) ?? 'undefined');
+    return { path: path.join('.'), value: text, origin: node === undefined ? 'default' : describeOrigin(node) };
   });
 }
 
-function shownOrigin(node: VarTree): string {
-  const place = formatOrigin(node.origin);
-  if (node.kind !== 'leaf') return place;
-  if (node.env !== undefined) return `${place} (!env ${node.env})`;
-  if (node.age !== undefined) return `${place} (${node.age === 'value' ? '!age' : 'encrypted file'})`;
-  return place;
+function describeOrigin(node: VarTree): string {
+  const location = formatOrigin(node.origin);
+  if (node.kind !== 'leaf') return location;
+  if (node.env !== undefined) return `${location} (!env ${node.env})`;
+  if (node.age !== undefined) return `${location} (${node.age === 'value' ? '!age' : 'encrypted file'})`;
+  return location;
 }
 
-function leaves(value: unknown, path: VarPath): readonly (readonly [VarPath, unknown])[] {
+function listLeaves(value: unknown, path: VarPath): readonly (readonly [VarPath, unknown])[] {
   if (typeof value !== 'object' || value === null || Array.isArray(value) || isSecret(value)) return [[path, value]];
   const entries = Object.entries(value);
   if (entries.length === 0) return [[path, value]];
-  return entries.flatMap(([key, child]) => leaves(child, [...path, key]));
+  return entries.flatMap(([key, child]) => listLeaves(child, [...path, key]));
 }

@@ -1,10 +1,10 @@
 import { isSecret } from '../core/secret.ts';
 
-/** Where a var was written. */
+/** The location at which a var is set. */
 export interface Origin {
-  /** as printed: `group_vars/all.yaml`, or `-e` for the command line */
+  /** The name to print: `group_vars/all.yaml`, or `-e` for the command line. */
   readonly file: string;
-  /** 1-based; absent when only the file is known */
+  /** 1-based. Absent if only the file is known. */
   readonly line?: number;
   readonly column?: number;
 }
@@ -25,85 +25,85 @@ export interface LeafTree {
   readonly kind: 'leaf';
   readonly origin: Origin;
   readonly value: unknown;
-  /** the text it was read from, where that is not the value: `1.30` of the number 1.3 */
+  /** The source text of a non-string scalar: `1.30` for the number 1.3. */
   readonly source?: string;
-  /** the environment variable it was taken from; such a value is never shown */
+  /** The environment variable that supplied the value. Such a value is never shown. */
   readonly env?: string;
-  /** `value`: it stands encrypted in its file. `file`: the whole file is encrypted. Such a value is never shown. */
+  /** Whether the value alone or its whole file was encrypted. Such a value is never shown. */
   readonly age?: 'value' | 'file';
-  /** the encrypted text of a value that is still to be decrypted */
+  /** The ciphertext of a value that has not been decrypted yet. */
   readonly armored?: string;
-  /** encrypted by ansible-vault: nobody here can read it */
+  /** The value is encrypted with ansible-vault, which konverge cannot decrypt. */
   readonly vault?: true;
 }
 
-/** Whether this, or anything in it, was kept out of sight where it was written. */
+/** Tests whether the tree contains a value that was encrypted or came from the environment. */
 export function isSensitive(tree: VarTree): boolean {
   if (tree.kind === 'leaf') return tree.env !== undefined || tree.age !== undefined;
   return tree.kind === 'list' ? tree.items.some(isSensitive) : [...tree.entries.values()].some(isSensitive);
 }
 
-/** Whether it stands on the command line itself, where all users of this machine can read it. */
+/** Tests whether the value was given on the command line, which every user of this machine can read. */
 export const isCommandLineLiteral = ({ origin, env, age }: LeafTree): boolean =>
   /^-e(?: |$)/.test(origin.file) && env === undefined && age === undefined;
 
-/** Vars with the place of every key. `origin` is where the key (or list item) stands. */
+/** Vars with their locations. `origin` is the location of the key or list item. */
 export type VarTree = MapTree | ListTree | LeafTree;
 
 export type VarPath = readonly (string | number)[];
 
-/** Maps are merged key by key; lists and scalars of `over` replace what was there, and everything keeps its origin. */
-export function mergeMaps(under: MapTree, over: MapTree): MapTree {
-  const entries = new Map(under.entries);
-  for (const [key, tree] of over.entries) {
-    const before = entries.get(key);
-    entries.set(key, before?.kind === 'map' && tree.kind === 'map' ? mergeMaps(before, tree) : tree);
+/** Merges maps recursively. Lists and scalars in `override` replace those in `base`. Every node keeps its origin. */
+export function mergeMaps(base: MapTree, override: MapTree): MapTree {
+  const entries = new Map(base.entries);
+  for (const [key, tree] of override.entries) {
+    const existing = entries.get(key);
+    entries.set(key, existing?.kind === 'map' && tree.kind === 'map' ? mergeMaps(existing, tree) : tree);
   }
-  return { kind: 'map', origin: under.origin, entries };
+  return { kind: 'map', origin: base.origin, entries };
 }
 
-/** The plain value, for a schema to parse. */
+/** Strips the origins, leaving a value that a schema can parse. */
 export function toPlainValue(tree: VarTree): unknown {
   if (tree.kind === 'leaf') return tree.value;
   if (tree.kind === 'list') return tree.items.map(toPlainValue);
   return Object.fromEntries([...tree.entries].map(([key, child]) => [key, toPlainValue(child)]));
 }
 
-/** undefined when nothing was written at `path`. */
+/** Returns the node at `path`, or undefined if it is not set. */
 export function treeAt(tree: VarTree, path: VarPath): VarTree | undefined {
-  let at: VarTree | undefined = tree;
-  for (const key of path) at = at === undefined ? undefined : childOf(at, key);
-  return at;
+  let node: VarTree | undefined = tree;
+  for (const key of path) node = node === undefined ? undefined : getChild(node, key);
+  return node;
 }
 
-/** Where `path` was written, or else the nearest thing around it that was written. */
+/** Returns the origin of `path`, or of its nearest ancestor that is set. */
 export function originAt(tree: VarTree, path: VarPath): Origin {
-  let at = tree;
+  let node = tree;
   for (const key of path) {
-    const child = childOf(at, key);
+    const child = getChild(node, key);
     if (child === undefined) break;
-    at = child;
+    node = child;
   }
-  return at.origin;
+  return node.origin;
 }
 
-/** Any plain value as a tree whose every part stems from `origin`. */
+/** Converts a plain value to a tree in which every node has the given origin. */
 export function toVarTree(value: unknown, origin: Origin): VarTree {
   if (Array.isArray(value)) return { kind: 'list', origin, items: value.map((item) => toVarTree(item, origin)) };
   return isPlainObject(value) ? toMapTree(value, origin) : { kind: 'leaf', origin, value };
 }
 
 export function toMapTree(value: Readonly<Record<string, unknown>>, origin: Origin): MapTree {
-  const given = Object.entries(value).filter(([, child]) => child !== undefined);
-  return { kind: 'map', origin, entries: new Map(given.map(([key, child]) => [key, toVarTree(child, origin)])) };
+  const defined = Object.entries(value).filter(([, child]) => child !== undefined);
+  return { kind: 'map', origin, entries: new Map(defined.map(([key, child]) => [key, toVarTree(child, origin)])) };
 }
 
-/** `group_vars/all.yaml:12:3` */
+/** Formats an origin as `group_vars/all.yaml:12:3`. */
 export function formatOrigin({ file, line, column }: Origin): string {
   return [file, line, column].filter((part) => part !== undefined).join(':');
 }
 
-function childOf(tree: VarTree, key: string | number): VarTree | undefined {
+function getChild(tree: VarTree, key: string | number): VarTree | undefined {
   if (tree.kind === 'map') return tree.entries.get(String(key));
   return tree.kind === 'list' ? tree.items[Number(key)] : undefined;
 }

@@ -5,51 +5,53 @@ import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';
 import type { MapTree, VarPath } from './tree.ts';
 
-/** How a host is reached, where it differs from ssh_config(5) and the defaults. */
+/** SSH settings for a host. They override ssh_config(5) and the defaults. */
 export interface SshSettings {
-  /** name or address to connect to; default: the host's `address` */
+  /** The name or address to connect to. Default: the host's `address`. */
   readonly host?: string;
   readonly port?: number;
-  /** default: ssh_config's, else root */
+  /** Default: the user in ssh_config, or else root. */
   readonly user?: string;
   readonly password?: Secret<string>;
-  /** private key file */
+  /** The path of the private key. */
   readonly identity?: string;
-  /** of the private key; without it the agent is asked, and then the operator */
+  /** The passphrase of the private key. Without it, konverge tries the agent and then prompts. */
   readonly passphrase?: Secret<string>;
-  /** ProxyJump: `user@bastion:port` or a Host of ssh_config */
+  /** ProxyJump: `user@bastion:port`, or a Host in ssh_config. */
   readonly jump?: string;
-  /** of the bastions, where it differs from the host's own */
+  /** Settings for the bastions, where they differ from the host's. */
   readonly bastion?: Pick<SshSettings, 'identity' | 'passphrase' | 'knownHosts' | 'hostKeys'>;
-  /** file of known host keys; default: ssh_config's UserKnownHostsFile. /dev/null, which forgets, is not taken for one */
+  /** The known_hosts file. Default: UserKnownHostsFile in ssh_config. /dev/null is ignored, because it records no keys. */
   readonly knownHosts?: string;
-  /** `yes`: unknown keys are refused; `accept-new`: they are recorded. A changed key is always refused. Default yes. */
+  /** `yes` (the default) rejects unknown keys and `accept-new` records them. A changed key is always rejected. */
   readonly hostKeys?: 'yes' | 'accept-new';
 }
 
 export interface BecomeSettings {
-  /** `auto`: nothing when already root, else sudo */
+  /** `auto` uses sudo unless the user is root. */
   readonly method: 'auto' | 'none' | 'sudo';
   readonly password?: Secret<string>;
 }
 
-/** What hosts.ts says of one host. */
+/** One host in hosts.ts. */
 export interface HostEntry {
-  /** the address of the host inside the cluster's network: InternalIP, etcd peer, haproxy backend */
+  /** The host's address in the cluster network, used as InternalIP, etcd peer and haproxy backend. */
   readonly address: string;
   readonly ssh?: SshSettings;
   readonly become?: BecomeSettings;
-  /** the machine that konverge runs on: no SSH */
+  /** The host is the machine that konverge runs on, and is reached without SSH. */
   readonly local?: boolean;
-  /** `leaving`: still named, and no part of the cluster any more; see `Cluster.leaving` */
+  /** `leaving` marks a host that is to be removed from the cluster. See `Cluster.leaving`. */
   readonly state?: HostState;
-  /** of a slow machine: everything is given so many times the time that it has elsewhere. A whole number; default 1 */
+  /** Multiplies every timeout for a slow host. A positive integer; default 1. */
   readonly timeoutMultiplier?: number;
-  /** wins over every group's vars; checked by the same schema */
+  /** @deprecated Use `timeoutMultiplier`. */
+  readonly patience?: number;
+  /** Host vars. They override group vars and are validated by the same schema. */
   readonly vars?: Readonly<Record<string, unknown>>;
 }
 
-/** Without one a host is there to stay. */
+/** A host without a state is a regular member of the cluster. */
 export type HostState = 'leaving';
 
 /** One host as roles and playbooks see it. */
@@ -59,88 +61,90 @@ export interface HostView<V = unknown> {
   readonly groups: readonly string[];
   readonly state?: HostState;
   readonly timeoutMultiplier?: number;
+  /** @deprecated Use `timeoutMultiplier`. */
+  readonly patience?: number;
   readonly vars: V;
 }
 
-/** One host as the engine sees it. */
+/** One host with its connection settings. */
 export interface Host<V = unknown> extends HostView<V> {
   readonly ssh: SshSettings;
   readonly become: BecomeSettings;
   readonly local: boolean;
 }
 
-/** Where vars come from; read only when the inventory is loaded, so that importing hosts.ts touches nothing. */
+/** The source of the vars. It is read when the inventory loads, so importing hosts.ts has no side effects. */
 export interface VarsSource<V> {
-  /** folder of `all.yaml` and one file a group, relative to the inventory file */
+  /** The folder with `all.yaml` and one file per group, relative to the inventory file. */
   readonly folder: string;
   readonly schema: ZodType<V>;
-  /** cross-checks over all hosts, after the schema: CIDR overlaps, priorities … */
+  /** Runs cross-host checks, such as for overlapping CIDRs, after schema validation. */
   check(hosts: readonly HostView<V>[]): readonly Problem[];
 }
 
-/** A problem with the place it can be mended at: `path` is the vars path, [] = the inventory itself. */
+/** A result of a cross-host check. `path` is the var's path, or empty for the inventory itself. */
 export interface Problem extends OptionalFix {
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly host?: string;
-  /** `note`: worth telling the operator, but no reason to stop */
+  /** A `note` is printed but does not stop the run. */
   readonly severity?: 'note';
 }
 
-/** What `defineInventory` returns and hosts.ts exports as `inventory`. */
+/** The result of `defineInventory`, which hosts.ts exports as `inventory`. */
 export interface InventoryDefinition<G extends string = string, V = unknown> {
   readonly vars: VarsSource<V>;
   readonly hosts: Readonly<Record<string, HostEntry>>;
   readonly groups: Readonly<Record<G, readonly string[]>>;
-  /** present when hosts and groups were read from a file that is not this definition's own */
+  /** Present if hosts and groups were read from an Ansible inventory. */
   readonly source?: InventorySource;
 }
 
-/** The vars as they are now, whoever has said them. */
+/** The effective vars after loading. */
 export interface LoadedVars {
-  /** the folder that our own vars were read from */
+  /** The folder that konverge's group vars were read from. */
   readonly folder: string;
   readonly valueAt: (host: string, path: VarPath) => unknown;
 }
 
-/** What another tool's inventory says besides hosts and groups. */
+/** What an Ansible inventory provides besides hosts and groups. */
 export interface InventorySource {
-  readonly places: InventoryLocations;
-  /** what is worth telling of it */
+  readonly locations: InventoryLocations;
+  /** Returns warnings about the inventory. */
   notes(loaded: LoadedVars): readonly LocatedNote[];
-  /** how a var of it gets out of the way that has the name of one of ours and is meant for somebody else */
-  outOfTheWay(name: string): string;
-  /** vars of a host that win over those of groups; files in the folder `without` are not read, as somebody else does */
-  varsOf(host: string, without?: string): MapTree;
+  /** Explains how to ignore a var that has the name of a konverge var but is meant for another tool. */
+  ignoreHint(name: string): string;
+  /** Returns a host's vars, which override group vars. Skips `skipFolder`, which konverge reads by its own rules. */
+  hostVars(host: string, skipFolder?: string): MapTree;
 }
 
-/** A loaded inventory: every var of every host is checked. */
+/** A loaded inventory with validated vars. */
 export interface Inventory<G extends string = string, V = unknown> {
   readonly hosts: readonly Host<V>[];
   readonly groups: ReadonlyMap<G, readonly string[]>;
-  /** where its file lies: what belongs to an inventory is kept beside it */
+  /** The directory of the inventory file. Files that belong to the inventory are stored there. */
   readonly folder: string;
 }
 
 /** An ordered set of hosts that a play runs on. */
 export interface HostSet<V> {
   readonly hosts: readonly HostView<V>[];
-  /** the first host alone */
+  /** A set with only the first host. */
   readonly first: HostSet<V>;
-  /** all but the first */
+  /** A set with every host except the first. */
   readonly rest: HostSet<V>;
 }
 
 /**
- * What a playbook's builder is given: the loaded inventory, by names that the compiler knows. Hosts that are leaving are in
- * no group and not in `all`, so that whatever is made from these (backends, peers, /etc/hosts) does without them.
+ * The loaded inventory with type-checked group names, as passed to a playbook. Leaving hosts are excluded from every
+ * group and from `all`, and therefore from everything derived from them (backends, peers, /etc/hosts).
  */
 export interface Cluster<G extends string, V> {
-  /** the union, in inventory order */
+  /** Returns the union of the groups, in inventory order. */
   readonly group: (...names: readonly [G, ...G[]]) => HostSet<V>;
   readonly all: HostSet<V>;
-  /** hosts with `state: 'leaving'` */
+  /** The hosts with `state: 'leaving'`. */
   readonly leaving: HostSet<V>;
-  /** where the inventory lies */
+  /** The directory of the inventory file. */
   readonly folder: string;
 }

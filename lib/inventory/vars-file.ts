@@ -1,32 +1,53 @@
 import { reveal } from '../core/secret.ts';
 import { type Decryptor, type Environment, isAgeFile } from '../secrets/index.ts';
-import { unlock } from './unlock.ts';
-import type { VarsText } from './yaml-tree.ts';
-import { parseVarsYaml } from './yaml-tree.ts';
+import type { LocatedProblem } from './problems.ts';
+import type { MapTree, VarPath, VarTree } from './tree.ts';
+import { type ParsedVars, parseVarsYaml } from './yaml-tree.ts';
 
 export interface VarsFileContext {
-  /** the file's name as printed */
+  /** The file name to use in messages. */
   readonly file: string;
   readonly env: Environment;
-  readonly open: Decryptor;
+  readonly decrypt: Decryptor;
 }
 
-/** The vars of one file, whatever of it is encrypted: single values, or all of it. Lines are those of the plain text. */
-export async function readVarsFile(bytes: Buffer, { file, env, open }: VarsFileContext): Promise<VarsText> {
+/** Parses a vars file, decrypting the whole file or single values as needed. Line numbers refer to the plain text. */
+export async function parseVarsFile(bytes: Buffer, { file, env, decrypt }: VarsFileContext): Promise<ParsedVars> {
   const encrypted = isAgeFile(bytes);
-  const plain = encrypted ? await open(bytes, 'file') : { text: bytes.toString('utf8') };
-  if (plain.text === undefined) return problemOf(file, plain.problem, plain.fix);
+  const content = encrypted ? await decrypt(bytes, 'file') : { text: bytes.toString('utf8') };
+  if (content.text === undefined) return fileProblem(file, content.problem, content.fix);
   if (!encrypted && file.endsWith('.age')) {
-    return problemOf(file, 'is not encrypted, whatever its name says', 'take .age off its name, and encrypt it');
+    return fileProblem(file, 'ends in .age but is not encrypted', 'remove .age from its name, then encrypt it');
   }
-  const text = typeof plain.text === 'string' ? plain.text : reveal(plain.text);
-  const read = parseVarsYaml(text, file, env, { encrypted });
-  if (read.tree === undefined) return read;
-  const { tree, problems } = await unlock(read.tree, open);
-  return { tree, problems: [...read.problems, ...problems] };
+  const text = typeof content.text === 'string' ? content.text : reveal(content.text);
+  const parsed = parseVarsYaml(text, file, env, { encrypted });
+  if (parsed.tree === undefined) return parsed;
+  const problems = [...parsed.problems];
+  return { tree: await decryptValues(parsed.tree, decrypt, problems), problems };
 }
 
-const problemOf = (file: string, message: string, fix: string): VarsText => ({
+const fileProblem = (file: string, message: string, fix: string): ParsedVars => ({
   tree: undefined,
   problems: [{ origin: { file }, path: [], message, fix }],
 });
+
+/** Replaces every `!age` value with a `Secret`, and appends failures to `problems`. */
+function decryptValues(root: MapTree, decrypt: Decryptor, problems: LocatedProblem[]): Promise<MapTree> {
+  async function decryptMap(tree: MapTree, path: VarPath): Promise<MapTree> {
+    const entries = new Map<string, VarTree>();
+    for (const [key, child] of tree.entries) entries.set(key, await decryptNode(child, [...path, key]));
+    return { ...tree, entries };
+  }
+  async function decryptNode(tree: VarTree, path: VarPath): Promise<VarTree> {
+    if (tree.kind === 'map') return decryptMap(tree, path);
+    if (tree.kind === 'list')
+      return { ...tree, items: await Promise.all(tree.items.map((item, i) => decryptNode(item, [...path, i]))) };
+    const { armored, ...leaf } = tree;
+    if (armored === undefined) return tree;
+    const result = await decrypt(Buffer.from(armored), 'value');
+    if (result.text !== undefined) return { ...leaf, value: result.text };
+    problems.push({ origin: leaf.origin, path, message: result.problem, fix: result.fix });
+    return leaf;
+  }
+  return decryptMap(root, []);
+}

@@ -2,79 +2,77 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { didYouMean } from '../core/suggest.ts';
 import type { Decryptor, Environment } from '../secrets/index.ts';
+import type { PathFormatter } from './locations.ts';
 import type { LocatedProblem } from './problems.ts';
 import type { MapTree } from './tree.ts';
-import { readVarsFile } from './vars-file.ts';
+import { parseVarsFile } from './vars-file.ts';
 
-export interface VarsFolder {
-  /** by group, `all` included; a group without a file is absent */
-  readonly layers: ReadonlyMap<string, MapTree>;
+interface VarsFolder {
+  /** Vars by group, including `all`. A group without a file is absent. */
+  readonly groupVars: ReadonlyMap<string, MapTree>;
   readonly problems: readonly LocatedProblem[];
 }
 
-export interface FolderOptions {
-  readonly groups: readonly string[];
+interface FolderOptions {
   readonly env: Environment;
-  readonly open: Decryptor;
-  /** how a path is printed */
-  readonly display: (path: string) => string;
+  readonly decrypt: Decryptor;
+  readonly formatPath: PathFormatter;
 }
 
-const yamlName = /^(.+)\.ya?ml(?:\.age)?$/;
+const varsFilePattern = /^(.+)\.ya?ml(?:\.age)?$/;
 
-/** `controlPlane` → `control-plane`: the file name of a group's vars, without `.yaml`. */
+/** Returns the name of a group's vars file without the extension: `controlPlane` → `control-plane`. */
 export function groupFileName(group: string): string {
   return group.replaceAll(/([a-z0-9])([A-Z])/g, '$1-$2').toLowerCase();
 }
 
 /**
- * Reads `all.yaml` and one file a group (`.yml` and `.yaml.age` too), and decrypts what is encrypted. A YAML file that belongs to no group is a problem: it would be
- * a typo that silently changes nothing.
+ * Reads and decrypts `all.yaml` and one file per group (also `.yml` and `.yaml.age`). A YAML file that matches no group
+ * is a problem, because a misspelled name would otherwise be ignored silently.
  */
 export async function readVarsFolder(
   folder: string,
-  { groups, env, open, display }: FolderOptions,
+  groups: readonly string[],
+  { env, decrypt, formatPath }: FolderOptions,
 ): Promise<VarsFolder> {
   const problems: LocatedProblem[] = [];
-  const layers = new Map<string, MapTree>();
-  const groupOf = new Map(['all', ...groups].map((group) => [groupFileName(group), group]));
-  const first = new Map<string, string>();
-  for (const name of yamlFiles(folder, display, problems)) {
-    const file = display(join(folder, name));
-    const stem = name.replace(yamlName, '$1');
-    const group = groupOf.get(stem);
-    const twin = first.get(stem);
-    if (group === undefined) problems.push(strayFile(file, stem, [...groupOf.keys()]));
-    else if (twin !== undefined) problems.push(twoFiles(file, twin));
-    else {
-      first.set(stem, file);
-      const read = await readVarsFile(readFileSync(join(folder, name)), { file, env, open });
-      problems.push(...read.problems);
-      if (read.tree !== undefined) layers.set(group, read.tree);
+  const groupVars = new Map<string, MapTree>();
+  const groupByStem = new Map(['all', ...groups].map((group) => [groupFileName(group), group]));
+  const fileByStem = new Map<string, string>();
+  for (const name of listVarsFiles(folder, formatPath, problems)) {
+    const file = formatPath(join(folder, name));
+    const stem = name.replace(varsFilePattern, '$1');
+    const group = groupByStem.get(stem);
+    const duplicate = fileByStem.get(stem);
+    if (group === undefined) problems.push(unmatchedFile(file, stem, [...groupByStem.keys()]));
+    else if (duplicate !== undefined) {
+      const message = `is for the same group as ${duplicate}`;
+      problems.push({ origin: { file }, path: [], message, fix: 'keep only one of them' });
+    } else {
+      fileByStem.set(stem, file);
+      const parsed = await parseVarsFile(readFileSync(join(folder, name)), { file, env, decrypt });
+      problems.push(...parsed.problems);
+      if (parsed.tree !== undefined) groupVars.set(group, parsed.tree);
     }
   }
-  return { layers, problems };
+  return { groupVars, problems };
 }
 
-function yamlFiles(folder: string, display: (path: string) => string, problems: LocatedProblem[]): readonly string[] {
+function listVarsFiles(folder: string, formatPath: PathFormatter, problems: LocatedProblem[]): readonly string[] {
   try {
     const entries = readdirSync(folder, { withFileTypes: true });
-    const files = entries.filter((entry) => !entry.isDirectory() && yamlName.test(entry.name));
+    const files = entries.filter((entry) => !entry.isDirectory() && varsFilePattern.test(entry.name));
     return files.map((entry) => entry.name).toSorted();
   } catch (error) {
     const message = `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
-    const fix = 'groupVars() takes a folder relative to the inventory file';
-    problems.push({ origin: { file: display(folder) }, path: [], message, fix });
+    const fix = 'pass groupVars() a folder relative to the inventory file';
+    problems.push({ origin: { file: formatPath(folder) }, path: [], message, fix });
     return [];
   }
 }
 
-function strayFile(file: string, stem: string, known: readonly string[]): LocatedProblem {
-  const names = known.map((name) => `${name}.yaml`).join(', ');
-  const fix = [didYouMean(stem, known), `files of this inventory's groups: ${names}`].filter(Boolean).join(' ');
-  return { origin: { file }, path: [], message: 'belongs to no group, so its vars would reach no host', fix };
-}
-
-function twoFiles(file: string, twin: string): LocatedProblem {
-  return { origin: { file }, path: [], message: `stands for the same group as ${twin}`, fix: 'keep one of them' };
+function unmatchedFile(file: string, stem: string, stems: readonly string[]): LocatedProblem {
+  const names = stems.map((name) => `${name}.yaml`).join(', ');
+  const fix = [didYouMean(stem, stems), `rename it to one of ${names}`].filter(Boolean).join(' ');
+  return { origin: { file }, path: [], message: 'matches no group, so its vars would apply to no host', fix };
 }

@@ -1,46 +1,44 @@
 import { type Alias, isAlias, isNode, type Node } from 'yaml';
 
-/** Nobody means more by the aliases of one file; a few lines of them can stand for more than any memory holds. */
-const mostCopied = 100_000;
-/** aliases within what an alias stands for, and so on */
-const deepest = 50;
+/** A few lines of nested aliases can expand to more than fits in memory. No real file comes near these limits. */
+const maxExpandedNodes = 100_000;
+const maxAliasDepth = 50;
 
-/** Follows the aliases of one document that is walked from its beginning to its end. */
-export interface Aliases {
-  /** To be told of each node when it is reached. false = it is a copy too many, and not to be walked through. */
-  reach(node: unknown): boolean;
-  /** they stand for more than is followed */
-  readonly tooMany: boolean;
-  /** Walks through what the alias stands for. @returns what is wrong instead: `*name` is nothing, or holds itself */
+/** Resolves the aliases of one document, which must be walked in document order. */
+export interface AliasResolver {
+  /** Must be called for every node. Returns false if the expansion limit is exceeded and the node must be skipped. */
+  visit(node: unknown): boolean;
+  readonly limitExceeded: boolean;
+  /** Walks the alias's target. Returns an error message if the anchor is undefined or contains itself. */
   follow<T>(alias: Alias, walk: (target: Node) => T): T | string;
 }
 
-export function newAliases(): Aliases {
-  const named = new Map<string, Node>();
-  /** a name may be given anew: what an alias stands for is settled where it stands */
-  const settled = new Map<Alias, Node | undefined>();
-  const following = new Set<Node>();
-  let copied = 0;
+export function createAliasResolver(): AliasResolver {
+  const anchors = new Map<string, Node>();
+  // An anchor can be redefined, so an alias keeps the target that it had when it was first reached.
+  const targets = new Map<Alias, Node | undefined>();
+  const active = new Set<Node>();
+  let expanded = 0;
   return {
-    get tooMany() {
-      return copied > mostCopied;
+    get limitExceeded() {
+      return expanded > maxExpandedNodes;
     },
-    reach(node) {
-      if (following.size > 0) copied += 1;
-      else if (isNode(node) && !isAlias(node) && node.anchor !== undefined) named.set(node.anchor, node);
-      return copied <= mostCopied;
+    visit(node) {
+      if (active.size > 0) expanded += 1;
+      else if (isNode(node) && !isAlias(node) && node.anchor !== undefined) anchors.set(node.anchor, node);
+      return expanded <= maxExpandedNodes;
     },
     follow(alias, walk) {
-      if (!settled.has(alias)) settled.set(alias, named.get(alias.source));
-      const target = settled.get(alias);
-      if (target === undefined) return `nothing is named &${alias.source}`;
-      if (following.has(target)) return `&${alias.source} holds itself`;
-      if (following.size >= deepest) copied = mostCopied;
-      following.add(target);
+      if (!targets.has(alias)) targets.set(alias, anchors.get(alias.source));
+      const target = targets.get(alias);
+      if (target === undefined) return `the anchor &${alias.source} is not defined`;
+      if (active.has(target)) return `the anchor &${alias.source} contains itself`;
+      if (active.size >= maxAliasDepth) expanded = maxExpandedNodes;
+      active.add(target);
       try {
         return walk(target);
       } finally {
-        following.delete(target);
+        active.delete(target);
       }
     },
   };

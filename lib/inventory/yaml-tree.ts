@@ -1,197 +1,210 @@
 import type { Pair, Scalar, ScalarTag, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
+import { getOwn } from '../core/objects.ts';
 import { parseYamlDocument } from '../core/yaml.ts';
 import type { Environment } from '../secrets/index.ts';
-import { envValue } from './env-value.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
-import type { MapTree, Origin, VarPath, VarTree } from './tree.ts';
-import { formatOrigin } from './tree.ts';
-import { type Aliases, newAliases } from './yaml-aliases.ts';
-import { syntaxMend } from './yaml-mend.ts';
+import { formatOrigin, type LeafTree, type MapTree, type Origin, type VarPath, type VarTree } from './tree.ts';
+import { type AliasResolver, createAliasResolver } from './yaml-aliases.ts';
 
-export interface VarsText {
-  /** undefined when the text is no YAML map at all */
-  readonly tree: MapTree | undefined;
+export interface ParsedVars<T extends VarTree = MapTree> {
+  /** Undefined if the text is invalid. */
+  readonly tree: T | undefined;
   readonly problems: readonly LocatedProblem[];
 }
 
-interface Reading {
+interface ParseOptions {
+  /** The text comes from an encrypted file, so messages may quote only its keys. */
+  readonly encrypted?: boolean;
+  /** Selects the custom tags that are accepted. */
+  readonly dialect?: keyof typeof customTags;
+  /** If given, a duplicate key is noted here and the last value wins, as in Ansible. Otherwise it is a problem. */
+  readonly notes?: LocatedNote[];
+}
+
+interface ParseContext {
   readonly file: string;
   readonly env: Environment;
-  /** the whole text was encrypted: nothing in it is ever repeated */
   readonly encrypted: boolean;
   readonly lines: LineCounter;
   readonly problems: LocatedProblem[];
   readonly notes: LocatedNote[] | undefined;
-  readonly aliases: Aliases;
+  readonly aliases: AliasResolver;
 }
 
-// `!env NAME`: the value of an environment variable, so that a secret need not be in the file.
-const envTag: ScalarTag = { tag: '!env', resolve: (name) => name };
-// `!age |` and an armored file of age: a value that `unlock` decrypts.
-const ageTag: ScalarTag = { tag: '!age', resolve: (armored) => armored };
-const vaultTag: ScalarTag = { tag: '!vault', resolve: (text) => text };
-// Ansible's mark of a text that holds no expression.
-const unsafeTag: ScalarTag = { tag: '!unsafe', resolve: (text) => text };
+const stringTags = (...tags: readonly string[]): ScalarTag[] => tags.map((tag) => ({ tag, resolve: (text) => text }));
 
-export interface ReadingOptions {
-  /** the whole text was encrypted: no problem repeats anything of it but keys */
-  readonly encrypted?: boolean;
-  /** `ansible`: its own tags are known, and ours are not */
-  readonly dialect?: 'own' | 'ansible' | 'none';
-  /** a key given twice is told here and the last one counts, as Ansible has it; without it that is a problem */
-  readonly notes?: LocatedNote[];
-}
+// `!env NAME` reads an environment variable, and `!age` marks an armored age file. Ansible's `!unsafe` marks a string
+// that contains no expression.
+const customTags = {
+  konverge: stringTags('!env', '!age'),
+  ansible: stringTags('!env', '!vault', '!unsafe'),
+  none: [],
+};
 
-const tags = { own: [envTag, ageTag], ansible: [envTag, vaultTag, unsafeTag], none: [] };
+/** Fixes by error code of the yaml package. */
+const syntaxFixes: Readonly<Record<string, string>> = {
+  TAB_AS_INDENT: 'indent with spaces; YAML does not allow tabs',
+  BLOCK_AS_IMPLICIT_KEY: 'quote a value that contains ": ", or start a new line',
+  MISSING_CHAR: 'close the quote or bracket, or add the missing colon',
+  BAD_INDENT: 'align it with its siblings, and close every bracket',
+  MULTIPLE_DOCS: 'remove the second ---; a vars file holds one document',
+  TAG_RESOLVE_FAILED: 'use only the tags !env NAME and !age',
+  BAD_SCALAR_START: 'quote a value that starts with @ or `',
+  BAD_DQ_ESCAPE: 'use single quotes around a string with backslashes',
+};
 
 /**
- * Vars as written in YAML 1.2 (core schema, https://yaml.org/spec/1.2.2/), with `<<` merge keys, `!env NAME`
- * and `!age`, whose values are still locked. Every key keeps its place. A key given twice, an unknown tag and an unset
- * environment variable are problems. Of a text that was `encrypted` no problem repeats anything but keys.
+ * Parses vars in YAML 1.2 (core schema, https://yaml.org/spec/1.2.2/) with `<<` merge keys, `!env NAME` and `!age`,
+ * recording the origin of every key. `!age` values stay encrypted. Duplicate keys, unknown tags and unset environment
+ * variables are problems.
  */
-export function parseVarsYaml(text: string, file: string, env: Environment, options: ReadingOptions = {}): VarsText {
-  const top: Origin = { file, line: 1, column: 1 };
-  const { tree, problems } = readTree(text, top, env, options);
+export function parseVarsYaml(text: string, file: string, env: Environment, options: ParseOptions = {}): ParsedVars {
+  const origin: Origin = { file, line: 1, column: 1 };
+  const { tree, problems } = parseTree(text, origin, env, options);
   if (tree === undefined || tree.kind === 'map') return { tree, problems };
-  // A file of comments alone is a null scalar in YAML.
+  // A file that has only comments is a null scalar.
   if (tree.kind === 'leaf' && tree.value === null)
-    return { tree: { kind: 'map', origin: top, entries: new Map() }, problems };
-  const noMap = { origin: top, path: [], message: 'must be a map of vars', fix: 'write each var as name: value' };
-  return { tree: undefined, problems: [...problems, noMap] };
+    return { tree: { kind: 'map', origin, entries: new Map() }, problems };
+  const problem = { origin, path: [], message: 'must be a map of vars', fix: 'write each var as name: value' };
+  return { tree: undefined, problems: [...problems, problem] };
 }
 
-/** One value in YAML, without tags; undefined when the text is none. */
-export function readValue(text: string): VarTree | undefined {
-  const { tree, problems } = readTree(text, { file: '' }, {}, { dialect: 'none' });
+/** Parses one YAML value without custom tags. Returns undefined if the text is invalid. */
+export function parseYamlValue(text: string): VarTree | undefined {
+  const { tree, problems } = parseTree(text, { file: '' }, {}, { dialect: 'none' });
   return problems.length > 0 ? undefined : tree;
 }
 
-interface Read {
-  /** undefined when the text is no YAML */
-  readonly tree: VarTree | undefined;
-  readonly problems: readonly LocatedProblem[];
+/** Resolves `!env NAME`. An unset or empty variable is appended to `problems`. */
+export function resolveEnvTag(
+  name: string,
+  env: Environment,
+  { origin, path, problems }: { readonly origin: Origin; readonly path: VarPath; readonly problems: LocatedProblem[] },
+): LeafTree {
+  const value = getOwn(env, name);
+  if (value !== undefined && value !== '') return { kind: 'leaf', origin, value, env: name };
+  const message = `the environment variable ${name} is ${value === undefined ? 'not set' : 'empty'}`;
+  problems.push({ origin, path, message, fix: `export ${name}=… before the run, or remove the line` });
+  // Schema validation skips an undefined leaf, so the problem is reported only once.
+  return { kind: 'leaf', origin, value: undefined, env: name };
 }
 
-function readTree(text: string, top: Origin, env: Environment, options: ReadingOptions): Read {
-  const { encrypted = false, dialect = 'own', notes } = options;
+function parseTree(text: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
+  const { encrypted = false, dialect = 'konverge', notes } = options;
   const lines = new LineCounter();
   const document = parseYamlDocument(text, {
     merge: true,
     uniqueKeys: false,
     lineCounter: lines,
-    customTags: tags[dialect],
+    customTags: customTags[dialect],
   });
-  const reading: Reading = { file: top.file, env, encrypted, lines, problems: [], notes, aliases: newAliases() };
+  const problems: LocatedProblem[] = [];
+  const context = { file: origin.file, env, encrypted, lines, problems, notes, aliases: createAliasResolver() };
   for (const { code, message, pos } of [...document.errors, ...document.warnings]) {
-    const told = encrypted ? `is no YAML (${code})` : message;
-    reading.problems.push({ origin: placeOf(reading, pos[0]), path: [], message: told, fix: syntaxMend(code) });
+    problems.push({
+      origin: offsetOrigin(context, pos[0]),
+      path: [],
+      message: encrypted ? `is not valid YAML (${code})` : message,
+      fix: getOwn(syntaxFixes, code) ?? 'check the quotes, colons and indentation of this line and the previous one',
+    });
   }
-  // A broken text would only add problems that are not there.
-  if (document.errors.length > 0) return { tree: undefined, problems: reading.problems };
-  const tree = nodeTree(document.contents, top, [], reading);
-  if (!reading.aliases.tooMany) return { tree, problems: reading.problems };
-  const message = 'its aliases (*name) stand for far more than the text itself';
-  return { tree: undefined, problems: [{ origin: top, path: [], message, fix: 'write out what they stand for' }] };
+  // Walking a broken document would only add false problems.
+  if (document.errors.length > 0) return { tree: undefined, problems };
+  const tree = convertNode(document.contents, origin, [], context);
+  if (!context.aliases.limitExceeded) return { tree, problems };
+  const message = 'its aliases (*name) expand to too much data';
+  return { tree: undefined, problems: [{ origin, path: [], message, fix: 'replace the aliases with their values' }] };
 }
 
-function nodeTree(node: unknown, origin: Origin, path: VarPath, reading: Reading): VarTree {
-  if (!reading.aliases.reach(node)) return { kind: 'leaf', origin, value: undefined };
-  if (isMap(node)) return mapTree(node, origin, path, reading);
-  if (isAlias(node)) return aliasTree(node, origin, path, reading);
-  if (isScalar(node)) return scalarTree(node, origin, path, reading);
+function convertNode(node: unknown, origin: Origin, path: VarPath, context: ParseContext): VarTree {
+  if (!context.aliases.visit(node)) return { kind: 'leaf', origin, value: undefined };
+  if (isMap(node)) return convertMap(node, origin, path, context);
+  if (isAlias(node)) return convertAlias(node, origin, path, context);
+  if (isScalar(node)) return convertScalar(node, origin, path, context);
   if (!isSeq(node)) return { kind: 'leaf', origin, value: null };
-  const items = node.items.map((item, index) =>
-    nodeTree(item, placeOfNode(item, reading) ?? origin, [...path, index], reading),
+  const items = node.items.map((item, i) =>
+    convertNode(item, nodeOrigin(item, context) ?? origin, [...path, i], context),
   );
   return { kind: 'list', origin, items };
 }
 
-function scalarTree(node: Scalar, origin: Origin, path: VarPath, reading: Reading): VarTree {
+function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: ParseContext): VarTree {
+  const { env, problems, encrypted } = context;
   if (node.tag === '!age') return { kind: 'leaf', origin, value: undefined, age: 'value', armored: String(node.value) };
   if (node.tag === '!vault') return { kind: 'leaf', origin, value: undefined, vault: true };
-  if (node.tag !== '!env') {
-    const text = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
-    return { kind: 'leaf', origin, value: node.value, ...text, ...(reading.encrypted ? { age: 'file' } : {}) };
-  }
-  return envValue(String(node.value).trim(), reading.env, { origin, path, problems: reading.problems });
+  if (node.tag === '!env') return resolveEnvTag(String(node.value).trim(), env, { origin, path, problems });
+  const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
+  return { kind: 'leaf', origin, value: node.value, ...source, ...(encrypted ? { age: 'file' } : {}) };
 }
 
-function aliasTree(node: Alias, origin: Origin, path: VarPath, reading: Reading): VarTree {
-  const found = reading.aliases.follow(node, (target) => nodeTree(target, origin, path, reading));
-  if (typeof found !== 'string') return found;
-  reading.problems.push({ origin, path, message: found, fix: 'write out what it is to stand for' });
+function convertAlias(node: Alias, origin: Origin, path: VarPath, context: ParseContext): VarTree {
+  const result = context.aliases.follow(node, (target) => convertNode(target, origin, path, context));
+  if (typeof result !== 'string') return result;
+  context.problems.push({ origin, path, message: result, fix: 'replace the alias with its value' });
   return { kind: 'leaf', origin, value: undefined };
 }
 
-function mapTree(node: YAMLMap, origin: Origin, path: VarPath, reading: Reading): MapTree {
-  const own = new Map<string, VarTree>();
-  const merged = new Map<string, VarTree>();
+type Entries = Map<string, VarTree>;
+
+function convertMap(node: YAMLMap, origin: Origin, path: VarPath, context: ParseContext): MapTree {
+  const explicit: Entries = new Map();
+  const merged: Entries = new Map();
   for (const pair of node.items) {
-    const at = placeOfNode(pair.key, reading) ?? origin;
-    if (isMergeKey(pair)) addMerged(merged, nodeTree(pair.value, at, path, reading), at, path, reading);
-    else addOwn(own, pair, at, path, reading);
+    const keyOrigin = nodeOrigin(pair.key, context) ?? origin;
+    const isMergeKey = isScalar(pair.key) && typeof pair.key.value === 'symbol';
+    if (isMergeKey) addMerged(merged, convertNode(pair.value, keyOrigin, path, context), keyOrigin, path, context);
+    else addEntry(explicit, pair, keyOrigin, path, context);
   }
-  return { kind: 'map', origin, entries: new Map([...merged, ...own]) };
+  return { kind: 'map', origin, entries: new Map([...merged, ...explicit]) };
 }
 
-function addOwn(own: Map<string, VarTree>, pair: Pair, at: Origin, path: VarPath, reading: Reading) {
+function addEntry(entries: Entries, pair: Pair, origin: Origin, path: VarPath, context: ParseContext): void {
   const key = keyText(pair.key);
   if (key === undefined) {
     const fix = isMap(pair.key)
-      ? 'there is no Jinja here: write the value; braces that are meant, in quotes'
-      : 'write a word, in quotes where it begins with a sign';
-    reading.problems.push({ origin: at, path, message: 'a key must be plain text', fix });
+      ? 'Jinja is not supported: write the value itself, and quote literal braces'
+      : 'use a string as the key, quoted if it starts with a special character';
+    context.problems.push({ origin, path, message: 'a key must be a string', fix });
     return;
   }
-  const first = own.get(key);
-  if (first === undefined) {
-    own.set(key, nodeTree(pair.value, at, [...path, key], reading));
-    return;
+  const previous = entries.get(key);
+  if (previous !== undefined) {
+    const message = `is set twice, first at ${formatOrigin(previous.origin)}`;
+    const duplicate = { origin, path: [...path, key], message, fix: 'remove one of them' };
+    if (context.notes === undefined) {
+      context.problems.push(duplicate);
+      return;
+    }
+    context.notes.push({ ...duplicate, message: `${message}; the last value is used` });
   }
-  const twice = `is given twice, first at ${formatOrigin(first.origin)}`;
-  const told = { origin: at, path: [...path, key], fix: 'keep the one you mean' };
-  if (reading.notes === undefined) {
-    reading.problems.push({ ...told, message: `${twice}; one of the two would be lost silently` });
-    return;
-  }
-  reading.notes.push({ ...told, message: `${twice}; this one counts` });
-  own.set(key, nodeTree(pair.value, at, [...path, key], reading));
+  entries.set(key, convertNode(pair.value, origin, [...path, key], context));
 }
 
-/** The value of `<<`: a map or a list of maps, of which the first wins (https://yaml.org/type/merge.html). */
-function addMerged(into: Map<string, VarTree>, tree: VarTree, at: Origin, path: VarPath, reading: Reading) {
-  const maps = tree.kind === 'list' ? tree.items : [tree];
-  for (const each of maps) {
-    if (each.kind === 'map') {
-      for (const [key, child] of each.entries) if (!into.has(key)) into.set(key, child);
-    } else if (each.kind === 'list' || each.value !== undefined) {
-      reading.problems.push({
-        origin: at,
-        path,
-        message: '<< takes a map',
-        fix: 'write <<: *name, of a map that has &name',
-      });
+/** Applies the value of `<<`: a map, or a list of maps in which earlier ones win (https://yaml.org/type/merge.html). */
+function addMerged(entries: Entries, tree: VarTree, origin: Origin, path: VarPath, context: ParseContext): void {
+  for (const source of tree.kind === 'list' ? tree.items : [tree]) {
+    if (source.kind === 'map') {
+      for (const [key, child] of source.entries) if (!entries.has(key)) entries.set(key, child);
+    } else if (source.kind === 'list' || source.value !== undefined) {
+      const fix = 'write <<: *name, where &name is the anchor of a map';
+      context.problems.push({ origin, path, message: '<< takes a map', fix });
     }
   }
 }
 
-function isMergeKey({ key }: Pair): boolean {
-  return isScalar(key) && typeof key.value === 'symbol';
-}
-
-// `1.30: x` is the key '1.30', whatever YAML makes of the number.
+// The key of `1.30: x` is '1.30', although YAML parses it as a number.
 function keyText(key: unknown): string | undefined {
   if (!isScalar(key) || key.value === null) return undefined;
   return typeof key.value === 'string' ? key.value : key.source;
 }
 
-function placeOfNode(node: unknown, reading: Reading): Origin | undefined {
+function nodeOrigin(node: unknown, context: ParseContext): Origin | undefined {
   const range = isNode(node) ? node.range : undefined;
-  return range ? placeOf(reading, range[0]) : undefined;
+  return range ? offsetOrigin(context, range[0]) : undefined;
 }
 
-function placeOf({ file, lines }: Reading, offset: number): Origin {
+function offsetOrigin({ file, lines }: ParseContext, offset: number): Origin {
   const { line, col } = lines.linePos(offset);
   return { file, line, column: col };
 }

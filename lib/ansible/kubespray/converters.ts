@@ -1,75 +1,76 @@
-/** How values of Kubespray are said here. What is not as expected is handed on as it is, for the schema to refuse. */
+// Converters from Kubespray values to konverge values. An unexpected value is passed through for the schema to reject.
 
-/** The vars of a host by name, as they are meant. */
-export type Meanings = (name: string) => unknown;
+import { isSecret } from '../../core/secret.ts';
 
-/** A list or map as JSON: one with a key such as `toString` has no other text. */
-const textOf = (value: unknown): string =>
+/** Returns the resolved value of another var of the same host. */
+export type VarLookup = (name: string) => unknown;
+
+export const isPlainMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !isSecret(value);
+
+/** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */
+const stringify = (value: unknown): string =>
   typeof value === 'object' && value !== null ? JSON.stringify(value) : String(value);
 
-/** What YAML 1.1 and Ansible take for true. */
-export const isTrue = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(textOf(value));
+/** Tests for the values that YAML 1.1 and Ansible treat as true. */
+export const isTruthy = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(stringify(value));
 
 /** `v1.30.4` → `1.30.4` */
-export const bare = (value: unknown): unknown => textOf(value).replace(/^v(?=\d)/, '');
+export const toVersion = (value: unknown): unknown => stringify(value).replace(/^v(?=\d)/, '');
 
 /** `"250"` → 250 */
-export const number = (value: unknown): unknown =>
+export const toNumber = (value: unknown): unknown =>
   typeof value === 'string' && /^\d+$/.test(value.trim()) ? Number(value) : value;
 
-export const words = (value: unknown): unknown => (Array.isArray(value) ? value.map(textOf) : value);
+export const toStringList = (value: unknown): unknown => (Array.isArray(value) ? value.map(stringify) : value);
 
-/** Flags are text: `max-requests-inflight: 800` → `"800"` */
-export const flagTexts = (value: unknown): unknown =>
-  isMap(value) ? Object.fromEntries(Object.entries(value).map(([name, flag]) => [name, textOf(flag)])) : value;
+/** `{ max-requests-inflight: 800 }` → `{ max-requests-inflight: "800" }` */
+export const toStringMap = (value: unknown): unknown =>
+  isPlainMap(value) ? Object.fromEntries(Object.entries(value).map(([name, flag]) => [name, stringify(flag)])) : value;
 
-/** Bytes, `2147483648` or `2G`, as whole MiB. */
-export function mebibytes(value: unknown): unknown {
-  const [, digits, unit = ''] = /^(\d+)([MG]?)$/i.exec(textOf(value).trim()) ?? [];
+/** Converts a size such as `2147483648` or `2G` to whole MiB. */
+export function toMebibytes(value: unknown): unknown {
+  const [, digits, unit = ''] = /^(\d+)([MG]?)$/i.exec(stringify(value).trim()) ?? [];
   if (digits === undefined) return value;
   const factor = { '': 1 / 1_048_576, M: 1, G: 1_024 }[unit.toUpperCase()] ?? 1;
   return Math.round(Number(digits) * factor);
 }
 
 /** `[{ name, value }]` → `{ name: value }` */
-export function settings(value: unknown): unknown {
+export function toSysctlMap(value: unknown): unknown {
   if (!Array.isArray(value)) return value;
-  return Object.fromEntries(value.filter(isMap).map((each) => [textOf(each['name']), each['value']]));
+  return Object.fromEntries(value.filter(isPlainMap).map((entry) => [stringify(entry['name']), entry['value']]));
 }
 
-/** `0.pool.ntp.org iburst`: those that are pools, or those that are not. They count only where Ansible writes the file. */
-export const timeServers =
-  (pools: boolean) =>
-  (value: unknown, vars: Meanings): unknown => {
-    if (!isTrue(vars('ntp_manage_config')) || !Array.isArray(value)) return undefined;
-    const names = value.map((each) => textOf(each).trim().split(/\s+/)[0] ?? '');
-    return names.filter((name) => /(^|\.)pool\./.test(name) === pools);
+/** Selects the pools or the servers from entries such as `0.pool.ntp.org iburst`, if Kubespray manages the NTP config. */
+export const selectNtpSources =
+  (kind: 'pools' | 'servers') =>
+  (value: unknown, lookUp: VarLookup): unknown => {
+    if (!isTruthy(lookUp('ntp_manage_config')) || !Array.isArray(value)) return undefined;
+    const names = value.map((entry) => stringify(entry).trim().split(/\s+/)[0] ?? '');
+    return names.filter((name) => /(^|\.)pool\./.test(name) === (kind === 'pools'));
   };
 
-/** `[{ prefix, server, mirrors: [{ host, skip_verify, override_path }] }]`, mirrors by registry. */
-export function registries(value: unknown): unknown {
+/** Converts `[{ prefix, server, mirrors: [{ host, skip_verify, override_path }] }]` to a map by registry. */
+export function toRegistries(value: unknown): unknown {
   if (!Array.isArray(value)) return value;
   return Object.fromEntries(
-    value.filter(isMap).map((each) => {
-      const mirrors = Array.isArray(each['mirrors']) ? each['mirrors'].filter(isMap) : [];
-      const some = (key: string): boolean => mirrors.some((mirror) => isTrue(mirror[key]));
+    value.filter(isPlainMap).map((entry) => {
+      const mirrors = Array.isArray(entry['mirrors']) ? entry['mirrors'].filter(isPlainMap) : [];
+      const isEnabled = (key: string): boolean => mirrors.some((mirror) => isTruthy(mirror[key]));
       const registry = {
         mirrors: mirrors.map((mirror) => mirror['host']),
-        ...(each['server'] === undefined ? {} : { server: each['server'] }),
-        ...(some('override_path') ? { overridePath: true } : {}),
-        ...(some('skip_verify') ? { skipVerify: true } : {}),
+        ...(entry['server'] === undefined ? {} : { server: entry['server'] }),
+        ...(isEnabled('override_path') ? { overridePath: true } : {}),
+        ...(isEnabled('skip_verify') ? { skipVerify: true } : {}),
       };
-      return [textOf(each['prefix']), registry];
+      return [stringify(entry['prefix']), registry];
     }),
   );
 }
 
-/** The part of a map; undefined where there is none. */
-export const part =
+/** Selects one field of a map, converting digits to a number. */
+export const selectField =
   (key: string) =>
   (value: unknown): unknown =>
-    isMap(value) ? number(value[key]) : undefined;
-
-export function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
+    isPlainMap(value) ? toNumber(value[key]) : undefined;

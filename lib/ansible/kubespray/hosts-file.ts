@@ -1,80 +1,68 @@
 import { isSecret } from '../../core/secret.ts';
 import { formatOrigin, type Origin } from '../../inventory/tree.ts';
-import type { HostEntry } from '../../inventory/types.ts';
-import type { Survey } from '../read-inventory.ts';
-import type { Translated } from './translate.ts';
+import type { AnsibleInventory } from '../read-inventory.ts';
+import { isPlainMap } from './converters.ts';
+import type { VarsByName } from './placement.ts';
+import type { TranslatedVar } from './translate.ts';
 
-/** Not in the text itself, so that nobody takes it for an import of this file's. */
-const door = 'konverge/cluster';
+/** Kept out of the template, so that import scanners do not take it for an import of this file. */
+const clusterModule = 'konverge/cluster';
 
-type Own = ReadonlyMap<string, readonly Translated[]>;
-
-/** hosts.ts of these hosts and groups. Passwords are not in it: `-k` and `-K` ask for them. */
-export function hostsText({ file, hosts, groups, originOf }: Survey, own: Own): string {
-  const entries = Object.entries(hosts).map(([name, entry]) => {
-    const vars = varsOf(own.get(name) ?? []);
-    const said = Object.keys(vars).length === 0 ? entry : { ...entry, vars };
-    return `    ${keyText(name)}: ${literal(withoutSecrets(said))}, // ${line(originOf(name))}`;
+/** Renders hosts.ts. Passwords are omitted; `-k` and `-K` prompt for them. */
+export function renderHostsFile({ file, hosts, groups, locate }: AnsibleInventory, hostVars: VarsByName): string {
+  const hostLines = Object.entries(hosts).map(([name, entry]) => {
+    const vars = hostVars.get(name) ?? [];
+    const withVars = vars.length === 0 ? entry : { ...entry, vars: nestVars(vars) };
+    return `    ${formatKey(name)}: ${formatLiteral(withoutSecrets(withVars))}, // ${formatFileLine(locate(name))}`;
   });
-  // Kubespray's own groups are ours by other names.
-  const kept = Object.entries(groups).filter(([name]) => !/^(?:kube|k8s)[-_]|^calico[-_]rr$/.test(name));
-  const members = kept.map(([name, names]) => `    ${keyText(name)}: ${literal(names)},`);
+  // Kubespray's groups are already present under their konverge names.
+  const groupLines = Object.entries(groups)
+    .filter(([name]) => !/^(?:kube|k8s)[-_]|^calico[-_]rr$/.test(name))
+    .map(([name, members]) => `    ${formatKey(name)}: ${formatLiteral(members)},`);
   return `import { defineInventory, groupVars } from 'konverge';
-import { checkCluster, clusterVars } from '${door}';
+import { checkCluster, clusterVars } from '${clusterModule}';
 
-/** From ${file}. \`address\` is the one inside the cluster's network. */
+/** Imported from ${file}. \`address\` is the host's address in the cluster network. */
 export const inventory = defineInventory({
   vars: groupVars('group_vars', clusterVars, checkCluster),
   hosts: {
-${entries.join('\n')}
+${hostLines.join('\n')}
   },
   groups: {
-${members.join('\n')}
+${groupLines.join('\n')}
   },
 });
 `;
 }
 
-const line = ({ file, line: number }: Origin): string =>
-  formatOrigin(number === undefined ? { file } : { file, line: number });
+export const formatFileLine = ({ file, line }: Origin): string =>
+  formatOrigin(line === undefined ? { file } : { file, line });
 
-function varsOf(settings: readonly Translated[]): Readonly<Record<string, unknown>> {
-  const vars: Record<string, unknown> = {};
-  for (const { ours, value } of settings) {
-    const nested = ours.slice(1).reduceRight<unknown>((child, key) => ({ [key]: child }), value);
-    const [top = ''] = ours;
-    vars[String(top)] = merged(vars[String(top)], nested);
-  }
-  return vars;
+const nestVars = (vars: readonly TranslatedVar[]): unknown =>
+  vars
+    .map(({ path, value }) => path.reduceRight<unknown>((child, key) => ({ [key]: child }), value))
+    .reduce(deepMerge, {});
+
+function deepMerge(base: unknown, override: unknown): unknown {
+  if (!isPlainMap(base) || !isPlainMap(override)) return override;
+  const entries = Object.keys(override).map((key) => [key, deepMerge(base[key], override[key])]);
+  return { ...base, ...Object.fromEntries(entries) };
 }
-
-function merged(under: unknown, over: unknown): unknown {
-  if (!isPlain(under) || !isPlain(over)) return over;
-  const keys = Object.keys(over).map((key) => [key, merged(under[key], over[key])]);
-  return { ...under, ...Object.fromEntries(keys) };
-}
-
-const isPlain = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !isSecret(value);
 
 function withoutSecrets(value: unknown): unknown {
-  if (!isPlain(value)) return value;
-  const kept = Object.entries(value).filter(([, child]) => child !== undefined && !isSecret(child));
-  return Object.fromEntries(kept.map(([key, child]) => [key, withoutSecrets(child)]));
+  if (!isPlainMap(value)) return value;
+  const entries = Object.entries(value).filter(([, child]) => child !== undefined && !isSecret(child));
+  return Object.fromEntries(entries.map(([key, child]) => [key, withoutSecrets(child)]));
 }
 
-/** Whether a password of the host is left out. */
-export const hasPassword = ({ ssh, become }: HostEntry): boolean =>
-  ssh?.password !== undefined || become?.password !== undefined;
-
-/** A value as TypeScript writes it. */
-function literal(value: unknown): string {
+/** Formats a value as a TypeScript literal. */
+function formatLiteral(value: unknown): string {
   if (typeof value === 'string')
     return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "\\'").replaceAll('\n', '\\n')}'`;
-  if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`;
-  if (!isPlain(value)) return JSON.stringify(value) ?? 'undefined';
-  const parts = Object.entries(value).map(([key, child]) => `${keyText(key)}: ${literal(child)}`);
-  return parts.length === 0 ? '{}' : `{ ${parts.join(', ')} }`;
+  if (Array.isArray(value)) return `[${value.map(formatLiteral).join(', ')}]`;
+  if (!isPlainMap(value)) return JSON.stringify(value) ?? 'undefined';
+  const properties = Object.entries(value).map(([key, child]) => `${formatKey(key)}: ${formatLiteral(child)}`);
+  return properties.length === 0 ? '{}' : `{ ${properties.join(', ')} }`;
 }
 
-const keyText = (key: string): string => (/^[A-Za-z_$][\w$]*$/.test(key) ? key : literal(key));
+const formatKey = (key: string): string => (/^[A-Za-z_$][\w$]*$/.test(key) ? key : formatLiteral(key));

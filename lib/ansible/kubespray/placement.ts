@@ -1,60 +1,57 @@
-import type { Translated } from './translate.ts';
+import type { TranslatedVar } from './translate.ts';
 
-export interface Placed {
-  /** by the file of group_vars that it belongs into: `all`, or a group */
-  readonly groups: ReadonlyMap<string, readonly Translated[]>;
-  /** what only one host says */
-  readonly hosts: ReadonlyMap<string, readonly Translated[]>;
-}
+/** Vars by the name of a host or group. */
+export type VarsByName = ReadonlyMap<string, readonly TranslatedVar[]>;
 
-/** One for all hosts: who has no Node, such as a machine for etcd alone, says nothing of them. */
-const shared = /^(cluster|versions|mirror|checksums|network)$/;
+/** Cluster-wide sections. They go into `all` even if some hosts, such as dedicated etcd hosts, do not set them. */
+const clusterWide = /^(cluster|versions|mirror|checksums|network)$/;
 
 /**
- * Where each setting is written, so that every host gets what it had: in `all` when all hosts say the same, else in the file
- * of a group whose members do, else beside the host. `said`: by host; `groups`: those that have a file, in their order.
+ * Decides where to write each var so that every host keeps its value: in `all` if all hosts agree, else in the file of
+ * a group whose members agree, else in the host's entry. `groups` lists the groups that have a file, in order.
  */
-export function place(
-  said: ReadonlyMap<string, readonly Translated[]>,
+export function placeVars(
+  hostVars: VarsByName,
   groups: Readonly<Record<string, readonly string[]>>,
-): Placed {
-  const placed = { groups: new Map<string, Translated[]>(), hosts: new Map<string, Translated[]>() };
-  const add = (to: Map<string, Translated[]>, key: string, setting: Translated): void => {
-    to.set(key, [...(to.get(key) ?? []), setting]);
+): { readonly groups: VarsByName; readonly hosts: VarsByName } {
+  const placed = { groups: new Map<string, TranslatedVar[]>(), hosts: new Map<string, TranslatedVar[]>() };
+  const append = (target: Map<string, TranslatedVar[]>, key: string, variable: TranslatedVar): void => {
+    target.set(key, [...(target.get(key) ?? []), variable]);
   };
-  for (const [path, byHost] of byPath(said)) {
-    let rest = [...said.keys()];
-    const agreed = (members: readonly string[]): Translated | undefined => {
-      const values = members.map((host) => byHost.get(host));
-      const [first] = values;
-      return first !== undefined && values.every((each) => same(each, first)) ? first : undefined;
-    };
-    const speakers = shared.test(path.split('.')[0] ?? '') ? [...byHost.keys()] : rest;
-    for (const [group, members] of [['all', speakers] as const, ...Object.entries(groups)]) {
-      const setting = members.some((host) => rest.includes(host)) ? agreed(members) : undefined;
-      if (setting === undefined) continue;
-      add(placed.groups, group, setting);
-      rest = group === 'all' ? [] : rest.filter((host) => !members.includes(host));
+  for (const [path, byHost] of indexByPath(hostVars)) {
+    let remaining = [...hostVars.keys()];
+    const allMembers = clusterWide.test(path.split('.')[0] ?? '') ? [...byHost.keys()] : remaining;
+    for (const [group, members] of [['all', allMembers] as const, ...Object.entries(groups)]) {
+      if (!members.some((host) => remaining.includes(host))) continue;
+      const common = findCommonValue(members.map((host) => byHost.get(host)));
+      if (common === undefined) continue;
+      append(placed.groups, group, common);
+      remaining = group === 'all' ? [] : remaining.filter((host) => !members.includes(host));
     }
-    for (const host of rest) {
-      const setting = byHost.get(host);
-      if (setting !== undefined) add(placed.hosts, host, setting);
+    for (const host of remaining) {
+      const variable = byHost.get(host);
+      if (variable !== undefined) append(placed.hosts, host, variable);
     }
   }
   return placed;
 }
 
-const same = (one: Translated | undefined, other: Translated): boolean =>
-  one !== undefined && JSON.stringify(one.value) === JSON.stringify(other.value);
+/** Returns the first var if all are set to the same value. */
+function findCommonValue(vars: readonly (TranslatedVar | undefined)[]): TranslatedVar | undefined {
+  const json = JSON.stringify(vars[0]?.value);
+  return vars.every((variable) => variable !== undefined && JSON.stringify(variable.value) === json)
+    ? vars[0]
+    : undefined;
+}
 
-/** path → host → what it says */
-function byPath(said: ReadonlyMap<string, readonly Translated[]>): ReadonlyMap<string, Map<string, Translated>> {
-  const paths = new Map<string, Map<string, Translated>>();
-  for (const [host, settings] of said) {
-    for (const setting of settings) {
-      const path = setting.ours.join('.');
-      paths.set(path, (paths.get(path) ?? new Map<string, Translated>()).set(host, setting));
+/** Indexes vars by dotted path, then by host. */
+function indexByPath(hostVars: VarsByName): ReadonlyMap<string, Map<string, TranslatedVar>> {
+  const index = new Map<string, Map<string, TranslatedVar>>();
+  for (const [host, vars] of hostVars) {
+    for (const variable of vars) {
+      const path = variable.path.join('.');
+      index.set(path, (index.get(path) ?? new Map<string, TranslatedVar>()).set(host, variable));
     }
   }
-  return paths;
+  return index;
 }

@@ -1,82 +1,83 @@
 import { keysAt } from '../../inventory/schema-paths.ts';
 import { isSensitive, type Origin, type VarPath } from '../../inventory/tree.ts';
-import { type Meant, meantBy } from '../jinja.ts';
+import { resolveValue } from '../jinja.ts';
 import type { Vars } from '../parsed-inventory.ts';
-import { asksFor, unsupportedVars } from './unsupported-vars.ts';
+import { requestsFeature, unsupportedVars } from './unsupported-vars.ts';
 import { varMappings } from './var-mappings.ts';
 
-interface Told {
-  readonly theirs: string;
+interface KubesprayVar {
+  readonly name: string;
   readonly origin: Origin;
-  /** their value, as text; one that was kept out of sight is masked */
+  /** The value for display, masked if it is sensitive. */
   readonly text: string;
 }
 
-/** A var of theirs in our words. */
-export interface Translated extends Told {
-  readonly ours: VarPath;
+/** A Kubespray var with the path and value of its konverge equivalent. */
+export interface TranslatedVar extends KubesprayVar {
+  readonly path: VarPath;
   readonly value: unknown;
 }
 
-/** A var of theirs that has to be said by hand: its value is an expression, or nothing here stands for it. */
-export interface Left extends Told {
-  readonly instead: string;
+/** A Kubespray var that needs manual work, because it has no equivalent or its value cannot be resolved. */
+interface UntranslatedVar extends KubesprayVar {
+  readonly alternative: string;
 }
 
 export interface Translation {
-  readonly translated: readonly Translated[];
-  readonly left: readonly Left[];
-  /** names that mean nothing here, and that nobody will miss */
-  readonly rest: readonly string[];
+  readonly translated: readonly TranslatedVar[];
+  readonly untranslated: readonly UntranslatedVar[];
+  /** The names that are in neither the schema nor the Kubespray tables. */
+  readonly unknown: readonly string[];
 }
 
-/** What the vars of a host of Kubespray say in vars of `schema`. Those that the schema knows itself are passed over. */
-export function translate(vars: Vars, schema: unknown): Translation {
-  const known = keysAt(schema, []) ?? [];
-  const translated = new Map<string, Translated>();
-  const left = new Map<string, Left>();
-  for (const each of varMappings.filter(({ to: ours }) => known.includes(ours.split('.')[0] ?? ''))) {
-    const told = toldOf(each.from, vars);
-    if (told === undefined) continue;
-    if (told.meant === undefined) left.set(each.from, { ...told, instead: `say yourself: ${each.to}` });
+/** Translates one host's Kubespray vars to vars of `schema`. Vars that are already in the schema are skipped. */
+export function translateVars(vars: Vars, schema: unknown): Translation {
+  const schemaKeys = keysAt(schema, []) ?? [];
+  const lookUp = (name: string): unknown => resolveValue(vars.get(name), vars);
+  const translated = new Map<string, TranslatedVar>();
+  const untranslated = new Map<string, UntranslatedVar>();
+  for (const { from, to, convert } of varMappings) {
+    const path = to.split('.');
+    const variable = schemaKeys.includes(path[0] ?? '') ? readVar(from, vars) : undefined;
+    if (variable === undefined) continue;
+    if (variable.value === undefined) untranslated.set(from, { ...variable, alternative: `set ${to} manually` });
     else {
-      const value =
-        each.convert === undefined ? told.meant.value : each.convert(told.meant.value, (name) => valueOf(name, vars));
-      if (value !== undefined) translated.set(each.to, { ...told, ours: each.to.split('.'), value });
+      const value = convert === undefined ? variable.value : convert(variable.value, lookUp);
+      if (value !== undefined) translated.set(to, { ...variable, path, value });
     }
   }
-  for (const each of unsupportedVars) {
-    const told = toldOf(each.name, vars);
-    if (told === undefined || known.includes(each.name)) continue;
-    if (told.meant === undefined || asksFor(each, told.meant.value))
-      left.set(each.name, { ...told, instead: each.alternative });
+  for (const unsupported of unsupportedVars) {
+    const variable = readVar(unsupported.name, vars);
+    if (variable === undefined || schemaKeys.includes(unsupported.name)) continue;
+    if (variable.value === undefined || requestsFeature(unsupported, variable.value))
+      untranslated.set(unsupported.name, { ...variable, alternative: unsupported.alternative });
   }
-  const named = new Set([...varMappings.map(({ from }) => from), ...unsupportedVars.map(({ name }) => name)]);
-  const rest = [...vars.keys()].filter((name) => !named.has(name) && !known.includes(name));
-  return { translated: [...translated.values()], left: [...left.values()], rest };
+  const known = new Set([
+    ...varMappings.map(({ from }) => from),
+    ...unsupportedVars.map(({ name }) => name),
+    ...schemaKeys,
+  ]);
+  const unknown = [...vars.keys()].filter((name) => !known.has(name));
+  return { translated: [...translated.values()], untranslated: [...untranslated.values()], unknown };
 }
 
-function toldOf(theirs: string, vars: Vars): (Told & { readonly meant: Meant | undefined }) | undefined {
-  const tree = vars.get(theirs);
-  if (tree === undefined) return undefined;
-  // What was kept out of sight is not to be written down somewhere else.
-  const meant = isSensitive(tree) ? undefined : meantBy(tree, vars);
-  const text = isSensitive(tree) ? '•••••' : meant === undefined ? '{{ … }}' : shortText(meant.value);
-  return { theirs, origin: tree.origin, text, meant };
-}
-
-function valueOf(name: string, vars: Vars): unknown {
+/** `value` is undefined if it cannot be resolved, or is sensitive and must not be copied to another file. */
+function readVar(name: string, vars: Vars): (KubesprayVar & { readonly value: unknown }) | undefined {
   const tree = vars.get(name);
-  return tree === undefined ? undefined : meantBy(tree, vars)?.value;
+  if (tree === undefined) return undefined;
+  if (isSensitive(tree)) return { name, origin: tree.origin, text: '•••••', value: undefined };
+  const value = resolveValue(tree, vars);
+  return { name, origin: tree.origin, text: value === undefined ? '{{ … }}' : formatValue(value), value };
 }
 
-const longest = 48;
+const maxValueLength = 48;
 
-/** A value on one line, whatever it is. A URL may hold a password. */
-export function shortText(value: unknown): string {
-  const text = (typeof value === 'string' ? value : (JSON.stringify(value) ?? '')).replaceAll(
-    /\/\/[^/@\s"]+@/g,
-    '//•••••@',
-  );
-  return text.length > longest ? `${text.slice(0, longest)}…` : text;
+/** Formats a value for one line of output, masking credentials in URLs. */
+export function formatValue(value: unknown): string {
+  const raw = typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
+  const text = raw.replaceAll(/\/\/[^/@\s"]+@/g, '//•••••@');
+  return text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text;
 }
+
+export const formatUntranslated = ({ name, text, alternative }: UntranslatedVar): string =>
+  `${name}: ${text} (${alternative})`;

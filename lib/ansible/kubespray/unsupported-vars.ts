@@ -1,70 +1,76 @@
-/** A var of Kubespray that changes a cluster and that nothing here stands for. */
+/** A Kubespray var that affects the cluster and has no direct konverge equivalent. */
 export interface UnsupportedVar {
   readonly name: string;
-  /** what the operator does instead */
+  /** What to do instead. */
   readonly alternative: string;
-  /** with these values it asks for nothing that is missed; false, empty and `none` never do */
+  /** Values that match konverge's behavior and need no warning, in addition to false, empty and `none`. */
   readonly harmless?: readonly unknown[];
 }
 
-const afterwards = 'not installed: apply its manifests once the cluster stands';
-const ownMirror = 'mirror: a map of addresses, which says where everything comes from';
-const flags = 'kubeadm.apiServerExtraArgs';
+const addOn = 'not installed; apply its manifests after the cluster is created';
+const useMirror = 'set mirror to a map of download URLs';
+const apiServerArgs = 'kubeadm.apiServerExtraArgs';
 
-/** In the order in which they are told: what would surprise most comes first. */
+/** In the order of reporting, with the most significant differences first. */
 export const unsupportedVars: readonly UnsupportedVar[] = [
   {
     name: 'kube_network_plugin',
-    alternative: 'only Calico is installed by itself; yours: network.plugin: manifest',
+    alternative: 'only Calico is built in; for another plugin, set network.plugin: manifest',
     harmless: ['calico'],
   },
   {
     name: 'loadbalancer_apiserver',
-    alternative: 'no load balancer of others: keepalived takes its address, which must be free',
+    alternative: 'external load balancers are not supported; keepalived takes over the address, which must be unused',
   },
-  { name: 'container_manager', alternative: 'containerd is the runtime', harmless: ['containerd'] },
-  { name: 'enable_dual_stack_networks', alternative: 'clusters have IPv4 alone' },
-  { name: 'ipv6_stack', alternative: 'clusters have IPv4 alone' },
+  { name: 'container_manager', alternative: 'only containerd is supported', harmless: ['containerd'] },
+  { name: 'enable_dual_stack_networks', alternative: 'only IPv4 is supported' },
+  { name: 'ipv6_stack', alternative: 'only IPv4 is supported' },
   { name: 'http_proxy', alternative: 'proxy.http' },
   { name: 'https_proxy', alternative: 'proxy.https' },
-  { name: 'registry_host', alternative: ownMirror },
-  { name: 'files_repo', alternative: ownMirror },
-  { name: 'kube_image_repo', alternative: ownMirror, harmless: ['registry.k8s.io'] },
+  { name: 'registry_host', alternative: useMirror },
+  { name: 'files_repo', alternative: useMirror },
+  { name: 'kube_image_repo', alternative: useMirror, harmless: ['registry.k8s.io'] },
   { name: 'containerd_registry_auth', alternative: 'containerd.registries.NAME: { user, password }' },
   {
     name: 'kube_network_node_prefix',
     alternative: "kubeadm.controllerManagerExtraArgs: { node-cidr-mask-size: '…' }",
     harmless: [24, '24'],
   },
-  { name: 'kube_encrypt_secret_data', alternative: 'Secrets lie in etcd as they are' },
-  { name: 'kubernetes_audit', alternative: `no audit log is set up; ${flags} reaches the flags, not the policy file` },
-  { name: 'kube_oidc_auth', alternative: `the flags oidc-…: ${flags}` },
-  { name: 'kube_feature_gates', alternative: `${flags}: { feature-gates: … }, and so for each component` },
+  { name: 'kube_encrypt_secret_data', alternative: 'Secrets are stored unencrypted in etcd' },
+  {
+    name: 'kubernetes_audit',
+    alternative: `audit logging is not configured; ${apiServerArgs} can set the flags, but not install the policy file`,
+  },
+  { name: 'kube_oidc_auth', alternative: `set the oidc-… flags in ${apiServerArgs}` },
+  {
+    name: 'kube_feature_gates',
+    alternative: `${apiServerArgs}: { feature-gates: … }, and likewise for each component`,
+  },
   { name: 'kubeadm_patches', alternative: 'kubeadm.*ExtraArgs and kubeadm.kubelet' },
   { name: 'kube_reserved', alternative: 'kubeadm.kubelet: { kubeReserved: … }' },
   { name: 'system_reserved', alternative: 'kubeadm.kubelet: { systemReserved: … }' },
   { name: 'eviction_hard', alternative: 'kubeadm.kubelet: { evictionHard: … }' },
   { name: 'kube_proxy_strict_arp', alternative: 'kubeadm.kubeProxy: { ipvs: { strictARP: true } }' },
-  { name: 'node_labels', alternative: 'kubectl label, once the cluster stands' },
-  { name: 'node_taints', alternative: 'kubectl taint, once the cluster stands' },
-  { name: 'upstream_dns_servers', alternative: "the hosts' own resolv.conf counts" },
-  { name: 'enable_nodelocaldns', alternative: afterwards },
-  { name: 'cloud_provider', alternative: afterwards },
-  { name: 'external_cloud_provider', alternative: afterwards },
-  { name: 'metallb_enabled', alternative: afterwards },
-  { name: 'ingress_nginx_enabled', alternative: afterwards },
-  { name: 'cert_manager_enabled', alternative: afterwards },
-  { name: 'metrics_server_enabled', alternative: afterwards },
-  { name: 'local_path_provisioner_enabled', alternative: afterwards },
-  { name: 'local_volume_provisioner_enabled', alternative: afterwards },
-  { name: 'registry_enabled', alternative: afterwards },
-  { name: 'argocd_enabled', alternative: afterwards },
-  { name: 'helm_enabled', alternative: 'helm needs no part of the cluster: install it where you type' },
-  { name: 'auto_renew_certificates', alternative: 'npx konverge renew renews them, now and then; so does an upgrade' },
+  { name: 'node_labels', alternative: 'run kubectl label after the cluster is created' },
+  { name: 'node_taints', alternative: 'run kubectl taint after the cluster is created' },
+  { name: 'upstream_dns_servers', alternative: "each host's resolv.conf is used" },
+  { name: 'enable_nodelocaldns', alternative: addOn },
+  { name: 'cloud_provider', alternative: addOn },
+  { name: 'external_cloud_provider', alternative: addOn },
+  { name: 'metallb_enabled', alternative: addOn },
+  { name: 'ingress_nginx_enabled', alternative: addOn },
+  { name: 'cert_manager_enabled', alternative: addOn },
+  { name: 'metrics_server_enabled', alternative: addOn },
+  { name: 'local_path_provisioner_enabled', alternative: addOn },
+  { name: 'local_volume_provisioner_enabled', alternative: addOn },
+  { name: 'registry_enabled', alternative: addOn },
+  { name: 'argocd_enabled', alternative: addOn },
+  { name: 'helm_enabled', alternative: 'install helm on your workstation; it needs no cluster component' },
+  { name: 'auto_renew_certificates', alternative: 'run npx konverge renew periodically; an upgrade also renews them' },
 ];
 
-/** Whether a value of it asks for something. */
-export function asksFor({ harmless = [] }: UnsupportedVar, value: unknown): boolean {
+/** Tests whether the value enables the unsupported feature. */
+export function requestsFeature({ harmless = [] }: UnsupportedVar, value: unknown): boolean {
   if (harmless.includes(value) || value === null || value === false || value === 0) return false;
   if (typeof value === 'object') return Object.keys(value).length > 0 && Reflect.get(value, 'enabled') !== false;
   return typeof value !== 'string' || !/^(false|no|off|none|)$/i.test(value.trim());

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { reachOf } from '../../../lib/ansible/connection-vars.ts';
+import { buildHostEntry } from '../../../lib/ansible/connection-vars.ts';
 import { parseProxyCommand, parseSshArgs } from '../../../lib/ansible/ssh-args.ts';
-import type { LocatedProblem } from '../../../lib/inventory/problems.ts';
+import type { LocatedNote } from '../../../lib/inventory/problems.ts';
 
 describe('what the flags of ssh say of a host', () => {
   it.each([
@@ -89,13 +89,16 @@ describe('of several that say the same the one counts that ssh reads first', () 
   ])('%j', (names, ssh) => {
     const given = Object.entries(args).filter(([name]) => names.includes(name));
     const vars = new Map(given.map(([name, value]) => [name, { kind: 'leaf', origin, value } as const]));
-    expect(reachOf('x', vars, [], [])).toEqual({ address: 'x', ssh });
+    expect(buildHostEntry('x', vars, { notes: [], problems: [] })).toEqual({ address: 'x', ssh });
   });
 
   it('a note says what is not as lax as it was written', () => {
-    const notes: LocatedProblem[] = [];
+    const notes: LocatedNote[] = [];
     const value = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
-    reachOf('x', new Map([['ansible_ssh_common_args', { kind: 'leaf', origin, value }]]), notes, []);
+    buildHostEntry('x', new Map([['ansible_ssh_common_args', { kind: 'leaf', origin, value }]]), {
+      notes,
+      problems: [],
+    });
     expect(notes.map(({ message }) => message)).toEqual([
       'new host keys are accepted and remembered, a changed one is refused all the same: StrictHostKeyChecking=no UserKnownHostsFile=/dev/null',
     ]);

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { Document } from 'yaml';
 import { clusterVars } from '../../../cluster/schema/index.ts';
-import { translate } from '../../../lib/ansible/kubespray/translate.ts';
+import { translateVars } from '../../../lib/ansible/kubespray/translate.ts';
 import { unsupportedVars } from '../../../lib/ansible/kubespray/unsupported-vars.ts';
 import { varMappings } from '../../../lib/ansible/kubespray/var-mappings.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 
 const of = (yaml: string) => {
   const { tree } = parseVarsYaml(yaml, 'all.yml', { SECRET: 'open-sesame' }, { dialect: 'ansible' });
-  return translate(new Map(tree?.entries), clusterVars);
+  return translateVars(new Map(tree?.entries), clusterVars);
 };
 const words = (yaml: string): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(of(yaml).translated.map(({ ours, value }) => [ours.join('.'), value]));
+  Object.fromEntries(of(yaml).translated.map(({ path, value }) => [path.join('.'), value]));
 
 /** One line of Kubespray, and what it is here. */
 const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] = [
@@ -110,7 +110,7 @@ describe('settings of Kubespray in our words', () => {
 
   it('every counterpart is in this table', () => {
     const tried = table.flatMap(([, expected]) => Object.keys(expected));
-    expect(varMappings.map(({ to: ours }) => ours).filter((path) => !tried.includes(path))).toEqual([]);
+    expect(varMappings.map(({ to }) => to).filter((path) => !tried.includes(path))).toEqual([]);
   });
 
   it('the schema takes each of them', () => {
@@ -142,9 +142,9 @@ describe('expressions', () => {
   });
 
   it('what cannot be worked out, and what was hidden, is for the operator to say', () => {
-    const { left, translated } = of('kube_version: "{{ x | y }}"\ndns_domain: !env SECRET\n');
+    const { untranslated, translated } = of('kube_version: "{{ x | y }}"\ndns_domain: !env SECRET\n');
     expect(translated).toEqual([]);
-    expect(left.map(({ theirs, text, instead }) => `${theirs}: ${text} ${instead}`)).toEqual([
+    expect(untranslated.map(({ name, text, alternative }) => `${name}: ${text} ${alternative}`)).toEqual([
       'dns_domain: ••••• say yourself: cluster.dnsDomain',
       'kube_version: {{ … }} say yourself: versions.kubernetes',
     ]);
@@ -162,11 +162,11 @@ describe('what would be missed is named, what asks for nothing is not', () => {
     ['kubeadm_patches: { enabled: true }', ['kubeadm_patches: {"enabled":true}']],
     ['upstream_dns_servers: [10.0.0.53]', ['upstream_dns_servers: ["10.0.0.53"]']],
   ])('%s', (yaml, expected) => {
-    expect(of(yaml).left.map(({ theirs, text }) => `${theirs}: ${text}`)).toEqual(expected);
+    expect(of(yaml).untranslated.map(({ name, text }) => `${name}: ${text}`)).toEqual(expected);
   });
 
   it('the rest by name', () => {
-    expect(of('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').rest).toEqual(['bin_dir']);
+    expect(of('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').unknown).toEqual(['bin_dir']);
     expect(unsupportedVars.length).toBeGreaterThan(30);
   });
 });

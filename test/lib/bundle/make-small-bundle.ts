@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { makeBundle, type SystemNeeds } from '../../../lib/bundle/make.ts';
-import type { System } from '../../../lib/bundle/packages.ts';
 import { openStore } from '../../../lib/bundle/store.ts';
+import type { System } from '../../../lib/bundle/systems.ts';
 import { download } from '../../../lib/resources/files/download.ts';
 import { image } from '../../../lib/resources/image.ts';
 import { pkg } from '../../../lib/resources/packages/package.ts';

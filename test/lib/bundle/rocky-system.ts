@@ -1,4 +1,4 @@
-import type { System } from '../../../lib/bundle/packages.ts';
+import type { System } from '../../../lib/bundle/systems.ts';
 import { parseSystem } from '../../../lib/bundle/systems.ts';
 
 export const baseOs = 'rocky/9/BaseOS/x86_64/os';

@@ -38,7 +38,7 @@ async function bundled(
   more: Needs = {},
 ): Promise<readonly string[]> {
   const { url } = await serve(files);
-  const store = openStore(folder, { warn: () => undefined, patience: 2 });
+  const store = openStore(folder, { warn: () => undefined, stallSeconds: 2 });
   const needs = [...wishes(url).flatMap((each) => each.needs ?? []), more];
   await makeBundle(store, [{ system: rockyWithKey(made.fingerprint), needs }], {
     override: '',

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { hashFile, writeLock } from '../../../lib/bundle/checksums.ts';
+import { hashFile, writeChecksums } from '../../../lib/bundle/checksums.ts';
 import { fetchImage } from '../../../lib/bundle/images.ts';
 import { openStore } from '../../../lib/bundle/store.ts';
 import { plannedContent, planRole } from '../../../lib/testing/index.ts';
@@ -41,7 +41,7 @@ it('an image of a bundle is pulled from a plain web server, under the name and d
   const ref = `${address}/tool:1.0`;
   vi.stubEnv('HOME', home);
   await fetchImage(store, { ref, names: ['127.0.0.1:1/tool:1.0', ref], archs: ['amd64', 'arm64'] });
-  writeLock(folder, store.lock());
+  writeChecksums(folder, store.lock());
   expect(said).toEqual([
     expect.stringMatching(/^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; the next source/),
   ]);
@@ -86,7 +86,7 @@ it('a host with a damaged bundle is refused, and each file is named', async () =
     writeFileSync(join(folder, 'new'), name);
     store.put(`files/${name}`, join(folder, 'new'), await hashFile(join(folder, 'new')));
   }
-  writeLock(folder, store.lock());
+  writeChecksums(folder, store.lock());
   expect(await refusal()).toBeUndefined();
   writeFileSync(join(folder, 'files/b'), 'x');
   expect(await refusal()).toBe(`the bundle in ${folder} is damaged: files/b`);

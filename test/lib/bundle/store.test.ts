@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { verifyBundle, writeLock } from '../../../lib/bundle/checksums.ts';
+import { verifyBundle, writeChecksums } from '../../../lib/bundle/checksums.ts';
 import { openStore, type Store } from '../../../lib/bundle/store.ts';
 import { type FileServer, type ServedFile, serve } from '../../support/file-server.ts';
 import { tempDir } from '../../support/resource-harness.ts';
@@ -12,7 +12,7 @@ const sha256 = createHash('sha256').update(body).digest('hex');
 
 async function store(): Promise<Store & { readonly said: string[] }> {
   const said: string[] = [];
-  return { ...openStore(await tempDir(), { warn: (line) => said.push(line), patience: 2 }), said };
+  return { ...openStore(await tempDir(), { warn: (line) => said.push(line), stallSeconds: 2 }), said };
 }
 
 const nobody = 'http://127.0.0.1:1/file';
@@ -86,7 +86,7 @@ describe('what is there already', () => {
     const { fetch, folder, lock } = await store();
     const wanted = { path: 'InRelease', urls: [nobody, `${url}/InRelease`] };
     await fetch(wanted);
-    writeLock(folder, lock());
+    writeChecksums(folder, lock());
     files['/InRelease'] = { body: Buffer.from('tuesday') };
     await fetch(wanted);
     expect(readFileSync(join(folder, 'InRelease'), 'utf8')).toBe('monday');
@@ -101,11 +101,11 @@ it('a changed byte and a missing file are named; without a lock it is no bundle'
   const folder = await tempDir();
   await expect(verifyBundle(folder)).rejects.toThrow(/is no finished bundle/);
   for (const name of ['a', 'b', 'c']) writeFileSync(join(folder, name), body);
-  writeLock(folder, new Map(['c', 'b', 'a'].map((name) => [name, sha256])));
+  writeChecksums(folder, new Map(['c', 'b', 'a'].map((name) => [name, sha256])));
   expect(await verifyBundle(folder)).toEqual([]);
   const flipped = Buffer.from(body);
   flipped[90_000] = 0;
   writeFileSync(join(folder, 'b'), flipped);
-  writeLock(folder, new Map(['a', 'b', 'c', 'd'].map((name) => [name, sha256])));
+  writeChecksums(folder, new Map(['a', 'b', 'c', 'd'].map((name) => [name, sha256])));
   expect(await verifyBundle(folder)).toEqual(['b is not what was put there', 'd is missing']);
 });

@@ -1,5 +1,4 @@
 import { type ConnectOptions, findLockedKeys, type LockedKey } from '../connection/index.ts';
-import { cidrContains, parseAddress, parseCidr } from '../core/cidr.ts';
 import { badInput } from '../core/errors.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import type { Host } from '../inventory/types.ts';
@@ -22,13 +21,24 @@ export interface Prompter {
 const terminalPrompter: Prompter = { isInteractive: hasTerminal, ask: promptSecret };
 const maxPassphraseAttempts = 3;
 
-/** The documentation network (RFC 5737) that the bundled example inventories use. */
-const exampleNetwork = parseCidr('192.0.2.0/24');
+/** The hosts of hosts.ts and starter/hosts.ts. Other hosts may use their network, 192.0.2.0/24, as test setups do. */
+const exampleAddresses: ReadonlyMap<string, string> = new Map([
+  ['k8s-mn01', '192.0.2.11'],
+  ['k8s-mn02', '192.0.2.22'],
+  ['k8s-mn03', '192.0.2.33'],
+  ['k8s-wn01', '192.0.2.100'],
+  ['k8s-wn02', '192.0.2.200'],
+  ['cp1', '192.0.2.11'],
+  ['cp2', '192.0.2.12'],
+  ['cp3', '192.0.2.13'],
+  ['worker1', '192.0.2.21'],
+  ['worker2', '192.0.2.22'],
+]);
 
 /**
  * Prompts once for each password that the flags request and for each encrypted key that the `selected` hosts use.
  * A password applies to every host that has none in the inventory. Every command calls this before it connects.
- * @throws BadInput if a host has an example address, or a flag needs a terminal and there is none
+ * @throws BadInput if a host has the name and address of an example host, or a flag needs a terminal and there is none
  * @throws Interrupted on Ctrl-C
  */
 export async function collectCredentials<H extends Host>(
@@ -50,10 +60,7 @@ export async function collectCredentials<H extends Host>(
 }
 
 function refuseExampleHosts(hosts: readonly Host[]): void {
-  const examples = hosts.filter((host) => {
-    const address = parseAddress(host.address);
-    return exampleNetwork !== undefined && address !== undefined && cidrContains(exampleNetwork, address);
-  });
+  const examples = hosts.filter(({ name, address }) => exampleAddresses.get(name) === address);
   if (examples.length === 0) return;
   const listed = examples.slice(0, 5).map(({ name, address }) => `${name} ${address}`);
   const more = examples.length > listed.length ? ` and ${examples.length - listed.length} more` : '';

@@ -22,11 +22,15 @@ const unsuitableForData =
 /** Directories of users or other programs, whose owner must not change. */
 const ownedByOthers = /^\/(home\/[^/]+|root\/\..*|var\/lib\/(containerd|kubelet|docker|cni|calico|chrony)(\/.*)?)$/;
 
+/** Conventional data directories inside those trees, which belong to etcd alone. */
+const etcdDirectories = /^\/(usr\/local|home)\/etcd[\w.-]*(\/|$)/;
+
 /** Returns the reason why a role must not take over the owner, mode and contents of `path`, or undefined if it may. */
 export function checkDedicatedDirectory(path: string): string | undefined {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) return "contains '..'";
   const normalized = `/${parts.join('/')}`;
+  if (etcdDirectories.test(normalized)) return undefined;
   if (systemDirectories.has(normalized) || unsuitableForData.test(normalized))
     return `${normalized} is a system directory`;
   return ownedByOthers.test(normalized) ? `${normalized} belongs to a user or another program` : undefined;

@@ -9,7 +9,7 @@ export const documented = pages()
   .map((page) => ({ page, commands: commandsIn(textOf(page)).filter((command) => !notForProjects.test(command)) }))
   .filter(({ commands }) => commands.length > 0);
 
-/** The Kubespray inventory that the docs assume the user has; its addresses are example addresses too. */
+/** The Kubespray inventory that the docs assume. Its workers must be the starter's example hosts, so that no command connects. */
 export const kubesprayFiles = new Map([
   [
     'inventory/mycluster/inventory.ini',
@@ -18,8 +18,8 @@ node1 ansible_host=192.0.2.31
 [etcd]
 node1
 [kube_node]
-node2 ansible_host=192.0.2.32
-node3 ansible_host=192.0.2.33
+worker1 ansible_host=192.0.2.21
+worker2 ansible_host=192.0.2.22
 `,
   ],
   ['inventory/mycluster/group_vars/all.yml', 'loadbalancer_apiserver: { address: 192.0.2.30, port: 8443 }\n'],

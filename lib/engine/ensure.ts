@@ -4,7 +4,7 @@ import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/err
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import { parseStates, resourceTitle } from './results.ts';
+import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { createWriter } from './writer.ts';
 
 /** Connects `ensure` to one host and to the run. */
@@ -155,10 +155,7 @@ function convergenceError(resource: AnyResource, remaining: readonly Change[], o
       fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
     });
   }
-  const differences = remaining.map(
-    ({ path, from, to }) => `${path} is ${from ?? 'absent'}, expected ${to ?? 'absent'}`,
-  );
-  return didNotConverge(`still differs from the desired state after apply: ${differences.join('; ')}`, {
+  return didNotConverge(`still differs from the desired state after apply: ${describeChanges(remaining)}`, {
     ...details,
     fix: 'check whether another process on the host reverts the change, or the host does not support it',
   });

@@ -1,11 +1,20 @@
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, commandFailed, type KonvergeError, probeFailed } from '../core/errors.ts';
-import type { AnyResource, CommandResult, Probe } from '../resources/contract.ts';
+import type { AnyResource, Change, CommandResult, Probe } from '../resources/contract.ts';
 import { parseOrThrow } from '../resources/parse.ts';
 import { suggestScriptFix } from './script-fix.ts';
 
 /** Returns the kind and id, as in `file /etc/chrony.conf`. */
 export const resourceTitle = ({ kind, id }: Pick<AnyResource, 'kind' | 'id'>): string => `${kind} ${id}`;
+
+/** Lists changes in full, with their values, for an error message. */
+export const describeChanges = (changes: readonly Change[]): string =>
+  changes
+    .map(({ path, from, to }) => {
+      if (from !== undefined) return `${path} ${from} → ${to ?? 'absent'}`;
+      return to === undefined ? path : `${path} ${to}`;
+    })
+    .join(', ');
 
 /** Runs one probe in one round trip. @throws ProbeFailed */
 export async function runProbe<State>(session: Session, probe: Probe<State>): Promise<State> {

@@ -1,9 +1,10 @@
+import { matchesLegacyChanges } from '../compat/plan-wording.ts';
 import { type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
 import type { ResourceChange } from '../engine/context.ts';
 import { createEmitter } from '../engine/emit.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
-import { resourceTitle } from '../engine/results.ts';
+import { describeChanges, resourceTitle } from '../engine/results.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import type { RunEvent } from '../report/events.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
@@ -35,10 +36,13 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
     const message = `drifted from the plan (planned: ${planned}; now: ${current})`;
     if (!drift.has(change.host)) drift.set(change.host, planError(plan, message, { place }));
   };
+  const isSame = (planned: PlannedChange, current: PlannedChange): boolean =>
+    describe(planned) === describe(current) ||
+    (plan.konverge === undefined && matchesLegacyChanges(planned.changes, current.changes));
   for (const planned of plan.changes) {
     const current = currentChanges.find((change) => toKey(change) === toKey(planned));
     if (current === undefined) addDrift(planned, describe(planned), 'no change');
-    else if (describe(current) !== describe(planned)) addDrift(planned, describe(planned), describe(current));
+    else if (!isSame(planned, current)) addDrift(planned, describe(planned), describe(current));
   }
   for (const current of currentChanges) {
     if (!plan.changes.some((change) => toKey(change) === toKey(current)))
@@ -71,5 +75,4 @@ function planError({ konverge }: Plan, message: string, details: Pick<ErrorDetai
 }
 
 const toKey = ({ host, on, role, kind, id }: ResourceChange): string => JSON.stringify([host, on, role, kind, id]);
-const describe = ({ changes }: PlannedChange): string =>
-  changes.map(({ path, from, to }) => `${path} ${from ?? 'absent'} → ${to ?? 'absent'}`).join(', ');
+const describe = ({ changes }: PlannedChange): string => describeChanges(changes);

@@ -8,29 +8,29 @@ export interface CommandOutput {
 }
 
 /**
- * The command as its program would run it in `folder`, but in this process: no second is spent on starting it. One at a
- * time, as a process has one working folder and one output.
+ * Runs a command in `folder` inside this process, which saves the start-up time. Calls must not overlap, because they
+ * share the working directory and the output streams.
  */
 export async function runInProcess(
   command: Command,
   { folder, file, args }: { readonly folder: string; readonly file: string; readonly args: readonly string[] },
 ): Promise<CommandOutput> {
-  const said = { stdout: '', stderr: '' };
+  const output = { stdout: '', stderr: '' };
   const spies = (['stdout', 'stderr'] as const).map((stream) =>
-    vi.spyOn(process[stream], 'write').mockImplementation((chunk, ...more) => {
-      said[stream] += String(chunk);
-      for (const each of more) if (typeof each === 'function') each();
+    vi.spyOn(process[stream], 'write').mockImplementation((chunk, ...rest) => {
+      output[stream] += String(chunk);
+      for (const callback of rest) if (typeof callback === 'function') callback();
       return true;
     }),
   );
-  // Colours are asked for in the terminal of whoever runs the tests, for vitest.
+  // The terminal that runs vitest may have colours enabled.
   vi.stubEnv('NO_COLOR', '1');
-  const before = process.cwd();
+  const previousCwd = process.cwd();
   process.chdir(folder);
   try {
-    return { code: await runForExitCode(command, args, file), ...said };
+    return { code: await runForExitCode(command, args, file), ...output };
   } finally {
-    process.chdir(before);
+    process.chdir(previousCwd);
     for (const spy of spies) spy.mockRestore();
   }
 }

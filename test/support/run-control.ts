@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { findPids } from './sshd.ts';
 import type { RunningPlaybook, ThreeHosts } from './three-hosts.ts';
 
-/** Until the slow role of a run with `--json` is at work on all three hosts. */
+/** Waits until the role `slow` is sleeping on all three hosts. */
 export async function waitForSlowRole(three: ThreeHosts, run: RunningPlaybook): Promise<void> {
   let pids: readonly number[] = [];
   for (let tries = 0; tries < 800 && pids.length < 3 && run.child.exitCode === null; tries++) {
@@ -15,7 +15,7 @@ export async function waitForSlowRole(three: ThreeHosts, run: RunningPlaybook): 
   expect(pids).toHaveLength(3);
 }
 
-/** Wakes the slow role wherever it falls asleep, until the run has ended. */
+/** Keeps waking the role `slow` until the run has ended. */
 export async function wakeUntilDone<T>(three: ThreeHosts, ended: Promise<T>): Promise<T> {
   const timer = setInterval(() => three.wake(), 100);
   try {
@@ -25,21 +25,21 @@ export async function wakeUntilDone<T>(three: ThreeHosts, ended: Promise<T>): Pr
   }
 }
 
-/** Ctrl-C. Resolves once the program has dealt with it: of two that wait, the kernel makes one. */
+/** Sends SIGINT and waits until it is handled, because the kernel merges two pending signals into one. */
 export const pressCtrlC = (run: RunningPlaybook): Promise<void> => signal(run, 'SIGINT');
 
-/** A signal. Resolves once the program has dealt with it. */
+/** Sends a signal and waits until it is handled. */
 export async function signal({ child }: RunningPlaybook, name: 'SIGINT' | 'SIGHUP'): Promise<void> {
   child.kill(name);
-  const state = (): string => statusOf(child.pid ?? 0);
+  const state = (): string => readStatus(child.pid ?? 0);
   await expect.poll(() => isPending(state(), constants.signals[name]), { interval: 5, timeout: 20_000 }).toBe(false);
   await sleep(20);
-  // It waits for what comes next.
+  // The process is idle again.
   await expect.poll(state, { interval: 5, timeout: 20_000 }).toMatch(/^State:\s*S|^$/m);
 }
 
-/** proc(5); empty when the process is gone. */
-function statusOf(pid: number): string {
+/** Reads the process status (proc(5)), or returns an empty string if the process has exited. */
+function readStatus(pid: number): string {
   return existsSync(`/proc/${pid}`) ? readFileSync(`/proc/${pid}/status`, 'latin1') : '';
 }
 
@@ -48,18 +48,18 @@ function isPending(status: string, number: number): boolean {
   return masks.some((mask) => (mask & (1n << BigInt(number - 1))) !== 0n);
 }
 
-/** `HOST ROLE` of the roles that were run, by what `--json` printed. */
+/** Returns `HOST ROLE` for each role that started, from `--json` output. */
 export const startedRoles = (stdout: string): readonly string[] =>
   [...stdout.matchAll(/"type":"role-start","host":"(\w+)","play":"[^"]*","role":"(\w+)"/g)]
     .map(([, host, role]) => `${host} ${role}`)
     .toSorted();
 
-/** `HOST TEXT` of what a resumed run says of the one before. */
+/** Returns `HOST TEXT` for each `--resume` note. */
 export const resumeNotes = (stdout: string): readonly string[] =>
   [...stdout.matchAll(/"type":"note","host":"(\w+)","role":"resume","text":"([^"]*)"/g)]
     .map(([, host, text]) => `${host} ${text}`)
     .toSorted();
 
-/** How many roles each host is said to have skipped. */
+/** Returns the number of skipped roles per host, from the recap. */
 export const skippedCounts = (stdout: string): readonly number[] =>
   [...(stdout.split('"type":"run-end"')[1] ?? '').matchAll(/"skipped":(\d+)/g)].map(([, count]) => Number(count));

@@ -5,13 +5,13 @@ import type { CommandResult } from '../../lib/resources/contract.ts';
 import type { Script } from '../../lib/script/sh.ts';
 
 export interface ShellSession extends Session {
-  /** the texts that were sent, one array a round trip */
+  /** The scripts that were sent, one array per round trip. */
   readonly sent: string[][];
-  /** the next round trip is lost: `before` it reached the host, or `after` it was carried out */
+  /** Drops the connection in the next round trip, `before` or `after` the scripts run. */
   cut: 'before' | 'after' | undefined;
 }
 
-/** A Session whose host is this machine: each script really runs in sh, without a connection. */
+/** A stub Session that runs each script in a local sh, without a connection. */
 export function shellSession(host = 'here'): ShellSession {
   const sent: string[][] = [];
   return {
@@ -26,17 +26,17 @@ export function shellSession(host = 'here'): ShellSession {
       this.cut = undefined;
       sent.push(scripts.map((script) => script.text));
       if (cut === 'before') return Promise.reject(connectionLost('cut'));
-      const results = scripts.map((script, i) => runHere(script, i === 0 ? options.stdin : undefined));
+      const results = scripts.map((script, i) => runLocally(script, i === 0 ? options.stdin : undefined));
       return cut === 'after' ? Promise.reject(connectionLost('cut')) : Promise.resolve(results);
     },
-    upload: () => Promise.reject(new Error('not in this session')),
+    upload: () => Promise.reject(new Error('the stub session does not support uploads')),
     lock: () => Promise.resolve(),
     interrupt: () => Promise.resolve(),
     close: () => Promise.resolve(),
   };
 }
 
-function runHere(script: Script, stdin: Buffer | undefined): CommandResult {
-  const done = spawnSync('sh', ['-c', script.text], { input: stdin ?? '' });
-  return { code: done.status ?? 255, stdout: done.stdout, stderr: done.stderr, ms: 1 };
+function runLocally(script: Script, stdin: Buffer | undefined): CommandResult {
+  const result = spawnSync('sh', ['-c', script.text], { input: stdin ?? '' });
+  return { code: result.status ?? 255, stdout: result.stdout, stderr: result.stderr, ms: 1 };
 }

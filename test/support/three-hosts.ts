@@ -9,22 +9,22 @@ import { installIn } from './install-package.ts';
 import { findPids, kill, prepareMachine, type Sshd, startSshd } from './sshd.ts';
 import { threePlaybook } from './three-playbook.ts';
 
-/** Three hosts of this machine (an sshd each, with a lock of its own) and a playbook for them, run as a program. */
+/** Three local hosts, each with its own sshd and lock, and a playbook for them. */
 export interface ThreeHosts {
-  /** where the hosts keep what the playbook makes: `HOST/FILE` */
+  /** The directory in which the playbook writes `HOST/FILE`. */
   readonly outputDir: string;
-  /** what the slow role runs on each host while it is slow: no other process of the machine has this command line */
+  /** The command line that the role `slow` runs. It is unique on this machine. */
   readonly sleepCommand: string;
   readonly folder: string;
-  /** Ends the slow role's sleep, wherever it is asleep now; the role goes on. */
+  /** Ends the current sleeps of the role `slow`, which then continues. */
   wake(): void;
-  /** the playbook, to its end, in this process: quick, but the inventory is read once and for all */
+  /** Runs the playbook in this process. This is fast, but the inventory module is loaded only once. */
   runInProcess(...args: readonly string[]): Promise<CommandOutput>;
-  /** the playbook as a program of its own, to its end */
+  /** Runs the playbook in a child process. */
   run(...args: readonly string[]): Promise<CommandOutput>;
-  /** the playbook as a program of its own, under way */
+  /** Starts the playbook in a child process. */
   start(...args: readonly string[]): RunningPlaybook;
-  /** makes all as it was before the first run */
+  /** Deletes the output and the journals. */
   reset(): void;
   remove(): Promise<void>;
 }
@@ -39,28 +39,28 @@ const names = ['h1', 'h2', 'h3'];
 export async function startThreeHosts(): Promise<ThreeHosts> {
   prepareMachine();
   const folder = mkdtempSync(join(tmpdir(), 'konverge-three-'));
-  const made = join(folder, 'made');
+  const outputDir = join(folder, 'output');
   const pause = `60.${String(process.pid).padStart(7, '0')}`;
   const sshds = await Promise.all(names.map(() => startSshd({ ownRun: true })));
   installIn(folder);
   writeFileSync(join(folder, 'hosts.ts'), hostsFile(sshds));
-  writeFileSync(join(folder, 'three.ts'), playbookFile(made, pause));
+  writeFileSync(join(folder, 'three.ts'), playbookFile(outputDir, pause));
   const start = (...args: readonly string[]): RunningPlaybook => startIn(folder, args);
   const reset = (): void => {
-    for (const each of [made, join(folder, '.konverge')]) rmSync(each, { recursive: true, force: true });
-    mkdirSync(made);
+    for (const path of [outputDir, join(folder, '.konverge')]) rmSync(path, { recursive: true, force: true });
+    mkdirSync(outputDir);
   };
   reset();
   return {
-    outputDir: made,
+    outputDir,
     sleepCommand: `sleep ${pause}`,
-    // Of this signal alone a shell says nothing: whoever listened may be gone.
+    // SIGPIPE is the only signal that a shell does not report, and its reader may already be gone.
     wake: () => findPids(`sleep ${pause}`).forEach((pid) => kill(pid, 'SIGPIPE')),
     folder,
     start,
     run: (...args) => start(...args).ended,
     runInProcess: (...args) =>
-      runInProcess(playbookCommand(threePlaybook(made, pause)), { folder, file: join(folder, 'three.ts'), args }),
+      runInProcess(playbookCommand(threePlaybook(outputDir, pause)), { folder, file: join(folder, 'three.ts'), args }),
     reset,
     async remove() {
       await Promise.all(sshds.map((sshd) => sshd.remove()));
@@ -84,16 +84,16 @@ function startIn(folder: string, args: readonly string[]): RunningPlaybook {
   return { child, ended };
 }
 
-/** `HOST/FILE` of everything the playbook has made, and nothing a write has left unfinished. */
-export const listFiles = (made: string): readonly string[] =>
-  existsSync(made)
-    ? readdirSync(made, { recursive: true, withFileTypes: true })
+/** Lists all files in the output directory as `HOST/FILE`, including any temporary files. */
+export const listFiles = (outputDir: string): readonly string[] =>
+  existsSync(outputDir)
+    ? readdirSync(outputDir, { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile())
-        .map((entry) => join(entry.parentPath, entry.name).slice(made.length + 1))
+        .map((entry) => join(entry.parentPath, entry.name).slice(outputDir.length + 1))
         .toSorted()
     : [];
 
-/** What the playbook's inventory says besides: `spare` is a host that no play is for. */
+/** Adds the host `spare`, which is in no group, to the inventory. Returns a function that removes it again. */
 export function addSpareHost(folder: string): () => void {
   const path = join(folder, 'hosts.ts');
   const before = readFileSync(path, 'utf8');
@@ -119,7 +119,7 @@ export const inventory = defineInventory({
 });
 `;
 
-const playbookFile = (made: string, pause: string): string => `import { main } from 'konverge';
+const playbookFile = (outputDir: string, pause: string): string => `import { main } from 'konverge';
 import { threePlaybook } from ${JSON.stringify(join(root, 'test/support/three-playbook.ts'))};
-await main(import.meta, threePlaybook(${JSON.stringify(made)}, ${JSON.stringify(pause)}));
+await main(import.meta, threePlaybook(${JSON.stringify(outputDir)}, ${JSON.stringify(pause)}));
 `;

@@ -12,7 +12,7 @@ import { type GroupsOf, playbook, type VarsOf } from '../../lib/play/play.ts';
 
 const vars = groupVars('group_vars', z.strictObject({ level: z.string(), pass: secretString().optional() }));
 
-test('groups and vars are those of the definition', () => {
+test('group and var types are inferred from the definition', () => {
   const defined = defineInventory({
     vars,
     hosts: { a: { address: '1', vars: { level: 'x', pass: 'p' } }, b: { address: '2', ssh: { port: 2222 } } },
@@ -22,7 +22,7 @@ test('groups and vars are those of the definition', () => {
   expectTypeOf<VarsOf<typeof defined>>().toEqualTypeOf<{ level: string; pass?: Secret<string> | undefined }>();
 });
 
-test('a group with a host that is not there does not compile', () => {
+test('a group with an unknown host does not compile', () => {
   defineInventory({
     vars,
     hosts: { a: { address: '1' } },
@@ -31,7 +31,7 @@ test('a group with a host that is not there does not compile', () => {
   });
 });
 
-test('wrong fields of a host do not compile', () => {
+test('invalid host fields do not compile', () => {
   defineInventory({
     vars,
     hosts: {
@@ -48,24 +48,24 @@ test('wrong fields of a host do not compile', () => {
   });
 });
 
-test('a check that wants other vars does not compile', () => {
+test('a check for different vars does not compile', () => {
   groupVars('group_vars', clusterVars, checkCluster);
   // @ts-expect-error these are not the vars of a cluster
   groupVars('group_vars', z.strictObject({ level: z.string() }), checkCluster);
 });
 
-test('the cluster knows its groups', () => {
+test('cluster.group accepts only the defined groups', () => {
   const use = (loaded: LoadedInventory<'one', { level: string }>) => {
     createCluster(loaded).group('one').first.hosts[0]?.vars.level.toUpperCase();
     // @ts-expect-error no such group
     createCluster(loaded).group('onee');
-    // @ts-expect-error at least one
+    // @ts-expect-error at least one group is required
     createCluster(loaded).group();
   };
   expectTypeOf(use).toBeFunction();
 });
 
-test('the example: its groups and vars by name', () => {
+test('the example inventory has typed groups and vars', () => {
   expectTypeOf<GroupsOf<typeof inventory>>().toEqualTypeOf<'controlPlane' | 'workers'>();
   playbook<typeof inventory>('x', ({ group, all }) => {
     expectTypeOf(group('controlPlane').hosts[0]?.vars.haproxy.maxConnections).toEqualTypeOf<number | undefined>();
@@ -77,7 +77,7 @@ test('the example: its groups and vars by name', () => {
   });
 });
 
-test('groups that an inventory need not have: named by the playbook, and no others', () => {
+test('only the optional groups that the playbook declares are accepted', () => {
   playbook<typeof inventory, 'etcd'>(
     'x',
     ({ group }) => {
@@ -93,6 +93,6 @@ test('groups that an inventory need not have: named by the playbook, and no othe
     group('etcd');
     return [];
   });
-  // @ts-expect-error not the one that was named
+  // @ts-expect-error differs from the type argument
   playbook<typeof inventory, 'etcd'>('x', () => [], { optional: ['etdc'] });
 });

@@ -8,7 +8,7 @@ declare const chrony: Role<z.ZodObject<{ servers: z.ZodArray<z.ZodString> }>>;
 declare const set: HostSet<{ ntp: string[] }>;
 type I = InventoryDefinition<'controlPlane' | 'workers', { ntp: string[] }>;
 
-test('shapes', () => {
+test('steps and plays check their vars and groups', () => {
   play('x', set, [chrony.for((host) => ({ servers: host.vars.ntp })), chrony({ servers: [] })]);
   // @ts-expect-error unknown var
   play('x', set, [chrony.for((host) => ({ servers: host.vars.ntpp }))]);

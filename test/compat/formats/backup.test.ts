@@ -11,7 +11,7 @@ import { resolveBackupFile, restore } from '../../../roles/restore/index.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { encryptedBackup, fixture, plainBackup, testIdentity } from './fixtures.ts';
 
-/** The first step of a restore, up to its first question to a host. */
+/** Runs the first step of a restore offline. */
 const validate = (file: string) => {
   const members = [{ name: 'host1', address: '192.0.2.11' }];
   return planRole(
@@ -48,8 +48,8 @@ test('a newer format is refused before any host is contacted, plain and encrypte
 
 test('about.json is found at any position in the archive', async () => {
   const sizes = fc.array(fc.oneof(fc.nat(100_000), fc.constantFrom(0, 512, 15_360, 15_872)), { maxLength: 4 });
-  const isRefused = fc.asyncProperty(sizes, async (each) => {
-    await expect(validate(await newerBackup(each))).rejects.toThrow(reason);
+  const isRefused = fc.asyncProperty(sizes, async (fileSizes) => {
+    await expect(validate(await newerBackup(fileSizes))).rejects.toThrow(reason);
   });
   await fc.assert(isRefused, { seed: 1, numRuns: 25, examples: [[[15_360]], [[15_872]]] });
 });

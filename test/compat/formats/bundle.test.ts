@@ -14,7 +14,7 @@ async function oldBundle() {
   return folder;
 }
 
-/** Why the host that is to serve the bundle refuses it. */
+/** Returns the message with which the serving host refuses the bundle, if any. */
 async function hostRefusal(folder: string) {
   const [check] = (await planRole(bundleVerify({ folder }))).resources;
   if (check?.refuse === undefined) throw new Error('the role checks nothing');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-/** A file that a release wrote: test/fixtures/formats/README.md. */
+/** Returns the path of a file that a release wrote. See test/fixtures/formats/README.md. */
 export const fixture = (path: string): string => resolve(import.meta.dirname, '../../fixtures/formats', path);
 
 export const testIdentity = (): string => readFileSync(fixture('4f2525c/test-identity.txt'), 'utf8');

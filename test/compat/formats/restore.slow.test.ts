@@ -15,8 +15,8 @@ test('a real etcd serves the data of a backup of c4248c2', { timeout: 240_000 },
   await hosts.run(etcd({ version: '3.4.23', source, token: 'lab' }), 'mn01');
   await hosts.run(etcdClient({ source, ...files }), 'mn01');
   const members = hosts.inventory.map(({ name, address }) => ({ name, address }));
-  const given = { cluster: 'lab', members, external: true, id: 'one', ...resolveBackupFile(encryptedBackup) };
-  for (const step of ['stage', 'stop', 'swap'] as const) await hosts.run(restore({ ...given, step }), 'mn01');
+  const vars = { cluster: 'lab', members, external: true, id: 'one', ...resolveBackupFile(encryptedBackup) };
+  for (const step of ['stage', 'stop', 'swap'] as const) await hosts.run(restore({ ...vars, step }), 'mn01');
   const { sh, view } = hosts.host('mn01');
   const access = `--endpoints=https://${view.address}:2379 --cacert=${files.caFile} --cert=${files.certFile} --key=${files.keyFile}`;
   expect(await sh(`etcdctl ${access} get /registry/fixture --print-value-only`)).toBe('c4248c2');

@@ -7,7 +7,7 @@ import { installIn } from '../../support/install-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { fixture, testIdentity } from './fixtures.ts';
 
-/** The project that the fixtures of 4f2525c were written in, with today's konverge. */
+/** Recreates the project in which the fixtures of 4f2525c were written, with the current konverge. */
 async function project() {
   const folder = await tempDir();
   cpSync(join(import.meta.dirname, 'project'), folder, { recursive: true });
@@ -29,14 +29,14 @@ async function project() {
       const isolated = ['-m', 'sh', '-c', 'mount -t tmpfs none /run && exec "$@"', 'sh'];
       const env = { ...process.env, NO_COLOR: '1', KONVERGE_AGE_IDENTITY: testIdentity() };
       const program = [process.execPath, '--import', 'tsx', 'demo.ts', ...args];
-      const ended = spawnSync('unshare', [...isolated, ...program], { cwd: folder, env, encoding: 'utf8' });
-      return { code: ended.status, output: ended.stdout + ended.stderr };
+      const result = spawnSync('unshare', [...isolated, ...program], { cwd: folder, env, encoding: 'utf8' });
+      return { code: result.status, output: result.stdout + result.stderr };
     },
   };
 }
 
 const updated = `was made by konverge 0.1.0, and this is konverge ${konvergeVersion}`;
-const ended = (code: number, text: string) => ({ code, output: expect.stringContaining(text) });
+const exitsWith = (code: number, text: string) => ({ code, output: expect.stringContaining(text) });
 
 describe('plans', () => {
   test('a plan of 4f2525c is applied', async () => {
@@ -50,10 +50,17 @@ describe('plans', () => {
   test('a refused plan of another version names both versions', async () => {
     const { write, old, run, has } = await project();
     write('plan.json', old('plan.json'));
-    expect(run('--plan', 'plan.json', '-e', 'greeting=other')).toEqual(ended(3, `the plan ${updated}`));
+    expect(run('--plan', 'plan.json', '-e', 'greeting=other')).toEqual(exitsWith(3, `the plan ${updated}`));
     write('out/greeting', 'edited\n');
-    expect(run('--plan', 'plan.json')).toEqual(ended(2, `the plan ${updated}`));
+    expect(run('--plan', 'plan.json')).toEqual(exitsWith(2, `the plan ${updated}`));
     expect(has('out/done')).toBe(false);
+  });
+
+  test('a plan of 4f2525c is refused if a planned value has changed', async () => {
+    const { write, old, run, has } = await project();
+    write('plan.json', old('plan.json').replace('0644', '0600'));
+    expect(run('--plan', 'plan.json')).toEqual(exitsWith(2, 'planned: file 0600'));
+    expect(has('out/greeting')).toBe(false);
   });
 
   test('a new plan records both versions, and its refusal does not blame an update', async () => {
@@ -61,14 +68,14 @@ describe('plans', () => {
     run('--check', '--out', 'plan.json');
     expect(JSON.parse(read('plan.json'))).toMatchObject({ konvergePlan: 1, konverge: konvergeVersion });
     const refused = run('--plan', 'plan.json', '-e', 'greeting=other');
-    expect(refused).toEqual(ended(3, 'give the same -e'));
+    expect(refused).toEqual(exitsWith(3, 'the same -e'));
     expect(refused.output).not.toContain('made by konverge');
   });
 
   test('a newer format is refused', async () => {
     const { write, run } = await project();
     write('plan.json', '{"konvergePlan":2,"konverge":"9.0.0"}');
-    expect(run('--plan', 'plan.json')).toEqual(ended(3, 'written by konverge 9.0.0 in plan format 2'));
+    expect(run('--plan', 'plan.json')).toEqual(exitsWith(3, 'written by konverge 9.0.0 in plan format 2'));
   });
 });
 
@@ -77,7 +84,7 @@ describe('journals', () => {
     const { write, old, run, has } = await project();
     write('.konverge/runs/1.jsonl', old('journal.jsonl'));
     write('out/ready', '');
-    expect(run('--resume')).toEqual(ended(0, `the last run ${updated}: every role runs again`));
+    expect(run('--resume')).toEqual(exitsWith(0, `the last run ${updated}: every role runs again`));
     expect(has('out/greeting')).toBe(true);
   });
 
@@ -85,11 +92,11 @@ describe('journals', () => {
     const { folder, write, read, run } = await project();
     run();
     write('out/greeting', 'edited\n');
-    expect(run('--resume')).toEqual(ended(2, '1 role is done already'));
+    expect(run('--resume')).toEqual(exitsWith(2, '1 role already completed'));
     expect(read('out/greeting')).toBe('edited\n');
     const journal = `.konverge/runs/${readdirSync(join(folder, '.konverge/runs')).toSorted().at(-1)}`;
     write(journal, read(journal).replace(`"version":"${konvergeVersion}"`, '"version":"0.1.0"'));
-    expect(run('--resume')).toEqual(ended(2, updated));
+    expect(run('--resume')).toEqual(exitsWith(2, updated));
     expect(read('out/greeting')).toBe('hello\n');
   });
 
@@ -97,16 +104,16 @@ describe('journals', () => {
     const { write, old, run } = await project();
     write('.konverge/runs/1.jsonl', old('journal.jsonl'));
     write('.konverge/runs/2.jsonl', '{"v":2,"version":"9.0.0"}\n');
-    expect(run('--resume')).toEqual(ended(3, 'written by konverge 9.0.0 in journal format 2'));
+    expect(run('--resume')).toEqual(exitsWith(3, 'written by konverge 9.0.0 in journal format 2'));
   });
 });
 
 /** `TYPE.path: typeof value` for each field of each event. */
-function fieldsOf(events: string): string[] {
+function listFields(events: string): string[] {
   const walk = (value: unknown, path: string): string[] =>
     typeof value === 'object' && value !== null
-      ? Object.entries(value).flatMap(([key, each]) =>
-          walk(each, Array.isArray(value) ? `${path}[]` : `${path}.${key}`),
+      ? Object.entries(value).flatMap(([key, child]) =>
+          walk(child, Array.isArray(value) ? `${path}[]` : `${path}.${key}`),
         )
       : [`${path}: ${typeof value}`];
   const parsed = events.split('\n').flatMap((line) => (line.startsWith('{') ? [JSON.parse(line)] : []));
@@ -115,9 +122,9 @@ function fieldsOf(events: string): string[] {
 
 test('events have every field that 4f2525c printed for the same run', async () => {
   const { old, run } = await project();
-  const before = fieldsOf(old('events.jsonl'));
+  const before = listFields(old('events.jsonl'));
   expect(before).toContain('v1 resource.status: string');
-  const now = fieldsOf(run('--json').output);
+  const now = listFields(run('--json').output);
   expect(before.filter((field) => !now.includes(field))).toEqual([]);
 });
 
@@ -152,7 +159,7 @@ test('two installed builds of one version count as different code', async () => 
   expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);
   write(
     'demo.ts',
-    `import { codeOf } from './${installed}/lib/state/code-fingerprint.ts'; console.log(codeOf('none', []));`,
+    `import { fingerprintCode } from './${installed}/lib/state/code-fingerprint.ts'; console.log(fingerprintCode('none', []));`,
   );
   const [first, second] = ['one', 'two'].map((build) => {
     write(`${installed}/dist/built.cjs`, build);

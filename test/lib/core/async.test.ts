@@ -4,7 +4,7 @@ import { abortable, resolveWithin } from '../../../lib/core/async.ts';
 
 const never = new Promise<never>(() => undefined);
 
-test('all who wait for one signal hear its reason, by one listener; so does who comes later', async () => {
+test('abortable rejects all waiters through one listener, including those added after the abort', async () => {
   const controller = new AbortController();
   expect(await abortable(Promise.resolve(1), controller.signal)).toBe(1);
   const waiting = Array.from({ length: 50 }, () => abortable(never, controller.signal).catch(String));
@@ -14,12 +14,12 @@ test('all who wait for one signal hear its reason, by one listener; so does who 
   await expect(abortable(Promise.resolve(1), controller.signal)).rejects.toBe('why');
 });
 
-test('work that fails says so to orAborted, and nothing to within', async () => {
+test('a rejection passes through abortable and becomes undefined in resolveWithin', async () => {
   await expect(abortable(Promise.reject(new Error('no')), new AbortController().signal)).rejects.toThrow('no');
   expect(await resolveWithin(Promise.reject(new Error('no')), 60_000)).toBeUndefined();
 });
 
-test('within gives what is there in time, and nothing after it', async () => {
+test('resolveWithin returns the result in time, or undefined after the timeout', async () => {
   expect(await resolveWithin(Promise.resolve(1), 60_000)).toBe(1);
   expect(await resolveWithin(never, 1)).toBeUndefined();
 });

@@ -1,39 +1,39 @@
 import { once } from 'node:events';
 import { Duplex, PassThrough } from 'node:stream';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { readCooperatively } from '../../../lib/core/event-loop.ts';
 
-test('of streams that have something at the same time, one is read in a turn', async () => {
+test('streams that become readable together are read in separate event loop iterations', async () => {
   const streams = Array.from({ length: 20 }, () => new PassThrough());
-  const turns: number[] = [];
-  let turn = 0;
+  const iterations: number[] = [];
+  let iteration = 0;
   for (const stream of streams) {
     readCooperatively(stream);
-    stream.on('data', () => turns.push(turn));
+    stream.on('data', () => iterations.push(iteration));
   }
-  await nextTurn();
+  await nextIteration();
   for (const stream of streams) stream.write('x');
-  for (; turns.length < streams.length; turn++) await nextTurn();
-  expect(new Set(turns).size).toBe(streams.length);
+  for (; iterations.length < streams.length; iteration++) await nextIteration();
+  expect(new Set(iterations).size).toBe(streams.length);
 });
 
-test('nothing is lost: neither what came before its reader, nor more than a buffer holds, nor its end', async () => {
+test('a stream delivers early data, data larger than its buffer, and its end', async () => {
   const stream = new PassThrough();
   readCooperatively(stream);
   stream.write('first');
-  for (let i = 0; i < 5; i++) await nextTurn();
-  let heard = '';
+  for (let i = 0; i < 5; i++) await nextIteration();
+  let received = '';
   stream.on('data', (chunk: Buffer) => {
-    heard += chunk.toString();
+    received += chunk.toString();
   });
   const parts = ['a', 'b', 'c'].map((letter) => letter.repeat(100_000));
   for (const part of parts) stream.write(part);
   await once(stream.end(), 'end');
-  expect(heard).toBe(`first${parts.join('')}`);
+  expect(received).toBe(`first${parts.join('')}`);
 });
 
-test('all that is written in answer to one read leaves together, also what is written after a promise', async () => {
+test('writes caused by one read are sent together, including those after a promise', async () => {
   const packets: string[] = [];
   const stream = new Duplex({
     read: () => undefined,
@@ -48,6 +48,6 @@ test('all that is written in answer to one read leaves together, also what is wr
     void Promise.resolve().then(() => stream.write('b'));
   });
   stream.push('x');
-  for (let i = 0; i < 5; i++) await nextTurn();
+  for (let i = 0; i < 5; i++) await nextIteration();
   expect(packets).toEqual(['ab']);
 });

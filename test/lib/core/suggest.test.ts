@@ -29,11 +29,11 @@ test.each([
   ['zzzz', undefined],
   ['', undefined],
   ['mn', undefined],
-])('%s is near %s', (word, near) => {
-  expect(closest(word, names)).toBe(near);
+])('the closest name to %s is %s', (word, expected) => {
+  expect(closest(word, names)).toBe(expected);
 });
 
-test('the sentence, or nothing', () => {
+test('didYouMean returns a question, or undefined without a close match', () => {
   expect(didYouMean('chrnoy', new Set(['haproxy', 'chrony']))).toBe("did you mean 'chrony'?");
   expect(didYouMean('etcd', [])).toBeUndefined();
 });

@@ -21,27 +21,27 @@ beforeEach(() => three.reset());
 afterAll(() => three.remove());
 
 const hosts = ['h1', 'h2', 'h3'];
-const all = hosts.flatMap((host) => ['first', 'last', 'slow', 'slow-after'].map((file) => `${host}/${file}`));
-const rest = hosts.flatMap((host) => [`${host} last`, `${host} slow`]);
+const allFiles = hosts.flatMap((host) => ['first', 'last', 'slow', 'slow-after'].map((file) => `${host}/${file}`));
+const remainingRoles = hosts.flatMap((host) => [`${host} last`, `${host} slow`]);
 
-it('one Ctrl-C: what is under way ends, nothing new begins, each host is told; --resume goes on', async () => {
+it('one Ctrl-C finishes the current resources, reports each host and can be resumed', async () => {
   const run = three.start('--json');
   await waitForSlowRole(three, run);
   await pressCtrlC(run);
   three.wake();
   const { code, stdout, stderr } = await run.ended;
   expect(code).toBe(130);
-  expect(listFiles(three.outputDir)).toEqual(all.filter((file) => /first|slow$/.test(file)));
-  expect(stdout).toMatch(/"type":"stopping","text":"stopping: every host finishes what it is at; Ctrl-C again/);
+  expect(listFiles(three.outputDir)).toEqual(allFiles.filter((file) => /first|slow$/.test(file)));
+  expect(stdout).toMatch(/"type":"stopping","text":"stopping after the current resource/);
   expect(stdout.match(/"type":"host-failed","host":"h\d"/g)).toHaveLength(3);
-  expect(stderr).toContain('h1, h2, h3: in slow; left: slow, last\nto go on where it stopped: --resume\n');
+  expect(stderr).toContain('h1, h2, h3: stopped in slow; remaining: slow, last\nto go on where it stopped: --resume\n');
   const resumed = await three.runInProcess('--resume', '--json');
   expect(resumed.code).toBe(0);
-  expect(startedRoles(resumed.stdout)).toEqual(rest);
-  expect(listFiles(three.outputDir)).toEqual(all);
+  expect(startedRoles(resumed.stdout)).toEqual(remainingRoles);
+  expect(listFiles(three.outputDir)).toEqual(allFiles);
 });
 
-it('a terminal that is closed is a first Ctrl-C, and no reason to fall over', async () => {
+it('a closed terminal acts as the first Ctrl-C and does not crash the run', async () => {
   const run = three.start('--plain');
   await waitForSlowRole(three, run);
   run.child.stdout?.destroy();
@@ -49,12 +49,12 @@ it('a terminal that is closed is a first Ctrl-C, and no reason to fall over', as
   await signal(run, 'SIGHUP');
   three.wake();
   expect((await run.ended).code).toBe(130);
-  expect(listFiles(three.outputDir)).toEqual(all.filter((file) => /first|slow$/.test(file)));
+  expect(listFiles(three.outputDir)).toEqual(allFiles.filter((file) => /first|slow$/.test(file)));
   const resumed = await three.run('--resume', '--json');
-  expect(startedRoles(resumed.stdout)).toEqual(rest);
+  expect(startedRoles(resumed.stdout)).toEqual(remainingRoles);
 });
 
-it('two: what runs on the hosts is stopped, with its children; --resume goes on', async () => {
+it('a second Ctrl-C kills the remote commands and their children, and the run can be resumed', async () => {
   const run = three.start('--json');
   await waitForSlowRole(three, run);
   await pressCtrlC(run);
@@ -62,31 +62,31 @@ it('two: what runs on the hosts is stopped, with its children; --resume goes on'
   const { code, stderr } = await run.ended;
   expect(findPids(three.sleepCommand)).toEqual([]);
   expect(code).toBe(130);
-  expect(stderr).toContain('h1, h2, h3: in slow; left: slow, last\n');
-  expect(listFiles(three.outputDir)).toEqual(all.filter((file) => file.endsWith('first')));
+  expect(stderr).toContain('h1, h2, h3: stopped in slow; remaining: slow, last\n');
+  expect(listFiles(three.outputDir)).toEqual(allFiles.filter((file) => file.endsWith('first')));
   const resumed = await wakeUntilDone(three, three.runInProcess('--resume', '--json'));
   expect(resumed.code).toBe(0);
-  expect(listFiles(three.outputDir)).toEqual(all);
+  expect(listFiles(three.outputDir)).toEqual(allFiles);
 });
 
-it('SIGKILL: what is under way goes on; --resume waits for it, and runs what is left and only that', async () => {
+it('after SIGKILL, --resume waits for the orphaned commands and runs only the remaining roles', async () => {
   const run = three.start('--json');
   await waitForSlowRole(three, run);
   run.child.kill('SIGKILL');
   await run.ended;
   expect(findPids(three.sleepCommand)).toHaveLength(3);
   const resuming = three.start('--resume', '--json');
-  let said = '';
-  resuming.child.stdout?.on('data', (text: string) => (said += text));
-  await expect.poll(() => said.match(/waits for what a run that was killed/g), { timeout: 30_000 }).toHaveLength(3);
+  let output = '';
+  resuming.child.stdout?.on('data', (text: string) => (output += text));
+  await expect.poll(() => output.match(/left running by a killed run/g), { timeout: 30_000 }).toHaveLength(3);
   three.wake();
   const resumed = await resuming.ended;
   expect(resumed.code).toBe(0);
-  expect(startedRoles(resumed.stdout)).toEqual(rest);
-  expect(resumeNotes(resumed.stdout)).toEqual(hosts.map((host) => `${host} 1 role is done already`));
+  expect(startedRoles(resumed.stdout)).toEqual(remainingRoles);
+  expect(resumeNotes(resumed.stdout)).toEqual(hosts.map((host) => `${host} 1 role already completed`));
   expect(skippedCounts(resumed.stdout)).toEqual([1, 1, 1]);
-  expect(listFiles(three.outputDir)).toEqual(all);
-  const over = await three.runInProcess('--resume');
-  expect(over).toMatchObject({ code: 3, stdout: '' });
-  expect(over.stderr).toMatch(/the last run of three did all it was to do, at 20\d\d-/);
+  expect(listFiles(three.outputDir)).toEqual(allFiles);
+  const afterCompletion = await three.runInProcess('--resume');
+  expect(afterCompletion).toMatchObject({ code: 3, stdout: '' });
+  expect(afterCompletion.stderr).toMatch(/the last run of three completed at 20\d\d-/);
 });

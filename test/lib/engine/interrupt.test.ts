@@ -5,21 +5,21 @@ import { shellSession } from '../../support/shell-session.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-it('tells what each Ctrl-C does; after the second nobody waits for a role that waits for something else', async () => {
+it('each Ctrl-C is announced; the second abandons pending roles and the third exits', async () => {
   const session = shellSession();
   const interrupt = vi.spyOn(session, 'interrupt');
   const exit = vi.spyOn(process, 'exit').mockImplementation((code) => {
     throw new Error(`exit ${code}`);
   });
-  const told: string[] = [];
-  const stop = handleInterrupts({ sessions: () => [session] }, (text) => told.push(text));
+  const messages: string[] = [];
+  const stop = handleInterrupts({ sessions: () => [session] }, (text) => messages.push(text));
   process.emit('SIGHUP');
   process.emit('SIGHUP');
   expect(stop.isRequested()).toBe(true);
-  expect(told).toEqual(['stopping: every host finishes what it is at; Ctrl-C again stops it there']);
+  expect(messages).toEqual([expect.stringMatching(/^stopping after the current resource/)]);
   expect(interrupt).not.toHaveBeenCalled();
   process.emit('SIGINT');
-  expect(told[1]).toBe('stopping what runs on the hosts; Ctrl-C again leaves it behind');
+  expect(messages[1]).toMatch(/^aborting the running commands/);
   await expect(abortable(new Promise(() => undefined), stop.abandoned)).rejects.toMatchObject({ code: 'Interrupted' });
   expect(interrupt).toHaveBeenCalledOnce();
   expect(() => process.emit('SIGINT')).toThrow('exit 130');

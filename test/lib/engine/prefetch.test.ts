@@ -6,10 +6,10 @@ import { z } from 'zod';
 import { connectLocal } from '../../../lib/connection/index.ts';
 import type { Session } from '../../../lib/connection/session.ts';
 import { refused } from '../../../lib/core/errors.ts';
+import { createEmitter } from '../../../lib/engine/emit.ts';
 import { assumedFacts } from '../../../lib/engine/offline.ts';
 import { createProbeCache, type ProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
-import { createEmitter } from '../../../lib/engine/emit.ts';
 import { runPlays } from '../../../lib/engine/schedule.ts';
 import type { Host, HostSet, HostView } from '../../../lib/inventory/types.ts';
 import { defineRole } from '../../../lib/play/define-role.ts';
@@ -28,88 +28,88 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([...sessions.values()].map((session) => session.close())));
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'foresee-'));
+  dir = mkdtempSync(join(tmpdir(), 'prefetch-'));
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const at = (host: string, name: string): string => join(dir, host, name);
+const pathOn = (host: string, name: string): string => join(dir, host, name);
 const content = (path: string): Probe<string> => ({
   script: sh`cat ${path} 2>/dev/null || :`,
   parse: (out) => out.toString(),
 });
 
-function text(host: string, name: string, wished: string): Resource<string> {
-  const path = at(host, name);
+function text(host: string, name: string, desired: string): Resource<string> {
+  const path = pathOn(host, name);
   return {
     kind: 'text',
     id: name,
     probe: content(path),
-    diff: (state) => (state === wished ? [] : [{ path: 'content', from: state, to: wished }]),
-    apply: async (writer) => void (await writer.run(sh`printf %s ${wished} > ${path}`)),
+    diff: (state) => (state === desired ? [] : [{ path: 'content', from: state, to: desired }]),
+    apply: async (writer) => void (await writer.run(sh`printf %s ${desired} > ${path}`)),
   };
 }
 
 const role = (name: string, work: (context: Context) => Promise<void>) =>
   defineRole({ name, vars: z.object({}), run: work })({});
 
-/** Roles that ask in every way there is. */
+/** Roles that cover every way of probing: ensure, read, another host, polling and a refusal. */
 const roles = [
   role('two', async ({ ensure, host: { name } }) => {
     await ensure(text(name, 'a', '1'), text(name, 'b', '2'));
     await ensure(text(name, 'c', '3'));
   }),
   role('reads', async ({ ensure, read, note, host: { name } }) => {
-    const found = await read(content(at(name, 'a')));
-    note(`a is ${found}`);
-    if (found === '1') await ensure(text(name, 'd', '4'));
+    const value = await read(content(pathOn(name, 'a')));
+    note(`a is ${value}`);
+    if (value === '1') await ensure(text(name, 'd', '4'));
   }),
   role('across', async ({ on, ensure, host: { name } }) => {
     const first = await on('h1');
-    const found = await first.read(content(at('h1', 'c')));
-    await first.ensure(text('h1', `for-${name}`, found));
-    await ensure(text(name, 'e', found));
+    const value = await first.read(content(pathOn('h1', 'c')));
+    await first.ensure(text('h1', `for-${name}`, value));
+    await ensure(text(name, 'e', value));
   }),
   role('waits', async ({ read, ensure, host: { name }, check }) => {
-    const isThere = async (): Promise<boolean> => (await read(content(at(name, 'later')))) === 'there';
+    const isThere = async (): Promise<boolean> => (await read(content(pathOn(name, 'later')))) === 'there';
     while (!(await isThere())) {
       if (check) return;
-      writeFileSync(at(name, 'later'), 'there');
+      writeFileSync(pathOn(name, 'later'), 'there');
     }
     await ensure(text(name, 'f', 'x'));
   }),
   role('refuses', async ({ read, host: { name } }) => {
-    if ((await read(content(at(name, 'broken')))) !== '') throw refused('it is broken');
+    if ((await read(content(pathOn(name, 'broken')))) !== '') throw refused('it is broken');
   }),
 ];
 
-/** What was said, without times. */
+/** Runs the plays and returns their events without timings. */
 async function run(
   plays: readonly Play[],
-  { check = false, memory = createProbeCache() } = {},
+  { check = false, probeCache = createProbeCache() } = {},
 ): Promise<readonly unknown[]> {
   const prepared = await preparePlays(plays, hosts);
   const events: RunEvent[] = [];
-  const lost = new Set<string>();
-  const say = createEmitter((event) => events.push(event));
+  const failedHosts = new Set<string>();
+  const emit = createEmitter((event) => events.push(event));
   await runPlays(
     {
       check,
       forks: 1,
-      probeCache: memory,
+      probeCache,
       inventory: hosts,
-      failedHosts: lost,
-      emit: say,
+      failedHosts,
+      emit,
       changed: new Set(),
       abandoned: new AbortController().signal,
       throwIfInterrupted: () => undefined,
       skip: () => undefined,
       fail: (host, _, error) => {
-        lost.add(host);
-        say({ type: 'host-failed', host, error });
+        failedHosts.add(host);
+        emit({ type: 'host-failed', host, error });
       },
       pool: {
         open(name) {
-          const [host, session] = [hosts.find((each) => each.name === name), sessions.get(name)];
+          const [host, session] = [hosts.find((candidate) => candidate.name === name), sessions.get(name)];
           if (host === undefined || session === undefined) throw new Error(`no host ${name}`);
           return Promise.resolve({ host, session, facts: assumedFacts('debian', host) });
         },
@@ -119,7 +119,7 @@ async function run(
     },
     prepared,
   );
-  return events.map(timeless);
+  return events.map(withoutTimings);
 }
 
 const hosts: readonly Host[] = names.map((name, i) => ({
@@ -132,102 +132,102 @@ const hosts: readonly Host[] = names.map((name, i) => ({
   ssh: {},
 }));
 
-function timeless(event: RunEvent): unknown {
+function withoutTimings(event: RunEvent): unknown {
   const { at: _, ...rest } = event;
   return { ...rest, ...('ms' in rest ? { ms: 0 } : {}), ...('trips' in rest ? { trips: 0 } : {}) };
 }
 
-const setOf = (chosen: readonly HostView[]): HostSet<unknown> => ({
+const toHostSet = (chosen: readonly HostView[]): HostSet<unknown> => ({
   hosts: chosen,
   get first() {
-    return setOf(chosen.slice(0, 1));
+    return toHostSet(chosen.slice(0, 1));
   },
   get rest() {
-    return setOf(chosen.slice(1));
+    return toHostSet(chosen.slice(1));
   },
 });
-const all = setOf(hosts);
+const all = toHostSet(hosts);
 const plays = (): readonly Play[] => [play('one', all, roles), play('two', all, roles, { serial: 1 })];
 
-/** The run as it is when nothing is ever remembered. */
-const forgetful = (): ProbeCache => ({ ...createProbeCache(), isWritten: () => true });
+/** A cache that disables prefetching. */
+const disabledCache = (): ProbeCache => ({ ...createProbeCache(), isWritten: () => true });
 
-const states: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const scenarios: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'bare hosts': {},
-  'one host that differs': { 'h2/c': 'by hand' },
-  'one that another host reads': { 'h1/c': 'by hand' },
-  'one that a role refuses': { 'h3/broken': 'yes' },
-  'one that is waited for': { 'h2/later': '' },
+  'one host has drifted': { 'h2/c': 'by hand' },
+  'a host that others read has drifted': { 'h1/c': 'by hand' },
+  'a role refuses one host': { 'h3/broken': 'yes' },
+  'a role polls one host': { 'h2/later': '' },
 };
 
-const filesNow = (): Readonly<Record<string, string>> =>
+const readFiles = (): Readonly<Record<string, string>> =>
   Object.fromEntries(
     names.flatMap((name) =>
-      readdirSync(join(dir, name)).map((file) => [`${name}/${file}`, readFileSync(at(name, file), 'utf8')]),
+      readdirSync(join(dir, name)).map((file) => [`${name}/${file}`, readFileSync(pathOn(name, file), 'utf8')]),
     ),
   );
 
-function lay(files: Readonly<Record<string, string>>): void {
+function resetFiles(files: Readonly<Record<string, string>>): void {
   for (const name of names) {
     rmSync(join(dir, name), { recursive: true, force: true });
     mkdirSync(join(dir, name));
   }
-  for (const [path, said] of Object.entries(files)) writeFileSync(join(dir, path), said);
+  for (const [path, fileText] of Object.entries(files)) writeFileSync(join(dir, path), fileText);
 }
 
 const trips = (): readonly number[] => names.map((name) => sessions.get(name)?.trips ?? 0);
 
-describe('a host that is asked beforehand', () => {
-  for (const [title, damage] of Object.entries(states)) {
+describe('prefetching', () => {
+  for (const [title, drift] of Object.entries(scenarios)) {
     for (const check of [true, false]) {
-      it(`tells and does the same as one that is asked role by role: ${title}${check ? ', --check' : ''}`, async () => {
-        lay({});
+      it(`gives the same events and files as live probing: ${title}${check ? ', --check' : ''}`, async () => {
+        resetFiles({});
         if (title !== 'bare hosts') await run(plays());
-        const before = { ...filesNow(), ...damage };
-        lay(before);
-        const asked = await run(plays(), { check, memory: forgetful() });
-        const after = filesNow();
-        lay(before);
-        const foreseen = await run(plays(), { check });
-        expect(foreseen).toEqual(asked);
-        expect(filesNow()).toEqual(after);
+        const before = { ...readFiles(), ...drift };
+        resetFiles(before);
+        const live = await run(plays(), { check, probeCache: disabledCache() });
+        const after = readFiles();
+        resetFiles(before);
+        const prefetched = await run(plays(), { check });
+        expect(prefetched).toEqual(live);
+        expect(readFiles()).toEqual(after);
       });
     }
   }
 
-  it('costs as many round trips as its answers hang on each other, however many roles there are', async () => {
-    lay({});
+  it('takes one round trip per level of dependent probes, regardless of the number of roles', async () => {
+    resetFiles({});
     await run(plays());
     const before = trips();
     expect(JSON.stringify(await run(plays()))).not.toContain('"changed"');
-    // Two for itself; the others ask the first host about two more things.
+    // Each host needs two; the other hosts send three more to h1.
     expect(trips().map((now, i) => now - (before[i] ?? 0))).toEqual([5, 2, 2]);
   });
 });
 
-describe('what changes by hand in the middle of a run', () => {
-  it('is never overwritten unseen: before a change everything is asked again', async () => {
-    lay({});
+describe('an external change during a run', () => {
+  it('is reported correctly, because a resource is probed again before an apply', async () => {
+    resetFiles({});
     await run(plays());
-    writeFileSync(at('h1', 'b'), 'drifted');
-    const byHand = role('by-hand', async ({ check, host: { name } }) => {
-      if (!check && existsSync(at(name, 'a'))) writeFileSync(at(name, 'b'), 'later');
+    writeFileSync(pathOn('h1', 'b'), 'drifted');
+    const externalEdit = role('by-hand', async ({ check, host: { name } }) => {
+      if (!check && existsSync(pathOn(name, 'a'))) writeFileSync(pathOn(name, 'b'), 'later');
     });
-    const events = await run([play('one', all.first, [byHand, ...roles])]);
+    const events = await run([play('one', all.first, [externalEdit, ...roles])]);
     expect(events).toContainEqual(
       expect.objectContaining({ id: 'b', status: 'changed', changes: [{ path: 'content', from: 'later', to: '2' }] }),
     );
   });
 
-  it('is found by the next run where it was asked before and as wished', async () => {
-    lay({});
+  it('is found by the next run if the prefetched state was up to date', async () => {
+    resetFiles({});
     await run(plays());
-    const byHand = role('by-hand', async ({ check, host: { name } }) => {
-      if (!check) writeFileSync(at(name, 'b'), 'later');
+    const externalEdit = role('by-hand', async ({ check, host: { name } }) => {
+      if (!check) writeFileSync(pathOn(name, 'b'), 'later');
     });
-    const events = await run([play('one', all.first, [byHand, ...roles])]);
+    const events = await run([play('one', all.first, [externalEdit, ...roles])]);
     expect(JSON.stringify(events)).not.toContain('"changed"');
-    expect(readFileSync(at('h1', 'b'), 'utf8')).toBe('later');
+    expect(readFileSync(pathOn('h1', 'b'), 'utf8')).toBe('later');
     expect(JSON.stringify(await run(plays()))).toContain('"changed"');
   });
 });

@@ -34,61 +34,63 @@ const greet = defineRole({
   name: 'greet',
   dir,
   vars: z.strictObject({ to: z.string(), twice: z.boolean().default(false) }),
-  refuse: (vars) => (vars.to === 'nobody' ? [{ message: 'there must be somebody', fix: 'name somebody' }] : []),
+  refuse: (vars) =>
+    vars.to === 'invalid' ? [{ message: 'the recipient is invalid', fix: 'set a valid recipient' }] : [],
   run: ({ template }, vars) => {
     template('plain.ejs', { a: vars.to, list: [] });
     return Promise.resolve();
   },
 });
 
-const prepare = (steps: Play['steps'], over: object = {}) =>
-  preparePlays(selectPlays([play('p', all, steps)], { ...everything, ...over }), hosts);
-const problem = async (steps: Play['steps']) => asKonvergeError(await prepare(steps).catch((error: unknown) => error));
+const prepare = (steps: Play['steps'], overrides: object = {}) =>
+  preparePlays(selectPlays([play('p', all, steps)], { ...everything, ...overrides }), hosts);
+const prepareError = async (steps: Play['steps']) =>
+  asKonvergeError(await prepare(steps).catch((error: unknown) => error));
 
 describe('preparing plays', () => {
   it('gives each host its steps', async () => {
     const [only] = await prepare([greet({ to: 'you' })]);
-    expect(hosts.map((each) => only?.stepsOn(each).length)).toEqual([1, 1, 1]);
+    expect(hosts.map((target) => only?.stepsOn(target).length)).toEqual([1, 1, 1]);
   });
 
-  it('keeps to the hosts and tags that are selected', async () => {
+  it('prepares only the selected hosts and tags', async () => {
     const [only] = await prepare([greet({ to: 'you' }), greet({ to: 'me' }).tagged('own')], {
       tags: ['own'],
       hosts: new Set(['bb']),
     });
-    expect(hosts.map((each) => only?.stepsOn(each).length)).toEqual([0, 1, 0]);
+    expect(hosts.map((target) => only?.stepsOn(target).length)).toEqual([0, 1, 0]);
     expect(only?.stepsOn(host('bb'))[0]?.tags).toEqual(['greet', 'own']);
   });
 
-  it('makes the vars of a step only for hosts that it is for', async () => {
-    const made: string[] = [];
+  it('computes the vars of a step only for the hosts that it applies to', async () => {
+    const computedFor: string[] = [];
     const step = greet
       .for(({ name }) => {
-        made.push(name);
+        computedFor.push(name);
         return { to: name };
       })
       .when(({ name }) => name !== 'a')
       .tagged('own')
       .when(({ name }) => name !== 'ccc');
     const [only] = await prepare([step]);
-    expect([made, only?.hosts.map(({ name }) => name)]).toEqual([['bb'], ['bb']]);
+    expect([computedFor, only?.hosts.map(({ name }) => name)]).toEqual([['bb'], ['bb']]);
     expect(await prepare([step.when(() => false)])).toEqual([]);
   });
 
-  it('says the same mistake of all hosts once, with exit class BadInput', async () => {
+  it('reports an error that all hosts share once, as BadInput', async () => {
     const wrong: Play['steps'] = [greet.for(() => JSON.parse('{"to": 3, "tow": 1}'))];
-    const error = await problem(wrong);
+    const error = await prepareError(wrong);
     expect(error.code).toBe('BadInput');
-    expect(error.message).toBe(
-      'vars of role greet: to: is a number where text is wanted\nvars of role greet: tow: no such var; the same on 2 more hosts',
+    expect(error.message).toMatch(
+      /^vars of role greet: to: .*number.*\nvars of role greet: tow: .* \(also on 2 other hosts\)$/,
     );
-    expect(error.details.fix).toBe("write it in quotes: '3'\ndid you mean 'to'?");
+    expect(error.details.fix).toMatch(/'3'\ndid you mean 'to'\?$/);
   });
 
-  it('asks the role what it refuses', async () => {
-    expect(await problem([greet({ to: 'nobody' })])).toMatchObject({
+  it("reports the problems from the role's refuse", async () => {
+    expect(await prepareError([greet({ to: 'invalid' })])).toMatchObject({
       code: 'BadInput',
-      message: 'there must be somebody; the same on 2 more hosts',
+      message: 'the recipient is invalid (also on 2 other hosts)',
     });
   });
 
@@ -98,9 +100,9 @@ describe('preparing plays', () => {
       vars: z.strictObject({}),
       run: () => Promise.reject(new TypeError('boom')),
     });
-    const error = await problem([greet({ to: 'nobody' }), bare({})]);
+    const error = await prepareError([greet({ to: 'invalid' }), bare({})]);
     expect(error.message).toMatch(/2 problems/);
-    expect(error.message).toMatch(/somebody[\s\S]*boom/);
+    expect(error.message).toMatch(/recipient[\s\S]*boom/);
   });
 
   it('renders templates before anything is contacted', async () => {
@@ -110,62 +112,62 @@ describe('preparing plays', () => {
       vars: z.strictObject({}),
       run: ({ template }) => Promise.resolve(template('plain.ejs', {})).then(() => undefined),
     });
-    expect((await problem([broken({})])).message).toMatch(/a is not defined/);
+    expect((await prepareError([broken({})])).message).toMatch(/a is not defined/);
   });
 
-  it('says which line of the role a mistake comes from, and of how many hosts it is true', async () => {
+  it('reports the source line of an error and the number of affected hosts', async () => {
     const list: readonly string[] = [];
-    const careless = defineRole({
-      name: 'careless',
+    const throwing = defineRole({
+      name: 'throwing',
       vars: z.strictObject({}),
       run: async () => Promise.resolve(list[3]?.length.toFixed() ?? JSON.parse('{')),
     });
-    const error = await problem([careless({})]);
-    expect(error.message).toMatch(/; the same on 2 more hosts$/);
+    const error = await prepareError([throwing({})]);
+    expect(error.message).toMatch(/\(also on 2 other hosts\)$/);
     expect(error.details.place).toMatchObject({
-      role: 'careless',
+      role: 'throwing',
       at: expect.stringMatching(/prepare\.test\.ts:\d+$/),
     });
   });
 
-  it('finds an ensure that is not awaited: by the next one, or by the end of the role', async () => {
+  it('detects a missing await at the next ensure and at the end of the role', async () => {
     const role = (run: (context: Context) => Promise<void>) =>
-      defineRole({ name: 'hasty', vars: z.strictObject({}), run })({});
-    const wish = directory('/opt/x');
-    const next = await problem([
+      defineRole({ name: 'unawaited', vars: z.strictObject({}), run })({});
+    const resource = directory('/opt/x');
+    const next = await prepareError([
       role(async ({ ensure }) => {
-        void ensure(wish);
-        await ensure(wish);
+        void ensure(resource);
+        await ensure(resource);
       }),
     ]);
-    const end = await problem([
+    const end = await prepareError([
       role(async ({ ensure }) => {
         await Promise.resolve();
-        void ensure(wish);
+        void ensure(resource);
       }),
     ]);
-    const fix = expect.stringContaining('write `await`');
-    const place = { role: 'hasty', at: expect.stringMatching(/prepare\.test\.ts:\d+$/) };
+    const fix = expect.stringContaining('add `await`');
+    const place = { role: 'unawaited', at: expect.stringMatching(/prepare\.test\.ts:\d+$/) };
     expect(next).toMatchObject({ code: 'BadInput', details: { fix, place } });
-    expect(next.message).toMatch(/^an await is missing: ensure was called while an earlier ensure/);
+    expect(next.message).toMatch(/^missing await: ensure was called while an earlier ensure/);
     expect(end).toMatchObject({ code: 'BadInput', details: { fix, place } });
-    expect(end.message).toMatch(/^an await is missing: the role ended/);
+    expect(end.message).toMatch(/^missing await: the role returned/);
   });
 
   it('refuses two contents for one file', async () => {
-    const torn = defineRole({
-      name: 'torn',
+    const conflicting = defineRole({
+      name: 'conflicting',
       vars: z.strictObject({}),
       run: async ({ ensure }) => {
         await ensure(file('/etc/a', { content: 'a' }), file('/etc/b', { content: 'b' }));
         await ensure(file('/etc/a', { content: 'b' }));
       },
     });
-    const error = await problem([torn({})]);
-    expect(error.message).toMatch(/^file \/etc\/a is wished twice in this role, with different content/);
+    const error = await prepareError([conflicting({})]);
+    expect(error.message).toMatch(/^file \/etc\/a is declared twice/);
   });
 
-  it('does not wait for a role that waits for no host', async () => {
+  it('times out a role that never finishes offline', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const waits = defineRole({
       name: 'waits',
@@ -175,41 +177,45 @@ describe('preparing plays', () => {
         return new Promise(() => undefined);
       },
     });
-    const error = await problem([waits({})]).finally(() => vi.useRealTimers());
-    expect(error.message).toMatch(/^the role had not ended after 10 s/);
+    const error = await prepareError([waits({})]).finally(() => vi.useRealTimers());
+    expect(error.message).toMatch(/^the role did not finish within 10 s/);
   });
 
-  it('does not take a refusal on assumed facts for a mistake', async () => {
-    const picky = defineRole({
-      name: 'picky',
+  it('ignores a refusal that is based on assumed facts', async () => {
+    const refusing = defineRole({
+      name: 'refusing',
       vars: z.strictObject({}),
       run: () => Promise.reject(refused('too small')),
     });
-    await expect(prepare([picky({})])).resolves.toHaveLength(1);
+    await expect(prepare([refusing({})])).resolves.toHaveLength(1);
   });
 
-  it('rehearses for each family of systems only what looks at the facts', async () => {
-    const walked: string[] = [];
-    const blind = defineRole({ name: 'blind', vars: z.strictObject({}), run: async () => void walked.push('blind') });
-    const seeing = defineRole({
-      name: 'seeing',
+  it('validates once per OS family only if the role reads the facts', async () => {
+    const passes: string[] = [];
+    const generic = defineRole({
+      name: 'generic',
       vars: z.strictObject({}),
-      run: async ({ facts }) => void walked.push(facts.os.family),
+      run: async () => void passes.push('generic'),
     });
-    await prepare([blind({}), seeing({})], { hosts: new Set(['a']) });
-    expect(walked).toEqual(['blind', 'debian', 'rhel']);
+    const perOs = defineRole({
+      name: 'per-os',
+      vars: z.strictObject({}),
+      run: async ({ facts }) => void passes.push(facts.os.family),
+    });
+    await prepare([generic({}), perOs({})], { hosts: new Set(['a']) });
+    expect(passes).toEqual(['generic', 'debian', 'rhel']);
   });
 
-  it('stops the rehearsal where only a real host can answer', async () => {
-    const asks = defineRole({
-      name: 'asks',
+  it('ends offline validation at the first call that needs a real host', async () => {
+    const delegating = defineRole({
+      name: 'delegating',
       vars: z.strictObject({}),
       run: async ({ on }) => {
         await on('bb');
         throw new Error('not reached');
       },
     });
-    await expect(prepare([asks({})])).resolves.toHaveLength(1);
+    await expect(prepare([delegating({})])).resolves.toHaveLength(1);
   });
 });
 

@@ -19,10 +19,10 @@ const hosts = ['m1', 'm2', 'm3', 'w1', 'w2'].map((name, i) => ({
 }));
 
 /**
- * What happens, in order, when m1 to m3 go one by one: `+m1` begins, `-m1` ends, `!w1` fails. m1 does not end before the workers have begun;
- * the `slow` one takes longer than all three.
+ * Runs m1 to m3 one by one and returns the log: `+m1` starts, `-m1` ends, `!w1` fails. m1 waits until the workers have
+ * started, and the `slow` host outlasts m1 to m3.
  */
-async function played(failing: readonly string[], options: PlayOptions = {}, slow?: string): Promise<string> {
+async function runAndLog(failing: readonly string[], options: PlayOptions = {}, slow?: string): Promise<string> {
   const log: string[] = [];
   const role = defineRole({
     name: 'turn',
@@ -45,14 +45,14 @@ async function played(failing: readonly string[], options: PlayOptions = {}, slo
 }
 
 function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void> {
-  const lost = new Set<string>();
+  const failedHosts = new Set<string>();
   return runPlays(
     {
       check: false,
       forks: 5,
       inventory: hosts,
-      failedHosts: lost,
-      // Each role runs once.
+      failedHosts,
+      // Disables prefetching, so that each role runs once.
       probeCache: { ...createProbeCache(), isWritten: () => true },
       changed: new Set(),
       abandoned: new AbortController().signal,
@@ -60,7 +60,7 @@ function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void
       skip: () => undefined,
       emit: (event) => event.type === 'play-start' && log.push(event.play),
       fail(host) {
-        lost.add(host);
+        failedHosts.add(host);
         log.push(`!${host}`);
       },
       pool: {
@@ -73,38 +73,38 @@ function run(plays: Parameters<typeof runPlays>[1], log: string[]): Promise<void
   );
 }
 
-const turns = (log: string): string => log.replaceAll(/ .w\d/g, '');
+const withoutWorkers = (log: string): string => log.replaceAll(/ .w\d/g, '');
 
-describe('hosts that go one by one', () => {
-  it('take turns, while the others work beside them', async () => {
-    const log = await played([]);
-    expect(turns(log)).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
+describe('oneByOne hosts', () => {
+  it('run in sequence, concurrently with the other hosts', async () => {
+    const log = await runAndLog([]);
+    expect(withoutWorkers(log)).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
     expect(log).toMatch(/\+w2 .*-m1/);
   });
 
-  it('have no turn after one that has failed; the others end their work, and the run ends', async () => {
-    const log = await played(['m1']);
-    expect(turns(log)).toBe('turns +m1 !m1');
+  it('stop after one of them fails, while the other hosts finish the play', async () => {
+    const log = await runAndLog(['m1']);
+    expect(withoutWorkers(log)).toBe('turns +m1 !m1');
     expect(log.match(/-w\d/g)).toHaveLength(2);
   });
 
-  it('do not wait behind the others when there are fewer slots than hosts, and take no more', async () => {
-    expect(await played([], { throttle: 2 }, 'w1')).toMatch(/-m1 \+m2 -m2 \+m3 -m3 \+w2 -w2 -w1 next$/);
+  it('hold exactly one slot when there are fewer slots than hosts', async () => {
+    expect(await runAndLog([], { throttle: 2 }, 'w1')).toMatch(/-m1 \+m2 -m2 \+m3 -m3 \+w2 -w2 -w1 next$/);
   });
 
-  it('have no turn after a fatal error of another host, though others of its batch still work', async () => {
-    expect(turns(await played(['w1'], { anyErrorsFatal: true }, 'w2'))).toBe('turns +m1 -m1');
+  it('stop after a fatal error on another host, even while its batch is still running', async () => {
+    expect(withoutWorkers(await runAndLog(['w1'], { anyErrorsFatal: true }, 'w2'))).toBe('turns +m1 -m1');
   });
 
-  it('count among the hosts of the play for its share of failures, but in no batch of the others', async () => {
-    expect(await played(['w1', 'w2'], { maxFailPercent: 40 })).toContain('next');
-    expect(await played(['w1', 'w2'], { maxFailPercent: 39 })).not.toContain('next');
-    expect(await played(['w1'], { serial: 1 })).not.toMatch(/w2|next/);
+  it('count towards maxFailPercent, unless the other hosts run in batches', async () => {
+    expect(await runAndLog(['w1', 'w2'], { maxFailPercent: 40 })).toContain('next');
+    expect(await runAndLog(['w1', 'w2'], { maxFailPercent: 39 })).not.toContain('next');
+    expect(await runAndLog(['w1'], { serial: 1 })).not.toMatch(/w2|next/);
   });
 
-  it('go on when others fail, unless any error is fatal', async () => {
-    expect(turns(await played(['w1']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
-    expect(turns(await played(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
-    expect(turns(await played(['w1', 'w2'], { anyErrorsFatal: true }))).toBe('turns +m1 -m1');
+  it('continue when other hosts fail, unless anyErrorsFatal is set', async () => {
+    expect(withoutWorkers(await runAndLog(['w1']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
+    expect(withoutWorkers(await runAndLog(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
+    expect(withoutWorkers(await runAndLog(['w1', 'w2'], { anyErrorsFatal: true }))).toBe('turns +m1 -m1');
   });
 });

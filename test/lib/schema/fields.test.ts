@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { z } from 'zod';
 import * as fields from '../../../lib/schema/fields.ts';
 
-/** A value is right when the tool that gets it says so: neither stricter nor laxer. */
-const cases: readonly (readonly [what: string, field: z.ZodType, right: string, wrong: string])[] = [
+/** Each schema must accept exactly what the consuming tool accepts. */
+const cases: readonly (readonly [tool: string, field: z.ZodType, valid: string, invalid: string])[] = [
   [
     'kubeadm, certSANs',
     fields.certificateName,
@@ -40,11 +40,11 @@ const cases: readonly (readonly [what: string, field: z.ZodType, right: string, 
 ];
 
 const words = (text: string): readonly string[] => text.split(' ');
-test.each(cases.flatMap(([what, field, right]) => words(right).map((value) => ({ what, value, field }))))(
-  '$what: $value is right',
+test.each(cases.flatMap(([tool, field, valid]) => words(valid).map((value) => ({ tool, value, field }))))(
+  '$tool: $value is valid',
   ({ field, value }) => expect(field.safeParse(value).error?.issues).toBeUndefined(),
 );
-test.each(cases.flatMap(([what, field, , wrong]) => words(wrong).map((value) => ({ what, value, field }))))(
-  '$what: $value is wrong',
+test.each(cases.flatMap(([tool, field, , invalid]) => words(invalid).map((value) => ({ tool, value, field }))))(
+  '$tool: $value is invalid',
   ({ field, value }) => expect(field.safeParse(value).success).toBe(false),
 );

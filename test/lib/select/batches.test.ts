@@ -24,16 +24,16 @@ const table: readonly [serial: BatchSize | readonly BatchSize[] | undefined, siz
 ];
 
 test.each(table)('serial %j of ten hosts: %s', (serial, sizes) => {
-  const made = splitIntoBatches(ten, serial);
-  expect(made.map((batch) => batch.length).join(' ')).toBe(sizes);
-  expect(made.flat()).toEqual(ten);
+  const result = splitIntoBatches(ten, serial);
+  expect(result.map((batch) => batch.length).join(' ')).toBe(sizes);
+  expect(result.flat()).toEqual(ten);
 });
 
-test('no hosts, no batches', () => {
+test('an empty list has no batches', () => {
   expect(splitIntoBatches([], 3)).toEqual([]);
 });
 
-test('a share is exact where floating point is not', () => {
+test('a percentage has no floating-point rounding error', () => {
   expect(splitIntoBatches(Array.from({ length: 100 }, String), '29%')[0]).toHaveLength(29);
 });
 
@@ -50,6 +50,6 @@ test.each([
   [2, 3, 100, false],
   [3, 3, 100, true],
   [0, 0, 100, false],
-])('%d of %d failed with %d %% allowed stops: %s', (failed, size, percent, stops) => {
+])('%d of %d hosts failed, %d %% allowed: stop is %s', (failed, size, percent, stops) => {
   expect(exceedsFailureLimit(failed, size, percent)).toBe(stops);
 });

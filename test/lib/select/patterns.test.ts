@@ -7,7 +7,7 @@ const files: Record<string, string> = {
   'empty.txt': '\n#\n',
 };
 
-const world: PatternContext = {
+const context: PatternContext = {
   hosts: ['a', 'b', 'c', 'd', 'dead', 'fe80::1', 'web-1.lan', 'web-2.lan'],
   groups: new Map([
     ['g1', ['a', 'b']],
@@ -24,7 +24,7 @@ const world: PatternContext = {
   },
 };
 
-const everything = world.hosts.join(' ');
+const everything = context.hosts.join(' ');
 
 test.each([
   ['', everything],
@@ -77,7 +77,7 @@ test.each([
   ['g1:@not-b.txt', 'a'],
   ['&@retry.txt', 'b c'],
 ])('%s selects %s', (pattern, hosts) => {
-  expect(selectHosts(pattern, world)).toEqual({ hosts: hosts.split(' ') });
+  expect(selectHosts(pattern, context)).toEqual({ hosts: hosts.split(' ') });
 });
 
 test.each([
@@ -85,57 +85,57 @@ test.each([
   ['dea', "no host or group is named 'dea'", "did you mean 'dead'?"],
   ['A', "no host or group is named 'A'", "did you mean 'a'?"],
   ['kubernetes', "no host or group is named 'kubernetes'", undefined],
-  ['g9[0]', "nothing matches 'g9[0]'", undefined],
-  ['x*', "nothing matches 'x*'", undefined],
-  ['g1:!x*', "nothing matches 'x*'", undefined],
-  ['~x', "nothing matches '~x'", undefined],
-  ['g1[2]', "'g1[2]' is past the end: the group has 2 hosts, the first is [0]", undefined],
-  ['g1[-3]', "'g1[-3]' is past the end: the group has 2 hosts, the first is [0]", undefined],
-  ['g1[1:0]', "'g1[1:0]' is past the end: the group has 2 hosts, the first is [0]", undefined],
-  ['g1[0:-4]', "'g1[0:-4]' is past the end: the group has 2 hosts, the first is [0]", undefined],
-  ['none', "'none' selects no host", 'see --list-hosts for what there is'],
-  ['g1:!g1', "'g1:!g1' selects no host", 'see --list-hosts for what there is'],
+  ['g9[0]', "no host or group matches 'g9[0]'", undefined],
+  ['x*', "no host or group matches 'x*'", undefined],
+  ['g1:!x*', "no host or group matches 'x*'", undefined],
+  ['~x', "no host or group matches '~x'", undefined],
+  ['g1[2]', "'g1[2]' is out of range: the group has 2 hosts, and indexes start at 0", undefined],
+  ['g1[-3]', "'g1[-3]' is out of range: the group has 2 hosts, and indexes start at 0", undefined],
+  ['g1[1:0]', "'g1[1:0]' is out of range: the group has 2 hosts, and indexes start at 0", undefined],
+  ['g1[0:-4]', "'g1[0:-4]' is out of range: the group has 2 hosts, and indexes start at 0", undefined],
+  ['none', "'none' selects no host", 'run with --list-hosts to see the available hosts'],
+  ['g1:!g1', "'g1:!g1' selects no host", 'run with --list-hosts to see the available hosts'],
   ['@missing.txt', "cannot read 'missing.txt': ENOENT", undefined],
   [
     'g1:!@not-b.txt',
-    "'!b' in 'not-b.txt' has no meaning, as the file itself is given with & or !",
-    'list plain names in such a file',
+    "'!b' in 'not-b.txt' is not allowed, because the file itself is prefixed with & or !",
+    'list only plain names in this file',
   ],
 ])('%s is refused: %s', (pattern, message, fix) => {
-  expect(selectHosts(pattern, world)).toEqual({ problems: [fix === undefined ? { message } : { message, fix }] });
+  expect(selectHosts(pattern, context)).toEqual({ problems: [fix === undefined ? { message } : { message, fix }] });
 });
 
-test('a broken regular expression, a file without a reader, and all problems at once', () => {
-  const { readFile: _, ...without } = world;
-  const { problems } = selectHosts('~(:nosuch', without);
-  expect(problems?.[0]?.message).toMatch(/^'~\(:nosuch' is not a regular expression: SyntaxError/);
-  const throws = { ...world, readFile: (): string => JSON.parse('{') };
+test('reports an invalid regular expression, an unreadable file, and several problems at once', () => {
+  const { readFile: _, ...withoutReader } = context;
+  const { problems } = selectHosts('~(:nosuch', withoutReader);
+  expect(problems?.[0]?.message).toMatch(/^'~\(:nosuch' is not a valid regular expression: SyntaxError/);
+  const throws = { ...context, readFile: (): string => JSON.parse('{') };
   expect(selectHosts('@x', throws).problems?.[0]?.message).toMatch(/^cannot read 'x': /);
-  expect(selectHosts('@x,nix,zilch', without).problems?.map(({ message }) => message)).toEqual([
-    "'x' names no host",
+  expect(selectHosts('@x,nix,zilch', withoutReader).problems?.map(({ message }) => message)).toEqual([
+    "'x' contains no host names",
     "no host or group is named 'nix'",
     "no host or group is named 'zilch'",
   ]);
 });
 
 test.each(['@empty.txt', 'a:@empty.txt', '&@empty.txt', 'a:!@empty.txt'])(
-  '%s: an empty file is no limit',
+  '%s: an empty file is an error',
   (pattern) => {
-    expect(selectHosts(pattern, world)).toEqual({ problems: [{ message: "'empty.txt' names no host" }] });
+    expect(selectHosts(pattern, context)).toEqual({ problems: [{ message: "'empty.txt' contains no host names" }] });
   },
 );
 
-test('what throws something that is no error is still told', () => {
-  const odd = {
-    ...world,
+test('reports a thrown value that is not an Error', () => {
+  const throwsString = {
+    ...context,
     readFile(): string {
       throw 'gone';
     },
   };
-  expect(selectHosts('@x', odd)).toEqual({ problems: [{ message: "cannot read 'x': gone" }] });
+  expect(selectHosts('@x', throwsString)).toEqual({ problems: [{ message: "cannot read 'x': gone" }] });
 });
 
-test('items keep what belongs together', () => {
+test('parsePattern ignores separators inside brackets, braces and parentheses', () => {
   expect(parsePattern('a[0:1]:&~(b|c:d){1,2}:!e')).toEqual([
     { op: '+', name: 'a[0:1]' },
     { op: '&', name: '~(b|c:d){1,2}' },

@@ -12,7 +12,7 @@ const steps = {
   alwnev: ['always', 'never'],
 };
 
-// [--tags, --skip-tags, what runs], as Ansible 2.14 does.
+// The expected results are those of Ansible 2.14.
 const table: readonly [only: string, skip: string, runs: string][] = [
   ['', '', 'plain t1 t2 alw alwx alwnev'],
   ['all', '', 'plain t1 t2 alw alwx alwnev'],

@@ -5,12 +5,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { fingerprintCode } from '../../../lib/state/code-fingerprint.ts';
 
 let folder: string;
-const at = (path: string): string => join(folder, path);
+const inProject = (path: string): string => join(folder, path);
 const write = (path: string, text: string): void => {
-  mkdirSync(dirname(at(path)), { recursive: true });
-  writeFileSync(at(path), text);
+  mkdirSync(dirname(inProject(path)), { recursive: true });
+  writeFileSync(inProject(path), text);
 };
-const code = () => fingerprintCode(at('playbooks/own.ts'), [at('roles/a')]);
+const fingerprint = () => fingerprintCode(inProject('playbooks/own.ts'), [inProject('roles/a')]);
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'konverge-code-'));
@@ -23,7 +23,7 @@ beforeEach(() => {
     "import '../../more/side.js';\nexport * from '../../more/b';\nexport {\n  c,\n} from '../../more/c/index.ts';",
   );
   write('roles/a/templates/x.ejs', 'one');
-  write('more/side.ts', "import '../roles/a/index.ts'; // a circle");
+  write('more/side.ts', "import '../roles/a/index.ts'; // an import cycle");
   write('more/b.ts', 'export const b = 1;');
   write('more/c/index.ts', "const d = () => import('./d.ts');");
   write('more/c/d.ts', '');
@@ -40,37 +40,40 @@ it.each([
   'more/b.ts',
   'more/c/index.ts',
   'more/c/d.ts',
-])('an edit in %s is another code', (path) => {
-  const before = code();
-  expect(code()).toBe(before);
+])('editing %s changes the fingerprint', (path) => {
+  const before = fingerprint();
+  expect(fingerprint()).toBe(before);
   write(path, '// edited');
-  expect(code()).not.toBe(before);
+  expect(fingerprint()).not.toBe(before);
 });
 
-it.each(['more/unused.ts', 'node_modules/konverge/index.ts', 'README.md'])('an edit in %s is not', (path) => {
-  const before = code();
-  write(path, '// edited');
-  expect(code()).toBe(before);
-});
-
-it('an edit in a clone of konverge is, also in a role that is imported by its name', async () => {
-  write('own/playbooks/site.ts', "import { main } from 'konverge';\nimport { a } from 'konverge/roles/a';");
-  write('own/lib/index.ts', "export * from './a.ts';");
-  write('own/lib/a.ts', '');
-  write('own/roles/a/index.ts', '');
-  write('own/lib/record/code-of.ts', readFileSync('lib/state/code-fingerprint.ts', 'utf8'));
-  write('own/lib/paths.ts', readFileSync('lib/core/paths.ts', 'utf8'));
-  const clone: { codeOf: typeof fingerprintCode } = await import(at('own/lib/record/code-of.ts'));
-  const ownCode = (): string => clone.codeOf(at('own/playbooks/site.ts'), []);
-  for (const path of ['own/lib/a.ts', 'own/roles/a/index.ts']) {
-    const before = ownCode();
+it.each(['more/unused.ts', 'node_modules/konverge/index.ts', 'README.md'])(
+  'editing %s does not change the fingerprint',
+  (path) => {
+    const before = fingerprint();
     write(path, '// edited');
-    expect(ownCode()).not.toBe(before);
+    expect(fingerprint()).toBe(before);
+  },
+);
+
+it('editing a clone of konverge changes the fingerprint, including roles imported by name', async () => {
+  write('clone/playbooks/site.ts', "import { main } from 'konverge';\nimport { a } from 'konverge/roles/a';");
+  write('clone/lib/index.ts', "export * from './a.ts';");
+  write('clone/lib/a.ts', '');
+  write('clone/roles/a/index.ts', '');
+  write('clone/lib/state/code-fingerprint.ts', readFileSync('lib/state/code-fingerprint.ts', 'utf8'));
+  write('clone/lib/core/paths.ts', readFileSync('lib/core/paths.ts', 'utf8'));
+  const clone: { codeOf: typeof fingerprintCode } = await import(inProject('clone/lib/state/code-fingerprint.ts'));
+  const cloneFingerprint = (): string => clone.codeOf(inProject('clone/playbooks/site.ts'), []);
+  for (const path of ['clone/lib/a.ts', 'clone/roles/a/index.ts']) {
+    const before = cloneFingerprint();
+    write(path, '// edited');
+    expect(cloneFingerprint()).not.toBe(before);
   }
 });
 
-it('a template that comes or goes is', () => {
-  const before = code();
+it('adding a template changes the fingerprint', () => {
+  const before = fingerprint();
   write('roles/a/templates/y.ejs', 'two');
-  expect(code()).not.toBe(before);
+  expect(fingerprint()).not.toBe(before);
 });

@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(join(folder, '../..'), { recursive: true, force: true }));
 
-const header = (second: number, more: Partial<JournalHeader> = {}): JournalHeader => ({
+const header = (second: number, overrides: Partial<JournalHeader> = {}): JournalHeader => ({
   v: 1,
   type: 'run',
   playbook: 'site',
@@ -22,12 +22,12 @@ const header = (second: number, more: Partial<JournalHeader> = {}): JournalHeade
   version: '1',
   hosts: ['a'],
   salt: 's',
-  ...more,
+  ...overrides,
 });
 const done = (role: string): CompletedRole => ({ host: 'a', play: 'p', role, nth: 0, inputs: 'x' });
 const last = () => readLastRun(folder, 'site', '/i/hosts.ts');
 
-it('each role stands in it as soon as it is done', () => {
+it('records each role as soon as it completes', () => {
   const journal = createJournal(folder, header(1), [done('first')]);
   journal.add(done('second'));
   expect(last()?.done.map(({ role }) => role)).toEqual(['first', 'second']);
@@ -36,7 +36,7 @@ it('each role stands in it as soon as it is done', () => {
   expect(last()?.completed).toMatch(/^20\d\d-/);
 });
 
-it('a torn last line, a line of another kind and a torn file count for nothing', () => {
+it('ignores a truncated line, an unknown line type and a truncated file', () => {
   createJournal(folder, header(1), [done('first')]);
   const [name = ''] = readdirSync(folder);
   appendFileSync(join(folder, name), '{"type":"later"}\n{"type":"role","host":"a","pl');
@@ -44,40 +44,40 @@ it('a torn last line, a line of another kind and a torn file count for nothing',
   expect(last()?.done.map(({ role }) => role)).toEqual(['first']);
 });
 
-it('the last run is that of this playbook on this inventory', () => {
+it('finds the last run of the same playbook and inventory', () => {
   createJournal(folder, header(1), [done('mine')]);
   createJournal(folder, header(2, { playbook: 'verify' }), []);
   createJournal(folder, header(3, { inventory: '/other/hosts.ts' }), []);
   expect(last()?.done.map(({ role }) => role)).toEqual(['mine']);
 });
 
-it('the last 20 are kept', () => {
+it('keeps the last 20 journals', () => {
   for (let second = 1; second <= 25; second++) createJournal(folder, header(second), []);
   const kept = readdirSync(folder).toSorted();
   expect(kept).toHaveLength(20);
   expect(readFileSync(join(folder, kept[0] ?? ''), 'utf8')).toContain(new Date(6000).toISOString());
 });
 
-it('where hosts stand alike they share a line', () => {
-  const left = ['runc', 'verify'];
-  const leftOut: readonly string[] = [];
+it('hosts with equal progress share a line', () => {
+  const remaining = ['runc', 'verify'];
+  const skipped: readonly string[] = [];
   expect(
     formatHostProgress([
-      { host: 'a', currentRole: 'runc', remaining: left, skipped: leftOut },
-      { host: 'b', currentRole: undefined, remaining: left, skipped: leftOut },
-      { host: 'c', currentRole: 'runc', remaining: left, skipped: leftOut },
-      { host: 'd', currentRole: undefined, remaining: [], skipped: leftOut },
+      { host: 'a', currentRole: 'runc', remaining, skipped },
+      { host: 'b', currentRole: undefined, remaining, skipped },
+      { host: 'c', currentRole: 'runc', remaining, skipped },
+      { host: 'd', currentRole: undefined, remaining: [], skipped },
       { host: 'e', currentRole: undefined, remaining: ['verify'], skipped: ['runc'] },
       { host: 'f', currentRole: undefined, remaining: [], skipped: ['runc'] },
     ]),
   ).toBe(
-    'a, c: in runc; left: runc, verify\nb: before runc; left: runc, verify\nd: done\ne: before verify; left: verify; left out: runc\nf: done; left out: runc\n',
+    'a, c: stopped in runc; remaining: runc, verify\nb: stopped before runc; remaining: runc, verify\nd: done\ne: stopped before verify; remaining: verify; skipped: runc\nf: done; skipped: runc\n',
   );
 });
 
-it('what is over says when', () => {
+it('a completed run cannot be resumed, and the error gives its completion time', () => {
   const journal = createJournal(folder, header(1), []);
   expect(requireResumableRun(last(), 'site').at).toBe(header(1).at);
   journal.end();
-  expect(() => requireResumableRun(last(), 'site')).toThrow(`did all it was to do, at ${last()?.completed}`);
+  expect(() => requireResumableRun(last(), 'site')).toThrow(`completed at ${last()?.completed}`);
 });

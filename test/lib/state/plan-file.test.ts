@@ -16,7 +16,7 @@ const tags = ['--tags', 'first,last'];
 const sixFiles = ['h1', 'h2', 'h3'].flatMap((host) => [`${host}/first`, `${host}/last`]);
 
 describe('--check --out, then --plan', () => {
-  it('applies exactly the plan, once; what drifts in between is refused before anything is changed', async () => {
+  it('applies exactly the plan, and refuses to apply it a second time', async () => {
     const plan = join(three.folder, 'plan.json');
     const stderr = `inventory: ${join(three.folder, 'hosts.ts')}\n`;
     expect(await three.runInProcess('--check', '--out', plan, ...tags, '--plain')).toMatchObject({ code: 0, stderr });
@@ -30,11 +30,11 @@ describe('--check --out, then --plan', () => {
 
     const again = await three.runInProcess('--plan', plan, '--plain');
     expect(again.code).toBe(2);
-    expect(again.stdout).toContain('it has drifted from the plan');
-    expect(again.stdout).toContain('now there is nothing to change');
+    expect(again.stdout).toContain('drifted from the plan');
+    expect(again.stdout).toContain('now: no change');
   });
 
-  it('a file changed by hand in between: exit 2, naming host and resource, nothing touched anywhere', async () => {
+  it('exits 2 and changes no host if a file was edited after planning', async () => {
     await three.runInProcess(...tags, '--plain');
     rmSync(join(three.outputDir, 'h1/first'));
     rmSync(join(three.outputDir, 'h3/last'));
@@ -43,31 +43,31 @@ describe('--check --out, then --plan', () => {
     writeFileSync(join(three.outputDir, 'h2/last'), 'by hand');
     const refused = await three.runInProcess('--plan', plan, '--plain');
     expect(refused.code).toBe(2);
-    expect(refused.stdout).toMatch(/h2 · last · file .*\/h2\/last: it has drifted from the plan: nothing was planned/);
-    expect(refused.stdout).toMatch(/fix: +look at what changed there, then make a new plan/);
+    expect(refused.stdout).toMatch(/h2 · last · file .*\/h2\/last: drifted from the plan \(planned: no change/);
+    expect(refused.stdout).toMatch(/fix: +.*create a new plan: --check --out FILE/);
     expect(listFiles(three.outputDir)).toEqual(sixFiles.filter((file) => !['h1/first', 'h3/last'].includes(file)));
     expect(read(join(three.outputDir, 'h2/last'))).toBe('by hand');
   });
 
-  it('other vars than those of the plan are refused before any connection', async () => {
+  it('refuses vars that differ from the plan before connecting', async () => {
     const plan = join(three.folder, 'plan.json');
     await three.runInProcess('--check', '--out', plan, ...tags, '-e', 'text=canary-value', '--plain');
     const refused = await three.runInProcess('--plan', plan);
     expect(refused).toMatchObject({ code: 3, stdout: '' });
-    expect(refused.stderr).toContain('the vars of h1, h2, h3 are not those that the plan was made with');
+    expect(refused.stderr).toContain('the vars of h1, h2, h3 have changed');
     expect(await three.runInProcess('--plan', plan, '-e', 'text=canary-value', '--plain')).toMatchObject({ code: 0 });
     expect(read(join(three.outputDir, 'h1/last'))).toBe('canary-value');
   });
 
   it.each([
-    [['--out', 'x.json'], 'type --check --out x.json'],
+    [['--out', 'x.json'], '--check --out x.json'],
     [['--plan', 'hosts.ts'], '--check --out FILE'],
     [['--plan', 'nowhere.json'], 'cannot be read'],
-    [['--plan', 'package.json'], 'make one: --check --out package.json'],
-    [['--plan', 'x', '--tags', 'first'], 'type --plan without --tags'],
-    [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], 'type --plan without --limit and --start-at'],
+    [['--plan', 'package.json'], 'create one: --check --out package.json'],
+    [['--plan', 'x', '--tags', 'first'], '--plan without --tags'],
+    [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], '--plan without --limit and --start-at'],
     [['--plan', 'x', '--check'], 'type --plan x alone'],
-  ])('%j is misuse', async (args, fix) => {
+  ])('%j exits 3 with a fix', async (args, fix) => {
     const { code, stdout, stderr } = await three.runInProcess(...args);
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
     expect(stderr).toContain(fix);

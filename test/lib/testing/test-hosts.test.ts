@@ -15,8 +15,8 @@ const role = defineRole({ name: 'x', vars: z.strictObject({}), run: async ({ ens
 it.each([
   { check: true, dependsOn: 'unit x' },
   { check: false, dependsOn: undefined },
-])('what a change depends on is told before it is made, and not afterwards: %o', async ({ check, dependsOn }) => {
-  const made = fakeHosts({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
-  const { appliedChanges: deeds } = await made.run(role({}), 'a', { check });
-  expect(deeds.map(({ changes }) => changes[0]?.dependsOn)).toEqual([dependsOn]);
+])('dependsOn is reported for a predicted change, but not for an applied one: %o', async ({ check, dependsOn }) => {
+  const fake = fakeHosts({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
+  const { appliedChanges } = await fake.run(role({}), 'a', { check });
+  expect(appliedChanges.map(({ changes }) => changes[0]?.dependsOn)).toEqual([dependsOn]);
 });

@@ -9,7 +9,7 @@ import { spawnInTerminal } from '../../support/pseudo-terminal.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { createVaultProject, type VaultProject } from '../../support/vault-project.ts';
 
-const host = (name: string, more: Partial<Pick<Host, 'ssh' | 'become'>> = {}): Host => ({
+const host = (name: string, overrides: Partial<Pick<Host, 'ssh' | 'become'>> = {}): Host => ({
   name,
   address: '127.0.0.1',
   groups: [],
@@ -17,74 +17,74 @@ const host = (name: string, more: Partial<Pick<Host, 'ssh' | 'become'>> = {}): H
   ssh: {},
   become: { method: 'auto' },
   local: false,
-  ...more,
+  ...overrides,
 });
-const shown = (value: Secret<string> | undefined) => (value === undefined ? undefined : reveal(value));
-const nobody = new Set<string>();
+const revealIfSet = (value: Secret<string> | undefined) => (value === undefined ? undefined : reveal(value));
+const noHosts = new Set<string>();
 
-/** Somebody who gives these answers, and what was asked. */
-function answering(...answers: readonly string[]): Prompter & { readonly questions: string[] } {
-  const questions: string[] = [];
+/** A stub prompter that gives these answers and records the prompts. */
+function stubPrompter(...answers: readonly string[]): Prompter & { readonly prompts: string[] } {
+  const prompts: string[] = [];
   return {
-    questions,
+    prompts,
     isInteractive: () => true,
-    ask(question) {
-      questions.push(question);
-      return Promise.resolve(secret(answers[questions.length - 1] ?? ''));
+    ask(prompt) {
+      prompts.push(prompt);
+      return Promise.resolve(secret(answers[prompts.length - 1] ?? ''));
     },
   };
 }
 
-describe('passwords that are asked for', () => {
-  const own = host('own', {
+describe('password prompts', () => {
+  const withPasswords = host('own', {
     ssh: { password: secret('own-ssh') },
     become: { method: 'sudo', password: secret('own-sudo') },
   });
 
-  it('go to the hosts that have none, each asked once', async () => {
-    const asker = answering('asked-ssh', 'asked-sudo');
+  it('appear once and apply to the hosts without a password', async () => {
+    const prompter = stubPrompter('asked-ssh', 'asked-sudo');
     const { hosts } = await collectCredentials(
-      [host('a'), own, host('b')],
-      nobody,
+      [host('a'), withPasswords, host('b')],
+      noHosts,
       { askPass: true, askBecomePass: true },
-      asker,
+      prompter,
     );
-    expect(hosts.map(({ ssh, become }) => [shown(ssh.password), shown(become.password)])).toEqual([
+    expect(hosts.map(({ ssh, become }) => [revealIfSet(ssh.password), revealIfSet(become.password)])).toEqual([
       ['asked-ssh', 'asked-sudo'],
       ['own-ssh', 'own-sudo'],
       ['asked-ssh', 'asked-sudo'],
     ]);
-    expect(asker.questions).toHaveLength(2);
+    expect(prompter.prompts).toHaveLength(2);
   });
 
-  it('are the same when the second is left empty', async () => {
+  it('reuse the SSH password for sudo if the second answer is empty', async () => {
     const { hosts } = await collectCredentials(
       [host('a')],
-      nobody,
+      noHosts,
       { askPass: true, askBecomePass: true },
-      answering('one', ''),
+      stubPrompter('one', ''),
     );
-    expect(shown(hosts[0]?.become.password)).toBe('one');
+    expect(revealIfSet(hosts[0]?.become.password)).toBe('one');
   });
 
-  it('one alone: the other stays unknown', async () => {
+  it('-K alone sets only the sudo password, and rejects an empty one', async () => {
     const { hosts } = await collectCredentials(
       [host('a')],
-      nobody,
+      noHosts,
       { askPass: false, askBecomePass: true },
-      answering('sudo-only'),
+      stubPrompter('sudo-only'),
     );
-    expect([shown(hosts[0]?.ssh.password), shown(hosts[0]?.become.password)]).toEqual([undefined, 'sudo-only']);
-    const none = collectCredentials([host('a')], nobody, { askPass: false, askBecomePass: true }, answering(''));
-    await expect(none).rejects.toMatchObject({ code: 'BadInput', message: 'no password was typed' });
+    expect([revealIfSet(hosts[0]?.ssh.password), revealIfSet(hosts[0]?.become.password)]).toEqual([undefined, 'sudo-only']);
+    const none = collectCredentials([host('a')], noHosts, { askPass: false, askBecomePass: true }, stubPrompter(''));
+    await expect(none).rejects.toMatchObject({ code: 'BadInput', message: expect.stringContaining('no password') });
   });
 
   it.each([
-    [{ askPass: true, askBecomePass: false }, /^--ask-pass asks on a terminal/, /ssh\.password/],
-    [{ askPass: false, askBecomePass: true }, /^--ask-become-pass asks on a terminal/, /become\.password/],
-  ])('need a terminal: %j', async (asked, message, fix) => {
-    const asker = { ...answering(), isInteractive: () => false };
-    await expect(collectCredentials([host('a')], nobody, asked, asker)).rejects.toMatchObject({
+    [{ askPass: true, askBecomePass: false }, /^--ask-pass requires a terminal/, /ssh\.password/],
+    [{ askPass: false, askBecomePass: true }, /^--ask-become-pass requires a terminal/, /become\.password/],
+  ])('require a terminal: %j', async (flags, message, fix) => {
+    const prompter = { ...stubPrompter(), isInteractive: () => false };
+    await expect(collectCredentials([host('a')], noHosts, flags, prompter)).rejects.toMatchObject({
       code: 'BadInput',
       message: expect.stringMatching(message),
       details: { fix: expect.stringMatching(fix) },
@@ -94,15 +94,15 @@ describe('passwords that are asked for', () => {
 
 describe('with a real sshd', () => {
   let sshd: Sshd;
-  let made: VaultProject[] = [];
+  let projects: VaultProject[] = [];
   const vars = (folder: string): string =>
     `vault: { folder: ${folder}, plain: pppppppp, value: vvvvvvvvv, inFile: ffffffff, extra: eeeeeeee, typed: tttttttt }\n`;
   const projectFor = (user: string, identity: object = {}): VaultProject => {
     const { port, knownHosts } = sshd;
-    const one = createVaultProject({ ssh: { port, knownHosts, user, ...identity } });
-    one.write('group_vars/all.yaml', vars(one.host));
-    made = [...made, one];
-    return one;
+    const project = createVaultProject({ ssh: { port, knownHosts, user, ...identity } });
+    project.write('group_vars/all.yaml', vars(project.host));
+    projects = [...projects, project];
+    return project;
   };
 
   beforeAll(async () => {
@@ -112,60 +112,60 @@ describe('with a real sshd', () => {
     spawnSync('ssh-keygen', ['-p', '-P', '', '-N', 'open-sesame', '-f', join(sshd.folder, 'locked')]);
   }, 300_000);
   afterAll(async () => {
-    for (const each of made) each.remove();
+    for (const project of projects) project.remove();
     await sshd.remove();
   });
   const env = () => ({ ...process.env, SSH_AUTH_SOCK: '' });
 
-  it('-k and -K: asked once, unseen, Enter takes the same for sudo', async () => {
-    const { folder, host: place, command } = projectFor(users.asking);
+  it('-k and -K prompt once without echo, and Enter reuses the SSH password', async () => {
+    const { folder, host: hostDir, command } = projectFor(users.asking);
     const terminal = spawnInTerminal([...command, '-k', '-K', '--plain'], { cwd: folder, env: env() });
     await terminal.waitFor('SSH password: ');
     terminal.type(`${password}\r`);
-    await terminal.waitFor('the same as the SSH password): ');
+    await terminal.waitFor('reuse the SSH password): ');
     terminal.type('\r');
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('Horse');
-    expect(readFileSync(join(place, 'plain'), 'utf8')).toBe('pppppppp');
+    expect(readFileSync(join(hostDir, 'plain'), 'utf8')).toBe('pppppppp');
   }, 60_000);
 
-  it('the passphrase of an encrypted key: asked again when it is wrong, once for a key', async () => {
-    const { folder, host: place, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
+  it('a wrong key passphrase is prompted for again, without echo', async () => {
+    const { folder, host: hostDir, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
     const terminal = spawnInTerminal([...command, '--plain'], { cwd: folder, env: env() });
-    await terminal.waitFor(`Passphrase of the key ${join(sshd.folder, 'locked')}`);
+    await terminal.waitFor(`Passphrase for key ${join(sshd.folder, 'locked')}`);
     terminal.type('open-sesam\r');
-    await terminal.waitFor('That does not open it.');
+    await terminal.waitFor('Incorrect passphrase.');
     terminal.type('open-sesame\r');
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('sesam');
-    expect(existsSync(join(place, 'login'))).toBe(true);
+    expect(existsSync(join(hostDir, 'login'))).toBe(true);
   }, 60_000);
 
-  it('off a terminal: bad input for the flag, the known error for the key', async () => {
+  it('without a terminal, -k exits 3 and an encrypted key exits 4', async () => {
     const { folder, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
     const run = (...flags: string[]) => {
       const [program = '', ...args] = [...command, ...flags];
       const child = spawn(program, args, { cwd: folder, env: env(), stdio: ['ignore', 'pipe', 'pipe'] });
-      let said = '';
-      for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (said += String(chunk)));
-      return new Promise((resolve) => child.on('close', (code) => resolve({ code, said })));
+      let output = '';
+      for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += String(chunk)));
+      return new Promise((resolve) => child.on('close', (code) => resolve({ code, output })));
     };
-    // Side by side: none of them gets as far as the host's lock.
+    // These can run concurrently because none of them takes the host's lock.
     const [asking, listing, connecting] = await Promise.all([run('-k'), run('-k', '--list-hosts'), run()]);
-    expect(asking).toEqual({ code: 3, said: expect.stringContaining('--ask-pass asks on a terminal') });
+    expect(asking).toEqual({ code: 3, output: expect.stringContaining('--ask-pass requires a terminal') });
     expect(listing).toMatchObject({ code: 0 });
     expect(connecting).toEqual({
       code: 4,
-      said: expect.stringContaining('is encrypted and no passphrase was given'),
+      output: expect.stringContaining('is encrypted'),
     });
   }, 60_000);
 
-  it('Ctrl-C at the question ends the run before anything is contacted', async () => {
-    const { folder, command, host: place } = projectFor(users.asking);
+  it('Ctrl-C at the prompt exits before any host is contacted', async () => {
+    const { folder, command, host: hostDir } = projectFor(users.asking);
     const terminal = spawnInTerminal([...command, '-k'], { cwd: folder, env: env() });
     await terminal.waitFor('SSH password: ');
     terminal.type('half\x03');
     expect(await terminal.ended).toBe(130);
-    expect(existsSync(join(place, 'plain'))).toBe(false);
+    expect(existsSync(join(hostDir, 'plain'))).toBe(false);
   }, 60_000);
 });

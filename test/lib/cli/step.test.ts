@@ -12,8 +12,8 @@ beforeAll(async () => {
 beforeEach(() => three.reset());
 afterAll(() => three.remove());
 
-const step = (...more: readonly string[]): Terminal => {
-  const flags = ['--step', '--skip-tags', 'slow', '--limit', 'h1,h2', ...more];
+const step = (...extraFlags: readonly string[]): Terminal => {
+  const flags = ['--step', '--skip-tags', 'slow', '--limit', 'h1,h2', ...extraFlags];
   return spawnInTerminal([process.execPath, '--import', 'tsx', 'three.ts', ...flags], {
     cwd: three.folder,
     env: { ...process.env, NO_COLOR: '1' },
@@ -21,25 +21,25 @@ const step = (...more: readonly string[]): Terminal => {
 };
 
 describe('--step', () => {
-  it('asks once a role for all hosts: no skips it, yes runs it; --resume makes up for it', async () => {
+  it('prompts once per role for all hosts, and --resume runs the skipped role', async () => {
     const terminal = step();
-    await terminal.waitFor('The beginning · first: run it?');
+    await terminal.waitFor('First play · first: run it?');
     terminal.type('perhaps\r');
     await terminal.waitFor('perhaps');
     terminal.type('n\r');
-    await terminal.waitFor('The end · last: run it?');
+    await terminal.waitFor('Second play · last: run it?');
     terminal.type('y\r');
     expect(await terminal.ended).toBe(0);
-    // what it does not understand it asks again
+    // An invalid answer repeats the prompt.
     expect(terminal.screen().match(/first: run it\?/g)).toHaveLength(2);
     expect(terminal.screen().match(/last: run it\?/g)).toHaveLength(1);
     expect(listFiles(three.outputDir)).toEqual(['h1/last', 'h2/last']);
-    expect(terminal.screen()).toContain('to go on where it stopped: --resume');
+    expect(terminal.screen()).toContain('to resume: --resume');
     const resumed = await three.runInProcess('--resume', '--json');
     expect(startedRoles(resumed.stdout)).toEqual(['h1 first', 'h2 first']);
   });
 
-  it('continue asks no more', async () => {
+  it('continue stops prompting', async () => {
     const terminal = step();
     await terminal.waitFor('first: run it?');
     terminal.type('c\r');
@@ -51,7 +51,7 @@ describe('--step', () => {
   it.each([
     ['quit', 'q\r'],
     ['Ctrl-C', '\u0003'],
-  ])('%s is an interrupt, with a recap', async (_, keys) => {
+  ])('%s interrupts the run and prints the recap', async (_, keys) => {
     const terminal = step();
     await terminal.waitFor('first: run it?');
     terminal.type('y\r');
@@ -59,40 +59,40 @@ describe('--step', () => {
     terminal.type(keys);
     expect(await terminal.ended).toBe(130);
     expect(terminal.screen()).toMatch(/host +ok +changed/);
-    expect(terminal.screen()).toContain('h1, h2: before last; left: last');
-    expect(terminal.screen()).toContain('to go on where it stopped: --resume\r\n');
-    expect(terminal.screen()).toContain('  asked before each role again: --resume --step\r\n');
-    expect(terminal.screen()).not.toContain('left out');
+    expect(terminal.screen()).toContain('h1, h2: stopped before last; remaining: last');
+    expect(terminal.screen()).toContain('to resume: --resume\r\n');
+    expect(terminal.screen()).toContain('  to resume with prompts: --resume --step\r\n');
+    expect(terminal.screen()).not.toMatch(/skipped: /);
     expect(listFiles(three.outputDir)).toEqual(['h1/first', 'h2/first']);
   });
 
-  it('quit tells what was left out apart from what is left, and how to go on', async () => {
+  it('quit lists skipped and remaining roles separately, and shows how to resume', async () => {
     const terminal = step('-e', 'text=other');
     await terminal.waitFor('first: run it?');
     terminal.type('n\r');
     await terminal.waitFor('last: run it?');
     terminal.type('q\r');
     expect(await terminal.ended).toBe(130);
-    const said = [
-      'h1, h2: before last; left: last; left out: first',
-      'to go on where it stopped: --resume, with the same -e',
-      '  asked before each role again: --resume --step, with the same -e',
-      '  either begins with what you left out: first',
+    const expected = [
+      'h1, h2: stopped before last; remaining: last; skipped: first',
+      'to resume: --resume, with the same -e',
+      '  to resume with prompts: --resume --step, with the same -e',
+      '  both start with the roles you skipped: first',
     ];
-    expect(terminal.screen()).toContain(said.join('\r\n'));
+    expect(terminal.screen()).toContain(expected.join('\r\n'));
     expect(listFiles(three.outputDir)).toEqual([]);
     const resumed = await three.run('--resume', '--json', '-e', 'text=other');
     expect(startedRoles(resumed.stdout)).toEqual(['h1 first', 'h1 last', 'h2 first', 'h2 last']);
   });
 
-  it('needs a terminal, for itself alone', async () => {
+  it('requires a terminal and cannot be combined with --json', async () => {
     const terminal = spawnInTerminal([process.execPath, '--import', 'tsx', 'three.ts', '--step', '--json'], {
       cwd: three.folder,
     });
     const { code, stderr } = await three.run('--step');
     expect(code).toBe(3);
-    expect(stderr).toContain('there is no terminal to ask on');
+    expect(stderr).toContain('--step requires a terminal');
     expect(await terminal.ended).toBe(3);
-    expect(terminal.screen()).toContain('--json leaves no room for that');
+    expect(terminal.screen()).toContain('--step cannot be combined with --json');
   });
 });

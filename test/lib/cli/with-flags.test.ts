@@ -8,8 +8,8 @@ import { command, defineRole, play, playbook, sh, withFlags } from '../../../lib
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
-const emptied = defineRole({
-  name: 'emptied',
+const removeDirectory = defineRole({
+  name: 'remove-directory',
   vars: z.strictObject({ folder: z.string() }),
   run: async ({ ensure }, { folder }) => {
     await ensure(command(folder, { unless: sh`false`, run: sh`rm -r ${folder}` }));
@@ -19,56 +19,56 @@ const program = withFlags({
   flags: z.strictObject({
     folder: z
       .string()
-      .describe('what is emptied')
+      .describe('directory to remove')
       .meta({ examples: ['/srv/old'] }),
-    all: z.boolean().default(false).describe('more than one'),
+    all: z.boolean().default(false).describe('remove several'),
   }),
-  book: ({ folder }) => playbook('empty', ({ all }) => [play('It is empty', all, [emptied({ folder })])]),
+  book: ({ folder }) => playbook('empty', ({ all }) => [play('Remove the directory', all, [removeDirectory({ folder })])]),
   consent: (hosts, { folder }) => ({ name: 'lab', what: `${folder} is deleted on ${hosts.length} hosts` }),
 });
 
-let door: RejectingServer;
+let server: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await startRejectingServer();
-  folder = door.createProject({});
+  server = await startRejectingServer();
+  folder = server.createProject({});
 });
-afterAll(() => door.close());
+afterAll(() => server.close());
 
 const run = (...args: readonly string[]): Promise<CommandOutput> =>
   runInProcess(playbookCommand(program), { folder, file: join(folder, 'empty.ts'), args });
 
-describe('flags of a playbook of its own', () => {
-  test('stand in its help', async () => {
+describe('custom playbook flags', () => {
+  test('appear in --help', async () => {
     const { stdout } = await run('--help');
-    expect(stdout).toContain('Options of empty\n      --folder FOLDER    what is emptied\n');
+    expect(stdout).toContain('Options of empty\n      --folder FOLDER    directory to remove\n');
     expect(stdout).toMatch(/--all .*\n {6}--yes NAME .*\n\nSelection/);
   });
 
   test.each([
-    [[], '--folder is needed', 'type for example --folder /srv/old'],
+    [[], '--folder is required', '--folder /srv/old'],
     [['--foldr', 'x'], "unknown option '--foldr'", 'did you mean --folder?'],
-    [['--all=yes', '--folder', 'x'], '--all takes no value', 'type --all alone'],
-    [['--folder', 'x'], 'x is deleted on 5 hosts: nobody has agreed to that', '--yes lab'],
-    [['--folder', 'x', '--yes', 'lap'], "what was typed is not 'lab'", '--yes lab'],
-  ])('%j is refused before anything is contacted', async (args, wrong, fix) => {
-    const before = door.connections();
+    [['--all=yes', '--folder', 'x'], '--all takes no value', '--all without a value'],
+    [['--folder', 'x'], 'confirmation required: x is deleted on 5 hosts', '--yes lab'],
+    [['--folder', 'x', '--yes', 'lap'], "does not match 'lab'", '--yes lab'],
+  ])('%j is rejected before any host is contacted', async (args, message, fix) => {
+    const before = server.connections();
     const { code, stderr } = await run(...args);
-    expect(stderr).toContain(wrong);
+    expect(stderr).toContain(message);
     expect(stderr).toContain(fix);
-    expect({ code, visitors: door.connections() - before }).toEqual({ code: 3, visitors: 0 });
+    expect({ code, connections: server.connections() - before }).toEqual({ code: 3, connections: 0 });
   });
 
-  test('agreed to, or a check: the hosts are contacted', async () => {
+  test('hosts are contacted after --yes, or with --check', async () => {
     expect((await run('--folder', 'x', '--yes', 'lab')).code).toBe(4);
     expect((await run('--folder', 'x', '--check')).code).toBe(4);
   });
 });
 
-test('typed on a terminal', async () => {
+test('a confirmation on a terminal must match the name', async () => {
   const typing = (text: string) => ({ input: new PassThrough().end(text), output: new PassThrough() });
-  const wish = { name: 'lab', what: 'all is lost' };
-  await expect(requireConfirmation(wish, undefined, typing('lab\n'))).resolves.toBeUndefined();
-  await expect(requireConfirmation(wish, undefined, typing('yes\n'))).rejects.toThrow("what was typed is not 'lab'");
-  await expect(requireConfirmation(wish, undefined, typing(''))).rejects.toThrow('nobody has agreed');
+  const confirmation = { name: 'lab', what: 'this deletes all data' };
+  await expect(requireConfirmation(confirmation, undefined, typing('lab\n'))).resolves.toBeUndefined();
+  await expect(requireConfirmation(confirmation, undefined, typing('yes\n'))).rejects.toThrow("does not match 'lab'");
+  await expect(requireConfirmation(confirmation, undefined, typing(''))).rejects.toThrow('confirmation required');
 });

@@ -34,7 +34,7 @@ it('one Ctrl-C finishes the current resources, reports each host and can be resu
   expect(listFiles(three.outputDir)).toEqual(allFiles.filter((file) => /first|slow$/.test(file)));
   expect(stdout).toMatch(/"type":"stopping","text":"stopping after the current resource/);
   expect(stdout.match(/"type":"host-failed","host":"h\d"/g)).toHaveLength(3);
-  expect(stderr).toContain('h1, h2, h3: stopped in slow; remaining: slow, last\nto go on where it stopped: --resume\n');
+  expect(stderr).toContain('h1, h2, h3: stopped in slow; remaining: slow, last\nto resume: --resume\n');
   const resumed = await three.runInProcess('--resume', '--json');
   expect(resumed.code).toBe(0);
   expect(startedRoles(resumed.stdout)).toEqual(remainingRoles);

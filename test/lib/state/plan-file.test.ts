@@ -66,7 +66,7 @@ describe('--check --out, then --plan', () => {
     [['--plan', 'package.json'], 'create one: --check --out package.json'],
     [['--plan', 'x', '--tags', 'first'], '--plan without --tags'],
     [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], '--plan without --limit and --start-at'],
-    [['--plan', 'x', '--check'], 'type --plan x alone'],
+    [['--plan', 'x', '--check'], 'only --plan x'],
   ])('%j exits 3 with a fix', async (args, fix) => {
     const { code, stdout, stderr } = await three.runInProcess(...args);
     expect({ code, stdout }).toEqual({ code: 3, stdout: '' });

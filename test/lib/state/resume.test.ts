@@ -71,7 +71,7 @@ describe('--resume after a failure', () => {
     const check = await three.runInProcess('--resume', '--check');
     expect([unknown.code, check.code]).toEqual([3, 3]);
     expect(unknown.stderr).toContain('no previous run of three');
-    expect(check.stderr).toContain('type --resume, or --check');
+    expect(check.stderr).toContain('--resume cannot be combined with --check');
     expect(existsSync(join(three.folder, '.konverge'))).toBe(false);
   });
 
@@ -80,7 +80,7 @@ describe('--resume after a failure', () => {
     obstruct('h1');
     const { code, stderr } = await three.runInProcess('--skip-tags', 'slow', '--plain');
     expect({ code, warnings: stderr.match(/cannot write the journal/g)?.length }).toEqual({ code: 2, warnings: 1 });
-    expect(stderr).not.toContain('to go on where it stopped');
+    expect(stderr).not.toContain('to resume:');
     expect(existsSync(join(three.outputDir, 'h3/last'))).toBe(true);
   });
 

@@ -74,7 +74,10 @@ describe('password prompts', () => {
       { askPass: false, askBecomePass: true },
       stubPrompter('sudo-only'),
     );
-    expect([revealIfSet(hosts[0]?.ssh.password), revealIfSet(hosts[0]?.become.password)]).toEqual([undefined, 'sudo-only']);
+    expect([revealIfSet(hosts[0]?.ssh.password), revealIfSet(hosts[0]?.become.password)]).toEqual([
+      undefined,
+      'sudo-only',
+    ]);
     const none = collectCredentials([host('a')], noHosts, { askPass: false, askBecomePass: true }, stubPrompter(''));
     await expect(none).rejects.toMatchObject({ code: 'BadInput', message: expect.stringContaining('no password') });
   });

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { requireConfirmation } from '../../../lib/cli/prompts.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
+import { requireConfirmation } from '../../../lib/cli/prompts.ts';
 import { command, defineRole, play, playbook, sh, withFlags } from '../../../lib/index.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
@@ -23,7 +23,8 @@ const program = withFlags({
       .meta({ examples: ['/srv/old'] }),
     all: z.boolean().default(false).describe('remove several'),
   }),
-  book: ({ folder }) => playbook('empty', ({ all }) => [play('Remove the directory', all, [removeDirectory({ folder })])]),
+  book: ({ folder }) =>
+    playbook('empty', ({ all }) => [play('Remove the directory', all, [removeDirectory({ folder })])]),
   consent: (hosts, { folder }) => ({ name: 'lab', what: `${folder} is deleted on ${hosts.length} hosts` }),
 });
 

@@ -55,7 +55,7 @@ function readTemplate(path: string): string {
   } catch (error) {
     throw badInput(`template ${path} cannot be read`, {
       cause: error,
-      fix: "put the file in the role's templates/ directory and set `dir: import.meta.dirname` in defineRole",
+      fix: "put the file in the role's templates/ directory and set `dir` in defineRole",
     });
   }
 }

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 const day = 24 * 60 * 60;
 const now = Math.floor(Date.now() / 1000);
 
-/** The date so many days from now, as messages print it. */
+/** Returns the date `days` from now, in the format that messages use. */
 export const dateIn = (days: number): string => new Date((now + days * day) * 1000).toISOString().slice(0, 10);
 
-/** A real key that gpg created 100 days ago. Each call runs a minute later than the one before, from then on. */
+/** Creates a real gpg key dated 100 days ago. The faked clock advances one minute per gpg call. */
 export function expiringKey(home: string, name: string, algorithm = 'rsa2048') {
   let clock = now - 100 * day;
   const options = () => {
@@ -24,7 +24,7 @@ export function expiringKey(home: string, name: string, algorithm = 'rsa2048') {
   return {
     fingerprint,
     binary: () => gpg('--export', name),
-    /** The armored key after its expiry was set to so many days from now. */
+    /** Sets the expiry to `days` from now and returns the armored key. */
     expiringIn(days: number): string {
       gpg('--quick-set-expire', fingerprint, lifetime(days));
       return exported();
@@ -35,11 +35,11 @@ export function expiringKey(home: string, name: string, algorithm = 'rsa2048') {
     },
     clearSign: (from: string, to: string) => gpg('-u', name, '--output', to, '--clear-sign', from),
     detachSign: (from: string, to: string) => gpg('-u', name, '--output', to, '--armor', '--detach-sign', from),
-    async signRpms(folder: string): Promise<void> {
-      const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((each) => each.endsWith('.rpm'));
+    async signRpms(dir: string): Promise<void> {
+      const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((item) => item.endsWith('.rpm'));
       const macros = ['__gpg /usr/bin/gpg', `_gpg_name ${name}`, `_gpg_sign_cmd_extra_args ${options().join(' ')}`];
-      const paths = files.map((each) => join(folder, each));
-      execFileSync('rpmsign', [...macros.flatMap((each) => ['--define', each]), '--addsign', ...paths], {
+      const paths = files.map((item) => join(dir, item));
+      execFileSync('rpmsign', [...macros.flatMap((item) => ['--define', item]), '--addsign', ...paths], {
         stdio: 'pipe',
       });
     },

@@ -1,10 +1,11 @@
 import type { Sandbox } from './sandbox.ts';
 
 /**
- * A stand-in for systemctl(1) and journalctl(1), which do nothing where systemd does not run, and for sleep: it keeps one unit's
- * properties in `$MEMORY/unit` as KEY=VALUE lines, changes them as systemd would, and writes every verb to `$MEMORY/log`.
- * Masks are made and taken off
- * by the real one, which needs no running systemd for that. A file `$MEMORY/fail-VERB` makes that verb fail; `$MEMORY/dies` makes the unit fail right after its start.
+ * Installs stubs for systemctl(1), journalctl(1) and sleep. The systemctl stub keeps one unit's properties in
+ * `$MEMORY/unit` as KEY=VALUE lines, updates them as systemd would, and logs every verb to `$MEMORY/log`. Masking is
+ * delegated to the real systemctl, which needs no running systemd for that.
+ *
+ * Create `$MEMORY/fail-VERB` to make a verb fail, or `$MEMORY/dies` to make the unit fail right after it starts.
  */
 export async function fakeSystemd(host: Sandbox): Promise<void> {
   await host.stub('systemctl', systemctl);

@@ -4,44 +4,44 @@ import { onTestFinished } from 'vitest';
 
 export interface FileServer {
   readonly url: string;
-  /** `GET /x bytes=3-`, in order */
+  /** The received requests in order, such as `GET /x bytes=3-`. */
   readonly requests: string[];
 }
 
 export interface ServedFile {
   readonly body?: Buffer;
   readonly status?: number;
-  /** the connection is cut after so many bytes, the first time only */
+  /** Closes the first connection after this many bytes. */
   readonly cutAt?: number;
-  /** it is cut each time, not only the first */
+  /** Applies `cutAt` to every connection. */
   readonly cutAlways?: boolean;
-  /** after so many bytes nothing comes any more, and the connection stays open */
+  /** Stops sending after this many bytes and keeps the connection open. */
   readonly stallAt?: number;
-  /** Range headers are heeded; default true */
+  /** Honors Range headers. Default: true. */
   readonly ranges?: boolean;
 }
 
-/** An HTTP server of this test's own, closed afterwards. */
+/** Starts an HTTP server on loopback that is closed when the test finishes. */
 export async function serve(files: Readonly<Record<string, ServedFile>>): Promise<FileServer> {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const cut = new Set<string>();
   const server = createServer((request, response) => {
     const path = request.url ?? '';
-    asked.push(`GET ${path} ${request.headers.range ?? ''}`.trim());
+    requests.push(`GET ${path} ${request.headers.range ?? ''}`.trim());
     const { cutAt, cutAlways = false, ...served } = files[path] ?? { status: 404 };
     const cutNow = cutAt !== undefined && (cutAlways || !cut.has(path)) ? cutAt : undefined;
     cut.add(path);
-    answer(request, response, served, cutNow);
+    respond(request, response, served, cutNow);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {
     server.closeAllConnections();
     server.close();
   });
-  return { url: `http://127.0.0.1:${portOf(server)}`, requests: asked };
+  return { url: `http://127.0.0.1:${getPort(server)}`, requests };
 }
 
-function answer(
+function respond(
   request: IncomingMessage,
   response: ServerResponse,
   served: ServedFile,
@@ -65,7 +65,7 @@ function answer(
 const isAddress = (value: unknown): value is AddressInfo =>
   typeof value === 'object' && value !== null && 'port' in value;
 
-function portOf(server: Server): number {
+function getPort(server: Server): number {
   const address = server.address();
   return isAddress(address) ? address.port : 0;
 }

@@ -11,33 +11,33 @@ export interface FakePackage {
   readonly version: string;
   readonly depends?: readonly string[];
   readonly provides?: readonly string[];
-  /** its maintainer script starts NAME.service, as debhelper's does */
+  /** Adds a maintainer script that starts NAME.service, as debhelper does. */
   readonly service?: boolean;
-  /** RPM only: /usr/bin/NAME, a script of sh */
+  /** RPM only: a shell script to install as /usr/bin/NAME. */
   readonly program?: string;
-  /** RPM only: more lines for the head of its spec file */
+  /** RPM only: additional lines for the preamble of the spec file. */
   readonly head?: readonly string[];
 }
 
-/** A flat apt repository, the layout of pkgs.k8s.io, unsigned. @returns its folder */
-export async function debRepository(folder: string, packages: readonly FakePackage[]): Promise<string> {
-  const repo = join(folder, 'deb');
-  for (const each of packages) {
-    const root = join(folder, 'build', `${each.name}_${each.version}`);
+/** Builds an unsigned flat apt repository, the layout of pkgs.k8s.io, and returns its directory. */
+export async function debRepository(dir: string, packages: readonly FakePackage[]): Promise<string> {
+  const repo = join(dir, 'deb');
+  for (const item of packages) {
+    const root = join(dir, 'build', `${item.name}_${item.version}`);
     await mkdir(join(root, 'DEBIAN'), { recursive: true });
     await mkdir(join(root, 'etc'), { recursive: true });
-    await writeFile(join(root, 'DEBIAN/control'), control(each));
-    await writeFile(join(root, 'DEBIAN/conffiles'), `/etc/${each.name}.conf\n`);
-    await writeFile(join(root, `etc/${each.name}.conf`), `from ${each.version}\n`);
-    await writeFile(join(root, 'DEBIAN/postinst'), each.service === true ? postinst(each.name) : '#!/bin/sh\n', {
+    await writeFile(join(root, 'DEBIAN/control'), control(item));
+    await writeFile(join(root, 'DEBIAN/conffiles'), `/etc/${item.name}.conf\n`);
+    await writeFile(join(root, `etc/${item.name}.conf`), `from ${item.version}\n`);
+    await writeFile(join(root, 'DEBIAN/postinst'), item.service === true ? postinst(item.name) : '#!/bin/sh\n', {
       mode: 0o755,
     });
     await mkdir(repo, { recursive: true });
     await run('dpkg-deb', ['-Znone', '--build', '--root-owner-group', root, repo]);
   }
   await indexDeb(repo);
-  // apt reads it as _apt.
-  await chmod(folder, 0o755);
+  // apt reads the repository as the user _apt.
+  await chmod(dir, 0o755);
   return repo;
 }
 
@@ -53,7 +53,7 @@ const control = ({ name, version, depends = [], provides = [] }: FakePackage): s
     `Package: ${name}`,
     `Version: ${version}`,
     'Architecture: all',
-    'Maintainer: nobody <nobody@example.org>',
+    'Maintainer: Test <test@example.org>',
     ...(depends.length > 0 ? [`Depends: ${depends.join(', ')}`] : []),
     ...(provides.length > 0 ? [`Provides: ${provides.join(', ')}`] : []),
     'Description: made for a test',
@@ -69,22 +69,22 @@ if [ "$1" = configure ] && [ -d /run/systemd/system ]; then
 fi
 `;
 
-/** A dnf repository; with a key its packages are signed. @returns its folder */
+/** Builds a dnf repository and returns its directory. The packages are signed if a key is given. */
 export async function rpmRepository(
-  folder: string,
+  dir: string,
   packages: readonly FakePackage[],
   key?: Pick<Signer, 'signRpms'>,
 ): Promise<string> {
-  const repo = join(folder, 'rpm');
+  const repo = join(dir, 'rpm');
   await mkdir(repo, { recursive: true });
   await Promise.all(
-    packages.map(async (each) => {
-      const spec = join(folder, `${each.name}-${each.version}.spec`);
-      await writeFile(spec, specFile(each));
+    packages.map(async (item) => {
+      const spec = join(dir, `${item.name}-${item.version}.spec`);
+      await writeFile(spec, specFile(item));
       await run('rpmbuild', [
         '-bb',
         '--define',
-        `_topdir ${folder}/top-${each.name}-${each.version}`,
+        `_topdir ${dir}/top-${item.name}-${item.version}`,
         '--define',
         `_rpmdir ${repo}`,
         spec,
@@ -96,7 +96,7 @@ export async function rpmRepository(
   return repo;
 }
 
-/** `1.29.6-150500.1.1` is version and release. */
+/** A version such as `1.29.6-150500.1.1` is split into version and release. */
 function specFile({ name, version, depends = [], provides = [], program, head = [] }: FakePackage): string {
   const [upstream = '', release = '1'] = version.split('-');
   return [
@@ -106,17 +106,17 @@ function specFile({ name, version, depends = [], provides = [], program, head = 
     'Summary: made for a test',
     'License: none',
     'BuildArch: noarch',
-    ...depends.map((each) => `Requires: ${each}`),
-    ...provides.map((each) => `Provides: ${each}`),
+    ...depends.map((item) => `Requires: ${item}`),
+    ...provides.map((item) => `Provides: ${item}`),
     ...head,
     '%description',
     'made for a test',
-    ...(program === undefined ? ['%files'] : installed(name, program)),
+    ...(program === undefined ? ['%files'] : installSection(name, program)),
     '',
   ].join('\n');
 }
 
-const installed = (name: string, program: string): readonly string[] => [
+const installSection = (name: string, program: string): readonly string[] => [
   '%install',
   'mkdir -p %{buildroot}/usr/bin',
   `printf '#!/bin/sh\\n%s\\n' '${program}' >%{buildroot}/usr/bin/${name}`,

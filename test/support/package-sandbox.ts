@@ -6,34 +6,34 @@ import { onTestFinished } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { type RunEnvironment, runOn } from './resource-harness.ts';
 
-/** What a package manager writes to. */
-const layered = ['etc', 'var', 'usr', 'opt', 'root'];
+/** The top-level directories that a package manager writes to. */
+const overlayDirs = ['etc', 'var', 'usr', 'opt', 'root'];
 
 export interface PackageSandbox extends RunEnvironment {
-  /** Runs a script inside. @throws on a failure */
+  /** Runs a script in the sandbox and returns its stdout. @throws if the script fails */
   inside(script: ReturnType<typeof sh>): Promise<string>;
 }
 
 /**
- * This machine with a layer over it: whatever runs inside sees its real dpkg, apt, rpm and dnf, and what it writes stays in a
- * folder of the test (overlayfs in a mount namespace; needs root or user namespaces). /run/systemd/system exists inside,
- * and `systemctl` is a stand-in that writes its words to /var/systemctl.log and finds every unit enabled.
+ * Creates an overlay of this machine in which the real dpkg, apt, rpm and dnf run, and all writes go to a temporary
+ * directory. It uses overlayfs in a mount namespace, so it needs root or user namespaces. /run/systemd/system exists,
+ * and `systemctl` is a stub that logs its arguments to /var/systemctl.log and reports every unit as enabled.
  */
 export async function packageSandbox(): Promise<PackageSandbox> {
-  // In memory where that is possible: package databases are synced to disk again and again.
-  const folder = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-sandbox-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  for (const name of layered) {
-    await mkdir(join(folder, name, 'upper'), { recursive: true });
-    await mkdir(join(folder, name, 'work'), { recursive: true });
+  // Prefers tmpfs, because package databases are synced to disk frequently.
+  const dir = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-sandbox-'));
+  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  for (const name of overlayDirs) {
+    await mkdir(join(dir, name, 'upper'), { recursive: true });
+    await mkdir(join(dir, name, 'work'), { recursive: true });
   }
-  await mkdir(join(folder, 'run/systemd/system'), { recursive: true });
-  const enter = join(folder, 'enter');
-  await writeFile(enter, script(folder), { mode: 0o755 });
+  await mkdir(join(dir, 'run/systemd/system'), { recursive: true });
+  const enter = join(dir, 'enter');
+  await writeFile(enter, script(dir), { mode: 0o755 });
   const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-rm'];
-  const surroundings = { wrap: [...namespace, enter] };
+  const environment = { wrap: [...namespace, enter] };
   const inside: PackageSandbox['inside'] = async (command) => {
-    const result = await runOn('dash', command, surroundings);
+    const result = await runOn('dash', command, environment);
     if (result.code !== 0) throw new Error(`${command.text}: exit ${result.code}: ${result.stderr.toString()}`);
     return result.stdout.toString();
   };
@@ -45,18 +45,18 @@ echo "$*" >>/var/systemctl.log
 case " $* " in *' is-enabled '*) echo enabled;; esac
 END
 chmod 755 /usr/bin/systemctl`);
-  return { ...surroundings, inside };
+  return { ...environment, inside };
 }
 
-const script = (folder: string): string => `#!/bin/sh
+const script = (dir: string): string => `#!/bin/sh
 set -e
-for name in ${layered.join(' ')}; do
-  layer=${folder}/$name
+for name in ${overlayDirs.join(' ')}; do
+  layer=${dir}/$name
   mount -t overlay overlay -o "lowerdir=/$name,upperdir=$layer/upper,workdir=$layer/work" "/$name"
 done
-mount --bind ${folder}/run /run
-# What a developer keeps in /usr/local is not the host's. Nor is .bashrc, which every bash below RPM would read, since
-# bash takes Node's pipes for a network connection.
+mount --bind ${dir}/run /run
+# Exclude the developer's /usr/local. Their .bashrc is removed too: every bash that RPM starts would read it, because
+# bash mistakes Node's pipes for a network connection.
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 exec "$@"
 `;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { spawnLocalCommand } from '../../lib/connection/local-transport.ts';
 import type { Session } from '../../lib/connection/session.ts';
-import { createShell, type Shell as Starter } from '../../lib/connection/shell/shell.ts';
+import { createShell, type Shell as Launcher } from '../../lib/connection/shell/shell.ts';
 import { commandFailed, probeFailed } from '../../lib/core/errors.ts';
 import { isSecret, reveal } from '../../lib/core/secret.ts';
 import { type EnsureContext, ensureAll } from '../../lib/engine/ensure.ts';
@@ -18,87 +18,89 @@ import type {
 } from '../../lib/resources/contract.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 
-/** Every shell that a target's `/bin/sh` may be. */
+/** The shells that a host's `/bin/sh` can be. */
 export const shells = ['dash', 'bash --posix', 'busybox sh'] as const;
 export type Shell = (typeof shells)[number];
 
 export interface RunEnvironment {
-  /** folders searched before the system's, for stand-ins of `systemctl`, `apt-get` … */
+  /** Directories to put first on PATH, for stubs of commands such as `systemctl`. */
   readonly path?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** words put before the shell: `['unshare', '-m']` */
+  /** A command to run the shell under, such as `['unshare', '-m']`. */
   readonly wrap?: readonly string[];
 }
 
 const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Runs a script as a session would: cwd `/`, LC_ALL=C, no `set -e`, stdin empty unless given. Never throws on exit codes. */
+/**
+ * Runs a script as a session does: cwd `/`, LC_ALL=C, no `set -e`, empty stdin by default. Any exit code is returned.
+ */
 export async function runOn(
   shell: Shell,
   script: Script,
   { path = [], env = {}, wrap = [] }: RunEnvironment = {},
   stdin: Buffer | string = '',
 ): Promise<CommandResult> {
-  const words = [...wrap, ...shell.split(' ')];
+  const command = [...wrap, ...shell.split(' ')];
   const variables = Object.entries({ LC_ALL: 'C', HOME: '/root', PATH: [...path, systemPath].join(':'), ...env });
   const exports = lines(...variables.map(([name, value]) => sh`export ${`${name}=${value}`}`));
-  // One argument of exec is limited to 128 KiB.
-  if (script.text.length < 100_000) return started(lines(exports, sh`exec ${words} -c ${script.text}`), stdin);
-  const folder = await mkdtemp(join(tmpdir(), 'konverge-script-'));
+  // A single exec argument is limited to 128 KiB.
+  if (script.text.length < 100_000) return launch(lines(exports, sh`exec ${command} -c ${script.text}`), stdin);
+  const dir = await mkdtemp(join(tmpdir(), 'konverge-script-'));
   try {
-    await writeFile(join(folder, 'script'), script.text);
-    return await started(lines(exports, sh`exec ${words} ${join(folder, 'script')}`), stdin);
+    await writeFile(join(dir, 'script'), script.text);
+    return await launch(lines(exports, sh`exec ${command} ${join(dir, 'script')}`), stdin);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 
-const idle: Starter[] = [];
+const idle: Launcher[] = [];
 
-/** By a small shell, as `runProgram` does: to fork a process of the size of a test's takes longer than most scripts. */
-async function started(script: Script, stdin: Buffer | string): Promise<CommandResult> {
-  const starter = idle.pop() ?? (await newStarter());
-  const [result] = await starter.run({
+/** Runs a script through a pooled shell, because forking the large test process takes longer than most scripts. */
+async function launch(script: Script, stdin: Buffer | string): Promise<CommandResult> {
+  const launcher = idle.pop() ?? (await createLauncher());
+  const [result] = await launcher.run({
     scripts: [script.text],
     ...(stdin.length > 0 ? { stdin: Buffer.from(stdin) } : {}),
   });
-  if (starter.alive) idle.push(starter);
-  if (result === undefined) throw new Error('the shell that starts scripts gave no answer');
+  if (launcher.alive) idle.push(launcher);
+  if (result === undefined) throw new Error('the launcher shell returned no result');
   return result;
 }
 
-async function newStarter(): Promise<Starter> {
+async function createLauncher(): Promise<Launcher> {
   const pipe = await spawnLocalCommand('cd / && exec env -i sh');
   pipe.setRef(false);
   return createShell(pipe, { id: 'starter', uid: 0, maxOutput: 16 * 1024 * 1024 });
 }
 
-/** What the resource's own probe says, really run. @throws ProbeFailed as the engine would */
+/** Runs the resource's probe on this machine. @throws ProbeFailed, as the engine does */
 export async function probeOn<State>(
   shell: Shell,
   resource: Resource<State, unknown>,
-  surroundings?: RunEnvironment,
+  environment?: RunEnvironment,
 ): Promise<State> {
-  const result = await runOn(shell, resource.probe.script, surroundings);
+  const result = await runOn(shell, resource.probe.script, environment);
   if (result.code !== 0) {
     throw probeFailed(`exit ${result.code}: ${result.stderr.toString()}`, { ran: resource.probe.script.text });
   }
   return resource.probe.parse(result.stdout);
 }
 
-/** A Writer whose host is this machine: scripts really run. `ran` holds them all, in order. */
+/** A Writer that runs scripts on this machine and records them in order. */
 export interface LocalWriter extends Writer {
   readonly scripts: readonly Script[];
 }
 
-export function localWriter(shell: Shell = 'dash', surroundings?: RunEnvironment): LocalWriter {
-  const ran: Script[] = [];
+export function localWriter(shell: Shell = 'dash', environment?: RunEnvironment): LocalWriter {
+  const scripts: Script[] = [];
   return {
     host: 'local',
-    scripts: ran,
+    scripts,
     async run(script, { stdin = '', okCodes = [0], what = 'the script' } = {}) {
-      ran.push(script);
-      const result = await runOn(shell, script, surroundings, isSecret<string>(stdin) ? reveal(stdin) : stdin);
+      scripts.push(script);
+      const result = await runOn(shell, script, environment, isSecret<string>(stdin) ? reveal(stdin) : stdin);
       if (okCodes.includes(result.code)) return result;
       throw commandFailed(`${what} failed (exit ${result.code})`, {
         ran: script.text,
@@ -111,11 +113,11 @@ export function localWriter(shell: Shell = 'dash', surroundings?: RunEnvironment
 
 export const noPriorChanges: PriorChanges = { changed: () => false };
 export const changedOnly = (...changed: readonly AnyResource[]): PriorChanges => ({
-  changed: (each) => changed.includes(each),
+  changed: (resource) => changed.includes(resource),
 });
 
-/** A Session whose host is this machine: scripts really run. */
-export function sessionOn(shell: Shell, surroundings?: RunEnvironment, host = 'local'): Session {
+/** Creates a Session that runs scripts on this machine. */
+export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'local'): Session {
   let trips = 0;
   return {
     host,
@@ -126,12 +128,12 @@ export function sessionOn(shell: Shell, surroundings?: RunEnvironment, host = 'l
       trips += 1;
       const results: CommandResult[] = [];
       for (const [i, script] of scripts.entries()) {
-        results.push(await runOn(shell, script, surroundings, i === 0 ? stdin : ''));
+        results.push(await runOn(shell, script, environment, i === 0 ? stdin : ''));
       }
       return results;
     },
     async upload(localPath, remotePath) {
-      const { code } = await runOn(shell, sh`umask 077; cat >${remotePath}`, surroundings, await readFile(localPath));
+      const { code } = await runOn(shell, sh`umask 077; cat >${remotePath}`, environment, await readFile(localPath));
       if (code !== 0) throw new Error(`upload to ${remotePath}: exit ${code}`);
     },
     lock: () => Promise.resolve(),
@@ -140,15 +142,15 @@ export function sessionOn(shell: Shell, surroundings?: RunEnvironment, host = 'l
   };
 }
 
-/** Ensures one resource on this machine. Returns what was changed. @throws KonvergeError as the engine does */
+/** Ensures one resource on this machine and returns its changes. @throws KonvergeError, as the engine does */
 export async function converge(
   shell: Shell,
   resource: AnyResource,
-  { changed = [], ...surroundings }: RunEnvironment & { readonly changed?: readonly AnyResource[] } = {},
+  { changed = [], ...environment }: RunEnvironment & { readonly changed?: readonly AnyResource[] } = {},
 ): Promise<readonly Change[]> {
   let changes: readonly Change[] = [];
-  const session = sessionOn(shell, surroundings);
-  const bench: EnsureContext = {
+  const session = sessionOn(shell, environment);
+  const context: EnsureContext = {
     session,
     probe: (scripts) => session.run(scripts, { repeatable: true }),
     beforeApply: () => Promise.resolve(),
@@ -158,17 +160,17 @@ export async function converge(
     throwIfInterrupted: () => {},
     assertPlanned: () => {},
     reportOutput: () => {},
-    report: (_resource, _status, found) => {
-      changes = found;
+    report: (_resource, _status, reported) => {
+      changes = reported;
     },
   };
-  await ensureAll(bench, [resource]);
+  await ensureAll(context, [resource]);
   return changes;
 }
 
-/** A folder of this test's own, gone afterwards. */
+/** Creates a directory that is removed when the test finishes. */
 export async function tempDir(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'konverge-test-'));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+  const dir = await mkdtemp(join(tmpdir(), 'konverge-test-'));
+  onTestFinished(() => rm(dir, { recursive: true, force: true }));
+  return dir;
 }

@@ -8,38 +8,38 @@ import { onTestFinished } from 'vitest';
 import type { RunEnvironment } from './resource-harness.ts';
 
 /**
- * A machine of this test's own as far as /etc and /var/lib go: all its scripts and daemons run in one mount namespace where
- * these are writable layers over the real ones, gone after the test.
+ * A private mount namespace for one test, in which /etc and /var/lib are writable overlays of the real directories. It
+ * is removed when the test finishes.
  */
 export interface Sandbox {
   readonly environment: RunEnvironment;
-  /** Writes a file of the layer (`/etc/fstab`), in the place of a link too. */
+  /** Writes a file in the sandbox. A symlink at the path is replaced. */
   put(path: string, content: string, mode?: number): Promise<void>;
-  /** What the sandbox has at the path; undefined = not written in it. */
+  /** Reads a file, or returns undefined if it was not written in the sandbox. */
   get(path: string): Promise<string | undefined>;
-  /** Puts a program before the system's: a stand-in of `systemctl`, `swapoff` … */
+  /** Puts a stub for a command such as `systemctl` first on PATH. */
   stub(name: string, script: string): Promise<void>;
-  /** Folder for what stand-ins remember; `$MEMORY` in them. */
+  /** A directory for the state of stubs, available to them as `$MEMORY`. */
   readonly memory: string;
-  /** Before the end of the test: no script can be run in it any more. */
+  /** Shuts the sandbox down early. Scripts can no longer run in it. */
   readonly end: () => void;
 }
 
 export interface SandboxOptions {
-  /** path in the sandbox → content of a file that is bind-mounted there */
+  /** Files to bind-mount, as a map from path to content. */
   readonly mounted?: Readonly<Record<string, string>>;
-  /** paths of tmpfs-like folders that hide the real ones: `/proc/sys` */
+  /** Directories to replace with empty ones, such as `/proc/sys`. */
   readonly folders?: readonly string[];
-  /** more folders that are writable layers over the real ones */
+  /** Additional directories to cover with a writable overlay. */
   readonly layers?: readonly string[];
-  /** one of `folders`, mounted read-only */
+  /** One of `folders` to mount read-only. */
   readonly readOnly?: string;
-  /** a hostname of its own as well */
+  /** Also creates a UTS namespace, for a private hostname. */
   readonly uts?: boolean;
 }
 
-/** In memory: unmounting a layer syncs its file system. */
-async function rootFolder(): Promise<string> {
+/** Prefers tmpfs, because unmounting an overlay syncs its file system. */
+async function createRoot(): Promise<string> {
   const root = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'konverge-test-'));
   onTestFinished(() => rm(root, { recursive: true, force: true }));
   return root;
@@ -47,47 +47,47 @@ async function rootFolder(): Promise<string> {
 
 export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
   const { mounted = {}, folders = [], layers = [], readOnly, uts = false } = options;
-  const root = await rootFolder();
-  const inside = (path: string): string => join(root, 'upper', path);
+  const root = await createRoot();
+  const upperPath = (path: string): string => join(root, 'upper', path);
   const memory = join(root, 'memory');
   const bin = join(root, 'bin');
-  await Promise.all([memory, bin].map((each) => mkdir(each)));
+  await Promise.all([memory, bin].map((dir) => mkdir(dir)));
   const mounts: string[] = [];
   for (const layer of ['/etc', '/var/lib', ...layers]) {
-    await mkdir(inside(layer), { recursive: true });
+    await mkdir(upperPath(layer), { recursive: true });
     await mkdir(join(root, 'work', layer), { recursive: true });
-    const layered = `lowerdir=${layer},upperdir=${inside(layer)},workdir=${join(root, 'work', layer)}`;
-    mounts.push(`mount -t overlay -o ${layered} overlay ${layer}`);
+    const mountOptions = `lowerdir=${layer},upperdir=${upperPath(layer)},workdir=${join(root, 'work', layer)}`;
+    mounts.push(`mount -t overlay -o ${mountOptions} overlay ${layer}`);
   }
   for (const [path, content] of Object.entries(mounted)) {
-    await mkdir(dirname(inside(path)), { recursive: true });
+    await mkdir(dirname(upperPath(path)), { recursive: true });
     await writeFile(join(memory, path.replaceAll('/', '_')), content);
     mounts.push(`mount --bind ${join(memory, path.replaceAll('/', '_'))} ${path}`);
   }
   for (const path of folders) {
-    await mkdir(inside(path), { recursive: true });
-    mounts.push(`mount --bind ${inside(path)} ${path}`);
+    await mkdir(upperPath(path), { recursive: true });
+    mounts.push(`mount --bind ${upperPath(path)} ${path}`);
   }
   if (readOnly !== undefined) mounts.push(`mount -o remount,bind,ro ${readOnly}`);
-  const { pid, end } = await held(mounts, uts);
-  // What lies below a layer is not to be changed behind its back: through the eyes of the one that holds it.
-  const seen = (path: string): string =>
-    folders.some((each) => path.startsWith(`${each}/`)) ? inside(path) : `/proc/${pid}/root${path}`;
+  const { pid, end } = await startHolder(mounts, uts);
+  // The directories of a mounted overlay must not be modified directly, so go through the holder's mount namespace.
+  const visiblePath = (path: string): string =>
+    folders.some((dir) => path.startsWith(`${dir}/`)) ? upperPath(path) : `/proc/${pid}/root${path}`;
   return {
     memory,
-    environment: { path: [bin], env: { MEMORY: memory }, wrap: ['nsenter', ...entrances(pid, uts)] },
+    environment: { path: [bin], env: { MEMORY: memory }, wrap: ['nsenter', ...nsenterArgs(pid, uts)] },
     end,
     async put(path, content, mode = 0o644) {
-      await mkdir(dirname(seen(path)), { recursive: true });
-      // What a link leads to may lie outside of the layers: /etc/os-release is the machine's own /usr/lib/os-release.
-      const found = await lstat(seen(path)).catch(() => undefined);
-      if (found?.isSymbolicLink()) await rm(seen(path));
-      await writeFile(seen(path), content);
-      await chmod(seen(path), mode);
+      await mkdir(dirname(visiblePath(path)), { recursive: true });
+      // A symlink may point outside the overlays: /etc/os-release links to the real /usr/lib/os-release.
+      const stats = await lstat(visiblePath(path)).catch(() => undefined);
+      if (stats?.isSymbolicLink()) await rm(visiblePath(path));
+      await writeFile(visiblePath(path), content);
+      await chmod(visiblePath(path), mode);
     },
     async get(path) {
-      const at = path in mounted ? join(memory, path.replaceAll('/', '_')) : inside(path);
-      return readFile(at, 'utf8').catch(() => undefined);
+      const source = path in mounted ? join(memory, path.replaceAll('/', '_')) : upperPath(path);
+      return readFile(source, 'utf8').catch(() => undefined);
     },
     async stub(name, script) {
       await writeFile(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -97,28 +97,28 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
 
 const isRoot = process.getuid?.() === 0;
 
-/** Words of nsenter(1). */
-const entrances = (pid: number, uts: boolean): readonly string[] => [
+/** Returns the nsenter(1) arguments that enter the holder's namespaces. */
+const nsenterArgs = (pid: number, uts: boolean): readonly string[] => [
   ...(isRoot ? [] : [`--user=/proc/${pid}/ns/user`, '--preserve-credentials']),
   `--mount=/proc/${pid}/ns/mnt`,
   ...(uts ? [`--uts=/proc/${pid}/ns/uts`] : []),
 ];
 
-/** A process that does nothing but keep the namespaces, with these mounts. Killed after the test. */
-async function held(
+/** Starts a process that performs the mounts and keeps the namespaces alive until the test finishes. */
+async function startHolder(
   mounts: readonly string[],
   uts: boolean,
 ): Promise<{ readonly pid: number; readonly end: () => void }> {
-  const words = ['--mount', ...(isRoot ? [] : ['--map-root-user']), ...(uts ? ['--uts'] : [])];
+  const args = ['--mount', ...(isRoot ? [] : ['--map-root-user']), ...(uts ? ['--uts'] : [])];
   const prepare = `${mounts.join(' && ')} && echo ready && exec sleep infinity`;
-  const holder = spawn('unshare', [...words, 'sh', '-c', prepare], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const holder = spawn('unshare', [...args, 'sh', '-c', prepare], { stdio: ['ignore', 'pipe', 'inherit'] });
   const end = (): void => void holder.kill('SIGKILL');
   onTestFinished(async () => {
     end();
     if (holder.exitCode === null && holder.signalCode === null) await once(holder, 'exit');
   });
-  const began = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
-  if (holder.pid === undefined || !String(began[0]).startsWith('ready'))
-    throw new Error('the mounts of a sandbox failed');
+  const firstEvent = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
+  if (holder.pid === undefined || !String(firstEvent[0]).startsWith('ready'))
+    throw new Error('cannot mount the sandbox');
   return { pid: holder.pid, end };
 }

@@ -10,11 +10,11 @@ export interface Signer {
   readonly binary: Buffer;
   clearSign(from: string, to: string): Promise<void>;
   detachSign(from: string, to: string): Promise<void>;
-  /** every package below this folder */
-  signRpms(folder: string): Promise<void>;
+  /** Signs every package below the directory. */
+  signRpms(dir: string): Promise<void>;
 }
 
-/** A key of its own in `home`, which must have a short path: gpg-agent's socket lies there. */
+/** Creates a signing key in `home`. The path must be short, because it holds gpg-agent's socket. */
 export async function createSigner(home: string, name: string): Promise<Signer> {
   const gpg = (...args: readonly string[]) =>
     run('gpg', [
@@ -37,15 +37,15 @@ export async function createSigner(home: string, name: string): Promise<Signer> 
     armored: await readFile(join(home, `${name}.asc`), 'utf8'),
     binary: await readFile(join(home, `${name}.gpg`)),
     clearSign: async (from, to) => void (await gpg('--output', to, '--clear-sign', from)),
-    signRpms: async (folder) => {
-      const names = await readdir(folder, { recursive: true });
-      const files = names.filter((each) => each.endsWith('.rpm')).map((each) => join(folder, each));
+    signRpms: async (dir) => {
+      const names = await readdir(dir, { recursive: true });
+      const files = names.filter((item) => item.endsWith('.rpm')).map((item) => join(dir, item));
       const macros = ['__gpg /usr/bin/gpg', `_gpg_path ${home}`, `_gpg_name ${name}`];
-      await run('rpmsign', [...macros.flatMap((each) => ['--define', each]), '--addsign', ...files]);
+      await run('rpmsign', [...macros.flatMap((item) => ['--define', item]), '--addsign', ...files]);
     },
     detachSign: async (from, to) => void (await gpg('--output', to, '--armor', '--detach-sign', from)),
   };
 }
 
-/** gpg-agent outlives gpg by itself. */
+/** Stops the gpg-agent that gpg leaves running. */
 export const stopGpgAgent = (home: string) => run('gpgconf', ['--homedir', home, '--kill', 'gpg-agent']);

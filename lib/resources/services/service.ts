@@ -141,5 +141,5 @@ const describeAction = (verb: string, current: string): string =>
 
 const describeActive = ({ load, active, sub }: ServiceState): string => {
   if (load === 'not-found') return 'not installed';
-  return active === 'activating' || active === 'deactivating' ? `${active} (${sub})` : active;
+  return active === 'activating' || active === 'deactivating' ? `${active}, ${sub}` : active;
 };

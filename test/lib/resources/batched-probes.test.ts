@@ -15,29 +15,29 @@ import { sh } from '../../../lib/script/sh.ts';
 import { probeOn, type RunEnvironment, runOn, type Shell, shells, tempDir } from '../../support/resource-harness.ts';
 import { withSystemd } from './systemd.ts';
 
-/** The states of resources whose questions are asked as one. */
-async function statesTogether(shell: Shell, resources: readonly AnyResource[], surroundings?: RunEnvironment) {
+/** Runs the resources' probes as one batch and returns their states. */
+async function probeBatched(shell: Shell, resources: readonly AnyResource[], environment?: RunEnvironment) {
   const scripts = resources.map(({ probe }) => probe.script);
   const kinds = new Set(scripts.map(({ kind }) => kind));
   const [kind] = kinds;
-  if (kind === undefined || kinds.size > 1) throw new Error('these are not of one kind');
+  if (kind === undefined || kinds.size > 1) throw new Error('the probes cannot be batched together');
   const { script, answers } = kind(scripts);
-  const { code, stdout } = await runOn(shell, script, surroundings);
+  const { code, stdout } = await runOn(shell, script, environment);
   expect(code).toBe(0);
   return resources.map(({ probe }, i) => probe.parse(answers(stdout)?.[i] ?? Buffer.from('no answer')));
 }
 
-async function expectAsAlone(shell: Shell, resources: readonly AnyResource[], surroundings?: RunEnvironment) {
-  const alone = await Promise.all(resources.map((each) => probeOn(shell, each, surroundings)));
-  expect(await statesTogether(shell, resources, surroundings)).toEqual(alone);
+async function expectSameAsUnbatched(shell: Shell, resources: readonly AnyResource[], environment?: RunEnvironment) {
+  const unbatched = await Promise.all(resources.map((resource) => probeOn(shell, resource, environment)));
+  expect(await probeBatched(shell, resources, environment)).toEqual(unbatched);
 }
 
-test('services, by systemd itself', async () => {
-  const it = await withSystemd({
+test('batched service probes match individual ones on real systemd', async () => {
+  const box = await withSystemd({
     '/etc/systemd/system/first.service': '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nAlias=other.service\n',
     '/var/lib/konverge/units/first.service': 'one two three\n',
   });
-  await runOn('dash', sh`systemctl enable --now first.service; systemctl mask second.service`, it.environment);
+  await runOn('dash', sh`systemctl enable --now first.service; systemctl mask second.service`, box.environment);
   const restartOn = [file('/etc/passwd', { content: '' }), file('/etc/nowhere', { content: '' })];
   const services = [
     service('missing.service', {}),
@@ -45,74 +45,82 @@ test('services, by systemd itself', async () => {
     service('other', {}),
     service('second.service', { reloadOn: restartOn }),
   ];
-  for (const shell of shells) await expectAsAlone(shell, services, it.environment);
-  expect(await probeOn('dash', services[1] ?? service('x', {}), it.environment)).toMatchObject({
+  for (const shell of shells) await expectSameAsUnbatched(shell, services, box.environment);
+  expect(await probeOn('dash', services[1] ?? service('x', {}), box.environment)).toMatchObject({
     active: 'active',
-    note: { invocation: 'one' },
+    record: { invocation: 'one' },
   });
 });
 
-test.each(shells)('what is at paths, by %s', async (shell) => {
-  const folder = await tempDir();
-  const at = (name: string): string => join(folder, name);
+test.each(shells)('batched path probes match individual ones under %s', async (shell) => {
+  const dir = await tempDir();
+  const pathTo = (name: string): string => join(dir, name);
   await runOn(
     'dash',
-    sh`cd ${folder} && mkdir folder && mkfifo pipe && ln -s same link && ln -s nowhere broken && chmod 2750 folder
+    sh`cd ${dir} && mkdir folder && mkfifo pipe && ln -s same link && ln -s nowhere broken && chmod 2750 folder
 printf same >same; printf same >'a  name // of it\'; printf 'other\n\n' >other; cp other bytes; printf '\377\0' >>bytes; chown 7:8 other`,
   );
   const names = ['same', 'a  name // of it\\', 'other', 'bytes', 'missing', 'link', 'broken', 'folder', 'pipe'];
   const files = names.flatMap((name) => [
-    file(at(name), { content: 'same' }),
-    file(at(name), { content: secret('same') }),
-    absent(at(name)),
-    line(at(name), { line: 'other' }),
-    download(at(name), { urls: ['https://example.test/x'], sha256: '0'.repeat(64) }),
+    file(pathTo(name), { content: 'same' }),
+    file(pathTo(name), { content: secret('same') }),
+    absent(pathTo(name)),
+    line(pathTo(name), { line: 'other' }),
+    download(pathTo(name), { urls: ['https://example.test/x'], sha256: '0'.repeat(64) }),
   ]);
-  await expectAsAlone(shell, [...files, sysctls('99-x.conf', { 'kernel.panic': 1 })]);
+  await expectSameAsUnbatched(shell, [...files, sysctls('99-x.conf', { 'kernel.panic': 1 })]);
 });
 
-test('what is at paths, where nobody asks for a sum', () =>
-  expectAsAlone('dash', [absent('/etc/passwd'), absent('/nowhere')]));
+test('path probes can be batched when none needs a checksum', () =>
+  expectSameAsUnbatched('dash', [absent('/etc/passwd'), absent('/nowhere')]));
 
-test.each(shells)('objects of a cluster, by %s', async (shell) => {
-  const folder = await tempDir();
-  // It has all that it is asked for, but knows no Odd.
+test.each(shells)('batched manifest probes match individual ones under %s', async (shell) => {
+  const dir = await tempDir();
+  // This stub returns every requested object, but does not know the kind Odd.
   const kubectl = `#!/bin/sh
-asked=$(cat)
-case $asked in *'"Odd"'*) echo 'error: no matches for kind "Odd"' >&2; exit 1 ;; esac
-printf '%s' "$asked"`;
-  await writeFile(join(folder, 'kubectl'), kubectl, { mode: 0o755 });
+request=$(cat)
+case $request in *'"Odd"'*) echo 'error: no matches for kind "Odd"' >&2; exit 1 ;; esac
+printf '%s' "$request"`;
+  await writeFile(join(dir, 'kubectl'), kubectl, { mode: 0o755 });
   const object = (kind: string, apiVersion: string) => ({ apiVersion, kind, metadata: { name: 'x', namespace: 'y' } });
-  const one = object('ConfigMap', 'v1');
+  const configMap = object('ConfigMap', 'v1');
   const kubeconfig = '/etc/hostname';
-  const wishes: readonly AnyResource[] = [
-    manifest('one', { kubeconfig, documents: [one] }),
+  const resources: readonly AnyResource[] = [
+    manifest('one', { kubeconfig, documents: [configMap] }),
     manifest('two', { kubeconfig, documents: [object('Odd', 'a.example/v1'), object('Foo', 'b.example/v1')] }),
-    manifest('three', { kubeconfig, documents: [one, object('Foo', 'b.example/v1')], owned: false }),
+    manifest('three', { kubeconfig, documents: [configMap, object('Foo', 'b.example/v1')], owned: false }),
   ];
-  const changesOf = (states: readonly unknown[]) =>
-    wishes.map((each, i) => each.diff(states[i], { changed: () => false }).map(({ path }) => path));
-  const alone = await Promise.all(wishes.map((each) => probeOn(shell, each, { path: [folder] })));
-  expect(changesOf(alone)).toEqual([['ConfigMap y/x'], ['Odd y/x', 'Foo y/x'], []]);
-  expect(changesOf(await statesTogether(shell, wishes, { path: [folder] }))).toEqual(changesOf(alone));
-  const nowhere = [1, 2].map(() => manifest('x', { kubeconfig: '/nowhere', documents: [one] }));
-  await expectAsAlone(shell, nowhere, { path: [folder] });
+  const listChanges = (states: readonly unknown[]) =>
+    resources.map((resource, i) => resource.diff(states[i], { changed: () => false }).map(({ path }) => path));
+  const unbatched = await Promise.all(resources.map((resource) => probeOn(shell, resource, { path: [dir] })));
+  expect(listChanges(unbatched)).toEqual([
+    ['update ConfigMap y/x (manifest changed)'],
+    ['create Odd y/x', 'update Foo y/x (manifest changed)'],
+    [],
+  ]);
+  expect(listChanges(await probeBatched(shell, resources, { path: [dir] }))).toEqual(listChanges(unbatched));
+  const withoutKubeconfig = [1, 2].map(() => manifest('x', { kubeconfig: '/nowhere', documents: [configMap] }));
+  await expectSameAsUnbatched(shell, withoutKubeconfig, { path: [dir] });
 });
 
-test('what cannot be told apart is no answer', () => {
+test('batch output that cannot be split yields no results', () => {
   const { script } = service('a.service', {}).probe;
-  expect(script.kind?.([script, script]).answers(Buffer.from('Id=a.service\nnote=\nnote=\n'))).toBeUndefined();
+  expect(script.kind?.([script, script]).answers(Buffer.from('Id=a.service\nrecord=\nrecord=\n'))).toBeUndefined();
   const objects = manifest('x', {
     kubeconfig: '/x',
     documents: [{ apiVersion: 'v1', kind: 'X', metadata: { name: 'x' } }],
   });
-  const question = objects.probe.script;
-  expect(question.kind?.([question, question]).answers(Buffer.from('asked\n'))).toBeUndefined();
+  const manifestScript = objects.probe.script;
+  expect(manifestScript.kind?.([manifestScript, manifestScript]).answers(Buffer.from('asked\n'))).toBeUndefined();
 });
 
-test.each(shells)('packages, by %s', async (shell) => {
-  const wishes: readonly AnyResource[] = [pkg('tar'), pkgAbsent('no-such-package'), pkg(['dpkg', 'no-such-package'])];
-  const states = await statesTogether(shell, wishes);
-  const changes = wishes.map((each, i) => each.diff(states[i], { changed: () => false }));
-  expect(changes).toEqual([[], [], [{ path: 'no-such-package', to: 'installed' }]]);
+test.each(shells)('batched package probes report the right changes under %s', async (shell) => {
+  const resources: readonly AnyResource[] = [
+    pkg('tar'),
+    pkgAbsent('no-such-package'),
+    pkg(['dpkg', 'no-such-package']),
+  ];
+  const states = await probeBatched(shell, resources);
+  const changes = resources.map((resource, i) => resource.diff(states[i], { changed: () => false }));
+  expect(changes).toEqual([[], [], [{ path: 'install no-such-package' }]]);
 });

@@ -17,63 +17,69 @@ test.each([
   ['10.0.0.1:5000/kube/pause:3.9', '10.0.0.1:5000/kube/pause:3.9'],
   [`registry.k8s.io/pause@${digest}`, `registry.k8s.io/pause@${digest}`],
   [`registry.k8s.io/pause:3.9@${digest}`, `registry.k8s.io/pause@${digest}`],
-])('%s is %s to containerd', (ref, name) => expect(imageName(ref)).toBe(name));
+])('imageName normalizes %s to %s', (ref, name) => expect(imageName(ref)).toBe(name));
 
-test.each([[''], ['a b'], ['a"b'], ['a/'], ['a//b'], ['a@sha256:12'], ['/a']])('%j names no image', (ref) => {
-  expect(() => image(ref)).toThrow('not the name of an image');
-});
+test.each([[''], ['a b'], ['a"b'], ['a/'], ['a//b'], ['a@sha256:12'], ['/a']])(
+  'image refuses the reference %j',
+  (ref) => {
+    expect(() => image(ref)).toThrow('is not a valid image reference');
+  },
+);
 
-/** A host whose `ctr` and `crictl` keep names in a file; `/run/containerd/containerd.sock` is there or not. */
+/**
+ * Creates a host with stubs for `ctr` and `crictl` that store image names in a file. `running` creates containerd's
+ * socket.
+ */
 async function host(
   tools: readonly string[],
   running: boolean,
   images = '',
 ): Promise<RunEnvironment & { log(): Promise<string> }> {
-  const folder = await tempDir();
-  await writeFile(join(folder, 'images'), images);
-  const bin = join(folder, 'bin');
+  const dir = await tempDir();
+  await writeFile(join(dir, 'images'), images);
+  const bin = join(dir, 'bin');
   await mkdir(bin);
-  await mkdir(join(folder, 'run/containerd'), { recursive: true });
+  await mkdir(join(dir, 'run/containerd'), { recursive: true });
   const tool = `#!/bin/sh
-echo "\${0##*/} $*" >>${folder}/log
+echo "\${0##*/} $*" >>${dir}/log
 case " $* " in
-*' ls '*) for last; do :; done; last=\${last#name==?}; grep -Fx "\${last%?}" ${folder}/images 2>/dev/null;;
-*' inspecti '*) for last; do :; done; grep -Fx "$last" ${folder}/images;;
-*meeting*) for i in $(seq 100); do [ $(grep -c meeting ${folder}/log) -lt 2 ] || exit 0; sleep 0.05; done; exit 1;;
+*' ls '*) for last; do :; done; last=\${last#name==?}; grep -Fx "\${last%?}" ${dir}/images 2>/dev/null;;
+*' inspecti '*) for last; do :; done; grep -Fx "$last" ${dir}/images;;
+*concurrent*) for i in $(seq 100); do [ $(grep -c concurrent ${dir}/log) -lt 2 ] || exit 0; sleep 0.05; done; exit 1;;
 *missing*) echo 'not found' >&2; exit 1;;
-*' pull '*) for last; do :; done; echo "$last" >>${folder}/images;;
+*' pull '*) for last; do :; done; echo "$last" >>${dir}/images;;
 esac
 `;
   for (const name of tools) await writeFile(join(bin, name), tool, { mode: 0o755 });
-  const enter = join(folder, 'enter');
-  await writeFile(enter, `#!/bin/sh\nmount --bind ${folder}/run /run && exec "$@"\n`, { mode: 0o755 });
+  const enter = join(dir, 'enter');
+  await writeFile(enter, `#!/bin/sh\nmount --bind ${dir}/run /run && exec "$@"\n`, { mode: 0o755 });
   if (running) {
     const server = createServer();
-    await new Promise<void>((resolve) => server.listen(join(folder, 'run/containerd/containerd.sock'), resolve));
+    await new Promise<void>((resolve) => server.listen(join(dir, 'run/containerd/containerd.sock'), resolve));
     onTestFinished(() => void server.close());
   }
   const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-rm'];
-  return { path: [bin], wrap: [...namespace, enter], log: () => readFile(join(folder, 'log'), 'utf8') };
+  return { path: [bin], wrap: [...namespace, enter], log: () => readFile(join(dir, 'log'), 'utf8') };
 }
 
-test('a site without internet has to have it', async () => {
-  const nothing = { text: () => Promise.reject(new Error()), output: () => Promise.reject(new Error()) };
-  expect(await image('pause:3.9').needs?.images?.(nothing)).toEqual(['docker.io/library/pause:3.9']);
+test('image lists itself as needed for an air-gapped bundle', async () => {
+  const noArtifacts = { text: () => Promise.reject(new Error()), output: () => Promise.reject(new Error()) };
+  expect(await image('pause:3.9').needs?.images?.(noArtifacts)).toEqual(['docker.io/library/pause:3.9']);
 });
 
-describe('on a host', () => {
-  test.each(shells)('crictl pulls, as the kubelet will, %s', async (shell) => {
-    const here = await host(['ctr', 'crictl'], true);
-    expect(await converge(shell, image('pause:3.9'), here)).toEqual([
-      { path: 'image', to: 'docker.io/library/pause:3.9' },
+describe('image on a host', () => {
+  test.each(shells)('pulls with crictl under %s', async (shell) => {
+    const environment = await host(['ctr', 'crictl'], true);
+    expect(await converge(shell, image('pause:3.9'), environment)).toEqual([
+      { path: 'pull image', to: 'docker.io/library/pause:3.9' },
     ]);
-    expect(await here.log()).toMatch(
+    expect(await environment.log()).toMatch(
       /^crictl .*unix:\/\/\/run\/containerd\/containerd.sock pull docker.io\/library\/pause:3.9$/m,
     );
-    expect(await converge(shell, image('pause:3.9'), here)).toEqual([]);
+    expect(await converge(shell, image('pause:3.9'), environment)).toEqual([]);
   });
 
-  test('without crictl, or for another namespace, ctr does', async () => {
+  test('pulls with ctr if crictl is missing or the namespace differs', async () => {
     const bare = await host(['ctr'], true);
     await converge('dash', image('pause:3.9'), bare);
     expect(await bare.log()).toMatch(/^ctr -n k8s.io images pull .*docker.io\/library\/pause:3.9$/m);
@@ -82,24 +88,24 @@ describe('on a host', () => {
     expect(await both.log()).toMatch(/^ctr -n buildkit images pull/m);
   });
 
-  test.each(shells)('several are pulled at the same time, each once, however many, %s', async (shell) => {
-    const here = await host(['crictl'], true);
-    // Each of the first two ends only when the other has begun.
-    const refs = ['meeting:1', 'meeting:2', 'x:0', ...Array.from({ length: 9 }, (_, i) => `x:${i}`)];
-    await pullImages(localWriter(shell, here), refs);
-    expect((await here.log()).match(/ pull /g)).toHaveLength(11);
+  test.each(shells)('pulls many images concurrently, each once, under %s', async (shell) => {
+    const environment = await host(['crictl'], true);
+    // Each of the first two pulls only finishes once the other has started.
+    const refs = ['concurrent:1', 'concurrent:2', 'x:0', ...Array.from({ length: 9 }, (_, i) => `x:${i}`)];
+    await pullImages(localWriter(shell, environment), refs);
+    expect((await environment.log()).match(/ pull /g)).toHaveLength(11);
   });
 
-  test.each(shells)('of several the one that fails is named, %s', async (shell) => {
+  test.each(shells)('names the image that failed among several, under %s', async (shell) => {
     const pulled = pullImages(localWriter(shell, await host(['crictl'], true)), ['a', 'missing', 'b']);
-    await expect(pulled).rejects.toMatchObject({ message: 'docker.io/library/missing:latest cannot be pulled' });
+    await expect(pulled).rejects.toMatchObject({ message: 'cannot pull docker.io/library/missing:latest' });
   });
 
-  test('says why it cannot', async () => {
-    await expect(converge('dash', image('x'), await host(['ctr'], false))).rejects.toThrow('containerd does not run');
+  test('reports why an image cannot be pulled', async () => {
+    await expect(converge('dash', image('x'), await host(['ctr'], false))).rejects.toThrow('containerd is not running');
     await expect(converge('dash', image('x'), await host([], true))).rejects.toThrow('neither crictl nor ctr');
     await expect(converge('dash', image('missing'), await host(['ctr'], true))).rejects.toMatchObject({
-      message: 'docker.io/library/missing:latest cannot be pulled',
+      message: 'cannot pull docker.io/library/missing:latest',
       details: { said: 'not found' },
     });
   });
@@ -109,29 +115,22 @@ const both = ['ctr', 'crictl'];
 const pause = 'docker.io/library/pause:3.9';
 
 const states: readonly (readonly [string, string, readonly string[], boolean, string, string])[] = [
-  ['nothing', pause, both, true, '', 'settled'],
-  ['there already', pause, both, true, `${pause}\n`, 'settled'],
-  ['there by its short name', 'pause:3.9', both, true, `${pause}\n`, 'settled'],
-  ['another tag of it', pause, both, true, `${pause}.1\n`, 'settled'],
-  ['the same name elsewhere', pause, both, true, `mirror:5000/${pause}\n`, 'settled'],
-  ['named by its digest', `pause@${digest}`, both, true, `${pause}\n`, 'settled'],
+  ['no images', pause, both, true, '', 'settled'],
+  ['already present', pause, both, true, `${pause}\n`, 'settled'],
+  ['present, requested by its short name', 'pause:3.9', both, true, `${pause}\n`, 'settled'],
+  ['another tag is present', pause, both, true, `${pause}.1\n`, 'settled'],
+  ['the same name from another registry', pause, both, true, `mirror:5000/${pause}\n`, 'settled'],
+  ['requested by digest', `pause@${digest}`, both, true, `${pause}\n`, 'settled'],
   ['no crictl', pause, ['ctr'], true, '', 'settled'],
   ['no ctr', pause, ['crictl'], true, '', 'settled'],
-  ['neither', pause, [], true, '', `${pause} cannot be pulled: the host has neither crictl nor ctr`],
-  [
-    'no containerd',
-    pause,
-    both,
-    false,
-    `${pause}\n`,
-    `${pause} cannot be pulled: containerd does not run on this host`,
-  ],
-  ['nobody has it', 'missing:1', both, true, '', 'docker.io/library/missing:1 cannot be pulled'],
+  ['neither', pause, [], true, '', `cannot pull ${pause}: neither crictl nor ctr is installed`],
+  ['no containerd', pause, both, false, `${pause}\n`, `cannot pull ${pause}: containerd is not running`],
+  ['not in the registry', 'missing:1', both, true, '', 'cannot pull docker.io/library/missing:1'],
 ];
-test('image, two times', async () => {
-  const said = await settles(states, async ([, ref, tools, running, images]) => [
+test('image is idempotent in every host state', async () => {
+  const outcomes = await settles(states, async ([, ref, tools, running, images]) => [
     image(ref),
     await host(tools, running, images),
   ]);
-  expect(said).toEqual(states.map(([name, , , , , verdict]) => [name, verdict]));
+  expect(outcomes).toEqual(states.map(([name, , , , , expected]) => [name, expected]));
 });

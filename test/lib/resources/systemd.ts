@@ -9,30 +9,31 @@ import { runOn } from '../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 
 const units = '/usr/lib/systemd/system';
-/** All that it starts at boot: of the machine's own units it sees none. */
+/** The only units that start at boot. This machine's own units are hidden. */
 const targets = ['sysinit', 'basic', 'local-fs', 'multi-user', 'shutdown'];
 
 /**
- * A sandbox in which systemd(1) itself is process 1: real units, masks, generators and scripts of /etc/init.d. There is no
- * journal. Kernel settings and the machine's own units, processes and cgroups are out of its reach. Needs root.
+ * Creates a sandbox with real systemd(1) as PID 1, including masks, generators and /etc/init.d scripts, but no journal.
+ * It cannot affect kernel settings or this machine's units, processes and cgroups. Requires root.
  */
 export async function withSystemd(files: Readonly<Record<string, string>> = {}): Promise<Sandbox> {
-  const it = await sandbox({ folders: ['/run', units, '/etc/systemd/system', '/etc/init.d'] });
-  for (const name of targets) await it.put(`${units}/${name}.target`, '[Unit]\nDefaultDependencies=no\n');
-  for (const [path, text] of Object.entries(files)) await it.put(path, text, 0o755);
-  await runOn('dash', fewGenerators, it.environment);
-  const cgroup = await newCgroup(basename(join(it.memory, '..')));
-  const words = ['--mount-proc', '--pid', '--fork', '--net', '--uts', '--ipc', '--cgroup', 'sh', '-c', boot];
-  const enter = it.environment.wrap ?? [];
+  const box = await sandbox({ folders: ['/run', units, '/etc/systemd/system', '/etc/init.d'] });
+  for (const name of targets) await box.put(`${units}/${name}.target`, '[Unit]\nDefaultDependencies=no\n');
+  for (const [path, text] of Object.entries(files)) await box.put(path, text, 0o755);
+  await runOn('dash', maskGenerators, box.environment);
+  const cgroup = await createCgroup(basename(join(box.memory, '..')));
+  const args = ['--mount-proc', '--pid', '--fork', '--net', '--uts', '--ipc', '--cgroup', 'sh', '-c', boot];
+  const enter = box.environment.wrap ?? [];
   const script = `echo $$ >${cgroup}/cgroup.procs; exec "$@"`;
-  const holder = spawn('sh', ['-c', script, 'sh', ...enter, 'unshare', ...words], {
+  const holder = spawn('sh', ['-c', script, 'sh', ...enter, 'unshare', ...args], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const { pid } = holder;
-  const [began] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
-  if (pid === undefined || !String(began).startsWith('ready')) throw new Error(`systemd was not started: ${began}`);
+  const [firstOutput] = await Promise.race([once(holder.stdout, 'data'), once(holder, 'exit')]);
+  if (pid === undefined || !String(firstOutput).startsWith('ready'))
+    throw new Error(`systemd was not started: ${firstOutput}`);
   onTestFinished(async () => {
-    // Its end is that of all its processes, and only then may the groups go.
+    // Killing PID 1 ends all its processes, and only then can the cgroups be removed.
     for (const child of readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')) {
       process.kill(Number(child), 'SIGKILL');
     }
@@ -40,22 +41,22 @@ export async function withSystemd(files: Readonly<Record<string, string>> = {}):
     await runOn('dash', sh`find ${cgroup} -depth -type d -exec rmdir {} +`);
   });
   const wrap = ['nsenter', `--mount=/proc/${pid}/ns/mnt`, `--pid=/proc/${pid}/ns/pid_for_children`];
-  const surroundings = { ...it.environment, wrap };
-  // `--wait` misses an end that comes while it begins to listen.
-  const up = sh`until systemctl is-system-running | grep -qE 'running|degraded'; do sleep 0.05; done 2>/dev/null`;
-  await runOn('dash', up, surroundings);
-  return { ...it, environment: surroundings };
+  const environment = { ...box.environment, wrap };
+  // Polls, because `--wait` misses a boot that finishes while it is subscribing.
+  const waitForBoot = sh`until systemctl is-system-running | grep -qE 'running|degraded'; do sleep 0.05; done 2>/dev/null`;
+  await runOn('dash', waitForBoot, environment);
+  return { ...box, environment };
 }
 
-/** Each `enable` and `mask` runs them all: those that have a test stay. systemd.generator(7) */
-const fewGenerators = sh`
+/** Masks all generators except the tested ones, because every `enable` and `mask` runs them (systemd.generator(7)). */
+const maskGenerators = sh`
 masks=/etc/systemd/system-generators
-mkdir -p "$masks" && for each in /usr/lib/systemd/system-generators/*; do
-  case $each in *sysv* | *fstab*) ;; *) ln -s /dev/null "$masks/"; mv "$masks/null" "$masks/\${each##*/}" ;; esac
+mkdir -p "$masks" && for generator in /usr/lib/systemd/system-generators/*; do
+  case $generator in *sysv* | *fstab*) ;; *) ln -s /dev/null "$masks/"; mv "$masks/null" "$masks/\${generator##*/}" ;; esac
 done`;
 
-/** With cgroup v1 beside v2 systemd counts on its own hierarchy. */
-async function newCgroup(name: string): Promise<string> {
+/** With cgroup v1 alongside v2, systemd uses its own named hierarchy. */
+async function createCgroup(name: string): Promise<string> {
   const path = join('/sys/fs/cgroup', existsSync('/sys/fs/cgroup/systemd') ? 'systemd' : '', name);
   await mkdir(path);
   return path;

@@ -60,10 +60,10 @@ configured
 1700000000.500000000
 1700000000.540000000
 `;
-const asked = { sentAt: 1_700_000_000_000, receivedAt: 1_700_000_000_140 };
-const facts = (text: string) => parseFacts(Buffer.from(text), asked);
+const times = { sentAt: 1_700_000_000_000, receivedAt: 1_700_000_000_140 };
+const facts = (text: string) => parseFacts(Buffer.from(text), times);
 
-test('reads a Rocky host', () => {
+test('parses the facts of a Rocky host', () => {
   expect(facts(rocky)).toEqual({
     os: { family: 'rhel', id: 'rocky', version: '9.3', major: 9, codename: undefined },
     arch: 'amd64',
@@ -87,17 +87,17 @@ test('reads a Rocky host', () => {
   });
 });
 
-describe('what differs from host to host', () => {
+describe('parseFacts on other hosts', () => {
   test.each([
     ['#selinux\n0', 'absent'],
     ['#selinux\n0\nconfigured', 'permissive'],
     ['#selinux\nconfigured', 'disabled'],
     ['#selinux', 'absent'],
-  ])('%j', (section, selinux) =>
+  ])('parses the SELinux state %j', (section, selinux) =>
     expect(facts(rocky.replace('#selinux\n1\nconfigured', section)).selinux).toBe(selinux),
   );
 
-  test('containers, no systemd, no product uuid, arm64', () => {
+  test('parses an arm64 container without systemd or a product UUID', () => {
     const text = rocky
       .replace('none', 'podman')
       .replace('systemd 252 (252-18.el9)\n', '')
@@ -113,37 +113,36 @@ describe('what differs from host to host', () => {
     });
   });
 
-  test('a busybox clock has whole seconds: the middle of the second is assumed', () => {
+  test('assumes the middle of the second for a busybox clock without nanoseconds', () => {
     const text = rocky.replace(/#clock[^]*/, '#clock\n1700000003.%N\n1700000003.\n');
     expect(facts(text).clockSkew).toBe(3430);
   });
 
-  test('refuses what nothing here is made for', () => {
-    expect(() => facts(rocky.replace('x86_64\n', 'riscv64\n'))).toThrow("this host's processor is riscv64");
-    expect(() => detectOs('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"')).toThrow('this host runs Alpine Linux v3.20');
-    expect(() => detectOs('')).toThrow('this host runs linux');
-    expect(() => facts('')).toThrow('this host runs linux');
+  test('refuses an unsupported architecture or operating system', () => {
+    expect(() => facts(rocky.replace('x86_64\n', 'riscv64\n'))).toThrow('CPU architecture: riscv64');
+    expect(() => detectOs('ID=alpine\nPRETTY_NAME="Alpine Linux v3.20"')).toThrow(
+      'operating system: Alpine Linux v3.20',
+    );
+    expect(() => detectOs('')).toThrow('operating system: linux');
+    expect(() => facts('')).toThrow('operating system: linux');
   });
 });
 
-const debianLike = 'take Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 24.04';
+const supportedSystemsFix = 'use Rocky Linux, AlmaLinux or RHEL 9, Debian 11 to 13, or Ubuntu 22.04 to 24.04';
 test.each([
-  [
-    'ID=debian\nPRETTY_NAME="Debian GNU/Linux trixie/sid"\nVERSION_CODENAME=trixie',
-    'trixie/sid, a system without a release',
-  ],
-  ['ID=debian\nPRETTY_NAME="Debian GNU/Linux forky/sid"\nVERSION_ID=""', 'forky/sid, a system without a release'],
-  ['ID=ubuntu\nID_LIKE=debian\nVERSION_ID=rolling', 'runs ubuntu, a system without a release'],
-  ['ID=fedora\nPRETTY_NAME="Fedora Rawhide"\nVERSION_ID=rawhide', 'Rawhide, a system without a release'],
-  ['ID=arch\nPRETTY_NAME="Arch Linux"', 'Arch Linux, which is neither'],
-  ['ID=opensuse-leap\nID_LIKE="suse opensuse"\nVERSION_ID=15.6', 'neither of the RHEL nor of the Debian family'],
-  ['ID=alpine\nVERSION_ID=3.20.1', 'neither of the RHEL nor of the Debian family'],
-  ['', 'runs linux, which is neither'],
-])('%j is refused, with a list of what is supported', (text, why) => {
+  ['ID=debian\nPRETTY_NAME="Debian GNU/Linux trixie/sid"\nVERSION_CODENAME=trixie', 'trixie/sid has no release number'],
+  ['ID=debian\nPRETTY_NAME="Debian GNU/Linux forky/sid"\nVERSION_ID=""', 'forky/sid has no release number'],
+  ['ID=ubuntu\nID_LIKE=debian\nVERSION_ID=rolling', ': ubuntu has no release number'],
+  ['ID=fedora\nPRETTY_NAME="Fedora Rawhide"\nVERSION_ID=rawhide', 'Rawhide has no release number'],
+  ['ID=arch\nPRETTY_NAME="Arch Linux"', 'Arch Linux is not in the RHEL or Debian family'],
+  ['ID=opensuse-leap\nID_LIKE="suse opensuse"\nVERSION_ID=15.6', 'not in the RHEL or Debian family'],
+  ['ID=alpine\nVERSION_ID=3.20.1', 'not in the RHEL or Debian family'],
+  ['', ': linux is not in the RHEL or Debian family'],
+])('detectOs refuses %j and lists the supported systems', (text, reason) => {
   expect(() => detectOs(text)).toThrow(
     expect.objectContaining({
-      message: expect.stringContaining(why),
-      details: expect.objectContaining({ fix: debianLike }),
+      message: expect.stringContaining(reason),
+      details: expect.objectContaining({ fix: supportedSystemsFix }),
     }),
   );
 });
@@ -155,11 +154,11 @@ test.each([
   ['ID=debian#1', 'debian#1'],
   ['ID="# no comment"', '# no comment'],
   ['ID="never closed', '"never closed'],
-])('os-release: %s', (text, id) => {
+])('parseOsRelease parses %s', (text, id) => {
   expect(parseOsRelease(`${text}\r\n`).get('ID')).toBe(id);
 });
 
-test('os-release: quotes, escapes, comments', () => {
+test('os-release quotes, escapes and comments are parsed as in a shell', () => {
   const text = `# a comment\nID=debian\nNAME='Debian GNU/Linux'\nQUOTED="a \\"b\\" \\$c"\n\nlower=no\nEMPTY=\n`;
   expect(Object.fromEntries(parseOsRelease(text))).toEqual({
     ID: 'debian',
@@ -185,11 +184,11 @@ test.each([
   'ID=rocky\n \t#memory\nVERSION_ID=9.3\n#clock',
   '#os\n#uname\n#os\nID=rocky\nVERSION_ID=9.3\n#addr\n',
   'ID=rocky #machine-id\n#\nVERSION_ID=9.3 #9',
-])('a comment in os-release hides nothing of what follows: %j', async (text) => {
-  const it = await sandbox();
-  await it.put('/etc/os-release', text);
-  const found = factsProbe.parse((await runOn('dash', factsProbe.script, it.environment)).stdout);
-  expect(found).toMatchObject({ os: { id: 'rocky', version: '9.3' }, hostname: hostname() });
+])('a comment in os-release is not mistaken for a section header: %j', async (text) => {
+  const box = await sandbox();
+  await box.put('/etc/os-release', text);
+  const gathered = factsProbe.parse((await runOn('dash', factsProbe.script, box.environment)).stdout);
+  expect(gathered).toMatchObject({ os: { id: 'rocky', version: '9.3' }, hostname: hostname() });
 });
 
 const withoutIp = `#proc-macs
@@ -221,7 +220,7 @@ Local:
         /32 host LOCAL
 `;
 
-test('without iproute2 the tables of the kernel say the same', () => {
+test('the network is read from /proc when iproute2 is missing', () => {
   const text = rocky.replace(/#link[^]*#container/, `${withoutIp}#container`);
   expect(facts(text)).toMatchObject({
     interfaces: [
@@ -234,31 +233,31 @@ test('without iproute2 the tables of the kernel say the same', () => {
   });
 });
 
-describe.each(shells)('really asked, %s', (shell) => {
-  test('knows this machine', async () => {
+describe.each(shells)('factsProbe under %s', (shell) => {
+  test('gathers the facts of this machine', async () => {
     const sentAt = Date.now();
     const result = await runOn(shell, factsProbe.script);
     expect(result.code).toBe(0);
-    const found = factsProbe.parse(result.stdout);
-    expect(found.hostname).toBe(hostname());
-    // It is the same clock: the time that the probe read (to the second, with busybox) lies between question and answer.
-    expect(Math.abs(found.clockSkew)).toBeLessThanOrEqual(Date.now() - sentAt + 1000);
-    expect(found.interfaces.find(({ name }) => name === 'lo')?.addresses).toContain('127.0.0.1/8');
-    expect(found.memory).toBeGreaterThan(100);
-    expect(found.cpus).toBeGreaterThan(0);
+    const gathered = factsProbe.parse(result.stdout);
+    expect(gathered.hostname).toBe(hostname());
+    // Both sides share a clock, so the probe's time (whole seconds with busybox) is between sending and receiving.
+    expect(Math.abs(gathered.clockSkew)).toBeLessThanOrEqual(Date.now() - sentAt + 1000);
+    expect(gathered.interfaces.find(({ name }) => name === 'lo')?.addresses).toContain('127.0.0.1/8');
+    expect(gathered.memory).toBeGreaterThan(100);
+    expect(gathered.cpus).toBeGreaterThan(0);
   });
 
-  test('reads files that end without a newline, as those of SELinux do', async () => {
-    const it = await sandbox();
-    await it.put('/etc/machine-id', 'f'.repeat(32));
-    await it.put('/etc/os-release', '#custom\nID=rocky\n  #uname\nVERSION_ID=9.3');
-    const { stdout } = await runOn(shell, factsProbe.script, it.environment);
+  test('reads files without a trailing newline, such as those of SELinux', async () => {
+    const box = await sandbox();
+    await box.put('/etc/machine-id', 'f'.repeat(32));
+    await box.put('/etc/os-release', '#custom\nID=rocky\n  #uname\nVERSION_ID=9.3');
+    const { stdout } = await runOn(shell, factsProbe.script, box.environment);
     const { machineId, os } = factsProbe.parse(stdout);
     expect([machineId, os.id, os.version]).toEqual(['f'.repeat(32), 'rocky', '9.3']);
   });
 
   test('finds the same IPv4 network when there is no ip(8)', async () => {
-    // busybox has an `ip` of its own, which no PATH hides.
+    // busybox has a built-in `ip` that PATH cannot hide.
     if (shell === 'busybox sh') return;
     const tools = join(await tempDir(), 'bin');
     await mkdir(tools);
@@ -272,10 +271,10 @@ describe.each(shells)('really asked, %s', (shell) => {
     const bare = factsProbe.parse(without.stdout);
     expect(bare.defaultInterface).toBe(usual.defaultInterface);
     expect(bare.routes).toEqual(expect.arrayContaining(usual.routes.filter((route) => !route.includes(':'))));
-    const address = (found: typeof usual) =>
-      found.interfaces
-        .find(({ name }) => name === found.defaultInterface)
-        ?.addresses.filter((each) => !each.includes(':'));
+    const address = (gathered: typeof usual) =>
+      gathered.interfaces
+        .find(({ name }) => name === gathered.defaultInterface)
+        ?.addresses.filter((cidr) => !cidr.includes(':'));
     expect(address(bare)).toEqual(address(usual));
   });
 });
@@ -284,6 +283,6 @@ test.each([
   ['debian', 'debian', 11],
   ['ubuntu', 'debian', 22],
   ['rocky', 'rhel', 9],
-] as const)('the oldest release of %s that will do', (id, family, release) => {
+] as const)('oldestSupportedRelease returns the minimum for %s', (id, family, release) => {
   expect(oldestSupportedRelease({ id, family })).toBe(release);
 });

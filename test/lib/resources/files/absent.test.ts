@@ -6,29 +6,29 @@ import { converge, shells, tempDir } from '../../../support/resource-harness.ts'
 
 describe.each(shells)('absent, under %s', (shell) => {
   it.each(['file', 'symlink', 'directory'] as const)('removes a %s', async (type) => {
-    const folder = await tempDir();
-    const path = join(folder, 'x y');
-    mkdirSync(join(folder, 'kept'));
+    const dir = await tempDir();
+    const path = join(dir, 'x y');
+    mkdirSync(join(dir, 'kept'));
     if (type === 'file') writeFileSync(path, '');
     else if (type === 'symlink') symlinkSync('kept', path);
     else mkdirSync(path);
     const from = type === 'symlink' ? 'symlink to kept' : type;
     expect(await converge(shell, absent(path))).toEqual([{ path: 'path', from }]);
     expect(await converge(shell, absent(path))).toEqual([]);
-    expect(readdirSync(folder)).toEqual(['kept']);
+    expect(readdirSync(dir)).toEqual(['kept']);
   });
 
-  it('removes a full directory only when told to', async () => {
+  it('removes a non-empty directory only with recursive', async () => {
     const path = join(await tempDir(), 'x');
     mkdirSync(join(path, 'y'), { recursive: true });
     await expect(converge(shell, absent(path))).rejects.toMatchObject({
-      details: { fix: 'recursive: true removes its contents', touched: false },
+      details: { fix: expect.stringContaining('recursive: true'), touched: false },
     });
     await converge(shell, absent(path, { recursive: true }));
     expect(existsSync(path)).toBe(false);
   });
 
-  it('removes nothing when something is mounted below', async () => {
+  it('removes nothing if there is a mount below the path', async () => {
     const path = join(await tempDir(), 'x');
     mkdirSync(join(path, 'mnt'), { recursive: true });
     writeFileSync(join(path, 'data'), '');
@@ -40,7 +40,7 @@ describe.each(shells)('absent, under %s', (shell) => {
   });
 });
 
-it('never removes a top-level folder', () => {
+it('absent refuses to remove a top-level directory', () => {
   expect(() => absent('/')).toThrow('top-level');
   expect(() => absent('/etc', { recursive: true })).toThrow('top-level');
   expect(absent('/etc').id).toBe('/etc');

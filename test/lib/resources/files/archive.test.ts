@@ -17,151 +17,163 @@ import { describe, expect, it } from 'vitest';
 import { type ArchiveDirs, archive, archiveIn } from '../../../../lib/resources/files/archive.ts';
 import { type FileServer, serve } from '../../../support/file-server.ts';
 import { converge, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
+import { sandbox } from '../../../support/sandbox.ts';
 
-interface Bench extends FileServer {
-  readonly places: ArchiveDirs;
+interface Fixture extends FileServer {
+  readonly dirs: ArchiveDirs;
   readonly dir: string;
   readonly sha256: string;
 }
 
-/** A tarball with `bin/tool`, `bin/other`, `lib/link` and `./plain`, served as /a.tar.gz. */
-async function bench(says = 'one'): Promise<Bench> {
-  const folder = await tempDir();
-  mkdirSync(join(folder, 'src/bin'), { recursive: true });
-  for (const name of ['bin/tool', 'bin/other', 'plain']) writeFileSync(join(folder, 'src', name), `${says} ${name}\n`);
-  symlinkSync('tool', join(folder, 'src/bin/link'));
-  chownSync(join(folder, 'src/bin/tool'), 1000, 1000);
-  execFileSync('tar', ['-czf', join(folder, 'a.tar.gz'), '-C', join(folder, 'src'), './plain', 'bin']);
-  const body = readFileSync(join(folder, 'a.tar.gz'));
+/** Serves a tarball with `bin/tool`, `bin/other`, `bin/link` and `./plain` as /a.tar.gz. */
+async function createFixture(label = 'one'): Promise<Fixture> {
+  const root = await tempDir();
+  mkdirSync(join(root, 'src/bin'), { recursive: true });
+  for (const name of ['bin/tool', 'bin/other', 'plain']) writeFileSync(join(root, 'src', name), `${label} ${name}\n`);
+  symlinkSync('tool', join(root, 'src/bin/link'));
+  chownSync(join(root, 'src/bin/tool'), 1000, 1000);
+  execFileSync('tar', ['-czf', join(root, 'a.tar.gz'), '-C', join(root, 'src'), './plain', 'bin']);
+  const body = readFileSync(join(root, 'a.tar.gz'));
   const sha256 = createHash('sha256').update(body).digest('hex');
   const server = await serve({ '/a.tar.gz': { body } });
-  const places = { receipts: join(folder, 'lib/archives'), cache: join(folder, 'cache') };
-  return { ...server, places, dir: join(folder, 'usr/bin'), sha256 };
+  const dirs = { receipts: join(root, 'lib/archives'), cache: join(root, 'cache') };
+  return { ...server, dirs, dir: join(root, 'usr/bin'), sha256 };
 }
 
 const members = { 'bin/tool': 'tool', './plain': 'sub/plain' };
-const installed = ({ places, dir, url, sha256 }: Bench, more: object = {}) =>
-  archiveIn(places, dir, { name: 'kit', urls: [`${url}/a.tar.gz`], sha256, members, ...more });
+const kitArchive = ({ dirs, dir, url, sha256 }: Fixture, extra: object = {}) =>
+  archiveIn(dirs, dir, { name: 'kit', urls: [`${url}/a.tar.gz`], sha256, members, ...extra });
 
 describe.each(shells)('archive, under %s', (shell) => {
-  it('installs the members and nothing else, then finds nothing to do', async () => {
-    const made = await bench();
-    const { dir, places, sha256 } = made;
-    const to = `from archive ${sha256.slice(0, 12)}`;
-    expect(await converge(shell, installed(made))).toEqual([
+  it('installs only the listed members and is idempotent', async () => {
+    const fixture = await createFixture();
+    const { dir, dirs, sha256 } = fixture;
+    expect(await converge(shell, kitArchive(fixture))).toEqual([
       { path: 'archive', to: sha256.slice(0, 12) },
-      { path: `${dir}/tool`, to },
-      { path: `${dir}/sub/plain`, to },
+      { path: `install ${dir}/tool` },
+      { path: `install ${dir}/sub/plain` },
     ]);
-    expect(await converge(shell, installed(made))).toEqual([]);
+    expect(await converge(shell, kitArchive(fixture))).toEqual([]);
     expect(readdirSync(dir).toSorted()).toEqual(['sub', 'tool']);
     const { mode, uid, gid } = statSync(join(dir, 'tool'));
     expect([mode & 0o7777, uid, gid]).toEqual([0o755, 0, 0]);
     expect(readFileSync(join(dir, 'tool'), 'utf8')).toBe('one bin/tool\n');
-    expect([readdirSync(places.cache), readdirSync(places.receipts)]).toEqual([[], ['kit']]);
-    expect(made.requests).toHaveLength(1);
+    expect([readdirSync(dirs.cache), readdirSync(dirs.receipts)]).toEqual([[], ['kit']]);
+    expect(fixture.requests).toHaveLength(1);
   });
 
-  it('mends what drifted', async () => {
-    const made = await bench();
-    const { dir } = made;
-    await converge(shell, installed(made));
+  it('repairs files that have drifted', async () => {
+    const fixture = await createFixture();
+    const { dir } = fixture;
+    await converge(shell, kitArchive(fixture));
     const tool = join(dir, 'tool');
     const drifts: readonly (readonly [() => void, string])[] = [
-      [() => writeFileSync(tool, 'virus'), 'altered since it was installed'],
-      [() => chownSync(tool, 1, 1), 'not a regular file of root'],
-      [() => (rmSync(tool), symlinkSync('/bin/true', tool)), 'not a regular file of root'],
+      [() => writeFileSync(tool, 'virus'), 'modified since installation'],
+      [() => chownSync(tool, 1, 1), 'not a regular file owned by root'],
+      [() => (rmSync(tool), symlinkSync('/bin/true', tool)), 'not a regular file owned by root'],
     ];
     for (const [drift, from] of drifts) {
       drift();
-      expect(await converge(shell, installed(made))).toMatchObject([{ path: tool, from }]);
+      expect(await converge(shell, kitArchive(fixture))).toMatchObject([{ path: `reinstall ${tool} (${from})` }]);
     }
     chmodSync(tool, 0o644);
-    expect(await converge(shell, installed(made))).toEqual([{ path: `${tool} mode`, from: '0644', to: '0755' }]);
+    expect(await converge(shell, kitArchive(fixture))).toEqual([{ path: `${tool} mode`, from: '0644', to: '0755' }]);
     expect(readFileSync('/bin/true')).not.toHaveLength(0);
   });
 
-  it('takes another archive, and another member', async () => {
-    const [one, two] = [await bench('one'), await bench('two')];
-    await converge(shell, installed(one));
-    const next = { ...two, dir: one.dir, places: one.places };
-    expect(await converge(shell, installed(next))).toEqual([
+  it('installs a different archive and an additional member', async () => {
+    const [one, two] = [await createFixture('one'), await createFixture('two')];
+    await converge(shell, kitArchive(one));
+    const next = { ...two, dir: one.dir, dirs: one.dirs };
+    expect(await converge(shell, kitArchive(next))).toEqual([
       { path: 'archive', from: one.sha256.slice(0, 12), to: two.sha256.slice(0, 12) },
     ]);
     expect(readFileSync(join(one.dir, 'tool'), 'utf8')).toBe('two bin/tool\n');
     writeFileSync(join(one.dir, 'other'), 'theirs');
-    const more = installed(next, { members: { ...members, 'bin/other': 'other' } });
-    expect(await converge(shell, more)).toMatchObject([{ path: `${one.dir}/other`, from: 'of unknown origin' }]);
+    const extra = kitArchive(next, { members: { ...members, 'bin/other': 'other' } });
+    expect(await converge(shell, extra)).toMatchObject([{ path: `reinstall ${one.dir}/other (not in the receipt)` }]);
   });
 
-  it('installs nothing when a member is missing or a link', async () => {
-    const made = await bench();
+  it('installs nothing if a member is missing or not a regular file', async () => {
+    const fixture = await createFixture();
     for (const missing of ['bin/none', 'bin/link', 'bin']) {
-      const wish = installed(made, { members: { 'bin/tool': 'tool', [missing]: 'x' } });
-      await expect(converge(shell, wish)).rejects.toMatchObject({
-        message: 'kit: the archive lacks a member, nothing was installed',
+      const resource = kitArchive(fixture, { members: { 'bin/tool': 'tool', [missing]: 'x' } });
+      await expect(converge(shell, resource)).rejects.toMatchObject({
+        message: expect.stringContaining('kit: a member is missing'),
         details: {
-          said: expect.stringMatching(`^no member ${missing}; there are:\n[^]*\\./bin/other`),
+          said: expect.stringMatching(`^member ${missing} not found.*\n[^]*\\./bin/other`),
           touched: false,
         },
       });
     }
-    expect(readdirSync(made.dir)).toEqual([]);
-    expect(made.requests).toHaveLength(1);
+    expect(readdirSync(fixture.dir)).toEqual([]);
+    expect(fixture.requests).toHaveLength(1);
   });
 
-  it('refuses what is no archive', async () => {
-    const made = await bench();
+  it('fails on a file that is not a tar archive', async () => {
+    const fixture = await createFixture();
     const body = Buffer.from('no tarball');
     const server = await serve({ '/a.tar.gz': { body } });
     const sha256 = createHash('sha256').update(body).digest('hex');
-    await expect(converge(shell, installed({ ...made, ...server, sha256 }))).rejects.toThrow('cannot be unpacked');
-    expect(readdirSync(made.dir)).toEqual([]);
+    await expect(converge(shell, kitArchive({ ...fixture, ...server, sha256 }))).rejects.toThrow('cannot unpack');
+    expect(readdirSync(fixture.dir)).toEqual([]);
   });
 
-  it('drops leading parts, sets another mode', async () => {
-    const made = await bench();
-    await converge(shell, installed(made, { members: { tool: 'tool' }, strip: 1, mode: 0o700 }));
-    expect(statSync(join(made.dir, 'tool')).mode & 0o7777).toBe(0o700);
+  it('applies strip and mode', async () => {
+    const fixture = await createFixture();
+    await converge(shell, kitArchive(fixture, { members: { tool: 'tool' }, strip: 1, mode: 0o700 }));
+    expect(statSync(join(fixture.dir, 'tool')).mode & 0o7777).toBe(0o700);
   });
 
-  it('installs again when the receipt is lost or damaged', async () => {
-    const made = await bench();
-    await converge(shell, installed(made));
-    const receipt = join(made.places.receipts, 'kit');
+  it('reinstalls if the receipt is missing or damaged', async () => {
+    const fixture = await createFixture();
+    await converge(shell, kitArchive(fixture));
+    const receipt = join(fixture.dirs.receipts, 'kit');
     rmSync(receipt);
-    expect(await converge(shell, installed(made))).toEqual([{ path: 'archive', to: made.sha256.slice(0, 12) }]);
-    writeFileSync(receipt, `archive ${made.sha256}`);
-    expect(await converge(shell, installed(made))).toHaveLength(2);
+    expect(await converge(shell, kitArchive(fixture))).toEqual([{ path: 'archive', to: fixture.sha256.slice(0, 12) }]);
+    writeFileSync(receipt, `archive ${fixture.sha256}`);
+    expect(await converge(shell, kitArchive(fixture))).toHaveLength(2);
   });
 
-  it('removes downloads of other versions, keeps those of other archives', async () => {
-    const made = await bench();
-    mkdirSync(made.places.cache);
-    const [stale, theirs] = [`kit-${'0'.repeat(64)}.part`, `kit-2-${'0'.repeat(64)}.part`];
-    for (const name of [stale, theirs]) writeFileSync(join(made.places.cache, name), 'x');
-    await converge(shell, installed(made));
-    expect(readdirSync(made.places.cache)).toEqual([theirs]);
+  it('removes partial downloads of other versions but not of other archives', async () => {
+    const fixture = await createFixture();
+    mkdirSync(fixture.dirs.cache);
+    const [stale, unrelated] = [`kit-${'0'.repeat(64)}.part`, `kit-2-${'0'.repeat(64)}.part`];
+    for (const name of [stale, unrelated]) writeFileSync(join(fixture.dirs.cache, name), 'x');
+    await converge(shell, kitArchive(fixture));
+    expect(readdirSync(fixture.dirs.cache)).toEqual([unrelated]);
   });
 });
 
 describe('archive', () => {
   const good = { name: 'kit', urls: ['https://x/y'], sha256: 'a'.repeat(64), members: { a: 'a' } };
 
-  it('keeps its receipts in /var/lib/konverge', async () => {
-    const wish = archive('/nowhere', good);
-    expect(wish.probe.script.text).toContain('/var/lib/konverge/archives/kit');
-    expect(wish.evidence).toEqual({ paths: ['/nowhere/a'], digest: good.sha256 });
-    expect(await probeOn('dash', wish)).toEqual({ archive: undefined, receipt: new Map(), found: new Map() });
+  it('reads its receipt from /var/lib/konverge/archives and has a restart trigger', async () => {
+    const resource = archive('/nowhere', good);
+    expect(resource.evidence).toEqual({ paths: ['/nowhere/a'], digest: good.sha256 });
+    expect(await probeOn('dash', resource)).toEqual({ archive: undefined, receipt: new Map(), files: new Map() });
+    const box = await sandbox();
+    await box.put('/var/lib/konverge/archives/kit', `archive ${good.sha256}\n`);
+    expect((await probeOn('dash', resource, box.environment)).archive).toBe(good.sha256);
     expect(existsSync('/nowhere')).toBe(false);
   });
 
+  it('accepts a receipt in the escaped format of sha256sum, for a path with a backslash', async () => {
+    const fixture = await createFixture();
+    const resource = kitArchive(fixture, { members: { 'bin/tool': 'a\\b' } });
+    await converge('dash', resource);
+    const checksums = execFileSync('sha256sum', [join(fixture.dir, 'a\\b')]).toString();
+    expect(checksums).toMatch(/^\\/);
+    writeFileSync(join(fixture.dirs.receipts, 'kit'), `archive ${fixture.sha256}\n${checksums}`);
+    expect(await converge('dash', resource)).toEqual([]);
+  });
+
   it.each([
-    [{ name: '../x' }, 'the name must be'],
-    [{ members: {} }, 'no member'],
+    [{ name: '../x' }, 'the name must have'],
+    [{ members: {} }, 'members is empty'],
     [{ members: { a: '../a' } }, 'must be absolute, without'],
     [{ sha256: 'A'.repeat(64) }, 'is not a sha256'],
-  ])('refuses %j', (wrong, message) => {
-    expect(() => archive('/x', { ...good, ...wrong })).toThrow(message);
+  ])('refuses %j', (invalid, message) => {
+    expect(() => archive('/x', { ...good, ...invalid })).toThrow(message);
   });
 });

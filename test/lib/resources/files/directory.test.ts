@@ -5,32 +5,32 @@ import { directory } from '../../../../lib/resources/files/directory.ts';
 import { converge, shells, tempDir } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 
-const modeOf = (path: string): number => statSync(path).mode & 0o7777;
+const readMode = (path: string): number => statSync(path).mode & 0o7777;
 
 describe.each(shells)('directory, under %s', (shell) => {
-  it('makes it and its parents', async () => {
+  it('creates the directory and its parents', async () => {
     const path = join(await tempDir(), 'a b/c');
-    const wish = directory(path, { mode: 0o700, owner: 'daemon', group: 'daemon' });
-    expect(await converge(shell, wish)).toEqual([{ path: 'directory', to: '0700 daemon:daemon' }]);
-    expect([modeOf(path), modeOf(join(path, '..')), statSync(path).uid]).toEqual([0o700, 0o755, 1]);
-    expect(await converge(shell, wish)).toEqual([]);
+    const resource = directory(path, { mode: 0o700, owner: 'daemon', group: 'daemon' });
+    expect(await converge(shell, resource)).toEqual([{ path: 'create directory', to: '0700 daemon:daemon' }]);
+    expect([readMode(path), readMode(join(path, '..')), statSync(path).uid]).toEqual([0o700, 0o755, 1]);
+    expect(await converge(shell, resource)).toEqual([]);
   });
 
-  it('sets mode and owner of one that is there, and leaves its contents', async () => {
+  it('sets the mode of an existing directory but not of its contents', async () => {
     const path = await tempDir();
     writeFileSync(join(path, 'x'), '', { mode: 0o600 });
     expect(await converge(shell, directory(`${path}/`))).toEqual([{ path: 'mode', from: '0700', to: '0755' }]);
-    expect(modeOf(join(path, 'x'))).toBe(0o600);
+    expect(readMode(join(path, 'x'))).toBe(0o600);
   });
 
-  it('takes a symlink to a directory for that directory', async () => {
-    const folder = await tempDir();
-    mkdirSync(join(folder, 'big-disk'), { mode: 0o755 });
-    symlinkSync('big-disk', join(folder, 'data'));
-    const wish = directory(join(folder, 'data'), { mode: 0o711 });
-    expect(await converge(shell, wish)).toEqual([{ path: 'mode', from: '0755', to: '0711' }]);
-    expect(modeOf(join(folder, 'big-disk'))).toBe(0o711);
-    expect(lstatSync(join(folder, 'data')).isSymbolicLink()).toBe(true);
+  it('follows a symlink to a directory', async () => {
+    const dir = await tempDir();
+    mkdirSync(join(dir, 'big-disk'), { mode: 0o755 });
+    symlinkSync('big-disk', join(dir, 'data'));
+    const resource = directory(join(dir, 'data'), { mode: 0o711 });
+    expect(await converge(shell, resource)).toEqual([{ path: 'mode', from: '0755', to: '0711' }]);
+    expect(readMode(join(dir, 'big-disk'))).toBe(0o711);
+    expect(lstatSync(join(dir, 'data')).isSymbolicLink()).toBe(true);
   });
 
   it.each([
@@ -39,49 +39,50 @@ describe.each(shells)('directory, under %s', (shell) => {
     [0o1777, 0o700],
     [0o755, 0o2775],
     [0o2755, 0o2750],
-  ])('%o becomes %o', async (is, mode) => {
+  ])('changes mode %o to %o', async (current, mode) => {
     const path = await tempDir();
-    chmodSync(path, is);
+    chmodSync(path, current);
     await converge(shell, directory(path, { mode }));
-    expect(modeOf(path)).toBe(mode);
+    expect(readMode(path)).toBe(mode);
   });
 
-  it('an owner and a group with a blank in the name', async () => {
+  it('accepts owner and group names with spaces', async () => {
     const box = await sandbox();
     await box.put('/etc/passwd', 'root:x:0:0::/:/bin/sh\nada l:x:4001:4002::/:/bin/sh\n');
     await box.put('/etc/group', 'root:x:0:\ndomain users:x:4002:\n');
-    const wish = directory('/var/lib/theirs', { owner: 'ada l', group: 'domain users' });
-    expect(await converge(shell, wish, box.environment)).toHaveLength(1);
-    expect(await converge(shell, wish, box.environment)).toEqual([]);
+    const resource = directory('/var/lib/theirs', { owner: 'ada l', group: 'domain users' });
+    expect(await converge(shell, resource, box.environment)).toHaveLength(1);
+    expect(await converge(shell, resource, box.environment)).toEqual([]);
   });
 
-  it('refuses a link to a folder of the system', async () => {
+  it('refuses a symlink to a system directory', async () => {
     const path = join(await tempDir(), 'x');
     symlinkSync('/var/lib', path);
-    const { environment: surroundings } = await sandbox();
-    await expect(converge(shell, directory(path, { mode: 0o700 }), surroundings)).rejects.toMatchObject({
-      details: { fix: 'let the link lead to a folder of its own', touched: false },
+    const { environment } = await sandbox();
+    await expect(converge(shell, directory(path, { mode: 0o700 }), environment)).rejects.toMatchObject({
+      details: { fix: expect.stringContaining('symlink'), touched: false },
+      message: expect.stringContaining(`${path} resolves to a system directory`),
     });
   });
 
-  it.each(['file', 'dangling link', 'below a file'])('refuses what is a %s', async (what) => {
-    const folder = await tempDir();
-    const path = join(folder, what === 'below a file' ? 'x/y' : 'x');
-    if (what === 'dangling link') symlinkSync('nowhere', path);
-    else writeFileSync(join(folder, 'x'), '');
+  it.each(['file', 'dangling link', 'below a file'])('refuses the path: %s', async (kind) => {
+    const dir = await tempDir();
+    const path = join(dir, kind === 'below a file' ? 'x/y' : 'x');
+    if (kind === 'dangling link') symlinkSync('nowhere', path);
+    else writeFileSync(join(dir, 'x'), '');
     await expect(converge(shell, directory(path))).rejects.toThrow(
-      what === 'below a file' ? 'cannot be made' : 'is not a directory',
+      kind === 'below a file' ? 'cannot create directory' : 'is not a directory',
     );
   });
 });
 
 it.each(['/', '/etc', '/etc/', '/usr', '/usr/local/bin', '/var', '/var/lib', '/home', '/tmp', '/opt', '/root'])(
-  'never one of the system: %s',
+  'directory refuses a mode or owner for the system directory %s',
   (path) => {
-    expect(() => directory(path, { owner: 'root' })).toThrow("is the system's");
-    expect(() => directory(path, { mode: 0o700 })).toThrow("is the system's");
+    expect(() => directory(path, { owner: 'root' })).toThrow('of a system directory');
+    expect(() => directory(path, { mode: 0o700 })).toThrow('of a system directory');
   },
 );
-it.each(['/etc/kubernetes', '/data', '/var/lib/etcd', '/opt/cni', '/home/ada'])('one below is: %s', (path) => {
+it.each(['/etc/kubernetes', '/data', '/var/lib/etcd', '/opt/cni', '/home/ada'])('directory accepts %s', (path) => {
   expect(directory(path).id).toBe(path);
 });

@@ -24,7 +24,7 @@ const part = `.tool.konverge.${sha256.slice(0, 12)}.part`;
 const bins: string[] = [];
 afterAll(() => Promise.all(bins.map((bin) => rm(bin, { recursive: true }))));
 
-/** A PATH where `curl` and `wget` are only what is named. */
+/** Returns an environment whose PATH has only the given download tools. */
 function onlyTools(...tools: readonly string[]): RunEnvironment {
   const bin = mkdtempSync(join(tmpdir(), 'konverge-bin-'));
   bins.push(bin);
@@ -37,8 +37,8 @@ function onlyTools(...tools: readonly string[]): RunEnvironment {
   return { env: { PATH: bin } };
 }
 
-// Some builds of busybox sh prefer their own wget to the one on PATH: it is the same one here.
-const ways: readonly (readonly [string, Shell, readonly string[]])[] = [
+// Some builds of busybox sh prefer their built-in wget over PATH. Here, both are the same.
+const toolVariants: readonly (readonly [string, Shell, readonly string[]])[] = [
   ['curl', 'dash', ['/usr/bin/curl']],
   ['curl', 'bash --posix', ['/usr/bin/curl']],
   ['curl', 'busybox sh', ['/usr/bin/curl']],
@@ -47,124 +47,119 @@ const ways: readonly (readonly [string, Shell, readonly string[]])[] = [
   ["busybox's wget", 'busybox sh', ['/bin/busybox']],
 ];
 
-describe.each(ways)('download by %s, under %s', (_tool, shell, tools) => {
-  it('fetches, sets the mode, then finds nothing to do', async () => {
+describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) => {
+  it('downloads the file, sets the mode and is idempotent', async () => {
     const path = join(await tempDir(), 'bin/tool');
-    const { url, requests: asked } = await serve({ '/tool': { body } });
-    const surroundings = onlyTools(...tools);
-    const wish = download(path, { urls: [`${url}/tool`], sha256, mode: 0o755 });
-    expect(await converge(shell, wish, surroundings)).toEqual([
-      { path: 'file', to: `0755 root:root sha256 ${sha256.slice(0, 12)}` },
+    const { url, requests } = await serve({ '/tool': { body } });
+    const environment = onlyTools(...tools);
+    const resource = download(path, { urls: [`${url}/tool`], sha256, mode: 0o755 });
+    expect(await converge(shell, resource, environment)).toEqual([
+      { path: 'download file', to: `0755 root:root sha256 ${sha256.slice(0, 12)}` },
     ]);
-    expect(await converge(shell, wish, surroundings)).toEqual([]);
+    expect(await converge(shell, resource, environment)).toEqual([]);
     expect([statSync(path).mode & 0o7777, readFileSync(path).equals(body)]).toEqual([0o755, true]);
-    expect([readdirSync(join(path, '..')), asked]).toEqual([['tool'], ['GET /tool']]);
+    expect([readdirSync(join(path, '..')), requests]).toEqual([['tool'], ['GET /tool']]);
   });
 
-  it('goes on where an earlier run was cut', async () => {
-    const folder = await tempDir();
-    const { url, requests: asked } = await serve({ '/tool': { body } });
-    writeFileSync(join(folder, part), body.subarray(0, 150_000));
-    writeFileSync(join(folder, '.tool.konverge.old.part'), 'of another version');
-    await converge(shell, download(join(folder, 'tool'), { urls: [`${url}/tool`], sha256 }), onlyTools(...tools));
-    expect([readdirSync(folder), asked]).toEqual([['tool'], ['GET /tool bytes=150000-']]);
+  it('resumes an interrupted download', async () => {
+    const dir = await tempDir();
+    const { url, requests } = await serve({ '/tool': { body } });
+    writeFileSync(join(dir, part), body.subarray(0, 150_000));
+    writeFileSync(join(dir, '.tool.konverge.old.part'), 'of another version');
+    await converge(shell, download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256 }), onlyTools(...tools));
+    expect([readdirSync(dir), requests]).toEqual([['tool'], ['GET /tool bytes=150000-']]);
   });
 
   it.each([
-    ['of other bytes', Buffer.alloc(1000, 'x'), true],
-    ['as long as the file', Buffer.alloc(body.length, 'x'), true],
-    ['that the server does not heed', body.subarray(0, 1000), false],
-  ])('begins anew with a part %s', async (_, old, ranges) => {
-    const folder = await tempDir();
+    ['has different content', Buffer.alloc(1000, 'x'), true],
+    ['is as long as the file', Buffer.alloc(body.length, 'x'), true],
+    ['the server cannot resume', body.subarray(0, 1000), false],
+  ])('restarts with a partial file that %s', async (_, old, ranges) => {
+    const dir = await tempDir();
     const { url } = await serve({ '/tool': { body, ranges } });
-    writeFileSync(join(folder, part), old);
-    const surroundings = onlyTools(...tools);
-    await converge(shell, download(join(folder, 'tool'), { urls: [`${url}/tool`], sha256 }), surroundings);
-    expect(readdirSync(folder)).toEqual(['tool']);
+    writeFileSync(join(dir, part), old);
+    const environment = onlyTools(...tools);
+    await converge(shell, download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256 }), environment);
+    expect(readdirSync(dir)).toEqual(['tool']);
   });
 
-  it('takes the next source, and says of each what was wrong with it', async () => {
-    const folder = await tempDir();
+  it('falls back to the next source and reports why each one failed', async () => {
+    const dir = await tempDir();
     const { url } = await serve({
       '/liar': { body: Buffer.from('lies') },
       '/broken': { status: 500 },
       '/tool': { body },
     });
     const urls = ['http://127.0.0.1:1/refused', `${url}/none`, `${url}/broken`, `${url}/liar`];
-    const surroundings = onlyTools(...tools);
-    const path = join(folder, 'tool');
-    const error: unknown = await converge(shell, download(path, { urls, sha256 }), surroundings).catch(
+    const environment = onlyTools(...tools);
+    const path = join(dir, 'tool');
+    const error: unknown = await converge(shell, download(path, { urls, sha256 }), environment).catch(
       (thrown: unknown) => thrown,
     );
     expect(error).toMatchObject({
-      message: 'download tool: no source gave the wished file',
+      message: expect.stringContaining('download tool: no source provided'),
       details: { touched: false },
     });
-    const said = (error as { details: { said: string } }).details.said;
-    expect(said).toMatch(
-      /^http:\S+\/refused: [^]*(?:refused|connect to server)[^]*\/none: [^]*404[^]*\/broken: [^]*500[^]*\/liar: its sha256 is [0-9a-f]{64}, not the wished/,
+    const output = (error as { details: { said: string } }).details.said;
+    expect(output).toMatch(
+      /^http:\S+\/refused: [^]*(?:refused|connect to server)[^]*\/none: [^]*404[^]*\/broken: [^]*500[^]*\/liar: checksum mismatch: got [0-9a-f]{64}, expected/,
     );
-    expect(readdirSync(folder)).toEqual([]);
-    await converge(shell, download(path, { urls: [...urls, `${url}/tool`], sha256 }), surroundings);
-    expect(readdirSync(folder)).toEqual(['tool']);
+    expect(readdirSync(dir)).toEqual([]);
+    await converge(shell, download(path, { urls: [...urls, `${url}/tool`], sha256 }), environment);
+    expect(readdirSync(dir)).toEqual(['tool']);
   });
 
-  it('says that the disk is full, and frees what it took', async () => {
-    const folder = await tempDir();
+  it('reports a full disk', async () => {
+    const dir = await tempDir();
     const { url } = await serve({ '/tool': { body } });
-    const wrap = [
-      '/usr/bin/unshare',
-      '-m',
-      '/bin/sh',
-      '-c',
-      'mount -t tmpfs -o size=64k none "$0" && exec "$@"',
-      folder,
-    ];
-    const wish = download(join(folder, 'tool'), { urls: [`${url}/tool`, `${url}/tool`], sha256 });
-    await expect(converge(shell, wish, { ...onlyTools(...tools), wrap })).rejects.toMatchObject({
-      message: 'download tool: no space left for it',
+    const wrap = ['/usr/bin/unshare', '-m', '/bin/sh', '-c', 'mount -t tmpfs -o size=64k none "$0" && exec "$@"', dir];
+    const resource = download(join(dir, 'tool'), { urls: [`${url}/tool`, `${url}/tool`], sha256 });
+    await expect(converge(shell, resource, { ...onlyTools(...tools), wrap })).rejects.toMatchObject({
+      message: expect.stringContaining('download tool: no space left'),
     });
   });
 });
 
 describe('download', () => {
-  it('goes on at once after a cut, by curl', async () => {
-    const folder = await tempDir();
-    const { url, requests: asked } = await serve({ '/tool': { body, cutAt: 120_000 } });
-    await converge('dash', download(join(folder, 'tool'), { urls: [`${url}/tool`], sha256 }));
-    expect(asked).toEqual(['GET /tool', 'GET /tool bytes=120000-']);
+  it('resumes immediately after a dropped connection with curl', async () => {
+    const dir = await tempDir();
+    const { url, requests } = await serve({ '/tool': { body, cutAt: 120_000 } });
+    await converge('dash', download(join(dir, 'tool'), { urls: [`${url}/tool`], sha256 }));
+    expect(requests).toEqual(['GET /tool', 'GET /tool bytes=120000-']);
   });
 
-  it('says that there is no tool', async () => {
-    const wish = download(join(await tempDir(), 'tool'), { urls: ['http://127.0.0.1:1/'], sha256 });
-    await expect(converge('dash', wish, onlyTools())).rejects.toThrow('neither curl nor wget');
+  it('fails if neither curl nor wget is installed', async () => {
+    const resource = download(join(await tempDir(), 'tool'), { urls: ['http://127.0.0.1:1/'], sha256 });
+    await expect(converge('dash', resource, onlyTools())).rejects.toThrow('neither curl nor wget');
   });
 
-  it('sets the mode alone, without a download', async () => {
+  it('changes only the mode without downloading', async () => {
     const path = join(await tempDir(), 'tool');
     writeFileSync(path, body, { mode: 0o600 });
-    const wish = download(path, { urls: ['http://127.0.0.1:1/'], sha256 });
-    expect(await converge('dash', wish)).toEqual([{ path: 'mode', from: '0600', to: '0644' }]);
+    const resource = download(path, { urls: ['http://127.0.0.1:1/'], sha256 });
+    expect(await converge('dash', resource)).toEqual([{ path: 'mode', from: '0600', to: '0644' }]);
   });
 
-  it('replaces other content and symlinks, refuses a directory', async () => {
-    const folder = await tempDir();
-    const path = join(folder, 'tool');
+  it('replaces other content and symlinks, and refuses a directory', async () => {
+    const dir = await tempDir();
+    const path = join(dir, 'tool');
     const { url } = await serve({ '/tool': { body } });
-    const wish = download(path, { urls: [`${url}/tool`], sha256 });
+    const resource = download(path, { urls: [`${url}/tool`], sha256 });
     writeFileSync(path, 'hello\n');
-    expect(await converge('dash', wish)).toEqual([{ path: 'sha256', from: '5891b5b522d5', to: sha256.slice(0, 12) }]);
-    symlinkSync('tool', join(folder, 'link'));
-    const overLink = download(join(folder, 'link'), { urls: [`${url}/tool`], sha256 });
+    expect(await converge('dash', resource)).toEqual([
+      { path: 'sha256', from: '5891b5b522d5', to: sha256.slice(0, 12) },
+    ]);
+    symlinkSync('tool', join(dir, 'link'));
+    const overLink = download(join(dir, 'link'), { urls: [`${url}/tool`], sha256 });
     expect(await converge('dash', overLink)).toEqual([{ path: 'type', from: 'symlink to tool', to: 'file' }]);
-    mkdirSync(join(folder, 'dir'));
-    const overFolder = download(join(folder, 'dir'), { urls: [`${url}/tool`], sha256 });
-    expect(await probeOn('dash', overFolder)).toMatchObject({ type: 'directory' });
-    await expect(converge('dash', overFolder)).rejects.toThrow('is not a regular file');
+    mkdirSync(join(dir, 'dir'));
+    const overDirectory = download(join(dir, 'dir'), { urls: [`${url}/tool`], sha256 });
+    expect(await probeOn('dash', overDirectory)).toMatchObject({ type: 'directory' });
+    await expect(converge('dash', overDirectory)).rejects.toThrow('is not a regular file');
   });
 
   it.each([
-    [{ urls: [], sha256 }, 'no url is given'],
+    [{ urls: [], sha256 }, 'urls is empty'],
     [{ urls: ['ftp://x/y'], sha256 }, 'is not an http or https URL'],
     [{ urls: ['https://x/y z'], sha256 }, 'is not an http or https URL'],
     [{ urls: ['https://x/y'], sha256: 'abc' }, 'is not a sha256'],
@@ -172,7 +167,7 @@ describe('download', () => {
     expect(() => download('/x', options)).toThrow(message);
   });
 
-  it('is evidence of the file', () => {
+  it('has the file as its restart trigger', () => {
     expect(download('/x', { urls: ['https://x/y'], sha256 }).evidence).toEqual({ paths: ['/x'], digest: sha256 });
   });
 });

@@ -19,24 +19,24 @@ import { file } from '../../../../lib/resources/files/file.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
 
-const modeOf = (path: string): number => statSync(path).mode & 0o7777;
-const digestOf = { hello: '5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03' };
+const readMode = (path: string): number => statSync(path).mode & 0o7777;
+const digests = { hello: '5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03' };
 
 describe.each(shells)('file, under %s', (shell) => {
-  it('makes a new file and its folder, then finds nothing to do', async () => {
+  it('creates the file and its directory, and is idempotent', async () => {
     const path = join(await tempDir(), 'a folder/$new "it\'s".conf');
-    const wish = file(path, { content: 'hello\n' });
-    expect(await converge(shell, wish)).toEqual([
-      { path: 'file', to: '0644 root:root', text: { before: '', after: 'hello\n' } },
+    const resource = file(path, { content: 'hello\n' });
+    expect(await converge(shell, resource)).toEqual([
+      { path: 'create file', to: '0644 root:root', text: { before: '', after: 'hello\n' } },
     ]);
     expect(readFileSync(path, 'utf8')).toBe('hello\n');
-    expect(modeOf(path)).toBe(0o644);
-    expect(modeOf(join(path, '..'))).toBe(0o755);
-    expect(await converge(shell, wish)).toEqual([]);
+    expect(readMode(path)).toBe(0o644);
+    expect(readMode(join(path, '..'))).toBe(0o755);
+    expect(await converge(shell, resource)).toEqual([]);
     expect(readdirSync(join(path, '..'))).toEqual(['$new "it\'s".conf']);
   });
 
-  it('replaces content and shows both texts', async () => {
+  it('replaces the content and reports a diff', async () => {
     const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'old\ncontent\nold\n');
     expect(await converge(shell, file(path, { content: 'hello\n' }))).toEqual([
@@ -52,20 +52,20 @@ describe.each(shells)('file, under %s', (shell) => {
 
   it.each([
     ['empty', Buffer.alloc(0), ''],
-    ['not a text', Buffer.from([0xff, 0, 0x80]), undefined],
-    ['larger than is shown', Buffer.alloc(128 * 1024 + 1, 'x'), undefined],
-    ['as large as is shown', Buffer.alloc(128 * 1024, 'x'), 'x'.repeat(128 * 1024)],
-  ])('old content that is %s', async (_, before, shown) => {
+    ['binary', Buffer.from([0xff, 0, 0x80]), undefined],
+    ['over the diff limit', Buffer.alloc(128 * 1024 + 1, 'x'), undefined],
+    ['at the diff limit', Buffer.alloc(128 * 1024, 'x'), 'x'.repeat(128 * 1024)],
+  ])('diffs old content that is %s only if it is small text', async (_, before, expected) => {
     const path = join(await tempDir(), 'conf');
     writeFileSync(path, before);
     const [change] = await converge(shell, file(path, { content: 'hello\n' }));
-    expect(change?.text?.before).toBe(shown);
+    expect(change?.text?.before).toBe(expected);
   });
 
-  it('writes any bytes, and shows none of them', async () => {
+  it('writes binary content without a diff', async () => {
     const path = join(await tempDir(), 'binary');
     const content = Buffer.from(Array.from({ length: 300_000 }, (_, i) => i % 256));
-    expect(await converge(shell, file(path, { content }))).toEqual([{ path: 'file', to: '0644 root:root' }]);
+    expect(await converge(shell, file(path, { content }))).toEqual([{ path: 'create file', to: '0644 root:root' }]);
     expect(readFileSync(path).equals(content)).toBe(true);
   });
 
@@ -73,8 +73,8 @@ describe.each(shells)('file, under %s', (shell) => {
     const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'hello\n', { mode: 0o600 });
     const before = statSync(path);
-    const wish = file(path, { content: 'hello\n', mode: 0o640, owner: 'daemon', group: '2' });
-    expect(await converge(shell, wish)).toEqual([
+    const resource = file(path, { content: 'hello\n', mode: 0o640, owner: 'daemon', group: '2' });
+    expect(await converge(shell, resource)).toEqual([
       { path: 'mode', from: '0600', to: '0640' },
       { path: 'owner', from: 'root', to: 'daemon' },
       { path: 'group', from: 'root', to: '2' },
@@ -83,144 +83,144 @@ describe.each(shells)('file, under %s', (shell) => {
     expect([after.ino, after.mtimeMs, after.uid, after.gid]).toEqual([before.ino, before.mtimeMs, 1, 2]);
   });
 
-  it('never reads a secret back, never shows it, never puts its digest into the probe', async () => {
+  it('never reads back or shows a secret, and keeps its digest out of the probe', async () => {
     const path = join(await tempDir(), 'auth');
-    const wish = file(path, { content: secret('auth_pass hello\n'), mode: 0o600 });
-    expect(await converge(shell, wish)).toEqual([{ path: 'file (secret)', to: '0600 root:root' }]);
+    const resource = file(path, { content: secret('auth_pass hello\n'), mode: 0o600 });
+    expect(await converge(shell, resource)).toEqual([{ path: 'create file (secret)', to: '0600 root:root' }]);
     expect(readFileSync(path, 'utf8')).toBe('auth_pass hello\n');
     writeFileSync(path, 'auth_pass other\n');
-    expect(JSON.stringify(await probeOn(shell, wish))).not.toContain('other');
-    expect(await converge(shell, wish)).toEqual([{ path: 'content (secret)' }]);
-    expect(wish.probe.script.text).not.toContain(wish.evidence?.digest);
-    expect(await converge(shell, wish)).toEqual([]);
+    expect(JSON.stringify(await probeOn(shell, resource))).not.toContain('other');
+    expect(await converge(shell, resource)).toEqual([{ path: 'content differs (secret)' }]);
+    expect(resource.probe.script.text).not.toContain(resource.evidence?.digest);
+    expect(await converge(shell, resource)).toEqual([]);
   });
 
-  it('replaces a symlink, whatever it leads to, and leaves that alone', async () => {
-    const folder = await tempDir();
-    writeFileSync(join(folder, 'real'), 'theirs\n');
-    symlinkSync('real', join(folder, 'conf'));
-    symlinkSync('nowhere', join(folder, 'dangling'));
+  it('replaces a symlink without touching its target', async () => {
+    const dir = await tempDir();
+    writeFileSync(join(dir, 'real'), 'theirs\n');
+    symlinkSync('real', join(dir, 'conf'));
+    symlinkSync('nowhere', join(dir, 'dangling'));
     for (const [name, target] of [
       ['conf', 'real'],
       ['dangling', 'nowhere'],
     ] as const) {
-      expect(await converge(shell, file(join(folder, name), { content: 'ours\n' }))).toEqual([
+      expect(await converge(shell, file(join(dir, name), { content: 'ours\n' }))).toEqual([
         { path: 'type', from: `symlink to ${target}`, to: 'file' },
       ]);
-      expect(lstatSync(join(folder, name)).isFile()).toBe(true);
+      expect(lstatSync(join(dir, name)).isFile()).toBe(true);
     }
-    expect(readFileSync(join(folder, 'real'), 'utf8')).toBe('theirs\n');
+    expect(readFileSync(join(dir, 'real'), 'utf8')).toBe('theirs\n');
   });
 
   it('refuses a directory', async () => {
-    const folder = await tempDir();
-    const wish = file(folder, { content: 'x' });
-    expect(wish.diff(await probeOn(shell, wish), noPriorChanges)).toEqual([
+    const dir = await tempDir();
+    const resource = file(dir, { content: 'x' });
+    expect(resource.diff(await probeOn(shell, resource), noPriorChanges)).toEqual([
       { path: 'type', from: 'directory', to: 'file' },
     ]);
-    await expect(converge(shell, wish)).rejects.toMatchObject({
+    await expect(converge(shell, resource)).rejects.toMatchObject({
       code: 'CommandFailed',
-      message: `${folder} is not a regular file`,
+      message: `${dir} is not a regular file`,
       details: { touched: false },
     });
   });
 
-  it('leaves the file alone when the validation fails, and says what it said', async () => {
+  it('leaves the file unchanged if validation fails, and reports the output', async () => {
     const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'good\n', { mode: 0o600 });
     const validate = (candidate: string) => sh`grep -q good ${candidate} || { echo "bad line 1"; exit 3; }`;
     await expect(converge(shell, file(path, { content: 'bad\n', validate }))).rejects.toMatchObject({
-      message: `validation failed, ${path} is as it was`,
+      message: `validation failed; ${path} is unchanged`,
       details: { said: 'bad line 1', touched: false, ran: expect.stringMatching(/^grep -q good \S+\.konverge\.\w+ /) },
     });
-    expect([readFileSync(path, 'utf8'), modeOf(path)]).toEqual(['good\n', 0o600]);
+    expect([readFileSync(path, 'utf8'), readMode(path)]).toEqual(['good\n', 0o600]);
     expect(readdirSync(join(path, '..'))).toEqual(['conf']);
     expect(await converge(shell, file(path, { content: 'good too\n', validate }))).toHaveLength(2);
   });
 
-  it('keeps the old content beside the new one when asked', async () => {
+  it('keeps the old content with backup', async () => {
     const path = join(await tempDir(), 'conf');
-    const wish = file(path, { content: 'new\n', backup: true });
-    await converge(shell, wish);
+    const resource = file(path, { content: 'new\n', backup: true });
+    await converge(shell, resource);
     expect(readdirSync(join(path, '..'))).toEqual(['conf']);
     writeFileSync(path, 'old\n');
-    await converge(shell, wish);
+    await converge(shell, resource);
     const [, backup = ''] = readdirSync(join(path, '..'));
     expect(backup).toMatch(/^conf\.\d{8}T\d{6}Z~$/);
     expect(readFileSync(join(path, '..', backup), 'utf8')).toBe('old\n');
   });
 
-  it.each([200, 216, 231, 233, 237, 238, 255])('a name of %d bytes, and the old content beside it', async (length) => {
-    const folder = await tempDir();
-    const path = join(folder, `é${'n'.repeat(length - 2)}`);
+  it.each([200, 216, 231, 233, 237, 238, 255])('writes and backs up a file with a name of %d bytes', async (length) => {
+    const dir = await tempDir();
+    const path = join(dir, `é${'n'.repeat(length - 2)}`);
     writeFileSync(path, 'old\n');
-    const wish = file(path, { content: 'new\n', backup: true });
-    await converge(shell, wish);
-    expect(await converge(shell, wish)).toEqual([]);
-    const texts = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+    const resource = file(path, { content: 'new\n', backup: true });
+    await converge(shell, resource);
+    expect(await converge(shell, resource)).toEqual([]);
+    const texts = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'));
     expect(texts.toSorted()).toEqual(['new\n', 'old\n']);
   });
 
   it('writes a bind-mounted file in place', async () => {
-    const folder = await tempDir();
-    const path = join(folder, 'hosts');
+    const dir = await tempDir();
+    const path = join(dir, 'hosts');
     writeFileSync(path, 'old\n');
     const inode = statSync(path).ino;
     const wrap = ['unshare', '-m', 'sh', '-c', 'mount --bind "$0" "$0" && exec "$@"', path];
     await converge(shell, file(path, { content: 'new\n', mode: 0o640 }), { wrap });
-    expect([readFileSync(path, 'utf8'), modeOf(path), statSync(path).ino]).toEqual(['new\n', 0o640, inode]);
-    expect(readdirSync(folder)).toEqual(['hosts']);
+    expect([readFileSync(path, 'utf8'), readMode(path), statSync(path).ino]).toEqual(['new\n', 0o640, inode]);
+    expect(readdirSync(dir)).toEqual(['hosts']);
   });
 
   it.each([
-    ['a full disk', 'mount -t tmpfs -o size=16k none "$0"', /cannot be written/, /free space/],
+    ['a full disk', 'mount -t tmpfs -o size=16k none "$0"', /cannot write a temporary file/, /free space/],
     [
       'a read-only file system',
       'mount --bind "$0" "$0" && mount -o remount,ro,bind "$0"',
-      /cannot be written/,
-      /read-only/,
+      /cannot write a temporary file/,
+      /remount/,
     ],
-  ])('says what to do about %s', async (_, mount, message, fix) => {
-    const folder = await tempDir();
-    const wrap = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, folder];
-    const wish = file(join(folder, 'conf'), { content: 'x'.repeat(60_000) });
-    await expect(converge(shell, wish, { wrap })).rejects.toMatchObject({
+  ])('suggests a fix for %s', async (_, mount, message, fix) => {
+    const dir = await tempDir();
+    const wrap = ['unshare', '-m', 'sh', '-c', `${mount} && exec "$@"`, dir];
+    const resource = file(join(dir, 'conf'), { content: 'x'.repeat(60_000) });
+    await expect(converge(shell, resource, { wrap })).rejects.toMatchObject({
       message: expect.stringMatching(message),
       details: { fix: expect.stringMatching(fix), touched: false },
     });
   });
 
-  it('names a user that does not exist', async () => {
+  it('fails for an owner that does not exist', async () => {
     const path = join(await tempDir(), 'conf');
-    await expect(converge(shell, file(path, { content: 'x', owner: 'nobody-here' }))).rejects.toMatchObject({
-      message: `owner or mode of ${path} cannot be set`,
-      details: { fix: 'make that user first, or name one that exists' },
+    await expect(converge(shell, file(path, { content: 'x', owner: 'no-such-user' }))).rejects.toMatchObject({
+      message: `cannot set the owner or mode of ${path}`,
+      details: { fix: expect.stringContaining('create the user') },
     });
     expect(existsSync(path)).toBe(false);
   });
 
-  it('refuses content that did not arrive whole', async () => {
+  it('refuses a truncated upload', async () => {
     const path = join(await tempDir(), 'conf');
     writeFileSync(path, 'old\n');
     const host = localWriter(shell);
-    const cut: Writer = { ...host, run: (script, options) => host.run(script, { ...options, stdin: 'hel' }) };
-    const wish = { content: 'hello\n', mode: 0o644, owner: 'root', group: 'root' };
-    await expect(atomicWrite(cut, path, wish)).rejects.toThrow('arrived incomplete');
+    const truncating: Writer = { ...host, run: (script, options) => host.run(script, { ...options, stdin: 'hel' }) };
+    const request = { content: 'hello\n', mode: 0o644, owner: 'root', group: 'root' };
+    await expect(atomicWrite(truncating, path, request)).rejects.toThrow('was incomplete');
     expect(readFileSync(path, 'utf8')).toBe('old\n');
   });
 
-  it('clears away what a killed run left', async () => {
-    const folder = await tempDir();
-    writeFileSync(join(folder, '.conf.konverge.0123'), 'half');
-    writeFileSync(join(folder, '.conf.other'), 'theirs');
-    await converge(shell, file(join(folder, 'conf'), { content: 'x' }));
-    expect(readdirSync(folder).toSorted()).toEqual(['.conf.other', 'conf']);
+  it('removes temporary files of an interrupted run', async () => {
+    const dir = await tempDir();
+    writeFileSync(join(dir, '.conf.konverge.0123'), 'half');
+    writeFileSync(join(dir, '.conf.other'), 'theirs');
+    await converge(shell, file(join(dir, 'conf'), { content: 'x' }));
+    expect(readdirSync(dir).toSorted()).toEqual(['.conf.other', 'conf']);
   });
 
-  it('keeps the SELinux label of an old file, gives a new one its own', async () => {
-    const folder = await tempDir();
-    const log = join(folder, 'log');
-    const bin = join(folder, 'bin');
+  it('keeps the SELinux label of an existing file and restores it for a new one', async () => {
+    const dir = await tempDir();
+    const log = join(dir, 'log');
+    const bin = join(dir, 'bin');
     mkdirSync(bin);
     for (const [name, body] of [
       ['selinuxenabled', ''],
@@ -230,7 +230,7 @@ describe.each(shells)('file, under %s', (shell) => {
       writeFileSync(join(bin, name), `#!/bin/sh\n${body}\n`);
       chmodSync(join(bin, name), 0o755);
     }
-    const path = join(folder, 'conf');
+    const path = join(dir, 'conf');
     await converge(shell, file(path, { content: 'one\n' }), { path: [bin] });
     await converge(shell, file(path, { content: 'two\n' }), { path: [bin] });
     expect(readFileSync(log, 'utf8')).toBe(`restorecon ${path}\nchcon --reference=${path}\n`);
@@ -238,32 +238,32 @@ describe.each(shells)('file, under %s', (shell) => {
 });
 
 describe('file', () => {
-  it('is evidence of its content', () => {
-    expect(file('/etc/x', { content: 'hello\n' }).evidence).toEqual({ paths: ['/etc/x'], digest: digestOf.hello });
+  it('has its content as its restart trigger', () => {
+    expect(file('/etc/x', { content: 'hello\n' }).evidence).toEqual({ paths: ['/etc/x'], digest: digests.hello });
   });
 
   it.each(['etc/x', '', '/etc/../x', '/etc/./x', '/etc/x\ny'])('refuses the path %j', (path) => {
     expect(() => file(path, { content: '' })).toThrow('the path must be absolute');
   });
 
-  it('shows the old or the new content, never a part, however it is killed', async () => {
+  it('leaves either the old or the new content when the write is killed', async () => {
     const path = join(await tempDir(), 'conf');
     const old = Buffer.alloc(400_000, 'old\n');
-    const fresh = Buffer.alloc(500_000, 'fresh\n');
+    const updated = Buffer.alloc(500_000, 'fresh\n');
     let killed = 0;
     for (let ms = 0; ms < 24; ms += 2) {
       writeFileSync(path, old);
-      killed += await writeAndKill(path, fresh, ms);
-      const now = readFileSync(path);
-      expect(now.equals(old) || now.equals(fresh)).toBe(true);
+      killed += await writeAndKill(path, updated, ms);
+      const current = readFileSync(path);
+      expect(current.equals(old) || current.equals(updated)).toBe(true);
     }
     expect(killed).toBeGreaterThan(2);
-    await converge('dash', file(path, { content: fresh }));
+    await converge('dash', file(path, { content: updated }));
     expect(readdirSync(join(path, '..'))).toEqual(['conf']);
   });
 });
 
-/** kill -9 of the whole process group `ms` after the first half of the content was sent; 1 = it was still under way */
+/** Starts a write and kills its process group after `ms`. Returns 1 if it was still running, otherwise 0. */
 async function writeAndKill(path: string, content: Buffer, ms: number): Promise<number> {
   let died = 0;
   const killer: Writer = {
@@ -286,22 +286,28 @@ async function writeAndKill(path: string, content: Buffer, ms: number): Promise<
   return died;
 }
 
-describe('a file that cannot have been meant', () => {
+describe('file input validation', () => {
   it.each([
-    ['a mode without its 0o', () => file('/x', { content: '', mode: 644 }), /mode 644/, 'write it in octal: 0o644'],
     [
-      'a mode as text',
-      () => file('/x', { content: '', mode: JSON.parse('"0644"') }),
-      /mode 0644/,
+      'a mode without 0o',
+      () => file('/x', { content: '', mode: 644 }),
+      /^644 is not a valid file mode/,
       'write it in octal: 0o644',
     ],
-  ])('%s', (_, make, message, fix) => {
+    [
+      'a mode given as a string',
+      () => file('/x', { content: '', mode: JSON.parse('"0644"') }),
+      /^0644 is not a valid file mode/,
+      'write it in octal: 0o644',
+    ],
+  ])('refuses %s', (_, make, message, fix) => {
     expect(make).toThrow(message);
     expect(make).toThrow(expect.objectContaining({ code: 'BadInput', details: expect.objectContaining({ fix }) }));
   });
-  it.each(['/etc/undefined/x', '/etc/[object Object].conf', '/srv/NaN'])('%s', (path) =>
-    expect(() => file(path, { content: '' })).toThrow(/from a value that is not there/),
+  it.each(['/etc/undefined/x', '/etc/[object Object].conf', '/srv/NaN'])(
+    'refuses the path %s, which was built from a missing value',
+    (path) => expect(() => file(path, { content: '' })).toThrow(/from a missing value/),
   );
-  it('a folder that is only called so', () =>
+  it('accepts a path that merely contains such words', () =>
     expect(file('/srv/undefined-behaviour/null.conf', { content: '' }).id).toBe('/srv/undefined-behaviour/null.conf'));
 });

@@ -6,7 +6,7 @@ import { file } from '../../../../lib/resources/files/file.ts';
 import { symlink } from '../../../../lib/resources/files/symlink.ts';
 import { converge, shells, tempDir } from '../../../support/resource-harness.ts';
 
-/** SELinux itself is seen in the virtual machine of the lab; here a stand-in says that it is on. */
+// A stub reports SELinux as enabled. The lab's virtual machine tests it for real.
 
 it.each(
   shells.flatMap((shell) => [
@@ -14,9 +14,9 @@ it.each(
     { shell, kind: 'directory', make: (path: string) => directory(path) },
     { shell, kind: 'symlink', make: (path: string) => symlink(path, '/nowhere') },
   ]),
-)('missing folders above a $kind get labels of their own, under $shell', async ({ shell, make }) => {
-  const folder = await tempDir();
-  const [bin, log, path] = [join(folder, 'bin'), join(folder, 'log'), join(folder, 'a/b/c')];
+)('missing parents of a $kind are created with policy labels, under $shell', async ({ shell, make }) => {
+  const dir = await tempDir();
+  const [bin, log, path] = [join(dir, 'bin'), join(dir, 'log'), join(dir, 'a/b/c')];
   mkdirSync(bin);
   const programs = { selinuxenabled: '', restorecon: '', mkdir: `echo "$@" >>${log}; PATH=/usr/bin:/bin mkdir "$@"` };
   for (const [name, body] of Object.entries(programs)) {

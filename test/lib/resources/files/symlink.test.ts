@@ -5,24 +5,26 @@ import { symlink } from '../../../../lib/resources/files/symlink.ts';
 import { converge, shells, tempDir } from '../../../support/resource-harness.ts';
 
 describe.each(shells)('symlink, under %s', (shell) => {
-  it('makes it, changes it, and is content with it', async () => {
+  it('creates and updates a symlink, and is idempotent', async () => {
     const path = join(await tempDir(), 'new folder/link');
-    expect(await converge(shell, symlink(path, '../a target'))).toEqual([{ path: 'target', to: '../a target' }]);
+    expect(await converge(shell, symlink(path, '../a target'))).toEqual([
+      { path: 'create symlink', to: '../a target' },
+    ]);
     expect(await converge(shell, symlink(path, '../a target'))).toEqual([]);
     expect(await converge(shell, symlink(path, '/b'))).toEqual([{ path: 'target', from: '../a target', to: '/b' }]);
     expect(readlinkSync(path)).toBe('/b');
     expect(readdirSync(join(path, '..'))).toEqual(['link']);
   });
 
-  it('replaces a link to a directory, not something in that directory', async () => {
-    const folder = await tempDir();
-    mkdirSync(join(folder, 'old'));
-    symlinkSync('old', join(folder, 'link'));
-    await converge(shell, symlink(join(folder, 'link'), 'new'));
-    expect([readlinkSync(join(folder, 'link')), readdirSync(join(folder, 'old'))]).toEqual(['new', []]);
+  it('replaces a symlink to a directory instead of writing into it', async () => {
+    const dir = await tempDir();
+    mkdirSync(join(dir, 'old'));
+    symlinkSync('old', join(dir, 'link'));
+    await converge(shell, symlink(join(dir, 'link'), 'new'));
+    expect([readlinkSync(join(dir, 'link')), readdirSync(join(dir, 'old'))]).toEqual(['new', []]);
   });
 
-  it('replaces a file, refuses a directory', async () => {
+  it('replaces a file and refuses a directory', async () => {
     const path = join(await tempDir(), 'x');
     writeFileSync(path, '');
     expect(await converge(shell, symlink(path, 'y'))).toEqual([{ path: 'type', from: 'file', to: 'symlink to y' }]);
@@ -30,6 +32,6 @@ describe.each(shells)('symlink, under %s', (shell) => {
   });
 });
 
-it.each(['', 'a\nb'])('refuses the target %j', (target) => {
-  expect(() => symlink('/x', target)).toThrow('odd target');
+it.each(['', 'a\nb'])('symlink refuses the target %j', (target) => {
+  expect(() => symlink('/x', target)).toThrow('is not a valid target');
 });

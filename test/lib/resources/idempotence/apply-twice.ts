@@ -4,81 +4,97 @@ import { asKonvergeError } from '../../../../lib/core/errors.ts';
 import type { AnyResource, Change } from '../../../../lib/resources/contract.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { converge, type RunEnvironment, runOn } from '../../../support/resource-harness.ts';
-import { type OddState, type Traces, tracesOf } from './path-states.ts';
+import { type InitialState, type Traces, tracePaths } from './path-states.ts';
 
-export interface Kind {
-  readonly wish: (path: string, folder: string) => AnyResource | readonly AnyResource[];
-  /** for a file of which only a part is ours: what it holds afterwards, one character a byte */
-  readonly edited?: (before: string) => string;
-  /** what the file holds before, where there is one; default: lines of others */
+export interface Subject {
+  readonly create: (path: string, dir: string) => AnyResource | readonly AnyResource[];
+  /** For a partly managed file: maps the old content to the expected content, both as byte strings. */
+  readonly expectedContent?: (before: string) => string;
+  /** The initial content of the file, if the state has one. Default: unrelated lines. */
   readonly text?: string;
-  /** what is below the path is its own too */
-  readonly whole?: true;
+  /** Set if the resource also manages everything below the path. */
+  readonly ownsTree?: true;
 }
 
 export interface Case {
-  readonly folder: string;
+  readonly dir: string;
   readonly path: string;
-  readonly state: OddState;
-  /** what is looked at for harm; default: the folder */
+  readonly state: InitialState;
+  /** The paths to check for unexpected changes. Default: the directory. */
   readonly traced?: readonly string[];
 }
 
-/** What was altered although it is not the resource's. */
-function harm(
+/** Lists the changes that the resource should not have made. */
+function findUnexpectedChanges(
   { path, state }: Case,
-  { edited, whole }: Kind,
+  { expectedContent, ownsTree }: Subject,
   isDone: boolean,
   before: Traces,
   after: Traces,
 ): unknown[] {
-  const own = new Set([path, ...(state.behind ?? []).map((name) => join(dirname(path), name))]);
-  const isParent = (each: string): boolean => path.startsWith(`${each}/`);
-  // A download that is not finished lies there for the next run to go on with.
-  const seen = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter((each) => !each.endsWith('.part'));
-  const altered = seen.filter((each) => JSON.stringify(before[each]) !== JSON.stringify(after[each]));
-  if (!isDone) return altered;
-  const was = before[path];
-  const wished = was === undefined || edited === undefined ? after[path] : { ...was, holds: edited(was.holds) };
+  const managed = new Set([path, ...(state.aliases ?? []).map((name) => join(dirname(path), name))]);
+  const isParent = (entry: string): boolean => path.startsWith(`${entry}/`);
+  // A partial download is kept so that the next run can resume it.
+  const paths = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
+    (entry) => !entry.endsWith('.part'),
+  );
+  const modified = paths.filter((entry) => JSON.stringify(before[entry]) !== JSON.stringify(after[entry]));
+  if (!isDone) return modified;
+  const original = before[path];
+  const desired =
+    original === undefined || expectedContent === undefined
+      ? after[path]
+      : { ...original, content: expectedContent(original.content) };
   return [
-    ...altered.filter(
-      (each) =>
-        !own.has(each) && !(whole && each.startsWith(`${path}/`)) && !(isParent(each) && before[each] === undefined),
+    ...modified.filter(
+      (entry) =>
+        !managed.has(entry) &&
+        !(ownsTree && entry.startsWith(`${path}/`)) &&
+        !(isParent(entry) && before[entry] === undefined),
     ),
-    ...(JSON.stringify(wished) === JSON.stringify(after[path]) ? [] : [{ wished, is: after[path] }]),
+    ...(JSON.stringify(desired) === JSON.stringify(after[path]) ? [] : [{ expected: desired, actual: after[path] }]),
   ];
 }
 
-/** `as wished`, or why not; the second run must say the same, and change nothing. */
-async function twice(resources: readonly AnyResource[], surroundings: RunEnvironment): Promise<string> {
-  const said: string[] = [];
+/** Returns `converged` or the error message. The second run must have the same result and change nothing. */
+async function applyTwice(resources: readonly AnyResource[], environment: RunEnvironment): Promise<string> {
+  const outcome: string[] = [];
   for (const run of ['first', 'second']) {
     try {
       const changes: Change[] = [];
-      for (const each of resources) changes.push(...(await converge('dash', each, surroundings)));
-      said.push(run === 'second' && changes.length > 0 ? `changed again: ${JSON.stringify(changes)}` : 'as wished');
+      for (const resource of resources) changes.push(...(await converge('dash', resource, environment)));
+      outcome.push(run === 'second' && changes.length > 0 ? `changed again: ${JSON.stringify(changes)}` : 'converged');
     } catch (error) {
       const { message, details } = asKonvergeError(error);
-      said.push(details.fix === undefined ? `no mend: ${message} (${details.said})` : message);
+      outcome.push(details.fix === undefined ? `no fix: ${message} (${details.said})` : message);
     }
   }
-  const [first = '', second = ''] = said;
+  const [first = '', second = ''] = outcome;
   return first === second ? first : `first ${first}, then ${second}`;
 }
 
 /**
- * Makes the state, ensures the wish twice, and returns what came of it: `as wished`, or the refusal. It fails when the second run
- * is not like the first, a refusal says no mend, or anything is altered that is not the resource's own.
+ * Sets up the state, applies the resource twice, and returns `converged` or the error message. Fails if the runs
+ * differ, an error has no fix, or anything outside the resource changes.
  */
-export async function outcomeOf(kind: Kind, each: Case, surroundings: RunEnvironment, text: string): Promise<string> {
-  const { folder, path, state } = each;
-  const made = await runOn('dash', sh`d=${folder} p=${path} text=${text}; ${state.make}`, surroundings);
-  expect([path, made.code, made.stderr.toString()]).toEqual([path, 0, '']);
-  const traced = each.traced ?? [folder];
-  const before = await tracesOf(traced, surroundings);
-  const said = await twice([kind.wish(path, folder)].flat(), surroundings);
-  expect(said).not.toMatch(/no mend|changed again|, then /);
-  const after = await tracesOf(traced, surroundings);
-  expect([path, said, harm(each, kind, said === 'as wished', before, after)]).toEqual([path, said, []]);
-  return said.replaceAll(path, 'PATH').replaceAll(folder, 'FOLDER');
+export async function checkIdempotence(
+  subject: Subject,
+  testCase: Case,
+  environment: RunEnvironment,
+  text: string,
+): Promise<string> {
+  const { dir, path, state } = testCase;
+  const setup = await runOn('dash', sh`d=${dir} p=${path} text=${text}; ${state.setUp}`, environment);
+  expect([path, setup.code, setup.stderr.toString()]).toEqual([path, 0, '']);
+  const traced = testCase.traced ?? [dir];
+  const before = await tracePaths(traced, environment);
+  const outcome = await applyTwice([subject.create(path, dir)].flat(), environment);
+  expect(outcome).not.toMatch(/no fix|changed again|, then /);
+  const after = await tracePaths(traced, environment);
+  expect([path, outcome, findUnexpectedChanges(testCase, subject, outcome === 'converged', before, after)]).toEqual([
+    path,
+    outcome,
+    [],
+  ]);
+  return outcome.replaceAll(path, 'PATH').replaceAll(dir, 'DIR');
 }

@@ -16,59 +16,59 @@ import { sh } from '../../../../lib/script/sh.ts';
 import { serve } from '../../../support/file-server.ts';
 import { runOn, tempDir } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
-import { type Case, type Kind, outcomeOf } from './apply-twice.ts';
+import { type Case, checkIdempotence, type Subject } from './apply-twice.ts';
 import { tenAtLeast } from './convergence.ts';
-import { oddStates } from './path-states.ts';
+import { initialStates } from './path-states.ts';
 
-const others = 'first\n\nsecond\n';
-const body = Buffer.from('wished\n');
+const unrelatedLines = 'first\n\nsecond\n';
+const body = Buffer.from('desired\n');
 const sha256 = createHash('sha256').update(body).digest('hex');
 
-/** A tarball with one member, `tool`. */
+/** Builds a tarball with the single member `tool`. */
 async function tarball(): Promise<Buffer> {
-  const folder = await tempDir();
-  writeFileSync(join(folder, 'tool'), body);
-  execFileSync('tar', ['-czf', join(folder, 'a.tgz'), '-C', folder, 'tool']);
-  return readFileSync(join(folder, 'a.tgz'));
+  const dir = await tempDir();
+  writeFileSync(join(dir, 'tool'), body);
+  execFileSync('tar', ['-czf', join(dir, 'a.tgz'), '-C', dir, 'tool']);
+  return readFileSync(join(dir, 'a.tgz'));
 }
 
-/** Ours goes to the end, with the line ends that are there. */
+/** Models appending lines with the file's own line ending. */
 const appended =
-  (...ours: readonly string[]) =>
+  (...lines: readonly string[]) =>
   (before: string): string => {
     const end = /^[^\n]*\r\n/.test(before) ? '\r\n' : '\n';
-    return [before, before === '' || before.endsWith('\n') ? '' : end, ...ours.map((each) => each + end)].join('');
+    return [before, before === '' || before.endsWith('\n') ? '' : end, ...lines.map((text) => text + end)].join('');
   };
 
-async function kinds(): Promise<Readonly<Record<string, Kind>>> {
+async function createSubjects(): Promise<Readonly<Record<string, Subject>>> {
   const packed = await tarball();
   const { url } = await serve({ '/x': { body }, '/a.tgz': { body: packed } });
-  const ofArchive = { urls: [`${url}/a.tgz`], sha256: createHash('sha256').update(packed).digest('hex') };
+  const archiveSource = { urls: [`${url}/a.tgz`], sha256: createHash('sha256').update(packed).digest('hex') };
   return {
-    file: { wish: (path) => file(path, { content: 'wished\n' }) },
-    line: { wish: (path) => line(path, { line: 'wïshed' }), edited: appended('w\xc3\xafshed') },
+    file: { create: (path) => file(path, { content: 'desired\n' }) },
+    line: { create: (path) => line(path, { line: 'lïne' }), expectedContent: appended('l\xc3\xafne') },
     block: {
-      wish: (path) => block(path, { name: '名', content: 'a\r\nb', create: true }),
-      edited: appended('# BEGIN \xe5\x90\x8d (konverge)', 'a', 'b', '# END \xe5\x90\x8d (konverge)'),
+      create: (path) => block(path, { name: '名', content: 'a\r\nb', create: true }),
+      expectedContent: appended('# BEGIN \xe5\x90\x8d (konverge)', 'a', 'b', '# END \xe5\x90\x8d (konverge)'),
     },
     blockAbsent: {
-      wish: (path) => blockAbsent(path, '名'),
+      create: (path) => blockAbsent(path, '名'),
       text: 'first\n# BEGIN 名 (konverge)\na\n# END 名 (konverge)\nsecond\n',
-      edited: (before) => before.replace(/# BEGIN [^]*# END .* \(konverge\)\r?\n/, ''),
+      expectedContent: (before) => before.replace(/# BEGIN [^]*# END .* \(konverge\)\r?\n/, ''),
     },
     edit: {
-      wish: (path) => edit(path, { name: 'numbers', each: (text) => text.replace(/^second$/, '2ème') }),
-      edited: (before) => before.replace('second', '2\xc3\xa8me'),
+      create: (path) => edit(path, { name: 'numbers', each: (text) => text.replace(/^second$/, '2ème') }),
+      expectedContent: (before) => before.replace('second', '2\xc3\xa8me'),
     },
-    directory: { wish: (path) => directory(path) },
-    symlink: { wish: (path) => symlink(path, '-to where') },
-    absent: { wish: (path) => absent(path) },
-    'absent, recursive': { wish: (path) => absent(path, { recursive: true }), whole: true },
-    download: { wish: (path) => download(path, { urls: [`${url}/x`], sha256 }) },
+    directory: { create: (path) => directory(path) },
+    symlink: { create: (path) => symlink(path, '-to where') },
+    absent: { create: (path) => absent(path) },
+    'absent, recursive': { create: (path) => absent(path, { recursive: true }), ownsTree: true },
+    download: { create: (path) => download(path, { urls: [`${url}/x`], sha256 }) },
     archive: {
-      wish: (path, folder) =>
-        archiveIn({ receipts: `${folder}.lib`, cache: `${folder}.cache` }, dirname(path), {
-          ...ofArchive,
+      create: (path, dir) =>
+        archiveIn({ receipts: `${dir}.lib`, cache: `${dir}.cache` }, dirname(path), {
+          ...archiveSource,
           name: 'kit',
           members: { tool: basename(path) },
         }),
@@ -88,18 +88,18 @@ test.each([
   'absent, recursive',
   'download',
   'archive',
-])('%s: in every state it converges or says what to mend, and what is not its own stays', async (name) => {
-  const kind = (await kinds())[name];
-  if (kind === undefined) throw new Error(name);
-  const { environment: surroundings } = await sandbox();
-  const cases = tenAtLeast(Object.entries(oddStates)).map(([title, state], i): readonly [string, Case] => {
-    const folder = `/mnt/${i}`;
-    return [title, { folder, path: join(folder, state.leaf ?? 'x'), state }];
+])('%s converges or fails with a fix in every state, and changes nothing else', async (name) => {
+  const subject = (await createSubjects())[name];
+  if (subject === undefined) throw new Error(name);
+  const { environment } = await sandbox();
+  const cases = tenAtLeast(Object.entries(initialStates)).map(([title, state], i): readonly [string, Case] => {
+    const dir = `/mnt/${i}`;
+    return [title, { dir, path: join(dir, state.leaf ?? 'x'), state }];
   });
-  await runOn('dash', sh`mount -t tmpfs tmpfs /mnt && mkdir ${cases.map(([, { folder }]) => folder)}`, surroundings);
-  const results = cases.map(async ([title, each]) => [
+  await runOn('dash', sh`mount -t tmpfs tmpfs /mnt && mkdir ${cases.map(([, { dir }]) => dir)}`, environment);
+  const results = cases.map(async ([title, testCase]) => [
     title,
-    await outcomeOf(kind, each, surroundings, kind.text ?? others),
+    await checkIdempotence(subject, testCase, environment, subject.text ?? unrelatedLines),
   ]);
   expect(Object.fromEntries(await Promise.all(results))).toMatchSnapshot();
 });

@@ -13,34 +13,34 @@ import { fakeSystemd } from '../../../support/fake-systemctl.ts';
 import { runOn } from '../../../support/resource-harness.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 import { inventory } from '../../../support/two-hosts.ts';
-import { type Kind, outcomeOf } from './apply-twice.ts';
+import { checkIdempotence, type Subject } from './apply-twice.ts';
 import { tenAtLeast } from './convergence.ts';
-import { oddStates } from './path-states.ts';
+import { initialStates } from './path-states.ts';
 
-// Some hundred scripts one after the other: seconds, and minutes where others work on the same processors.
+// Runs hundreds of scripts in sequence, which takes minutes on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
 
-/** Those that are made at the very path, do not hide the rest of /etc, and differ for a file of the system. */
+/** The states that apply to the exact path, do not hide the rest of /etc, and are relevant to a system file. */
 const states = tenAtLeast(
-  Object.entries(oddStates).filter(
-    ([title, { leaf }]) => leaf === undefined && !/ disk|mount below|empty folder|setgid/.test(title),
+  Object.entries(initialStates).filter(
+    ([title, { leaf }]) => leaf === undefined && !/ disk|mount below|empty directory|setgid/.test(title),
   ),
 );
 
-const ownBlock = ['# BEGIN cluster (konverge)', '10.0.0.11 mn01', '10.0.0.21 wn01', '# END cluster (konverge)'];
+const clusterBlock = ['# BEGIN cluster (konverge)', '10.0.0.11 mn01', '10.0.0.21 wn01', '# END cluster (konverge)'];
 
-/** /etc/hosts as the role leaves it: the own name off loopback, the block above the line that contradicts it, if there is one. */
-function hostsOf(before: string): string {
+/** Models the role: the host's name is removed from loopback, and the block goes above any conflicting line. */
+function expectedHosts(before: string): string {
   const end = before.includes('\r\n') ? '\r\n' : '\n';
-  const ours = ownBlock.map((each) => each + end).join('');
+  const blockText = clusterBlock.map((line) => line + end).join('');
   const text = before.replace(/^127\.0\.1\.1 MN01\r?\n/m, '');
-  return text.includes('10.9.9.9') ? text.replace('10.9.9.9', `${ours}10.9.9.9`) : text + ours;
+  return text.includes('10.9.9.9') ? text.replace('10.9.9.9', `${blockText}10.9.9.9`) : text + blockText;
 }
 
 const withHold = (before: string): string =>
   before === '' ? '[main]\nexcludepkgs=k\n' : before.replace(/\[main\](\r?\n)/, '[main]$1excludepkgs=k$1');
 
-/** What `pkg` does to hold a package where there is dnf. */
+/** Wraps the step that `pkg` uses to hold a package with dnf. */
 const dnfHeld: AnyResource = {
   kind: 'dnfHold',
   id: 'k',
@@ -52,43 +52,55 @@ const dnfHeld: AnyResource = {
   apply: (host) => dnfHold(host, ['k'], true),
 };
 
-const kinds: readonly (readonly [string, string, string, Kind])[] = [
-  ['dnfHold', '/etc/dnf/dnf.conf', '# mine\n[main]\nproxy_password=x\n', { wish: () => dnfHeld, edited: withHold }],
+const subjects: readonly (readonly [string, string, string, Subject])[] = [
+  [
+    'dnfHold',
+    '/etc/dnf/dnf.conf',
+    '# mine\n[main]\nproxy_password=x\n',
+    { create: () => dnfHeld, expectedContent: withHold },
+  ],
   [
     'swapOff',
     '/etc/fstab',
     'UUID=1 / ext4 defaults 0 1\n/dev/sda2\tnone swap sw 0 0\n//nas/x /x cifs password=y 0 0\n',
-    { wish: () => swapOff(), edited: (before) => before.replace('/dev/sda2', '#/dev/sda2') },
+    { create: () => swapOff(), expectedContent: (before) => before.replace('/dev/sda2', '#/dev/sda2') },
   ],
-  ['hostname', '/etc/hostname', '# mine\nold\n', { wish: () => hostname('mn01') }],
-  ['timezone', '/etc/localtime', 'TZif\n', { wish: () => timezone('Asia/Shanghai') }],
-  ['timezone', '/etc/timezone', 'Etc/UTC\n', { wish: () => timezone('Asia/Shanghai') }],
+  ['hostname', '/etc/hostname', '# mine\nold\n', { create: () => hostname('mn01') }],
+  ['timezone', '/etc/localtime', 'TZif\n', { create: () => timezone('Asia/Shanghai') }],
+  ['timezone', '/etc/timezone', 'Etc/UTC\n', { create: () => timezone('Asia/Shanghai') }],
 ];
 
-test.each(kinds)('%s, whatever %s is', async (_, path, text, kind) => {
-  expect(await outcomesOf(path, text, kind)).toMatchSnapshot();
+test.each(subjects)('%s converges or fails with a fix in every state of %s', async (_, path, text, subject) => {
+  expect(await checkAllStates(path, text, subject)).toMatchSnapshot();
 });
 
-test('the role hostname, whatever /etc/hosts is', async () => {
-  const { resources: wishes } = await planRole(hostnameRole({}), { hosts: inventory });
+test('the hostname role converges or fails with a fix in every state of /etc/hosts', async () => {
+  const { resources } = await planRole(hostnameRole({}), { hosts: inventory });
   const text = '127.0.0.1 localhost\n127.0.1.1 MN01\n10.9.9.9 wn01.lan wn01\n10.0.0.11 mn01.lan mn01\n';
-  expect(await outcomesOf('/etc/hosts', text, { wish: () => wishes, edited: hostsOf })).toMatchSnapshot();
+  expect(
+    await checkAllStates('/etc/hosts', text, { create: () => resources, expectedContent: expectedHosts }),
+  ).toMatchSnapshot();
 });
 
-/** One after the other, as there is one such path. */
-async function outcomesOf(path: string, text: string, kind: Kind): Promise<Readonly<Record<string, string>>> {
-  const it = await sandbox({ mounted: { '/proc/swaps': 'Filename\n' }, uts: true });
-  await fakeSystemd(it);
+/** Tries the states in sequence, because they share one path. */
+async function checkAllStates(path: string, text: string, subject: Subject): Promise<Readonly<Record<string, string>>> {
+  const box = await sandbox({ mounted: { '/proc/swaps': 'Filename\n' }, uts: true });
+  await fakeSystemd(box);
   const outcomes: Record<string, string> = {};
-  const folder = dirname(path);
-  const beside = [`${folder}/real`, `${folder}/too`];
+  const dir = dirname(path);
+  const siblings = [`${dir}/real`, `${dir}/too`];
   for (const [title, state] of states) {
-    // Every program that asks what time it is would wait for ever, with or without us.
+    // With a pipe there, every program that reads the local time blocks, regardless of konverge.
     if (path === '/etc/localtime' && title === 'a pipe') continue;
-    await runOn('dash', sh`umount -R ${path} ${path}/*; rm -rf ${path} ${beside}`, it.environment);
-    outcomes[title] = await outcomeOf(kind, { folder, path, state, traced: [path, ...beside] }, it.environment, text);
+    await runOn('dash', sh`umount -R ${path} ${path}/*; rm -rf ${path} ${siblings}`, box.environment);
+    outcomes[title] = await checkIdempotence(
+      subject,
+      { dir, path, state, traced: [path, ...siblings] },
+      box.environment,
+      text,
+    );
   }
-  const { stdout } = await runOn('dash', sh`ls -A ${folder} | grep konverge`, it.environment);
+  const { stdout } = await runOn('dash', sh`ls -A ${dir} | grep konverge`, box.environment);
   expect(stdout.toString()).toBe('');
   return outcomes;
 }

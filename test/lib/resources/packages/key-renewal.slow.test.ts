@@ -14,14 +14,14 @@ import { type PackageSandbox, packageSandbox } from '../../../support/package-sa
 import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../../support/signing.ts';
 
-// Real gpg, apt, dnf and rpm. One key in three versions, and a key with another fingerprint.
-let folder: string;
+// Runs the real gpg, apt, dnf and rpm, with three versions of one key and a key with a different fingerprint.
+let dir: string;
 let keys: Record<'expired' | 'expiring' | 'extended' | 'other', string>;
 let fingerprints: Record<'ours' | 'other', string>;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kr-'));
-  const home = await mkdtemp(join(folder, 'g'));
+  dir = await mkdtemp(join(tmpdir(), 'kr-'));
+  const home = await mkdtemp(join(dir, 'g'));
   const [ours, other] = [expiringKey(home, 'ours'), expiringKey(home, 'other', 'ed25519')];
   keys = {
     expired: ours.expiringIn(-2),
@@ -31,25 +31,25 @@ beforeAll(async () => {
   };
   fingerprints = { ours: ours.fingerprint, other: other.fingerprint };
   const packages = ['kubeadm', 'kubelet', 'kubectl'].map((name) => ({ name, version: '1.29.6-1.1' }));
-  const deb = await debRepository(folder, packages);
+  const deb = await debRepository(dir, packages);
   ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
-  const rpm = await rpmRepository(folder, packages.slice(0, 2), ours);
+  const rpm = await rpmRepository(dir, packages.slice(0, 2), ours);
   ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
-  await debRepository(join(folder, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);
+  await debRepository(join(dir, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);
   await stopGpgAgent(home);
 }, 120_000);
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
-const publish = (key: string) => writeFile(join(folder, 'Release.key'), key);
-const url = () => `file://${folder}/Release.key`;
+const publish = (key: string) => writeFile(join(dir, 'Release.key'), key);
+const url = () => `file://${dir}/Release.key`;
 const options = (key: { url: string; sha256?: string } = { url: url() }) => ({
-  deb: { uri: `file://${folder}/deb/`, suite: '/', key },
-  rpm: { baseurl: `file://${folder}/rpm`, key },
+  deb: { uri: `file://${dir}/deb/`, suite: '/', key },
+  rpm: { baseurl: `file://${dir}/rpm`, key },
 });
 const repo = () => packageRepo('kubernetes', { ...options(), rpm: { ...options().rpm, repoGpgcheck: true } });
 const keyPaths = { apt: '/etc/apt/keyrings/kubernetes.asc', dnf: '/etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes' };
 
-/** A host that was configured earlier and holds this key. It has no gpg-agent, which dnf would start and leave running. */
+/** Creates a configured host with this key installed. gpg-agent is removed, because dnf would leave it running. */
 async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<PackageSandbox> {
   const box = await packageSandbox();
   await box.inside(
@@ -63,7 +63,7 @@ async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<PackageSan
   return box;
 }
 
-/** What `--check` reports. */
+/** Returns what `--check` would report. */
 async function check(box: PackageSandbox, resource = repo()) {
   const state = await probeOn('dash', resource, box);
   return resource.refuse?.(state) ?? resource.diff(state, noPriorChanges);
@@ -71,7 +71,7 @@ async function check(box: PackageSandbox, resource = repo()) {
 
 const renewed = { path: 'key', from: `expired on ${dateIn(-2)}`, to: `expires on ${dateIn(700)}` };
 
-describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => {
+describe.each(['apt', 'dnf'] as const)('key renewal with %s', { timeout: 120_000 }, (manager) => {
   const installed = (box: PackageSandbox) => box.inside(sh`cat ${keyPaths[manager]}`);
 
   test('an expired key is refused with the cause until it is extended, and is then renewed once', async () => {
@@ -79,7 +79,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
     await publish(keys.other);
     const refusal = {
       code: 'Refused',
-      message: expect.stringContaining('has another fingerprint'),
+      message: expect.stringContaining('has a different fingerprint'),
       details: {
         said: `installed: ${fingerprints.ours}\noffered:   ${fingerprints.other}`,
         fix: expect.stringContaining(`delete ${keyPaths[manager]}`),
@@ -94,7 +94,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
       message: `repository kubernetes: its key ${fingerprints.ours} expired on ${dateIn(-2)}, and the copy at ${url()} has expired too`,
       details: { fix: expect.stringContaining('kubernetesKeyUrl') },
     });
-    await rm(join(folder, 'Release.key'));
+    await rm(join(dir, 'Release.key'));
     expect(await check(box)).toMatchObject({
       message: expect.stringContaining('did not return a key'),
       details: { said: expect.stringContaining('curl: (37)') },
@@ -110,7 +110,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
     expect((await probeOn('dash', repo(), box)).expiry?.offered).toHaveLength(0);
   });
 
-  test('a key that expires soon is no change and no failure until it is extended', async () => {
+  test('a key that expires soon causes no change or failure until it is extended', async () => {
     const box = await hostWith(manager, keys.expiring);
     for (const published of [keys.expiring, keys.expired, '<html>log in</html>']) {
       await publish(published);
@@ -127,12 +127,12 @@ describe('apt', { timeout: 120_000 }, () => {
     const box = await hostWith('apt', keys.expired);
     await box.inside(sh`
 rm -r /var/lib/apt/lists/*
-echo ${`deb [trusted=yes] file://${folder}/distribution/deb ./`} >/etc/apt/sources.list`);
+echo ${`deb [trusted=yes] file://${dir}/distribution/deb ./`} >/etc/apt/sources.list`);
     expect(await converge('dash', pkg('konverge-tool'), box)).toHaveLength(1);
     await expect(box.inside(sh`apt-get update`)).rejects.toThrow(/EXPKEYSIG|Expired on/);
   });
 
-  test('a new host is told that the published key has expired', async () => {
+  test('a new host fails if the published key has expired', async () => {
     const box = await hostWith('apt', '');
     await publish(keys.expired);
     await expect(converge('dash', repo(), box)).rejects.toMatchObject({
@@ -149,7 +149,7 @@ echo ${`deb [trusted=yes] file://${folder}/distribution/deb ./`} >/etc/apt/sourc
     expect(await check(box, pinned(keys.expired))).toMatchObject({
       details: { fix: expect.stringContaining('sha256') },
     });
-    expect(await converge('dash', pinned(keys.extended), box)).toMatchObject([{ path: 'key' }]);
+    expect(await converge('dash', pinned(keys.extended), box)).toMatchObject([{ path: 'replace key' }]);
   });
 
   test('the kube-packages role renews the key from another URL', async () => {
@@ -162,17 +162,17 @@ cat >/usr/bin/systemctl <<'END'
 printf 'Id=kubelet.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n'
 END`);
     const node = { ...host('node', '127.0.0.1'), ssh: {}, become: { method: 'none' as const }, local: true };
-    const world = realHosts([node], async () => ({
+    const hosts = realHosts([node], async () => ({
       host: node,
       facts: fakeFacts(node),
       session: sessionOn('dash', box),
     }));
-    const newer = { url: `file://${folder}/newer.key` };
+    const newer = { url: `file://${dir}/newer.key` };
     const run = (dry = false) =>
-      world.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
-    await writeFile(join(folder, 'newer.key'), keys.other);
-    await expect(run()).rejects.toThrow('has another fingerprint');
-    await writeFile(join(folder, 'newer.key'), keys.extended);
+      hosts.run(kubePackages({ version: '1.29.6', ...options(newer) }), 'node', { check: dry });
+    await writeFile(join(dir, 'newer.key'), keys.other);
+    await expect(run()).rejects.toThrow('has a different fingerprint');
+    await writeFile(join(dir, 'newer.key'), keys.extended);
     const changed = ['node: packageRepo kubernetes', 'node: pkg kubeadm kubelet kubectl'];
     expect((await run(true)).said()).toEqual(changed);
     expect(await box.inside(sh`cat ${keyPaths.apt}`)).toBe(keys.expired);
@@ -188,7 +188,7 @@ describe('rpm', { timeout: 120_000 }, () => {
     return [...listing.matchAll(/expire[sd]: ([\d-]+)/g)].map(([, date]) => date);
   };
 
-  test.each(['expired', 'extended'] as const)('its imported copy is renewed when the key file is %s', async (file) => {
+  test.each(['expired', 'extended'] as const)('the imported key is renewed when the key file is %s', async (file) => {
     const box = await hostWith('dnf', keys[file]);
     await box.inside(sh`printf %s ${keys.expired} >/var/old.asc; rpm --import /var/old.asc`);
     expect(await importedExpiry(box)).toEqual([dateIn(-2)]);
@@ -202,18 +202,18 @@ describe('rpm', { timeout: 120_000 }, () => {
     expect(await converge('dash', pkg('kubelet'), box)).toHaveLength(1);
   });
 
-  test('its imported copy is renewed when the key file was missing', async () => {
+  test('the imported key is renewed when the key file was missing', async () => {
     const box = await hostWith('dnf', keys.expired);
     await box.inside(sh`rpm --import ${keyPaths.dnf}; rm ${keyPaths.dnf}`);
     await publish(keys.extended);
-    expect(await converge('dash', repo(), box)).toEqual([{ path: 'key', to: url() }]);
+    expect(await converge('dash', repo(), box)).toEqual([{ path: 'install key', to: url() }]);
     expect(await importedExpiry(box)).toEqual([dateIn(700)]);
   });
 
-  test('before 4.18 it accepts expired keys, so one that was not extended is no failure', async () => {
+  test('an expired key is accepted before rpm 4.18', async () => {
     const box = await hostWith('dnf', keys.expired);
     await publish(keys.expired);
-    // Stub: only the version is that of Rocky Linux 9.
+    // The stub only reports the rpm version of Rocky Linux 9.
     await box.inside(sh`printf '#!/bin/sh\necho RPM version 4.16.1.3\n' >/usr/sbin/rpm; chmod 755 /usr/sbin/rpm`);
     expect(await check(box)).toEqual([]);
   });

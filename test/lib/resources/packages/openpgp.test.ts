@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { describeExpiry, isExtension, isRenewalDue } from '../../../../lib/resources/packages/key-expiry.ts';
-import { expiryMark, expiryScript, parseExpiry } from '../../../../lib/resources/packages/key-renewal.ts';
+import { expiryMarker, expiryScript, parseExpiry } from '../../../../lib/resources/packages/key-renewal.ts';
 import { readKeys, toArmored } from '../../../../lib/resources/packages/openpgp.ts';
 import { repoLayout } from '../../../../lib/resources/packages/repo-definition.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
@@ -21,7 +21,7 @@ const read = (name: string) => readKeys(Buffer.from(files[name] ?? ''));
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'kg-'));
   const [rsa, ed] = [expiringKey(home, 'rsa'), expiringKey(home, 'ed', 'ed25519')];
-  const made = {
+  const generated = {
     expired: rsa.expiringIn(-1),
     in29Days: rsa.expiringIn(29),
     in31Days: rsa.expiringIn(31),
@@ -30,16 +30,16 @@ beforeAll(async () => {
     expiringSubkey: ed.withSubkey('sign', 5),
     newSubkey: ed.withSubkey('sign', 300),
   };
-  const crlf = made.in29Days.replace('\n', '\nVersion: GnuPG v1.4.5 (GNU/Linux)\n').replaceAll('\n', '\r\n');
+  const crlf = generated.in29Days.replace('\n', '\nVersion: GnuPG v1.4.5 (GNU/Linux)\n').replaceAll('\n', '\r\n');
   binary = ed.binary();
-  files = { ...made, twoKeys: made.valid + made.expired, crlf, armoredHere: toArmored(binary) };
+  files = { ...generated, twoKeys: generated.valid + generated.expired, crlf, armoredHere: toArmored(binary) };
   await stopGpgAgent(home);
 }, 60_000);
 afterAll(() => rm(home, { recursive: true }));
 
 const due = ['expired', 'in29Days', 'expiringSubkey', 'newSubkey', 'twoKeys', 'crlf', 'armoredHere'];
 
-test('fingerprints and expiry dates are those that gpg lists', () => {
+test('fingerprints and expiry dates match those from gpg', () => {
   for (const [name, input] of Object.entries(files)) {
     const listing = execFileSync('gpg', ['--homedir', home, '--with-colons', '--show-keys'], { input, stdio: 'pipe' });
     const expected = [...listing.toString().matchAll(/^[ps]ub:(?:[^:]*:){5}(\d*):.*\nfpr:+(\w+)/gm)];
@@ -52,18 +52,22 @@ test('fingerprints and expiry dates are those that gpg lists', () => {
   expect(readKeys(binary)).toEqual(read('newSubkey'));
 }, 60_000);
 
-test.each(shells)('a host downloads exactly the keys that are due, %s', { timeout: 60_000 }, async (shell) => {
-  expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
-  const keyPath = join(home, 'installed.asc');
-  const layout = repoLayout('a', 'apt', { deb: { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } } });
-  assert(layout);
-  for (const [name, text] of Object.entries(files)) {
-    await writeFile(keyPath, text);
-    const { stdout } = await runOn(shell, expiryScript({ ...layout, keyPath }));
-    const { offered } = parseExpiry(stdout.toString().slice(expiryMark.length));
-    expect([name, offered.toString()]).toEqual([name, due.includes(name) ? text : '']);
-  }
-});
+test.each(shells)(
+  'a host downloads exactly the keys that are due for renewal, under %s',
+  { timeout: 60_000 },
+  async (shell) => {
+    expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
+    const keyPath = join(home, 'installed.asc');
+    const layout = repoLayout('a', 'apt', { deb: { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } } });
+    assert(layout);
+    for (const [name, text] of Object.entries(files)) {
+      await writeFile(keyPath, text);
+      const { stdout } = await runOn(shell, expiryScript({ ...layout, keyPath }));
+      const { offered } = parseExpiry(stdout.toString().slice(expiryMarker.length));
+      expect([name, offered.toString()]).toEqual([name, due.includes(name) ? text : '']);
+    }
+  },
+);
 
 test.each([
   ['expired', 'in29Days', true],
@@ -73,7 +77,7 @@ test.each([
   ['in29Days', 'expired', false],
   ['expired', 'valid', false],
   ['expired', 'twoKeys', false],
-])('%s is extended by %s: %s', (installed, offered, expected) => {
+])('isExtension(%s, %s) is %s', (installed, offered, expected) => {
   expect(isExtension(read(installed), read(offered), now)).toBe(expected);
 });
 
@@ -85,13 +89,13 @@ test('a file has expired only when none of its keys can sign', () => {
   ]);
 });
 
-test('a damaged file never throws, and a truncated one never yields another fingerprint', () => {
+test('readKeys never throws on a damaged file, and never returns a wrong fingerprint for a truncated one', () => {
   const fingerprint = readKeys(binary)[0]?.fingerprint;
   const position = fc.nat(binary.length - 1);
-  const property = fc.property(position, fc.nat(255), (at, byte) => {
-    const damaged = Buffer.from(binary).fill(byte, at, at + 1);
+  const property = fc.property(position, fc.nat(255), (offset, byte) => {
+    const damaged = Buffer.from(binary).fill(byte, offset, offset + 1);
     expect(() => describeExpiry(readKeys(damaged), now)).not.toThrow();
-    expect(readKeys(binary.subarray(0, at)).filter((key) => key.fingerprint !== fingerprint)).toEqual([]);
+    expect(readKeys(binary.subarray(0, offset)).filter((key) => key.fingerprint !== fingerprint)).toEqual([]);
   });
   fc.assert(property, { seed: 1, numRuns: 1000 });
   for (const text of ['', '<html>', toArmored(binary).slice(0, -40)]) expect(readKeys(Buffer.from(text))).toEqual([]);

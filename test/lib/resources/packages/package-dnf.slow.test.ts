@@ -8,13 +8,13 @@ import { rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, probeOn, shells } from '../../../support/resource-harness.ts';
 
-// Real dnf and rpm, in a layer over this machine, with a repository of packages made here.
-let folder: string;
+// Runs the real dnf and rpm in an overlay, with a repository of generated packages.
+let dir: string;
 let repo: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'konverge-dnf-'));
-  repo = await rpmRepository(folder, [
+  dir = await mkdtemp(join(tmpdir(), 'konverge-dnf-'));
+  repo = await rpmRepository(dir, [
     ...['1.29.5-150500.1.1', '1.29.6-150500.1.1', '1.29.60-150500.1.1'].flatMap((version) => [
       { name: 'kubeadm', version, depends: ['kubelet'] },
       { name: 'kubelet', version },
@@ -22,9 +22,9 @@ beforeAll(async () => {
     { name: 'iptables-nft', version: '1.8.8-6', provides: ['iptables = 1.8.8'] },
   ]);
 }, 60_000);
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
-/** A host whose dpkg is empty, as on RHEL with EPEL's dpkg, and that knows our repository alone. */
+/** Creates a host that has only the test repository and an empty dpkg database, like RHEL with dpkg from EPEL. */
 async function host(configuration = '[main]\ngpgcheck=1\n'): Promise<PackageSandbox> {
   const box = await packageSandbox();
   await box.inside(sh`
@@ -35,7 +35,7 @@ printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${repo} >/etc/yum.re
   return box;
 }
 
-/** The dnf of this machine, with what dnf5 does otherwise. */
+/** A stub that wraps this machine's dnf to imitate the differences of dnf5. */
 const likeDnf5 = `#!/usr/bin/python3
 import subprocess, sys
 words = sys.argv[1:]
@@ -49,13 +49,13 @@ sys.exit(done.returncode)
 const pair = ['kubeadm', 'kubelet'];
 
 describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
-  test('installs the wanted version and holds it; an upgrade goes through its own hold', async () => {
+  test('installs and holds a version, and upgrades despite the hold', async () => {
     const box = await host();
     expect(await converge('dash', pkg(pair, { version: '1.29.5', hold: true }), box)).toEqual([
-      { path: 'kubeadm', to: '1.29.5' },
-      { path: 'kubelet', to: '1.29.5' },
-      { path: 'kubeadm held', from: 'no', to: 'yes' },
-      { path: 'kubelet held', from: 'no', to: 'yes' },
+      { path: 'install kubeadm', to: '1.29.5' },
+      { path: 'install kubelet', to: '1.29.5' },
+      { path: 'hold kubeadm' },
+      { path: 'hold kubelet' },
     ]);
     expect(await box.inside(sh`cat /etc/dnf/dnf.conf`)).toBe('[main]\nexcludepkgs=kubeadm kubelet\ngpgcheck=1\n');
     expect(await box.inside(sh`dnf -y upgrade`)).toMatch(/Nothing to do/);
@@ -70,7 +70,7 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
     expect(await box.inside(sh`cat /etc/dnf/dnf.conf`)).toBe('[main]\nexcludepkgs=kubeadm\ngpgcheck=1\n');
   });
 
-  test('goes back only when that is allowed', async () => {
+  test('downgrades only with allowDowngrade', async () => {
     const box = await host();
     await converge('dash', pkg(pair, { version: '1.29.6-150500.1.1' }), box);
     const older = converge('dash', pkg(pair, { version: '1.29.5' }), box);
@@ -79,7 +79,7 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
     expect((await probeOn('dash', pkg('kubelet'), box)).packages[0]?.version).toBe('1.29.5-150500.1.1');
   });
 
-  test('a name may be provided by another package, but not a held or a pinned one', async () => {
+  test('accepts a providing package, except for a pinned version or a removal', async () => {
     const box = await host();
     await converge('dash', pkg('iptables'), box);
     expect(await converge('dash', pkg('iptables'), box)).toEqual([]);
@@ -88,44 +88,42 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
     expect(pkgAbsent('iptables').diff(state, { changed: () => false })).toEqual([]);
   });
 
-  test('says what is missing, and what an exclude hides', async () => {
+  test('reports missing versions, unknown packages and excluded packages', async () => {
     const box = await host('[main]\nexclude=iptables-n*\n');
     await expect(converge('dash', pkg('kubelet', { version: '1.29.7' }), box)).rejects.toMatchObject({
       code: 'PackageMissing',
-      message: expect.stringContaining('they have 1.29.60-150500.1.1, 1.29.6-150500.1.1, 1.29.5-150500.1.1'),
+      message: expect.stringContaining('versions are 1.29.60-150500.1.1, 1.29.6-150500.1.1, 1.29.5-150500.1.1'),
     });
     await expect(converge('dash', pkg(['kubelet', 'kubelett']), box)).rejects.toMatchObject({
       code: 'PackageMissing',
-      message: 'no package repository of this host has kubelett: none of them knows the name',
+      message: expect.stringContaining('kubelett: unknown package'),
     });
     await expect(converge('dash', pkg('iptables-nft'), box)).rejects.toMatchObject({
       code: 'CommandFailed',
       details: {
-        fix: 'iptables-nft is excluded by dnf.conf, by its repository or by dnf versionlock: allow it there',
+        fix: expect.stringContaining('remove the exclude for iptables-nft'),
       },
     });
     await box.inside(sh`echo gone >/etc/yum.repos.d/ours.repo`);
     await expect(converge('dash', pkg('kubelet'), box)).rejects.toMatchObject({ code: expect.any(String) });
   });
 
-  test('released from a pattern that covers others too: these stay excluded', async () => {
+  test('releasing a package from a glob keeps the other matches excluded', async () => {
     const box = await host('[main]\nexclude=kube* docker\n');
     await converge('dash', pkg(pair, { version: '1.29.5' }), box);
-    expect(await converge('dash', pkg('kubelet', { hold: false }), box)).toEqual([
-      { path: 'kubelet held', from: 'yes', to: 'no' },
-    ]);
+    expect(await converge('dash', pkg('kubelet', { hold: false }), box)).toEqual([{ path: 'unhold kubelet' }]);
     expect(await box.inside(sh`cat /etc/dnf/dnf.conf`)).toBe('[main]\nexcludepkgs=kubeadm docker\n');
     expect(await converge('dash', pkg('kubelet', { hold: false }), box)).toEqual([]);
   });
 
-  test('dnf5 ends no line of a query by itself, and knows no --disableexcludes', async () => {
+  test('works with dnf5, which adds no newline to query rows and has no --disableexcludes', async () => {
     const box = await host();
     await box.inside(sh`rm /usr/bin/dnf; printf %s ${likeDnf5} >/usr/bin/dnf; chmod 755 /usr/bin/dnf`);
     await converge('dash', pkg(pair, { version: '1.29.5', hold: true }), box);
     expect(await converge('dash', pkg(pair, { version: '1.29.6', hold: true }), box)).toHaveLength(2);
   });
 
-  test('removes, and leaves what the removed one needed', async () => {
+  test('pkgAbsent removes a package and keeps its dependencies', async () => {
     const box = await host();
     await converge('dash', pkg(pair, { hold: true }), box);
     expect(await converge('dash', pkgAbsent('kubeadm'), box)).toEqual([

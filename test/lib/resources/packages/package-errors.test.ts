@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { toolFailed } from '../../../../lib/resources/packages/package-errors.ts';
+import { packageToolError } from '../../../../lib/resources/packages/package-errors.ts';
 import { runTools } from '../../../../lib/resources/packages/package-tools.ts';
 import { lines, sh } from '../../../../lib/script/sh.ts';
 import { localWriter, shells } from '../../../support/resource-harness.ts';
 
 const steps = ['dpkg --configure -a', 'apt-get update', 'apt-cache madison', 'apt-get install a', 'apt-mark hold a'];
 
-test.each(steps)('of several programs the one that failed is named: %s', async (failing) => {
+test.each(steps)('runTools names the command that failed: %s', async (failing) => {
   const script = lines(
-    sh`of() { echo "$1 says something" >&2; return "$2"; }`,
-    ...steps.map((step) => sh`tool ${step} of ${step} ${step === failing ? 7 : 0} || fail`),
+    sh`step() { echo "output of $1" >&2; return "$2"; }`,
+    ...steps.map((step) => sh`tool ${step} step ${step} ${step === failing ? 7 : 0} || fail`),
   );
   for (const shell of shells) {
     await expect(runTools(localWriter(shell), script, {})).rejects.toMatchObject({
@@ -19,44 +19,41 @@ test.each(steps)('of several programs the one that failed is named: %s', async (
   }
 });
 
-// As apt 2.6 and 3.0, dpkg 1.21, dnf 4.14 and dnf5 5.1 print them.
+// The messages of apt 2.6 and 3.0, dpkg 1.21, dnf 4.14 and dnf5 5.1.
 test.each([
-  ['All matches were filtered out by exclude filtering for argument: kubelet', 'kubelet is excluded by dnf.conf'],
-  ["Argument 'kubelet' matches only excluded packages.", 'kubelet is excluded by dnf.conf'],
+  [
+    'All matches were filtered out by exclude filtering for argument: kubelet',
+    'remove the exclude for kubelet from dnf.conf',
+  ],
+  ["Argument 'kubelet' matches only excluded packages.", 'remove the exclude for kubelet from dnf.conf'],
   [
     'E: Malformed entry 1 in list file /etc/apt/sources.list.d/odd.list (Suite)\nE: The list of sources could not be read.',
-    'correct /etc/apt/sources.list.d/odd.list: until then',
+    'correct /etc/apt/sources.list.d/odd.list;',
   ],
   [
     'Parsing file "/etc/yum.repos.d/a.repo" failed: IniParser: Missing section header',
     'correct /etc/yum.repos.d/a.repo',
   ],
-  ['E: The list of sources could not be read.', 'correct the list of repositories that is named'],
-  [
-    'dpkg: error processing package kubelet (--configure):',
-    "a package's own script failed: correct what it reports (kubelet)",
-  ],
+  ['E: The list of sources could not be read.', 'correct the repository file'],
+  ['dpkg: error processing package kubelet (--configure):', 'correct the error from the package script (kubelet)'],
   [
     'W: Failed to fetch http://m.test/InRelease  The following signatures were invalid: EXPKEYSIG 234654DA9A296436',
     "a repository's key has expired",
   ],
-  ['The following packages have unmet dependencies:', 'wish for versions that fit together'],
-  ['E: Failed to fetch http://m.test/x  Could not connect to m.test:80', 'check that the host reaches its package'],
-  [
-    'The following signatures could not be verified: NO_PUBKEY 234654DA9A296436',
-    'import the key that it is signed with',
-  ],
+  ['The following packages have unmet dependencies:', 'choose compatible versions'],
+  ['E: Failed to fetch http://m.test/x  Could not connect to m.test:80', 'check that the host can reach its package'],
+  ['The following signatures could not be verified: NO_PUBKEY 234654DA9A296436', 'import the signing key'],
   [
     'Caused by:     Signature Packet v3 is not considered secure since 2026-02-01T00:00:00Z\nE: The repository is not signed.',
-    'take a later version, whose repository is signed anew',
+    'use a newer version',
   ],
   ['something else', 'run `apt-get install a` on the host, correct what it reports'],
-])('%s: has its mend', (said, fix) => {
-  const { message, details } = toolFailed('apt-get install a failed (exit 100)', said);
+])('packageToolError suggests a fix for: %s', (output, fix) => {
+  const { message, details } = packageToolError('apt-get install a failed (exit 100)', output);
   expect([message, details.ran, details.said]).toEqual([
     'apt-get install a failed (exit 100)',
     'apt-get install a',
-    said,
+    output,
   ]);
   expect(details.fix).toContain(fix);
 });

@@ -8,7 +8,7 @@ import { converge, localWriter, type RunEnvironment } from '../../../support/res
 /** Created in the sandbox just before the lock is released. */
 const released = '/var/lib/lock-released';
 
-// Real locks of real programs: another process holds one as dpkg, apt, RPM and dnf do.
+// Holds a real lock in the same way as dpkg, apt, RPM and dnf.
 const holder = `import fcntl, os, sys, time
 name, seconds = sys.argv[1], float(sys.argv[2])
 os.makedirs(os.path.dirname(name), exist_ok=True)
@@ -22,7 +22,7 @@ time.sleep(seconds)
 open('${released}', 'w').close()
 if name.endswith('.pid'): os.remove(name)`;
 
-/** Whatever is run there begins while `file` is locked, for so many seconds more. */
+/** Returns an environment in which `file` is locked when a script starts, and stays locked for `seconds`. */
 const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment): RunEnvironment => {
   const script = '(python3 -c "$1" "$2" "$3" &) | { read -r pid; shift 3; "$@"; code=$?; kill "$pid"; exit $code; }';
   return { wrap: [...wrap, 'sh', '-c', script, 'sh', holder, file, String(seconds)] };
@@ -30,8 +30,8 @@ const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment)
 
 const frontend = '/var/lib/dpkg/lock-frontend';
 
-describe('the locks of others', { timeout: 120_000 }, () => {
-  test('are waited for, by every program', async () => {
+describe('package manager locks', { timeout: 120_000 }, () => {
+  test('every command waits for a lock held by another process', async () => {
     const box = await packageSandbox();
     await box.inside(
       sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*; mkdir -p /etc/yum.repos.d; printf '[main]\n' >/etc/dnf/dnf.conf`,
@@ -53,23 +53,23 @@ describe('the locks of others', { timeout: 120_000 }, () => {
     }
   });
 
-  test('and a resource comes to its end for all that', async () => {
+  test('pkg converges once the lock is released', async () => {
     const box = await packageSandbox();
-    const wish = pkg('bash', { hold: true });
-    expect(await converge('dash', wish, lockedFor(5, frontend, box))).toHaveLength(1);
+    const resource = pkg('bash', { hold: true });
+    expect(await converge('dash', resource, lockedFor(5, frontend, box))).toHaveLength(1);
   });
 
-  test('but not for ever: who holds it is named', async () => {
+  test('waiting times out and names the lock holder', async () => {
     const box = await packageSandbox();
-    // Ten minutes that pass at once.
+    // A stub for sleep makes the ten minutes pass immediately.
     await box.inside(sh`printf '#!/bin/sh\n' >/usr/bin/sleep`);
     const held = converge('dash', pkg('bash', { hold: true }), lockedFor(60, frontend, box));
     await expect(held).rejects.toMatchObject({
       code: 'TimedOut',
       message: expect.stringMatching(
-        /^waited 10 minutes in vain to run apt-mark hold bash: process \d+ \(python3\) holds \/var\/lib\/dpkg\/lock-frontend$/,
+        /^timed out after 10 minutes waiting to run apt-mark hold bash: process \d+ \(python3\) holds \/var\/lib\/dpkg\/lock-frontend$/,
       ),
-      details: { fix: 'let that process end (or end it, when it hangs), then run again' },
+      details: { fix: expect.stringContaining('wait for that process') },
     });
   });
 });

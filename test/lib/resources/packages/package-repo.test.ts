@@ -12,28 +12,28 @@ import { type PackageSandbox, packageSandbox } from '../../../support/package-sa
 import { converge, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 import { createSigner, type Signer, stopGpgAgent } from '../../../support/signing.ts';
 
-// Real apt, dnf and gpg: signed repositories made here, read by a layer over this machine.
-let folder: string;
+// Runs the real apt, dnf and gpg in an overlay, with generated signed repositories.
+let dir: string;
 let deb: string;
 let rpm: string;
-let ours: Signer;
-let strangers: Signer;
+let trusted: Signer;
+let untrusted: Signer;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kr-'));
-  const home = await mkdtemp(join(folder, 'g'));
-  ours = await createSigner(home, 'ours');
-  strangers = await createSigner(home, 'strangers');
-  await writeFile(join(folder, 'key.gpg'), ours.binary);
-  await writeFile(join(folder, 'key.asc'), ours.armored);
-  await writeFile(join(folder, 'page'), '<!DOCTYPE html><html>not found</html>');
-  deb = await debRepository(folder, [{ name: 'kubelet', version: '1.29.6-1.1' }]);
-  await ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
-  rpm = await rpmRepository(folder, [{ name: 'kubelet', version: '1.29.6-150500.1.1' }]);
-  await ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
+  dir = await mkdtemp(join(tmpdir(), 'kr-'));
+  const home = await mkdtemp(join(dir, 'g'));
+  trusted = await createSigner(home, 'ours');
+  untrusted = await createSigner(home, 'strangers');
+  await writeFile(join(dir, 'key.gpg'), trusted.binary);
+  await writeFile(join(dir, 'key.asc'), trusted.armored);
+  await writeFile(join(dir, 'page'), '<!DOCTYPE html><html>not found</html>');
+  deb = await debRepository(dir, [{ name: 'kubelet', version: '1.29.6-1.1' }]);
+  await trusted.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
+  rpm = await rpmRepository(dir, [{ name: 'kubelet', version: '1.29.6-150500.1.1' }]);
+  await trusted.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
   await stopGpgAgent(home);
 }, 60_000);
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
@@ -58,13 +58,16 @@ const flat = (key: { url: string; sha256?: string } | { text: string }) =>
   aptRepo({ uri: `file://${deb}/`, suite: '/', key });
 
 describe('apt', { timeout: 60_000 }, () => {
-  test('a flat repository by a binary key: readable, trusted, never fetched twice', async () => {
+  test('configures a flat repository with a binary key, and does not fetch it twice', async () => {
     const box = await debianHost();
-    const repo = flat({ url: `file://${folder}/key.gpg`, sha256: sha256(ours.binary) });
-    expect((await converge('dash', repo, box)).map(({ path }) => path)).toEqual(['definition', 'key']);
+    const repo = flat({ url: `file://${dir}/key.gpg`, sha256: sha256(trusted.binary) });
+    expect((await converge('dash', repo, box)).map(({ path }) => path)).toEqual([
+      'create /etc/apt/sources.list.d/kubernetes.sources',
+      'install key',
+    ]);
     expect(await box.inside(sh`cat /etc/apt/sources.list.d/kubernetes.sources`)).toBe(
       `# Written by konverge: changes made by hand do not last.
-# key: file://${folder}/key.gpg
+# key: file://${dir}/key.gpg
 Types: deb
 URIs: file://${deb}/
 Suites: /
@@ -78,29 +81,29 @@ Signed-By: /etc/apt/keyrings/kubernetes.asc
     await converge('dash', pkg('kubelet', { version: '1.29.6' }), box);
 
     await box.inside(sh`rm -r /var/lib/apt/lists`);
-    expect(await converge('dash', repo, box)).toEqual([{ path: 'metadata', from: 'never fetched', to: 'current' }]);
+    expect(await converge('dash', repo, box)).toEqual([{ path: 'fetch metadata' }]);
     await box.inside(sh`echo >/etc/apt/keyrings/kubernetes.asc`);
-    expect(await converge('dash', repo, box)).toMatchObject([{ path: 'key', from: 'another one' }]);
+    expect(await converge('dash', repo, box)).toMatchObject([{ path: 'replace key' }]);
   });
 
-  test('a key given as text; another key is refused and leaves everything as it was', async () => {
+  test('accepts an inline key, and a wrong key changes nothing', async () => {
     const box = await debianHost();
-    await converge('dash', flat({ text: ours.armored }), box);
+    await converge('dash', flat({ text: trusted.armored }), box);
     const before = await box.inside(sh`cat /etc/apt/keyrings/* /etc/apt/sources.list.d/*`);
-    const wrong = flat({ text: strangers.armored });
+    const wrong = flat({ text: untrusted.armored });
     expect(wrong.diff(await probeOn('dash', wrong, box), noPriorChanges)).toEqual([
-      { path: 'key', from: 'another one', to: 'the given key' },
+      { path: 'replace key', to: 'inline key' },
     ]);
     await expect(converge('dash', wrong, box)).rejects.toMatchObject({
-      message: 'repository kubernetes cannot be read, or its signature is not good; nothing was configured',
+      message: expect.stringContaining('repository kubernetes is unreadable or has an invalid signature'),
       details: { touched: false, said: expect.stringMatching(/NO_PUBKEY|not signed/) },
     });
     expect(await box.inside(sh`cat /etc/apt/keyrings/* /etc/apt/sources.list.d/*`)).toBe(before);
-    expect(await converge('dash', flat({ text: ours.armored }), box)).toEqual([]);
+    expect(await converge('dash', flat({ text: trusted.armored }), box)).toEqual([]);
   });
 
-  // STAND-IN: an apt-get that says what that of Debian 13 (3.0.4) said to such a key.
-  test('a signature of a kind that apt no longer accepts', async () => {
+  // The apt-get stub prints the error that apt 3.0.4 (Debian 13) printed for such a key.
+  test('reports a signature algorithm that apt no longer accepts', async () => {
     const box = await debianHost();
     await box.inside(sh`cat >/usr/bin/apt-get <<'END'
 #!/bin/sh
@@ -108,20 +111,22 @@ echo 'W: OpenPGP signature verification failed: http://a.test  InRelease: Sub-pr
 E: The repository '\\''http://a.test  InRelease'\\'' is not signed.' >&2
 exit 100
 END`);
-    await expect(converge('dash', flat({ text: ours.armored }), box)).rejects.toMatchObject({
-      message: expect.stringContaining("signed in a way that this host's apt no longer accepts"),
-      details: { touched: false, fix: expect.stringContaining('take a later version') },
+    await expect(converge('dash', flat({ text: trusted.armored }), box)).rejects.toMatchObject({
+      message: expect.stringContaining('uses a signature that apt on this host no longer accepts'),
+      details: { touched: false, fix: expect.stringContaining('use a newer version') },
     });
   });
 
-  test('a key that cannot be had, is another one, or is a web page', async () => {
+  test('fails on a missing key, a web page and a checksum mismatch', async () => {
     const box = await debianHost();
-    const tried = (key: { url: string; sha256?: string }) => converge('dash', flat(key), box);
-    await expect(tried({ url: `file://${folder}/none` })).rejects.toThrow(`fetched from file://${folder}/none`);
-    await expect(tried({ url: `file://${folder}/page` })).rejects.toThrow('is a web page, not a key');
-    await expect(tried({ url: `file://${folder}/key.asc`, sha256: '0'.repeat(64) })).rejects.toMatchObject({
-      message: expect.stringContaining('is not the wished one'),
-      details: { said: `its sha256 is ${sha256(Buffer.from(ours.armored))}` },
+    const configure = (key: { url: string; sha256?: string }) => converge('dash', flat(key), box);
+    await expect(configure({ url: `file://${dir}/none` })).rejects.toThrow(
+      `cannot download the key from file://${dir}/none`,
+    );
+    await expect(configure({ url: `file://${dir}/page` })).rejects.toThrow('returned a web page');
+    await expect(configure({ url: `file://${dir}/key.asc`, sha256: '0'.repeat(64) })).rejects.toMatchObject({
+      message: expect.stringContaining('checksum mismatch'),
+      details: { said: `actual sha256: ${sha256(Buffer.from(trusted.armored))}` },
     });
     expect(await box.inside(sh`ls /etc/apt/sources.list.d /var/lib/konverge`)).not.toMatch(/kubernetes/);
   });
@@ -131,13 +136,13 @@ describe('dnf', { timeout: 60_000 }, () => {
   const repo = (key: { url: string } | { text: string }) =>
     packageRepo('kubernetes', { rpm: { baseurl: `file://${rpm}`, key, exclude: ['cri-tools'], repoGpgcheck: true } });
 
-  test('signed metadata is read, and not fetched twice', async () => {
+  test('reads signed metadata, and does not fetch it twice', async () => {
     const box = await rockyHost();
-    const wish = repo({ url: `file://${folder}/key.asc` });
-    await converge('dash', wish, box);
+    const resource = repo({ url: `file://${dir}/key.asc` });
+    await converge('dash', resource, box);
     expect(await box.inside(sh`cat /etc/yum.repos.d/kubernetes.repo`)).toBe(
       `# Written by konverge: changes made by hand do not last.
-# key: file://${folder}/key.asc
+# key: file://${dir}/key.asc
 [kubernetes]
 name=kubernetes
 baseurl=file://${rpm}
@@ -148,18 +153,18 @@ gpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes
 excludepkgs=cri-tools
 `,
     );
-    expect(await converge('bash --posix', wish, box)).toEqual([]);
+    expect(await converge('bash --posix', resource, box)).toEqual([]);
     await box.inside(sh`dnf -q clean all`);
-    expect(await converge('dash', wish, box)).toEqual([{ path: 'metadata', from: 'never fetched', to: 'current' }]);
-    // The packages themselves bear no signature, and gpgcheck holds.
+    expect(await converge('dash', resource, box)).toEqual([{ path: 'fetch metadata' }]);
+    // The packages are unsigned, so gpgcheck rejects them.
     await expect(converge('dash', pkg('kubelet'), box)).rejects.toMatchObject({
       details: { said: expect.stringMatching(/not signed/i) },
     });
   });
 
-  test('metadata signed by someone else is refused', async () => {
+  test('refuses metadata that is signed with another key', async () => {
     const box = await rockyHost();
-    await expect(converge('dash', repo({ text: strangers.armored }), box)).rejects.toThrow('its signature is not good');
+    await expect(converge('dash', repo({ text: untrusted.armored }), box)).rejects.toThrow('invalid signature');
     expect(await box.inside(sh`ls /etc/yum.repos.d`)).toBe('');
   });
 });
@@ -168,50 +173,50 @@ test.each([
   ['https://pkgs.k8s.io/core:/stable:/v1.29/deb/', '/', 'pkgs.k8s.io_core:_stable:_v1.29_deb_'],
   ['http://deb.example.org/debian', 'bookworm', 'deb.example.org_debian_dists_bookworm_'],
   ['http://h:8080/a_b', './', 'h:8080_a%5fb_._'],
-])('apt keeps the lists of %s %s under %s', (uri, suite, name) => {
+])('listPrefix(%s, %s) is %s', (uri, suite, name) => {
   expect(listPrefix(uri, suite)).toBe(`/var/lib/apt/lists/${name}`);
 });
 
 const key = { url: 'https://example.org/key' };
 test.each([
-  ['a/b', { rpm: { baseurl: 'x', key } }, 'not the name'],
+  ['a/b', { rpm: { baseurl: 'x', key } }, 'not a valid package repository name'],
   ['a', {}, 'neither deb nor rpm'],
-  ['a', { deb: { uri: 'http://x/', suite: '/', components: ['main'], key } }, 'has no components'],
-  ['a', { deb: { uri: 'http://x/', suite: 'stable', key } }, 'has no components'],
-  ['a', { deb: { uri: 'http://x/ y', suite: '/', key } }, 'has blanks'],
+  ['a', { deb: { uri: 'http://x/', suite: '/', components: ['main'], key } }, 'must either end in'],
+  ['a', { deb: { uri: 'http://x/', suite: 'stable', key } }, 'must either end in'],
+  ['a', { deb: { uri: 'http://x/ y', suite: '/', key } }, 'contains whitespace'],
   ['a', { rpm: { baseurl: '', key } }, 'is empty'],
-  ['a', { rpm: { baseurl: 'x', key: { url: 'key' } } }, 'is no http'],
+  ['a', { rpm: { baseurl: 'x', key: { url: 'key' } } }, 'is not an http'],
   ['a', { rpm: { baseurl: 'x', key: { url: 'http://x/k', sha256: 'abc' } } }, 'not a sha256'],
-  ['a', { rpm: { baseurl: 'x', key: { text: 'abc' } } }, 'no armored OpenPGP key'],
-])('%s %j is refused: %s', (name, options, message) => {
+  ['a', { rpm: { baseurl: 'x', key: { text: 'abc' } } }, 'not an armored OpenPGP key'],
+])('packageRepo refuses %s %j: %s', (name, options, message) => {
   expect(() => packageRepo(name, options)).toThrow(message);
 });
 
-test('dnf, no more said than needed', () => {
-  const state = { manager: 'dnf', fetched: true, definition: undefined, key: undefined, rivals: '' } as const;
-  const wish = packageRepo('x', {
+test('a dnf definition omits the options that are not set', () => {
+  const state = { manager: 'dnf', fetched: true, definition: undefined, key: undefined, conflicts: '' } as const;
+  const resource = packageRepo('x', {
     rpm: { baseurl: 'http://x', key: { text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' } },
   });
-  const [definition] = wish.diff(state, noPriorChanges);
+  const [definition] = resource.diff(state, noPriorChanges);
   expect(definition?.text?.after).toMatch(/^# Written[^#]*repo_gpgcheck=0\ngpgkey=file:[^\n]*\n$/);
 });
 
-test('a repository with components; a host nothing is said for', () => {
+test('packageRepo writes components, and refuses a host whose package manager has no definition', () => {
   const options = { deb: { uri: 'http://x/debian', suite: 'bookworm', components: ['main', 'contrib'], key } };
   const state = {
     manager: 'apt',
     fetched: true,
     definition: Buffer.from('old'),
     key: Buffer.alloc(0),
-    rivals: '',
+    conflicts: '',
   } as const;
-  const [definition, found] = packageRepo('x', options).diff(state, noPriorChanges);
+  const [definition, keyChange] = packageRepo('x', options).diff(state, noPriorChanges);
   expect(definition?.text?.after).toContain('Suites: bookworm\nComponents: main contrib\nSigned-By');
-  expect(definition?.from).toBe('another one');
-  expect(found).toEqual({ path: 'key', to: 'https://example.org/key' });
+  expect(definition?.path).toBe('update /etc/apt/sources.list.d/x.sources');
+  expect(keyChange).toEqual({ path: 'install key', to: 'https://example.org/key' });
   expect(() => packageRepo('x', options).diff({ ...state, manager: 'dnf' }, noPriorChanges)).toThrow(
-    'package repository x: this host has dnf, and nothing is said for it',
+    'package repository x has no definition for dnf',
   );
   const rpmOnly = packageRepo('x', { rpm: { baseurl: 'http://x', key } });
-  expect(() => rpmOnly.diff(state, noPriorChanges)).toThrow('nothing is said for it');
+  expect(() => rpmOnly.diff(state, noPriorChanges)).toThrow('has no definition for apt');
 });

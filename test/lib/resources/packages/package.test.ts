@@ -20,9 +20,9 @@ describe('versions', () => {
     ['1.29.6-1.10', '1.29.6-1.1', false],
     ['1.29.6.1-1', '1.29.6', false],
     ['1.29.6', '1.29.6', true],
-  ])('%s meets %s: %s', (version, pin, met) => expect(meetsPin(version, pin)).toBe(met));
+  ])('%s meets %s: %s', (version, pin, expected) => expect(meetsPin(version, pin)).toBe(expected));
 
-  // Real dpkg and RPM: they agree about most, and differ where a `dnf` or an `apt` is marked.
+  // Runs the real dpkg and RPM. Each case lists the package managers that order the installed version later.
   test.each<[string, string, readonly ('apt' | 'dnf')[]]>([
     ['1.29.7-1.1', '1.29.6', ['apt', 'dnf']],
     ['1.29.6-1.1', '1.29.6', []],
@@ -42,26 +42,26 @@ describe('versions', () => {
     ['1.0-1.el9_4', '1.0-1.el9', ['apt', 'dnf']],
     ['1.0.90071992547409931-1', '1.0.90071992547409930', ['apt', 'dnf']],
   ])('%s is later than %s: %j', async (installed, pin, expected) => {
-    const said = async (manager: string): Promise<boolean> => {
+    const isNewer = async (manager: string): Promise<boolean> => {
       const rows = sh`manager=${manager} rows=${`kubelet\t${installed}\tinstalled`}`;
       return (await runOn('dash', lines(rows, newerThan(pin)))).stdout.toString() === 'newer kubelet\n';
     };
-    expect([(await said('apt')) ? 'apt' : [], (await said('dnf')) ? 'dnf' : []].flat()).toEqual(expected);
+    expect([(await isNewer('apt')) ? 'apt' : [], (await isNewer('dnf')) ? 'dnf' : []].flat()).toEqual(expected);
   });
 
-  test('what dnf offers, in the order of RPM', async () => {
+  test('newest_first sorts versions in RPM order', async () => {
     const rows = ['a|1.0-1', 'a|1.0~rc1-1', 'a|1.0^git1-1', 'a|1:0.5-1', 'a|1.0.1-2', 'a|1.0.10-1'];
     const { stdout } = await runOn('dash', lines(defineNewestFirst, sh`newest_first ${rows.join('\n')}`));
     const order = ['1:0.5-1', '1.0.10-1', '1.0.1-2', '1.0^git1-1', '1.0-1', '1.0~rc1-1'];
     expect(stdout.toString().trim().split('\n')).toEqual(order.map((version) => `a|${version}`));
   });
 
-  test.each(["1.0' .. x", '1.*', '', '-1', '$(id)'])('%j is no version', (version) => {
-    expect(() => pkg('x', { version })).toThrow('not the version of a package');
+  test.each(["1.0' .. x", '1.*', '1.29.*', '', '-1', '$(id)'])('pkg refuses the version %j', (version) => {
+    expect(() => pkg('x', { version })).toThrow('is not a valid package version');
   });
 });
 
-describe('patterns, as fnmatch(3) has them', () => {
+describe('glob patterns follow fnmatch(3)', () => {
   test.each([
     ['kubelet', '*', true],
     ['kubelet', 'kube*', true],
@@ -82,9 +82,9 @@ describe('patterns, as fnmatch(3) has them', () => {
     ['a.b', 'a.b', true],
     ['axb', 'a.b', false],
     ['', '*', true],
-  ])('%s is meant by %s: %s', (name, pattern, met) => expect(globMatcher(pattern, '!^')(name)).toBe(met));
+  ])('%s matches %s: %s', (name, pattern, expected) => expect(globMatcher(pattern, '!^')(name)).toBe(expected));
 
-  test('and never for long', () => {
+  test('a pathological pattern terminates', () => {
     expect(globMatcher(`${'a*'.repeat(500)}b`)('a'.repeat(2000))).toBe(false);
   });
 });
@@ -118,14 +118,14 @@ describe('dnf.conf', () => {
     ['[main]\nexclude=k* a\n', false, '[main]\nexcludepkgs=kx ky a\n'],
     ['[main]\nexclude=[k]\n', false, '[main]\n'],
     ['[main]\nexclude=a*\n', false, '[main]\nexclude=a*\n'],
-  ])('%j with k held: %s', (before, held, after) =>
+  ])('withExcludes updates %j (hold k: %s)', (before, held, after) =>
     expect(withExcludes(before, { names: ['k'], held, installed: ['k', 'kx', 'ky', 'abc'] })).toBe(after),
   );
 });
 
-describe('the probe', () => {
+describe('the package probe', () => {
   const parse = (out: Buffer) => pkg('x').probe.parse(out);
-  test('reads dpkg', () => {
+  test('parses dpkg output', () => {
     const rows = [
       'a\t1-1\tinstalled\tinstall',
       'b\t2\ttriggers-pending\thold',
@@ -143,22 +143,22 @@ describe('the probe', () => {
     });
   });
 
-  test('refuses a host without either', () => {
+  test('refuses a host without apt or dnf', () => {
     expect(() => parse(Buffer.from('none\n'))).toThrow('neither apt-get nor dnf');
   });
 
-  test.each(shells)('answers on this machine, %s', async (shell) => {
+  test.each(shells)('finds an installed package on this machine under %s', async (shell) => {
     const result = await runOn(shell, pkg(['dpkg', 'konverge-nonsense']).probe.script);
     expect(result.code).toBe(0);
     expect(parse(result.stdout).packages).toMatchObject([{ status: 'installed', provides: ['dpkg'] }]);
   });
 });
 
-test.each([[[]], ['a b'], ['*'], ['-y'], ['a:i386']])('%j is no name', (names) => {
+test.each([[[]], ['a b'], ['*'], ['-y'], ['a:i386']])('pkg refuses the name %j', (names) => {
   expect(() => pkg(names)).toThrow(/package/);
 });
 
-test('ids are the names, each once', () => {
+test('the id lists each package name once', () => {
   expect(pkg(['a', 'b', 'a']).id).toBe('a b');
   expect(pkgAbsent('a')).toMatchObject({ kind: 'pkgAbsent', id: 'a' });
 });

@@ -9,13 +9,13 @@ import type { Sandbox } from '../../../support/sandbox.ts';
 import { tenAtLeast } from '../idempotence/convergence.ts';
 import { withSystemd } from '../systemd.ts';
 
-// systemd itself. Many units at once, as most of the time is waiting.
+// Runs real systemd. Units are tested concurrently, because most of the time is spent waiting.
 
-const brought = '/usr/lib/systemd/system';
+const vendorDir = '/usr/lib/systemd/system';
 const install = '[Install]\nWantedBy=multi-user.target\n';
 const daemon = '[Service]\nExecStart=/bin/sleep infinity\n';
-/** Fails when it is started for the first time, and whoever starts it is told so. */
-const late = `${daemon}ExecStartPre=/bin/sh -c '[ -e /run/%n ] || { : >/run/%n; exit 1; }'\n`;
+/** Fails synchronously on its first start. */
+const failsOnce = `${daemon}ExecStartPre=/bin/sh -c '[ -e /run/%n ] || { : >/run/%n; exit 1; }'\n`;
 const script = `#!/bin/sh
 ### BEGIN INIT INFO
 # Provides: x
@@ -30,139 +30,127 @@ if [ "$1" = start ]; then sleep 1000 & fi
 const up: ServiceOptions = { enabled: true, running: true };
 const off: ServiceOptions = { enabled: false, running: false };
 const masked: ServiceOptions = { masked: true, running: false };
-const starts = 'running: inactive -> active';
+const starts = 'start';
 
-type State = readonly [name: string, text: string, verbs: string, wish: ServiceOptions, changes: string, then: string];
+type State = readonly [
+  name: string,
+  text: string,
+  verbs: string,
+  options: ServiceOptions,
+  changes: string,
+  finalState: string,
+];
 const states: readonly State[] = [
-  ['disabled', daemon + install, '', up, `enabled: disabled -> enabled, ${starts}`, 'enabled active'],
-  [
-    'masked',
-    daemon + install,
-    'mask',
-    up,
-    `masked: yes -> no, enabled: masked -> enabled, ${starts}`,
-    'enabled active',
-  ],
+  ['disabled', daemon + install, '', up, `enable, ${starts}`, 'enabled active'],
+  ['masked', daemon + install, 'mask', up, `unmask, enable (currently masked), ${starts}`, 'enabled active'],
   [
     'masked until the next boot',
     daemon + install,
     'mask --runtime',
     up,
-    `masked: until the next boot -> no, enabled: masked-runtime -> enabled, ${starts}`,
+    `unmask, enable (currently masked-runtime), ${starts}`,
     'enabled active',
   ],
   [
-    'masked until the next boot, and for good',
+    'masked at runtime, to be masked permanently',
     daemon + install,
     'mask --runtime',
     masked,
-    'masked: until the next boot -> yes',
+    'mask permanently',
     'masked inactive',
   ],
-  [
-    'to be masked',
-    daemon + install,
-    'enable --now',
-    masked,
-    'masked: no -> yes, running: active -> inactive',
-    'masked inactive',
-  ],
+  ['to be masked', daemon + install, 'enable --now', masked, 'mask, stop', 'masked inactive'],
   [
     'enabled until the next boot',
     daemon + install,
     'enable --runtime',
     off,
-    'enabled: enabled-runtime -> disabled',
+    'disable (currently enabled-runtime)',
     'disabled inactive',
   ],
   [
-    'enabled in both ways',
+    'enabled at runtime and permanently',
     daemon + install,
     'enable --runtime,enable',
     off,
-    'enabled: enabled -> disabled',
+    'disable',
     'disabled inactive',
   ],
-  ['static', daemon, 'start', off, 'running: active -> inactive', 'static inactive'],
-  ['failed', late + install, 'start', up, 'enabled: disabled -> enabled, running: failed -> active', 'enabled active'],
-  ['of /etc/init.d', script, '', up, `enabled: disabled -> enabled, ${starts}`, 'enabled active'],
-  [
-    'of /etc/init.d, and starts at boot',
-    script,
-    'enable,start',
-    off,
-    'enabled: enabled -> disabled, running: active -> inactive',
-    'disabled inactive',
-  ],
-  ['of /etc/init.d, and does not', script, '', off, '', 'disabled inactive'],
+  ['static', daemon, 'start', off, 'stop', 'static inactive'],
+  ['failed', failsOnce + install, 'start', up, 'enable, start (currently failed)', 'enabled active'],
+  ['a disabled init script', script, '', up, `enable, ${starts}`, 'enabled active'],
+  ['an enabled init script', script, 'enable,start', off, 'disable, stop', 'disabled inactive'],
+  ['an init script that is already disabled', script, '', off, '', 'disabled inactive'],
 ];
 
-const changesOf = async (wish: AnyResource, it: Sandbox, shell: (typeof shells)[number]): Promise<string> =>
-  (await converge(shell, wish, it.environment)).map(({ path, from, to }) => `${path}: ${from} -> ${to}`).join(', ');
-const said = async (it: Sandbox, asked: ReturnType<typeof sh>): Promise<string> =>
-  (await runOn('dash', asked, it.environment)).stdout.toString().trim().replaceAll('\n', ' ');
+const applyAndDescribe = async (resource: AnyResource, box: Sandbox, shell: (typeof shells)[number]): Promise<string> =>
+  (await converge(shell, resource, box.environment)).map(({ path }) => path).join(', ');
+const run = async (box: Sandbox, command: ReturnType<typeof sh>): Promise<string> =>
+  (await runOn('dash', command, box.environment)).stdout.toString().trim().replaceAll('\n', ' ');
 
-test('whatever state a unit is in, it becomes as wished, and the second run finds nothing to do', async () => {
+test('service converges from every unit state and is idempotent', async () => {
   const units = states.map(
-    ([, text], i) => [text === script ? `/etc/init.d/u${i}` : `${brought}/u${i}.service`, text] as const,
+    ([, text], i) => [text === script ? `/etc/init.d/u${i}` : `${vendorDir}/u${i}.service`, text] as const,
   );
-  const it = await withSystemd(Object.fromEntries(units));
-  const outcomes = tenAtLeast(states).map(async ([name, , verbs, wish], i) => {
-    for (const verb of verbs.split(',')) await said(it, sh`systemctl ${verb.split(' ')} ${`u${i}`}`);
+  const box = await withSystemd(Object.fromEntries(units));
+  const outcomes = tenAtLeast(states).map(async ([name, , verbs, options], i) => {
+    for (const verb of verbs.split(',')) await run(box, sh`systemctl ${verb.split(' ')} ${`u${i}`}`);
     const shell = shells[i % shells.length] ?? 'dash';
-    const first = await changesOf(service(`u${i}`, wish), it, shell);
-    const second = await changesOf(service(`u${i}`, wish), it, shell);
-    return [name, first, await said(it, sh`systemctl is-enabled ${`u${i}`}; systemctl is-active ${`u${i}`}`), second];
+    const first = await applyAndDescribe(service(`u${i}`, options), box, shell);
+    const second = await applyAndDescribe(service(`u${i}`, options), box, shell);
+    return [name, first, await run(box, sh`systemctl is-enabled ${`u${i}`}; systemctl is-active ${`u${i}`}`), second];
   });
-  expect(await Promise.all(outcomes)).toEqual(states.map(([name, , , , changes, then]) => [name, changes, then, '']));
+  expect(await Promise.all(outcomes)).toEqual(
+    states.map(([name, , , , changes, finalState]) => [name, changes, finalState, '']),
+  );
 });
 
-test('what it was started with is known, also to a run that knows nothing of the last one', async () => {
-  const it = await withSystemd();
-  const invocation = (): Promise<string> => said(it, sh`systemctl show -p InvocationID x`);
+test('service detects a pending restart or reload from the host alone', async () => {
+  const box = await withSystemd();
+  const invocation = (): Promise<string> => run(box, sh`systemctl show -p InvocationID x`);
   const conf = (content: string): AnyResource => file('/etc/x.conf', { content });
   const reloads = `ExecReload=/bin/sh -c 'echo reloaded >>/run/%n'\n`;
-  const text = (more: string): AnyResource => unit('x.service', { content: daemon + reloads + more + install });
-  const steps: readonly (readonly [first: AnyResource, wish: ServiceOptions, changes: string])[] = [
-    [text(''), { ...up, restartOn: [text(''), conf('1')] }, `enabled: disabled -> enabled, ${starts}`],
-    [conf('2'), { ...up, restartOn: [text(''), conf('2')] }, 'restart: runs with older /etc/x.conf -> restarted'],
-    [text('\n'), { ...up, restartOn: [text('\n'), conf('2')] }, 'restart: runs with older x.service -> restarted'],
-    [conf('3'), { ...up, reloadOn: [conf('3')] }, 'reload: runs with older /etc/x.conf -> reloaded'],
+  const text = (extra: string): AnyResource => unit('x.service', { content: daemon + reloads + extra + install });
+  const steps: readonly (readonly [first: AnyResource, options: ServiceOptions, changes: string])[] = [
+    [text(''), { ...up, restartOn: [text(''), conf('1')] }, `enable, ${starts}`],
+    [conf('2'), { ...up, restartOn: [text(''), conf('2')] }, 'restart to load /etc/x.conf'],
+    [text('\n'), { ...up, restartOn: [text('\n'), conf('2')] }, 'restart to load x.service'],
+    [conf('3'), { ...up, reloadOn: [conf('3')] }, 'reload to load /etc/x.conf'],
   ];
-  await changesOf(conf('1'), it, 'dash');
-  for (const [first, wish, changes] of steps) {
+  await applyAndDescribe(conf('1'), box, 'dash');
+  for (const [first, options, changes] of steps) {
     const before = await invocation();
-    await changesOf(first, it, 'dash');
-    expect(await changesOf(service('x.service', wish), it, 'dash')).toBe(changes);
+    await applyAndDescribe(first, box, 'dash');
+    expect(await applyAndDescribe(service('x.service', options), box, 'dash')).toBe(changes);
     const after = await invocation();
     expect(after === before).toBe(changes.startsWith('reload'));
-    expect(await changesOf(service('x.service', wish), it, 'dash')).toBe('');
+    expect(await applyAndDescribe(service('x.service', options), box, 'dash')).toBe('');
     expect(await invocation()).toBe(after);
   }
-  expect(await said(it, sh`cat /run/x.service`)).toBe('reloaded');
+  expect(await run(box, sh`cat /run/x.service`)).toBe('reloaded');
 });
 
-// Alone: whenever a unit is enabled systemd forgets how often the others were started.
-test('a start limit that was hit keeps nobody from starting it', async () => {
-  const text = `[Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h\n${late}`;
-  const it = await withSystemd({ [`${brought}/x.service`]: text });
-  expect(await said(it, sh`systemctl start x; systemctl start x || echo refused`)).toBe('refused');
-  expect(await changesOf(service('x', { running: true }), it, 'dash')).toBe('running: failed -> active');
+// This needs its own systemd, because enabling any unit resets the start counters of the others.
+test('service starts a unit that has hit its start limit', async () => {
+  const text = `[Unit]\nStartLimitBurst=1\nStartLimitIntervalSec=1h\n${failsOnce}`;
+  const box = await withSystemd({ [`${vendorDir}/x.service`]: text });
+  expect(await run(box, sh`systemctl start x; systemctl start x || echo refused`)).toBe('refused');
+  expect(await applyAndDescribe(service('x', { running: true }), box, 'dash')).toBe('start (currently failed)');
 });
 
-test('a unit that does not stay up is a failure that says why', async () => {
+test('service reports why a unit does not stay up', async () => {
   const units = [
-    ['[Service]\nExecStart=/bin/false\n', 'did not stay up after its start'],
-    ['[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n', 'did not stay up after its start'],
-    ['[Service]\nType=notify\nExecStart=/bin/false\n', 'did not start'],
-    ['[Service]\nExecStart=/bin/nothing\n', 'did not stay up after its start'],
-    ['[Service]\nType=oneshot\nExecStart=/bin/false\n', 'did not start'],
-    ['[Service]\n', 'did not start'],
+    ['[Service]\nExecStart=/bin/false\n', 'exited right after starting'],
+    ['[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n', 'exited right after starting'],
+    ['[Service]\nType=notify\nExecStart=/bin/false\n', 'failed to start'],
+    ['[Service]\nExecStart=/bin/nothing\n', 'exited right after starting'],
+    ['[Service]\nType=oneshot\nExecStart=/bin/false\n', 'failed to start'],
+    ['[Service]\n', 'failed to start'],
   ] as const;
-  const it = await withSystemd(Object.fromEntries(units.map(([text], i) => [`${brought}/u${i}.service`, text])));
+  const box = await withSystemd(Object.fromEntries(units.map(([text], i) => [`${vendorDir}/u${i}.service`, text])));
   const failures = units.map(async ([, message], i) => {
-    const wish = service(`u${i}`, { running: true });
-    await expect(converge(shells[i % shells.length] ?? 'dash', wish, it.environment)).rejects.toMatchObject({
+    const resource = service(`u${i}`, { running: true });
+    await expect(converge(shells[i % shells.length] ?? 'dash', resource, box.environment)).rejects.toMatchObject({
       code: 'CommandFailed',
       message: `u${i} ${message}`,
       details: {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { AnyResource, Change, PriorChanges } from '../../../../lib/resources/contract.ts';
 import { file } from '../../../../lib/resources/files/file.ts';
+import { collectDependencies } from '../../../../lib/resources/services/pending-restart.ts';
 import { type ServiceOptions, service } from '../../../../lib/resources/services/service.ts';
 import { parseServiceState, type ServiceState } from '../../../../lib/resources/services/service-probe.ts';
 import { unit as unitFile } from '../../../../lib/resources/services/unit.ts';
@@ -18,30 +19,29 @@ import {
 } from '../../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../../support/sandbox.ts';
 
-const state = (is: Partial<ServiceState>): ServiceState => ({
+const state = (current: Partial<ServiceState>): ServiceState => ({
   id: 'chrony.service',
   load: 'loaded',
   active: 'active',
   sub: 'running',
   file: 'enabled',
-  madeFrom: undefined,
+  generatedFrom: undefined,
   invocation: 'one',
   started: 1000,
-  note: undefined,
+  record: undefined,
   modified: [],
-  ...is,
+  ...current,
 });
-const words = (changes: readonly Change[]): readonly string[] =>
-  changes.map(({ path, from, to }) => `${path}: ${from} -> ${to}`);
+const describeChanges = (changes: readonly Change[]): readonly string[] => changes.map(({ path }) => path);
 const diff = (
-  wish: ServiceOptions,
-  is: Partial<ServiceState>,
-  seen: PriorChanges = noPriorChanges,
-): readonly string[] => words(service('chrony.service', wish).diff(state(is), seen));
+  options: ServiceOptions,
+  current: Partial<ServiceState>,
+  prior: PriorChanges = noPriorChanges,
+): readonly string[] => describeChanges(service('chrony.service', options).diff(state(current), prior));
 
-describe('what systemd says', () => {
-  const asked = { note: '/note', paths: [] };
-  test('properties, times in microseconds, the note', () => {
+describe('parseServiceState', () => {
+  const query = { recordPath: '/record', paths: [] };
+  test('parses properties, times in microseconds and the start record', () => {
     const out = `Id=ssh.service
 LoadState=loaded
 ActiveState=active
@@ -51,13 +51,13 @@ InvocationID=18cf
 ExecMainStartTimestamp=Sun 2026-11-22 14:11:07.036953 UTC
 InactiveExitTimestamp=Sun 2026-11-22 14:11:06.997509 UTC
 
-note=18cf aa bb
-at /note=2026-11-22 14:11:08.000000001 +0000
+record=18cf aa bb
+at /record=2026-11-22 14:11:08.000000001 +0000
 at /a=2026-11-22 14:11:06.988176914 +0000
 at /c d=2026-11-22 14:11:06
 `;
     const second = Date.UTC(2026, 10, 22, 14, 11, 6) * 1000;
-    expect(parseServiceState(out, { note: '/note', paths: ['/a', '/b', '/c d'] })).toEqual({
+    expect(parseServiceState(out, { recordPath: '/record', paths: ['/a', '/b', '/c d'] })).toEqual({
       id: 'ssh.service',
       load: 'loaded',
       active: 'active',
@@ -65,7 +65,7 @@ at /c d=2026-11-22 14:11:06
       file: 'enabled',
       invocation: '18cf',
       started: second + 1_036_953,
-      note: { invocation: '18cf', restartDigest: 'aa', reloadDigest: 'bb', at: second + 2_000_000 },
+      record: { invocation: '18cf', restartDigest: 'aa', reloadDigest: 'bb', writtenAt: second + 2_000_000 },
       modified: [second + 988_176, undefined, second],
     });
   });
@@ -73,110 +73,116 @@ at /c d=2026-11-22 14:11:06
     ['SourcePath=/etc/init.d/x\nWantedBy=multi-user.target graphical.target', { file: 'enabled' }],
     ['SourcePath=/etc/rc.d/init.d/x\nWantedBy=multi-user.target', { file: 'enabled' }],
     ['SourcePath=/etc/init.d/x\nWantedBy=', { file: 'disabled' }],
-    ['SourcePath=/etc/fstab\nRequiredBy=local-fs.target', { file: 'generated', madeFrom: '/etc/fstab' }],
-    ['SourcePath=/etc/fstab\nRequiredBy=', { file: 'generated', madeFrom: undefined }],
-    ['WantedBy=multi-user.target', { file: 'generated', madeFrom: 'a generator' }],
-  ])('generated: %j', (out, expected) => {
-    expect(parseServiceState(`UnitFileState=generated\n${out}\n`, asked)).toMatchObject(expected);
+    ['SourcePath=/etc/fstab\nRequiredBy=local-fs.target', { file: 'generated', generatedFrom: '/etc/fstab' }],
+    ['SourcePath=/etc/fstab\nRequiredBy=', { file: 'generated', generatedFrom: undefined }],
+    ['WantedBy=multi-user.target', { file: 'generated', generatedFrom: 'a generator' }],
+  ])('parses the generated unit %j', (out, expected) => {
+    expect(parseServiceState(`UnitFileState=generated\n${out}\n`, query)).toMatchObject(expected);
   });
-  test('what is made at each boot cannot be disabled: refused', () => {
-    const made = { file: 'generated', madeFrom: '/etc/fstab' };
-    const refusal = service('x.service', { enabled: false }).refuse?.(state(made));
-    expect(refusal?.message).toContain('starts at boot by /etc/fstab');
-    expect(diff({ enabled: true }, made)).toEqual([]);
+  test('refuses to disable a generated unit', () => {
+    const generated = { file: 'generated', generatedFrom: '/etc/fstab' };
+    const refusal = service('x.service', { enabled: false }).refuse?.(state(generated));
+    expect(refusal?.message).toContain('generated from /etc/fstab');
+    expect(diff({ enabled: true }, generated)).toEqual([]);
   });
-  test('a unit that is no service has the time of its activation', () => {
-    expect(parseServiceState('InactiveExitTimestamp=Thu 1970-01-01 00:00:01 UTC\n', asked).started).toBe(1_000_000);
-    expect(parseServiceState('\n', asked).started).toBeUndefined();
+  test('uses the activation time for a unit that is not a service', () => {
+    expect(parseServiceState('InactiveExitTimestamp=Thu 1970-01-01 00:00:01 UTC\n', query).started).toBe(1_000_000);
+    expect(parseServiceState('\n', query).started).toBeUndefined();
   });
-  test('a note that was cut short is none', () => {
-    expect(parseServiceState('note=18cf aa\nat /note=2026-11-22 14:11:08 +0000\n', asked).note).toBeUndefined();
-    expect(parseServiceState('note=18cf aa bb\n', asked).note).toBeUndefined();
+  test('ignores an incomplete start record', () => {
+    expect(parseServiceState('record=18cf aa\nat /record=2026-11-22 14:11:08 +0000\n', query).record).toBeUndefined();
+    expect(parseServiceState('record=18cf aa bb\n', query).record).toBeUndefined();
   });
 });
 
-describe('enabled, running, masked', () => {
+describe('service diff for enabled, running and masked', () => {
   test.each<[string, ServiceOptions, Partial<ServiceState>, readonly string[]]>([
-    ['all as wished', { enabled: true, running: true }, {}, []],
-    ['nothing wished', {}, { active: 'failed', file: 'disabled' }, []],
+    ['up to date', { enabled: true, running: true }, {}, []],
+    ['no options', {}, { active: 'failed', file: 'disabled' }, []],
     ...(['static', 'indirect', 'alias', 'generated', 'transient'] as const).map(
-      (each): [string, ServiceOptions, Partial<ServiceState>, readonly string[]] => [
-        `${each} cannot be enabled further`,
+      (fileState): [string, ServiceOptions, Partial<ServiceState>, readonly string[]] => [
+        `${fileState} counts as enabled`,
         { enabled: true },
-        { file: each },
+        { file: fileState },
         [],
       ],
     ),
-    ['disabled', { enabled: true }, { file: 'disabled' }, ['enabled: disabled -> enabled']],
-    ['until reboot', { enabled: true }, { file: 'enabled-runtime' }, ['enabled: enabled-runtime -> enabled']],
-    ['linked', { enabled: true }, { file: 'linked' }, ['enabled: linked -> enabled']],
-    ['to disable', { enabled: false }, { file: 'enabled-runtime' }, ['enabled: enabled-runtime -> disabled']],
+    ['disabled', { enabled: true }, { file: 'disabled' }, ['enable']],
+    ['enabled until reboot', { enabled: true }, { file: 'enabled-runtime' }, ['enable (currently enabled-runtime)']],
+    ['linked', { enabled: true }, { file: 'linked' }, ['enable (currently linked)']],
+    ['to disable', { enabled: false }, { file: 'enabled-runtime' }, ['disable (currently enabled-runtime)']],
     ['static cannot be disabled', { enabled: false }, { file: 'static' }, []],
-    ['start', { running: true }, { active: 'inactive' }, ['running: inactive -> active']],
-    ['start a failed one', { running: true }, { active: 'failed' }, ['running: failed -> active']],
+    ['start', { running: true }, { active: 'inactive' }, ['start']],
+    ['start a failed unit', { running: true }, { active: 'failed' }, ['start (currently failed)']],
     [
       'crash loop',
       { running: true },
       { active: 'activating', sub: 'auto-restart' },
-      ['running: activating (auto-restart) -> active'],
+      ['start (currently activating, auto-restart)'],
     ],
-    ['reloading is up', { running: true }, { active: 'reloading' }, []],
-    ['stop', { running: false }, {}, ['running: active -> inactive']],
-    ['failed is stopped', { running: false }, { active: 'failed' }, []],
+    ['reloading counts as running', { running: true }, { active: 'reloading' }, []],
+    ['stop', { running: false }, {}, ['stop']],
+    ['failed counts as stopped', { running: false }, { active: 'failed' }, []],
     ['any', { running: 'any' }, { active: 'failed' }, []],
-    ['mask', { masked: true, running: false }, {}, ['masked: no -> yes', 'running: active -> inactive']],
+    ['mask', { masked: true, running: false }, {}, ['mask', 'stop']],
     ['masked already', { masked: true }, { load: 'masked', file: 'masked', active: 'inactive' }, []],
-    ['unmask', { masked: false }, { load: 'masked', file: 'masked-runtime' }, ['masked: until the next boot -> no']],
+    ['unmask', { masked: false }, { load: 'masked', file: 'masked-runtime' }, ['unmask']],
     ['stays masked', { enabled: false }, { load: 'masked', file: 'masked', active: 'inactive' }, []],
     [
-      'a masked unit that shall run',
+      'a masked unit that must run',
       { enabled: true, running: true },
       { load: 'masked', file: 'masked', active: 'inactive' },
-      ['masked: yes -> no', 'enabled: masked -> enabled', 'running: inactive -> active'],
+      ['unmask', 'enable (currently masked)', 'start'],
     ],
     [
       'not installed yet',
       { enabled: true, running: true },
       { load: 'not-found', file: '', active: 'inactive' },
-      ['enabled: no such unit -> enabled', 'running: no such unit -> active'],
+      ['enable (currently not installed)', 'start (currently not installed)'],
     ],
     ['never installed', { enabled: false, running: false }, { load: 'not-found', file: '', active: 'inactive' }, []],
-  ])('%s', (_name, wish, is, expected) => {
-    expect(diff(wish, is)).toEqual(expected);
+  ])('%s', (_name, options, current, expected) => {
+    expect(diff(options, current)).toEqual(expected);
   });
 
-  // --check sees a unit that is masked or gone; the run sees it after what comes before has brought it back.
+  // Under --check the unit is still masked or missing. A real run sees it after an earlier step has restored it.
   const daemon = unitFile('chrony.service', { content: '' });
-  const ours: ServiceOptions = { enabled: true, running: true, restartOn: [daemon] };
-  const brought: ServiceOptions = { enabled: true, running: true };
-  const gone: Partial<ServiceState> = { load: 'not-found', file: '' };
+  const managed: ServiceOptions = { enabled: true, running: true, restartOn: [daemon] };
+  const packaged: ServiceOptions = { enabled: true, running: true };
+  const missing: Partial<ServiceState> = { load: 'not-found', file: '' };
   const masked: Partial<ServiceState> = { load: 'masked', file: 'masked' };
   test.each<[string, ServiceOptions, Partial<ServiceState>, readonly AnyResource[], readonly (string | undefined)[]]>([
-    ['its file was deleted', ours, gone, [daemon], ['unit chrony.service']],
-    ['deleted, and systemd has not noticed', ours, { file: 'bad' }, [daemon], ['unit chrony.service']],
+    ['the unit file was deleted', managed, missing, [daemon], ['unit chrony.service']],
     [
-      'deleted, and it was stopped',
-      ours,
-      { ...gone, active: 'inactive' },
+      'the unit file was deleted and systemd has not reloaded',
+      managed,
+      { file: 'bad' },
+      [daemon],
+      ['unit chrony.service'],
+    ],
+    [
+      'the unit file was deleted and the unit is stopped',
+      managed,
+      { ...missing, active: 'inactive' },
       [daemon],
       ['unit chrony.service', undefined],
     ],
-    ['masked, and `unit` takes that off', ours, masked, [daemon], ['unit chrony.service', 'unit chrony.service']],
-    ['masked, and nobody else takes that off', brought, masked, [], [undefined, undefined]],
-    ['a package brings it', brought, gone, [], ['what brings chrony.service']],
+    ['masked, and `unit` unmasks it', managed, masked, [daemon], ['unit chrony.service', 'unit chrony.service']],
+    ['masked, and no earlier step unmasks it', packaged, masked, [], [undefined, undefined]],
+    ['a package provides the unit', packaged, missing, [], ['the package that provides chrony.service']],
     [
-      'a package brings it, and it does not run',
-      brought,
-      { ...gone, active: 'inactive' },
+      'a package provides the unit, which is stopped',
+      packaged,
+      { ...missing, active: 'inactive' },
       [],
-      ['what brings chrony.service', undefined],
+      ['the package that provides chrony.service', undefined],
     ],
-    ['disabled by hand', ours, { file: 'disabled' }, [], [undefined]],
-    ['disabled by hand, its file edited', ours, { file: 'disabled' }, [daemon], [undefined]],
-  ])('what depends on something before: %s', (_name, wish, is, before, expected) => {
-    const found = service('chrony.service', wish).diff(state(is), changedOnly(...before));
-    const asked = found.filter(({ path }) => path !== 'restart');
-    expect(asked.map(({ dependsOn }) => dependsOn)).toEqual(expected);
+    ['disabled manually', managed, { file: 'disabled' }, [], [undefined]],
+    ['disabled manually, with an edited unit file', managed, { file: 'disabled' }, [daemon], [undefined]],
+  ])('sets dependsOn: %s', (_name, options, current, before, expected) => {
+    const changes = service('chrony.service', options).diff(state(current), changedOnly(...before));
+    const stateChanges = changes.filter(({ path }) => !path.startsWith('restart'));
+    expect(stateChanges.map(({ dependsOn }) => dependsOn)).toEqual(expected);
   });
 
   test.each<[string, ServiceOptions]>([
@@ -184,217 +190,206 @@ describe('enabled, running, masked', () => {
     ['a b', {}],
     ['chrony', { masked: true, running: true }],
     ['chrony', { masked: true, enabled: true }],
-  ])('refused: %s %o', (unit, wish) => {
-    expect(() => service(unit, wish)).toThrow(expect.objectContaining({ code: 'BadInput' }));
+  ])('refuses %s %o', (unit, options) => {
+    expect(() => service(unit, options)).toThrow(expect.objectContaining({ code: 'BadInput' }));
   });
 });
 
-describe('a restart is owed', () => {
+describe('pending restarts and reloads', () => {
   const conf = file('/etc/chrony.conf', { content: 'new' });
   const keys = file('/etc/chrony.keys', { content: 'keys' });
-  const wish: ServiceOptions = { running: true, restartOn: [conf], reloadOn: [keys] };
+  const options: ServiceOptions = { running: true, restartOn: [conf], reloadOn: [keys] };
   const reloadOnly: ServiceOptions = { running: 'any', reloadOn: [keys] };
-  const digests = (of: ServiceOptions): { restartDigest: string; reloadDigest: string } => {
-    // The only way to know them without repeating the algorithm: from the script that writes the note.
-    const ran: string[] = [];
-    void service('x', of).apply(
-      { host: 'h', run: (script) => (ran.push(script.text), new Promise(() => {})), upload: async () => {} },
-      state({}),
-      noPriorChanges,
-    );
-    const [, restartDigest = '', reloadDigest = ''] = /([0-9a-f]{64}) ([0-9a-f]{64})/.exec(ran.join()) ?? [];
-    return { restartDigest, reloadDigest };
+  const matching = {
+    invocation: 'one',
+    writtenAt: 900,
+    restartDigest: collectDependencies('x', [conf]).digest,
+    reloadDigest: collectDependencies('x', [keys]).digest,
   };
-  const right = { invocation: 'one', at: 900, ...digests(wish) };
-  const restart = ['restart: runs with older /etc/chrony.conf -> restarted'];
-  const reload = ['reload: runs with older /etc/chrony.keys -> reloaded'];
+  const restart = ['restart to load /etc/chrony.conf'];
+  const reload = ['reload to load /etc/chrony.keys'];
 
   test.each<[string, Partial<ServiceState>, readonly AnyResource[], readonly string[]]>([
-    ['adopted: no note, nothing newer', { modified: [900, 900] }, [], []],
+    ['no record and no newer file', { modified: [900, 900] }, [], []],
     ['changed in this run', { modified: [900, 900] }, [conf], restart],
     ['changed by a run that was interrupted', { modified: [1001, 900] }, [], restart],
-    ['reload is enough', { modified: [900, 1001] }, [], reload],
-    ['a restart reloads too', { modified: [1001, 1001] }, [keys], restart],
-    ['the file is still to be made', { modified: [undefined, 900] }, [conf], restart],
-    ['right note: broken by hand and mended', { modified: [2000, 2000], note: right }, [conf, keys], []],
+    ['only a reload is needed', { modified: [900, 1001] }, [], reload],
+    ['a restart includes the reload', { modified: [1001, 1001] }, [keys], restart],
+    ['the file does not exist yet', { modified: [undefined, 900] }, [conf], restart],
     [
-      'note of older content, --check: the file is not written yet',
-      { modified: [900, 900], note: { ...right, restartDigest: 'other' } },
-      [conf],
-      restart,
-    ],
-    [
-      'note of older content, cause unknown',
-      { modified: [900, 900], note: { ...right, restartDigest: 'other' } },
-      [],
-      restart,
-    ],
-    ['note of older keys', { modified: [900, 900], note: { ...right, reloadDigest: 'other' } }, [], reload],
-    [
-      'restarted by hand since, then changed',
-      { modified: [1001, 900], note: { ...right, invocation: 'before' } },
-      [conf],
-      restart,
-    ],
-    [
-      'dies by itself and was noted after the last change',
-      { modified: [800, 800], note: { ...right, invocation: 'before' } },
-      [conf],
+      'matching record after a manual edit was reverted',
+      { modified: [2000, 2000], record: matching },
+      [conf, keys],
       [],
     ],
     [
-      'noted before the last change',
-      { modified: [950, 800], note: { ...right, invocation: 'before' } },
+      'outdated record under --check, before the file is written',
+      { modified: [900, 900], record: { ...matching, restartDigest: 'other' } },
       [conf],
       restart,
     ],
     [
-      'noted, but the file is gone',
-      { modified: [undefined, 800], note: { ...right, invocation: 'before' } },
+      'outdated record with an unknown cause',
+      { modified: [900, 900], record: { ...matching, restartDigest: 'other' } },
+      [],
+      restart,
+    ],
+    ['outdated reload digest', { modified: [900, 900], record: { ...matching, reloadDigest: 'other' } }, [], reload],
+    [
+      'restarted manually, then changed',
+      { modified: [1001, 900], record: { ...matching, invocation: 'before' } },
       [conf],
       restart,
     ],
     [
-      'noted, no time of start',
-      { modified: [800, 800], started: undefined, note: { ...right, invocation: 'before' } },
+      'crash loop with a record from after the last change',
+      { modified: [800, 800], record: { ...matching, invocation: 'before' } },
+      [conf],
+      [],
+    ],
+    [
+      'record from before the last change',
+      { modified: [950, 800], record: { ...matching, invocation: 'before' } },
       [conf],
       restart,
     ],
     [
-      'rebooted with an old note of other content',
-      { modified: [800, 800], note: { ...right, invocation: 'before', restartDigest: 'x' } },
+      'record with a missing file',
+      { modified: [undefined, 800], record: { ...matching, invocation: 'before' } },
+      [conf],
+      restart,
+    ],
+    [
+      'record without a start time',
+      { modified: [800, 800], started: undefined, record: { ...matching, invocation: 'before' } },
+      [conf],
+      restart,
+    ],
+    [
+      'rebooted with an outdated record',
+      { modified: [800, 800], record: { ...matching, invocation: 'before', restartDigest: 'x' } },
       [],
       [],
     ],
     [
-      'not up',
+      'not running',
       { active: 'activating', sub: 'auto-restart', modified: [2000, 2000] },
       [],
-      ['running: activating (auto-restart) -> active'],
+      ['start (currently activating, auto-restart)'],
     ],
-  ])('%s', (_name, is, changed, expected) => {
-    expect(diff(wish, is, changedOnly(...changed))).toEqual(expected);
+  ])('%s', (_name, current, changed, expected) => {
+    expect(diff(options, current, changedOnly(...changed))).toEqual(expected);
   });
 
-  test('only what it is told to', () => {
+  test('acts only on the listed dependencies, and not when stopping', () => {
     expect(diff(reloadOnly, { modified: [1001] })).toEqual(reload);
-    expect(diff({ running: false, restartOn: [conf] }, { active: 'active', modified: [1001] })).toEqual([
-      'running: active -> inactive',
-    ]);
+    expect(diff({ running: false, restartOn: [conf] }, { active: 'active', modified: [1001] })).toEqual(['stop']);
   });
 
-  test('something without evidence is refused', () => {
-    const mute: AnyResource = { ...service('x', {}), diff: () => [], apply: async () => {} };
-    expect(() => service('chrony', { restartOn: [mute] })).toThrow('it leaves nothing to compare');
+  test('refuses a dependency without a restart trigger', () => {
+    const withoutTrigger: AnyResource = { ...service('x', {}), diff: () => [], apply: async () => {} };
+    expect(() => service('chrony', { restartOn: [withoutTrigger] })).toThrow('it has no restart trigger');
   });
 });
 
-describe.each(shells)('with a stand-in for systemd, in %s', (shell) => {
-  const host = async (): Promise<{ it: Sandbox; log: () => Promise<string> }> => {
-    const it = await sandbox();
-    await fakeSystemd(it);
+describe.each(shells)('service with a systemd stub, under %s', (shell) => {
+  const host = async (): Promise<{ box: Sandbox; log: () => Promise<string> }> => {
+    const box = await sandbox();
+    await fakeSystemd(box);
     const unit = 'Id=x.service\nLoadState=loaded\nActiveState=inactive\nSubState=dead\nUnitFileState=disabled\n';
-    await writeFile(join(it.memory, 'unit'), unit);
-    return { it, log: () => readFile(join(it.memory, 'log'), 'utf8') };
+    await writeFile(join(box.memory, 'unit'), unit);
+    return { box, log: () => readFile(join(box.memory, 'log'), 'utf8') };
   };
 
-  test('started, noted, restarted once after a change, quiet afterwards', async () => {
-    const { it, log } = await host();
+  test('starts and records the unit, and restarts it once after a change', async () => {
+    const { box, log } = await host();
     const path = join(await tempDir(), 'x.conf');
     const with1 = file(path, { content: '1' });
-    const wish = (conf: AnyResource): ServiceOptions => ({ enabled: true, running: true, restartOn: [conf] });
-    await converge(shell, with1, it.environment);
-    await converge(shell, service('x', wish(with1)), it.environment);
+    const options = (conf: AnyResource): ServiceOptions => ({ enabled: true, running: true, restartOn: [conf] });
+    await converge(shell, with1, box.environment);
+    await converge(shell, service('x', options(with1)), box.environment);
     expect(await log()).toBe('enable -- x.service\nreset-failed -- x\nstart -- x\n');
-    expect(await it.get('/var/lib/konverge/units/x')).toMatch(/^run\d+ [0-9a-f]{64} [0-9a-f]{64}\n$/);
+    expect(await box.get('/var/lib/konverge/units/x')).toMatch(/^run\d+ [0-9a-f]{64} [0-9a-f]{64}\n$/);
 
     const with2 = file(path, { content: '2' });
-    await converge(shell, with2, it.environment);
-    // A new run that knows nothing of the change: the one that made it was interrupted.
-    const after = await converge(shell, service('x', wish(with2)), it.environment);
-    expect(words(after)).toEqual([`restart: runs with older ${path} -> restarted`]);
-    expect(await converge(shell, service('x', wish(with2)), it.environment)).toEqual([]);
+    await converge(shell, with2, box.environment);
+    // Simulates a new run after the one that changed the file was interrupted.
+    const after = await converge(shell, service('x', options(with2)), box.environment);
+    expect(describeChanges(after)).toEqual([`restart to load ${path}`]);
+    expect(await converge(shell, service('x', options(with2)), box.environment)).toEqual([]);
 
     await utimes(path, Date.now() / 1000 + 60, Date.now() / 1000 + 60);
-    expect(await converge(shell, service('x', wish(with2)), it.environment)).toEqual([]);
-    await rm(join(it.memory, 'log'));
-    await converge(shell, service('x', { enabled: false, running: false, masked: true }), it.environment);
+    expect(await converge(shell, service('x', options(with2)), box.environment)).toEqual([]);
+    await rm(join(box.memory, 'log'));
+    await converge(shell, service('x', { enabled: false, running: false, masked: true }), box.environment);
     expect(await log()).toBe(
       'stop -- x\ndisable --runtime --no-reload -- x.service\ndisable -- x.service\nmask -- x.service\n',
     );
-    await rm(join(it.memory, 'log'));
-    await converge(shell, service('x', { running: true, masked: false }), it.environment);
+    await rm(join(box.memory, 'log'));
+    await converge(shell, service('x', { running: true, masked: false }), box.environment);
     expect(await log()).toBe('unmask --runtime -- x.service\nunmask -- x.service\nreset-failed -- x\nstart -- x\n');
   });
 
-  test('a reload that is owed; an outdated unit is loaded anew first', async () => {
-    const { it, log } = await host();
+  test('runs daemon-reload for an outdated unit before a pending reload', async () => {
+    const { box, log } = await host();
     const path = join(await tempDir(), 'x.conf');
     const conf = file(path, { content: '1' });
     await writeFile(
-      join(it.memory, 'unit'),
+      join(box.memory, 'unit'),
       'ActiveState=active\nInvocationID=a\nNeedDaemonReload=yes\nLoadState=loaded\n',
     );
     await converge(shell, service('x', { running: 'any', reloadOn: [conf] }), {
-      ...it.environment,
+      ...box.environment,
       changed: [conf],
     });
     expect(await log()).toBe('daemon-reload \nreload-or-restart -- x\n');
-    expect(await it.get('/var/lib/konverge/units/x')).toMatch(/^a /);
+    expect(await box.get('/var/lib/konverge/units/x')).toMatch(/^a /);
   });
 
   test.each([
-    ['dies', 'x did not stay up after its start', ''],
-    ['restarting', 'x keeps dying and being restarted', ''],
-    ['fail-start', 'x did not start', 'start failed for a reason'],
-  ])('a failure says why: %s', async (flag, message, said) => {
-    const { it } = await host();
-    await writeFile(join(it.memory, flag), '');
-    const wish = service('x', { running: true });
-    const now = await probeOn(shell, wish, it.environment);
-    const writer = localWriter(shell, it.environment);
-    await expect(wish.apply(writer, now, noPriorChanges)).rejects.toMatchObject({
+    ['dies', 'x exited right after starting', ''],
+    ['restarting', 'x is in a restart loop', ''],
+    ['fail-start', 'x failed to start', 'start failed for a reason'],
+  ])('reports the cause of a failure: %s', async (flag, message, output) => {
+    const { box } = await host();
+    await writeFile(join(box.memory, flag), '');
+    const resource = service('x', { running: true });
+    const probed = await probeOn(shell, resource, box.environment);
+    const writer = localWriter(shell, box.environment);
+    await expect(resource.apply(writer, probed, noPriorChanges)).rejects.toMatchObject({
       code: 'CommandFailed',
       message,
       details: {
-        said: expect.stringMatching(new RegExp(`${said}(.|\\n)*journal: -u x -n 20 --no-pager`)),
+        said: expect.stringMatching(new RegExp(`${output}(.|\\n)*journal: -u x -n 20 --no-pager`)),
         fix: expect.stringContaining('journalctl -u x'),
       },
     });
   });
 });
 
-test('a unit that does not exist: the mend says so', async () => {
-  const it = await sandbox();
-  await fakeSystemd(it);
-  await writeFile(join(it.memory, 'fail-enable'), '');
-  const wish = service('x', { enabled: true });
-  const now = state({ load: 'not-found', id: '', file: '' });
-  const writer = localWriter('dash', it.environment);
-  await expect(wish.apply(writer, now, noPriorChanges)).rejects.toMatchObject({
+test('service suggests installing a unit that does not exist', async () => {
+  const box = await sandbox();
+  await fakeSystemd(box);
+  await writeFile(join(box.memory, 'fail-enable'), '');
+  const resource = service('x', { enabled: true });
+  const probed = state({ load: 'not-found', id: '', file: '' });
+  const writer = localWriter('dash', box.environment);
+  await expect(resource.apply(writer, probed, noPriorChanges)).rejects.toMatchObject({
     message: 'x could not be enabled',
-    details: { fix: 'install what brings x, or correct its name', touched: true },
+    details: { fix: expect.stringContaining('install the package that provides x'), touched: true },
   });
 });
 
-test('a service that says when it is ready is watched briefly after a start, and a whole second after a reload', async () => {
-  const keys = file('/etc/chrony.keys', { content: 'k' });
-  const chrony = service('chrony.service', { running: true, reloadOn: [keys] });
-  const scriptFor = async (is: Partial<ServiceState>): Promise<string> => {
-    const ran: string[] = [];
-    await chrony.apply(
-      {
-        ...localWriter('dash'),
-        run: (script) => {
-          ran.push(script.text);
-          return Promise.resolve({ code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 });
-        },
-      },
-      state(is),
-      noPriorChanges,
-    );
-    return ran.join();
-  };
-  expect(await scriptFor({ active: 'inactive', modified: [900] })).toMatch(/0\.2 0\.3 0\.5\s+case .*notify/);
-  expect(await scriptFor({ modified: [1001] })).toMatch(/reload-or-restart[^]*0\.2 0\.3 0\.5\s+for moment/);
+test.each([
+  ['simple', 'start', 'inactive', '0.2 0.3 0.5'],
+  ['notify', 'start', 'inactive', '0.2'],
+  ['notify', 'reload', 'active', '0.2 0.3 0.5'],
+])('the stability check of a Type=%s unit after a %s', async (type, _action, active, delays) => {
+  const box = await sandbox();
+  await fakeSystemd(box);
+  await box.stub('sleep', 'echo "$1" >>"$MEMORY/sleeps"');
+  await writeFile(join(box.memory, 'unit'), `Type=${type}\nActiveState=${active}\n`);
+  const chrony = service('chrony.service', { running: true, reloadOn: [file('/etc/chrony.keys', { content: 'k' })] });
+  await chrony.apply(localWriter('dash', box.environment), state({ active, modified: [1001] }), noPriorChanges);
+  expect((await readFile(join(box.memory, 'sleeps'), 'utf8')).trim().split('\n')).toEqual(delays.split(' '));
 });

@@ -5,73 +5,76 @@ import { converge, runOn, shells } from '../../../support/resource-harness.ts';
 import { tenAtLeast } from '../idempotence/convergence.ts';
 import { withSystemd } from '../systemd.ts';
 
-// systemd itself, which has the last word on what is masked and what is loaded.
+// Runs real systemd, which decides what counts as masked or loaded.
 
 const content = '[Service]\nExecStart=/bin/sleep 1000\n';
 const limits = { content: '[Service]\nLimitNOFILE=7\n', dropIn: 'x' };
-const [brought, own, now] = ['/usr/lib/systemd/system', '/etc/systemd/system', '/run/systemd/system'];
+const [vendorDir, etcDir, runtimeDir] = ['/usr/lib/systemd/system', '/etc/systemd/system', '/run/systemd/system'];
 
-/** What a unit `$u` that a package has brought is made into. */
-type State = readonly [name: string, first: Script];
+/** A state to put the packaged unit `$u` into. */
+type State = readonly [name: string, setUp: Script];
 const masks: readonly State[] = [
-  ['of a package', sh`:`],
+  ['as packaged', sh`:`],
   ['masked', sh`systemctl mask $u`],
   ['masked until the next boot', sh`systemctl mask --runtime $u`],
-  ['masked in both ways', sh`systemctl mask --runtime $u; systemctl mask $u`],
-  ['masked by an empty file', sh`: >${own}/$u; systemctl daemon-reload`],
-  ['masked, and systemd does not know', sh`systemctl start $u; ln -s /dev/null ${own}/$u`],
-  ['masked until then, and systemd does not know', sh`systemctl start $u; mkdir -p ${now}; ln -s /dev/null ${now}/$u`],
-  ['masked no longer, and systemd does not know', sh`systemctl start $u; systemctl mask $u; rm ${own}/$u`],
+  ['masked at runtime and permanently', sh`systemctl mask --runtime $u; systemctl mask $u`],
+  ['masked by an empty file', sh`: >${etcDir}/$u; systemctl daemon-reload`],
+  ['masked without a daemon-reload', sh`systemctl start $u; ln -s /dev/null ${etcDir}/$u`],
+  [
+    'masked at runtime without a daemon-reload',
+    sh`systemctl start $u; mkdir -p ${runtimeDir}; ln -s /dev/null ${runtimeDir}/$u`,
+  ],
+  ['unmasked without a daemon-reload', sh`systemctl start $u; systemctl mask $u; rm ${etcDir}/$u`],
 ];
 const files: readonly State[] = [
-  ['not there', sh`rm ${brought}/$u; systemctl daemon-reload`],
-  ['gone while it runs', sh`systemctl start $u; rm ${brought}/$u`],
-  ['edited while it runs', sh`systemctl start $u; echo '[Unit]' >${own}/$u`],
-  ['a link to a file', sh`echo '[Unit]' >/etc/other; ln -s /etc/other ${own}/$u`],
-  ['with lines that end in CRLF', sh`printf '[Service]\r\n' >${own}/$u`],
-  ['private, and of somebody else', sh`echo '[Unit]' >${own}/$u; chown 1:2 ${own}/$u; chmod 600 ${own}/$u`],
+  ['missing', sh`rm ${vendorDir}/$u; systemctl daemon-reload`],
+  ['deleted while running', sh`systemctl start $u; rm ${vendorDir}/$u`],
+  ['edited while running', sh`systemctl start $u; echo '[Unit]' >${etcDir}/$u`],
+  ['a link to a file', sh`echo '[Unit]' >/etc/other; ln -s /etc/other ${etcDir}/$u`],
+  ['with CRLF line endings', sh`printf '[Service]\r\n' >${etcDir}/$u`],
+  ['private, with another owner', sh`echo '[Unit]' >${etcDir}/$u; chown 1:2 ${etcDir}/$u; chmod 600 ${etcDir}/$u`],
 ];
 
-/** What systemd says of each unit after the first run, and what the second one changes. */
-async function outcomesOf(states: readonly State[], options: UnitOptions): Promise<readonly unknown[]> {
-  const it = await withSystemd(Object.fromEntries(states.map((_, i) => [`${brought}/u${i}.service`, content])));
-  const outcomes = states.map(async ([name, first], i) => {
+/** Returns each unit's systemd properties after the first run, and the changes of the second run. */
+async function applyInAllStates(states: readonly State[], options: UnitOptions): Promise<readonly unknown[]> {
+  const box = await withSystemd(Object.fromEntries(states.map((_, i) => [`${vendorDir}/u${i}.service`, content])));
+  const outcomes = states.map(async ([name, setUp], i) => {
     const u = `u${i}.service`;
     const shell = shells[i % shells.length] ?? 'dash';
-    await runOn('dash', sh`u=${u}; ${first}`, it.environment);
-    await converge(shell, unit(u, options), it.environment);
-    const again = await converge(shell, unit(u, options), it.environment);
-    const asked = sh`for each in LoadState NeedDaemonReload LimitNOFILE; do systemctl show --value -p "$each" ${u}; done`;
-    const said = (await runOn('dash', asked, it.environment)).stdout.toString().trim().split('\n');
-    return [name, ...said, again];
+    await runOn('dash', sh`u=${u}; ${setUp}`, box.environment);
+    await converge(shell, unit(u, options), box.environment);
+    const secondRun = await converge(shell, unit(u, options), box.environment);
+    const showProperties = sh`for property in LoadState NeedDaemonReload LimitNOFILE; do systemctl show --value -p "$property" ${u}; done`;
+    const output = (await runOn('dash', showProperties, box.environment)).stdout.toString().trim().split('\n');
+    return [name, ...output, secondRun];
   });
   return Promise.all(outcomes);
 }
 
-test('a unit is loaded, whatever was there, and the second run finds nothing to do', async () => {
+test('unit converges from every state and is idempotent', async () => {
   const states = tenAtLeast([...masks.slice(0, 4), ...files]);
-  const wished = states.map(([name]) => [name, 'loaded', 'no', expect.any(String), []]);
-  expect(await outcomesOf(states, { content })).toEqual(wished);
+  const expected = states.map(([name]) => [name, 'loaded', 'no', expect.any(String), []]);
+  expect(await applyInAllStates(states, { content })).toEqual(expected);
 });
 
-test('a new unit is loaded, and no other with it', async () => {
-  const it = await withSystemd({ [`${brought}/other.service`]: content });
-  const said = async (script: Script) => (await runOn('dash', script, it.environment)).stdout.toString().trim();
-  await said(sh`systemctl start other; echo '# edited' >>${brought}/other.service`);
-  await converge('dash', unit('new.service', { content }), it.environment);
-  expect(await said(sh`systemctl start new && systemctl is-active new`)).toBe('active');
-  expect(await said(sh`systemctl show --value -p NeedDaemonReload other`)).toBe('yes');
+test('unit loads a new unit without reloading the others', async () => {
+  const box = await withSystemd({ [`${vendorDir}/other.service`]: content });
+  const run = async (script: Script) => (await runOn('dash', script, box.environment)).stdout.toString().trim();
+  await run(sh`systemctl start other; echo '# edited' >>${vendorDir}/other.service`);
+  await converge('dash', unit('new.service', { content }), box.environment);
+  expect(await run(sh`systemctl start new && systemctl is-active new`)).toBe('active');
+  expect(await run(sh`systemctl show --value -p NeedDaemonReload other`)).toBe('yes');
 });
 
-test('a drop-in is loaded, whoever has masked the unit', async () => {
-  expect(await outcomesOf(masks, limits)).toEqual(masks.map(([name]) => [name, 'loaded', 'no', '7', []]));
+test('unit loads a drop-in however the unit was masked', async () => {
+  expect(await applyInAllStates(masks, limits)).toEqual(masks.map(([name]) => [name, 'loaded', 'no', '7', []]));
 });
 
-test('what its own package has masked is refused, each time', async () => {
-  const it = await withSystemd();
-  await runOn('dash', sh`ln -s /dev/null ${brought}/x.service`, it.environment);
-  const refusal = { code: 'Refused', message: 'x.service is masked by the package that brings it' };
-  await expect(converge('dash', unit('x.service', limits), it.environment)).rejects.toMatchObject(refusal);
-  // By now its drop-in is there, and the unit is as masked as before.
-  await expect(converge('dash', unit('x.service', limits), it.environment)).rejects.toMatchObject(refusal);
+test('unit refuses a unit that its package masks, on every run', async () => {
+  const box = await withSystemd();
+  await runOn('dash', sh`ln -s /dev/null ${vendorDir}/x.service`, box.environment);
+  const refusal = { code: 'Refused', message: 'x.service is masked by its package' };
+  await expect(converge('dash', unit('x.service', limits), box.environment)).rejects.toMatchObject(refusal);
+  // The drop-in now exists, but the unit is still masked.
+  await expect(converge('dash', unit('x.service', limits), box.environment)).rejects.toMatchObject(refusal);
 });

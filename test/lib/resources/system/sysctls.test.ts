@@ -4,28 +4,30 @@ import { setSysctls } from '../../../../lib/resources/system/sysctl-apply.ts';
 import {
   formatSysctls,
   normalizeSysctl,
+  normalizeWhitespace,
   parseSysctls,
   sysctlKey,
-  tokens,
 } from '../../../../lib/resources/system/sysctl-values.ts';
 import { type SysctlState, sysctls } from '../../../../lib/resources/system/sysctls.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../../support/sandbox.ts';
 
-describe('keys and values', () => {
-  test('what resets others comes first, the rest keeps its order', () => {
-    const wishes = parseSysctls({ 'net.ipv4.conf.all.rp_filter': 0, 'net.ipv4.ip_forward': 1, 'vm.swappiness': '0' });
-    expect(formatSysctls(wishes)).toBe('net.ipv4.ip_forward = 1\nnet.ipv4.conf.all.rp_filter = 0\nvm.swappiness = 0\n');
+describe('sysctl keys and values', () => {
+  test('keys that reset others come first, and the rest keep their order', () => {
+    const settings = parseSysctls({ 'net.ipv4.conf.all.rp_filter': 0, 'net.ipv4.ip_forward': 1, 'vm.swappiness': '0' });
+    expect(formatSysctls(settings)).toBe(
+      'net.ipv4.ip_forward = 1\nnet.ipv4.conf.all.rp_filter = 0\nvm.swappiness = 0\n',
+    );
   });
   test.each([
     ['net.ipv4.ip_forward', 'net/ipv4/ip_forward'],
     ['net/ipv4/conf/eth0.1/rp_filter', 'net/ipv4/conf/eth0.1/rp_filter'],
     ['net.ipv4.conf.eth0/1.rp_filter', 'net/ipv4/conf/eth0.1/rp_filter'],
-  ])('%s is %s', (key, path) => {
+  ])('%s has the path %s', (key, path) => {
     expect(parseSysctls({ [key]: 1 })[0]?.path).toBe(path);
   });
-  test('blanks and tabs are one', () => {
-    expect(tokens(' 4096\t 87380   16777216\n')).toBe('4096 87380 16777216');
+  test('whitespace is normalized', () => {
+    expect(normalizeWhitespace(' 4096\t 87380   16777216\n')).toBe('4096 87380 16777216');
   });
   test.each([
     ['net/core/somaxconn', 'net.core.somaxconn'],
@@ -34,15 +36,15 @@ describe('keys and values', () => {
     ['net.ipv4.conf.eth0/1.rp_filter', 'net.ipv4.conf.eth0/1.rp_filter'],
     ['net.nf_conntrack_max', 'net.netfilter.nf_conntrack_max'],
     ['net/ipv4/conf/all/forwarding', 'net.ipv4.ip_forward'],
-  ])('%s is spelt %s', (key, canonical) => expect(sysctlKey(key)).toBe(canonical));
+  ])('%s is normalized to %s', (key, canonical) => expect(sysctlKey(key)).toBe(canonical));
 
   test.each([
-    ['net/core/somaxconn', 'net.core.somaxconn', 'are one parameter'],
-    ['net.ipv4.conf.eth0/1.rp_filter', 'net/ipv4/conf/eth0.1/rp_filter', 'are one parameter'],
-    ['net.nf_conntrack_max', 'net.netfilter.nf_conntrack_max', 'are one parameter'],
-    ['vm.dirty_ratio', 'vm/dirty_bytes', 'each sets the other one to 0'],
-  ])('%s beside %s is refused', (one, other, why) => {
-    expect(() => parseSysctls({ [one]: 1, [other]: 1 })).toThrow(why);
+    ['net/core/somaxconn', 'net.core.somaxconn', 'are the same parameter'],
+    ['net.ipv4.conf.eth0/1.rp_filter', 'net/ipv4/conf/eth0.1/rp_filter', 'are the same parameter'],
+    ['net.nf_conntrack_max', 'net.netfilter.nf_conntrack_max', 'are the same parameter'],
+    ['vm.dirty_ratio', 'vm/dirty_bytes', 'resets the other to 0'],
+  ])('refuses %s together with %s', (one, other, reason) => {
+    expect(() => parseSysctls({ [one]: 1, [other]: 1 })).toThrow(reason);
   });
 
   test.each([
@@ -56,31 +58,31 @@ describe('keys and values', () => {
     ['net.core.flow_limit_cpu_bitmap', '00000000,0000000F', 'f'],
     ['kernel.core_pattern', '|/bin/core  %p', '|/bin/core %p'],
     ['net.ipv4.tcp_congestion_control', 'bbr', 'bbr'],
-  ])('%s = %s is to the kernel %s', (key, value, printed) => {
+  ])('the kernel prints %s = %s as %s', (key, value, printed) => {
     expect(parseSysctls({ [key]: value })).toHaveLength(1);
     expect(normalizeSysctl(key, value)).toBe(printed);
   });
 
-  test.each(['30000-32767,40000', 'bbr', '-1', '|/bin/core %p', '32768 60999', '0'])('accepted: %s', (value) => {
+  test.each(['30000-32767,40000', 'bbr', '-1', '|/bin/core %p', '32768 60999', '0'])('accepts %s', (value) => {
     expect(parseSysctls({ 'a.b': value })[0]?.value).toBe(value);
   });
   test.each([
-    ['a.b', '524288   。', 'not only ASCII'],
-    ['a.b', '524288 # many', 'not a number to its end'],
-    ['a.b', '1x', 'not a number to its end'],
-    ['a.b', '090', 'an octal one to the kernel'],
-    ['a.b', 2 ** 63, 'no longer exact'],
-    ['a.b', 0.5, 'no longer exact'],
-    ['a.b', '0x1g', 'not a number to its end'],
-    ['a.b', ' ', 'there is no value'],
-    ['a.b', 'é', 'not only ASCII'],
-    ['ab', '1', 'not the name'],
-    ['a.*.b', '1', 'not the name'],
-    ['../a.b', '1', 'not the name'],
-  ])('refused: %s = %s', (key, value, why) => {
-    expect(() => sysctls('99-x.conf', { [key]: value })).toThrow(why);
+    ['a.b', '524288   。', 'not ASCII'],
+    ['a.b', '524288 # many', 'not a valid number'],
+    ['a.b', '1x', 'not a valid number'],
+    ['a.b', '090', 'as octal'],
+    ['a.b', 2 ** 63, 'not a safe integer'],
+    ['a.b', 0.5, 'not a safe integer'],
+    ['a.b', '0x1g', 'not a valid number'],
+    ['a.b', ' ', 'the value is empty'],
+    ['a.b', 'é', 'not ASCII'],
+    ['ab', '1', 'not a valid kernel parameter name'],
+    ['a.*.b', '1', 'not a valid kernel parameter name'],
+    ['../a.b', '1', 'not a valid kernel parameter name'],
+  ])('refuses %s = %s', (key, value, reason) => {
+    expect(() => sysctls('99-x.conf', { [key]: value })).toThrow(reason);
   });
-  test.each(['x', '../x.conf', '.conf'])('not a file of sysctl.d: %s', (name) => {
+  test.each(['x', '../x.conf', '.conf'])('refuses the file name %s', (name) => {
     expect(() => sysctls(name, {})).toThrow(expect.objectContaining({ code: 'BadInput' }));
   });
 });
@@ -92,103 +94,105 @@ const kernel: Readonly<Record<string, string>> = {
 };
 
 async function host(): Promise<Sandbox> {
-  const it = await sandbox({ folders: ['/proc/sys'] });
-  for (const [key, value] of Object.entries(kernel)) await it.put(`/proc/sys/${key}`, value);
-  return it;
+  const box = await sandbox({ folders: ['/proc/sys'] });
+  for (const [key, value] of Object.entries(kernel)) await box.put(`/proc/sys/${key}`, value);
+  return box;
 }
 
-const keysOf = async (
+const changedPaths = async (
   shell: (typeof shells)[number],
-  wish: Resource<SysctlState, unknown>,
-  it: Sandbox,
+  resource: Resource<SysctlState, unknown>,
+  box: Sandbox,
 ): Promise<readonly string[]> =>
-  wish.diff(await probeOn(shell, wish, it.environment), noPriorChanges).map(({ path }) => path);
+  resource.diff(await probeOn(shell, resource, box.environment), noPriorChanges).map(({ path }) => path);
 
-describe.each(shells)('in %s', (shell) => {
-  test('written, set, quiet afterwards; drift is put right without touching the file', async () => {
-    const it = await host();
-    const wish = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999', 'vm.swappiness': 0 });
-    expect(await converge(shell, wish, it.environment)).toMatchObject([
-      { path: 'file' },
+describe.each(shells)('sysctls under %s', (shell) => {
+  test('writes and sets the keys, and repairs drift without touching the file', async () => {
+    const box = await host();
+    const resource = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999', 'vm.swappiness': 0 });
+    expect(await converge(shell, resource, box.environment)).toMatchObject([
+      { path: 'create file' },
       { path: 'vm.swappiness', from: '60', to: '0' },
     ]);
-    expect(await it.get('/etc/sysctl.d/99-konverge.conf')).toBe(
+    expect(await box.get('/etc/sysctl.d/99-konverge.conf')).toBe(
       'net.ipv4.ip_local_port_range = 32768 60999\nvm.swappiness = 0\n',
     );
-    expect(await it.get('/proc/sys/vm/swappiness')).toBe('0\n');
-    await it.put('/proc/sys/vm/swappiness', '10\n');
-    expect(await converge(shell, wish, it.environment)).toEqual([{ path: 'vm.swappiness', from: '10', to: '0' }]);
-    expect(await converge(shell, wish, it.environment)).toEqual([]);
+    expect(await box.get('/proc/sys/vm/swappiness')).toBe('0\n');
+    await box.put('/proc/sys/vm/swappiness', '10\n');
+    expect(await converge(shell, resource, box.environment)).toEqual([{ path: 'vm.swappiness', from: '10', to: '0' }]);
+    expect(await converge(shell, resource, box.environment)).toEqual([]);
     const wider = sysctls('99-konverge.conf', { 'net.ipv4.ip_local_port_range': '32768 60999' });
-    expect(await converge(shell, wider, it.environment)).toMatchObject([{ path: 'content' }]);
+    expect(await converge(shell, wider, box.environment)).toMatchObject([{ path: 'content' }]);
   });
 
-  test('a key that resets others: all are set', async () => {
-    const it = await host();
-    const wish = sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.ipv4.ip_forward': 1, 'net.ipv4.absent': 1 });
-    const now = await probeOn(shell, wish, it.environment);
-    const writer = localWriter(shell, it.environment);
-    const { notSettable } = await wish.apply(writer, now, noPriorChanges);
-    expect(writer.scripts.some(({ text }) => text.includes('/proc/sys/vm/swappiness 60'))).toBe(true);
+  test('sets all keys if one of them resets others', async () => {
+    const box = await host();
+    const resource = sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.ipv4.ip_forward': 1, 'net.ipv4.absent': 1 });
+    const state = await probeOn(shell, resource, box.environment);
+    const writer = localWriter(shell, box.environment);
+    // Simulates the reset between the probe and the apply.
+    await box.put('/proc/sys/vm/swappiness', '0\n');
+    const { notSettable } = await resource.apply(writer, state, noPriorChanges);
+    expect(await box.get('/proc/sys/vm/swappiness')).toBe('60\n');
     expect(notSettable).toEqual(['net.ipv4.absent = 1: the kernel has no such key']);
   });
 
-  test('read-only here: in the file, never a change of its own', async () => {
-    const it = await host();
-    await it.put('/proc/sys/net/core/rmem_max', '212992\n', 0o444);
-    const wish = sysctls('99-x.conf', { 'net.core.rmem_max': 16777216 });
-    const now = await probeOn(shell, wish, it.environment);
-    const changes = wish.diff(now, noPriorChanges);
-    expect(changes.map(({ path }) => path)).toEqual(['file']);
-    expect(await wish.apply(localWriter(shell, it.environment), now, noPriorChanges)).toEqual({
-      notSettable: ['net.core.rmem_max: read-only here'],
+  test('writes a read-only key to the file without reporting it as a change', async () => {
+    const box = await host();
+    await box.put('/proc/sys/net/core/rmem_max', '212992\n', 0o444);
+    const resource = sysctls('99-x.conf', { 'net.core.rmem_max': 16777216 });
+    const state = await probeOn(shell, resource, box.environment);
+    const changes = resource.diff(state, noPriorChanges);
+    expect(changes.map(({ path }) => path)).toEqual(['create file']);
+    expect(await resource.apply(localWriter(shell, box.environment), state, noPriorChanges)).toEqual({
+      notSettable: ['net.core.rmem_max: read-only on this host'],
     });
-    expect(await keysOf(shell, wish, it)).toEqual([]);
+    expect(await changedPaths(shell, resource, box)).toEqual([]);
   });
 
-  test('a /proc/sys that is mounted read-only', async () => {
-    const it = await sandbox({ folders: ['/proc/sys'], readOnly: '/proc/sys' });
-    await it.put('/proc/sys/vm/swappiness', '60\n');
-    expect(await keysOf(shell, sysctls('99-x.conf', { 'vm.swappiness': 0 }), it)).toEqual(['file']);
+  test('reports no key changes if /proc/sys is mounted read-only', async () => {
+    const box = await sandbox({ folders: ['/proc/sys'], readOnly: '/proc/sys' });
+    await box.put('/proc/sys/vm/swappiness', '60\n');
+    expect(await changedPaths(shell, sysctls('99-x.conf', { 'vm.swappiness': 0 }), box)).toEqual(['create file']);
   });
 
-  test('not to be set from here, or unknown to the kernel: tried once, recorded, tried again when there is reason to', async () => {
-    const it = await host();
-    await it.put('/var/lib/konverge/sysctl-unsettable', 'other.key=1 denied\nnet.nosuch.key=7 absent\n');
-    const denying = over(
-      it,
+  test('records denied and unknown keys, and retries them only if something changes', async () => {
+    const box = await host();
+    await box.put('/var/lib/konverge/sysctl-unsettable', 'other.key=1 denied\nnet.nosuch.key=7 absent\n');
+    const denying = withSetUp(
+      box,
       'mount --bind /proc/sys/vm/swappiness /proc/sys/vm/swappiness && mount -o remount,bind,ro /proc/sys/vm/swappiness',
     );
-    const wish = sysctls('99-x.conf', { 'vm.swappiness': 100, 'net.nosuch.key': 1, 'vm.other.key': 2 });
-    await converge(shell, sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.nosuch.key': 1 }), it.environment);
-    const now = await probeOn(shell, wish, it.environment);
-    const changes = wish.diff(now, noPriorChanges);
+    const resource = sysctls('99-x.conf', { 'vm.swappiness': 100, 'net.nosuch.key': 1, 'vm.other.key': 2 });
+    await converge(shell, sysctls('99-x.conf', { 'vm.swappiness': 60, 'net.nosuch.key': 1 }), box.environment);
+    const state = await probeOn(shell, resource, box.environment);
+    const changes = resource.diff(state, noPriorChanges);
     expect(changes.map(({ path }) => path)).toEqual(['content', 'vm.swappiness', 'vm.other.key']);
-    expect(await wish.apply(localWriter(shell, denying), now, noPriorChanges)).toEqual({
+    expect(await resource.apply(localWriter(shell, denying), state, noPriorChanges)).toEqual({
       notSettable: [
-        'vm.swappiness = 100: the kernel lets nobody set it from here',
+        'vm.swappiness = 100: permission denied by the kernel',
         'vm.other.key = 2: the kernel has no such key',
       ],
     });
-    expect(await it.get('/var/lib/konverge/sysctl-unsettable')).toBe(
+    expect(await box.get('/var/lib/konverge/sysctl-unsettable')).toBe(
       'other.key=1 denied\nnet.nosuch.key=1 absent\nvm.swappiness=100 denied\nvm.other.key=2 absent\n',
     );
-    expect(await keysOf(shell, wish, it)).toEqual([]);
-    // Another value, and a key whose module has come: both are tried.
-    await it.put('/proc/sys/net/nosuch/key', '0\n');
+    expect(await changedPaths(shell, resource, box)).toEqual([]);
+    // A new value is retried, and so is a key whose module has been loaded.
+    await box.put('/proc/sys/net/nosuch/key', '0\n');
     const next = sysctls('99-x.conf', { 'vm.swappiness': 10, 'net.nosuch.key': 1, 'vm.other.key': 2 });
-    expect(await keysOf(shell, next, it)).toEqual(['content', 'vm.swappiness', 'net.nosuch.key']);
+    expect(await changedPaths(shell, next, box)).toEqual(['content', 'vm.swappiness', 'net.nosuch.key']);
   });
 });
 
-/** Something more is done in the sandbox before each script. */
-const over = (it: Sandbox, first: string) => ({
-  ...it.environment,
-  wrap: [...(it.environment.wrap ?? []), 'unshare', '--mount', 'sh', '-c', `${first} && exec "$@"`, 'sh'],
+/** Returns an environment that runs `setUp` in the sandbox before each script. */
+const withSetUp = (box: Sandbox, setUp: string) => ({
+  ...box.environment,
+  wrap: [...(box.environment.wrap ?? []), 'unshare', '--mount', 'sh', '-c', `${setUp} && exec "$@"`, 'sh'],
 });
 
-// The kernel of this machine itself, in a network of the test's own.
-describe('the real kernel', () => {
+// Uses this machine's kernel in a private network namespace.
+describe('setSysctls on the real kernel', () => {
   const network = {
     wrap: [
       'unshare',
@@ -200,10 +204,10 @@ describe('the real kernel', () => {
       'sh',
     ],
   };
-  const applied = async (key: string, value: string) => {
-    const [wish] = parseSysctls({ [key]: value });
-    if (wish === undefined) throw new Error('no wish');
-    return setSysctls(localWriter('dash', network), [wish]);
+  const setOne = async (key: string, value: string) => {
+    const [setting] = parseSysctls({ [key]: value });
+    if (setting === undefined) throw new Error('no setting');
+    return setSysctls(localWriter('dash', network), [setting]);
   };
 
   test.each([
@@ -212,8 +216,8 @@ describe('the real kernel', () => {
     ['net.ipv4.ip_local_port_range', '0x8000 60999'],
     ['net/ipv4/tcp_fin_timeout', '036'],
     ['net.ipv4.tcp_rmem', '4096\t87380 6291456'],
-  ])('%s = %s is taken, and found as wished', async (key, value) => {
-    expect(await applied(key, value)).toEqual([]);
+  ])('sets %s = %s', async (key, value) => {
+    expect(await setOne(key, value)).toEqual([]);
   });
 
   test.each([
@@ -221,40 +225,40 @@ describe('the real kernel', () => {
     ['net.ipv4.ip_local_port_range', '60999 32768', 'Invalid argument'],
     ['net.ipv4.ip_default_ttl', '256', 'Invalid argument'],
     ['net.ipv4.ip_local_reserved_ports', '70000', 'Invalid argument'],
-  ])('%s = %s is a failure, in the words of the kernel', async (key, value, said) => {
-    await expect(applied(key, value)).rejects.toMatchObject({
+  ])("fails for %s = %s with the kernel's error", async (key, value, output) => {
+    await expect(setOne(key, value)).rejects.toMatchObject({
       code: 'CommandFailed',
-      message: `the kernel does not take ${key} = ${value}: ${said}`,
-      details: { fix: expect.stringContaining('write a value') },
+      message: `the kernel rejected ${key} = ${value}: ${output}`,
+      details: { fix: expect.stringContaining('use a value') },
     });
   });
 
-  test.each(['net.ipv4.route.flush', 'vm.compact_memory'])('%s keeps nothing, and is refused', async (key) => {
-    const wish = sysctls('99-x.conf', { [key]: 1 });
-    const state = await probeOn('dash', wish, network);
-    expect(wish.refuse?.(state)?.message).toContain(`sysctl ${key} keeps no value`);
+  test.each(['net.ipv4.route.flush', 'vm.compact_memory'])('refuses the write-only key %s', async (key) => {
+    const resource = sysctls('99-x.conf', { [key]: 1 });
+    const state = await probeOn('dash', resource, network);
+    expect(resource.refuse?.(state)?.message).toContain(`sysctl ${key} is write-only`);
   });
 });
 
-test('a value that the kernel makes another one of', async () => {
-  const it = await host();
-  const rounding = over(it, 'mount --bind /dev/zero /proc/sys/vm/swappiness');
-  const wishes = parseSysctls({ 'vm.swappiness': 5 });
-  await it.stub('tr', 'echo 8');
-  await expect(setSysctls(localWriter('dash', rounding), wishes)).rejects.toThrow(
-    'vm.swappiness = 5: the kernel makes 8 of it',
+test('setSysctls fails if the kernel alters a value', async () => {
+  const box = await host();
+  const rounding = withSetUp(box, 'mount --bind /dev/zero /proc/sys/vm/swappiness');
+  const settings = parseSysctls({ 'vm.swappiness': 5 });
+  await box.stub('tr', 'echo 8');
+  await expect(setSysctls(localWriter('dash', rounding), settings)).rejects.toThrow(
+    'vm.swappiness = 5: reads back as 8',
   );
 });
 
-test('state of a key that was not asked is no change', () => {
-  const wish = sysctls('99-x.conf', { 'vm.swappiness': 0 });
-  const [first] = wish.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges);
-  expect(first?.path).toBe('file');
-  expect(wish.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges)).toHaveLength(1);
-  expect(wish.evidence?.paths).toEqual(['/etc/sysctl.d/99-x.conf']);
+test('sysctls reports no change for a key that is missing from the state', () => {
+  const resource = sysctls('99-x.conf', { 'vm.swappiness': 0 });
+  const [first] = resource.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges);
+  expect(first?.path).toBe('create file');
+  expect(resource.diff({ file: { type: 'absent' }, live: new Map() }, noPriorChanges)).toHaveLength(1);
+  expect(resource.evidence?.paths).toEqual(['/etc/sysctl.d/99-x.conf']);
 });
 
-test('no keys at all are a state too', async () => {
+test('sysctls accepts an empty set of keys', async () => {
   const none = sysctls('99-none.conf', {});
-  expect(none.diff(await probeOn('dash', none), noPriorChanges).map(({ path }) => path)).toEqual(['file']);
+  expect(none.diff(await probeOn('dash', none), noPriorChanges).map(({ path }) => path)).toEqual(['create file']);
 });

@@ -1,4 +1,4 @@
-// Every role by its name, for playbooks that take several: one file is loaded sooner than thirty.
+// Re-exports all roles. Importing this one module is faster than importing each role separately.
 export * from './backup/index.ts';
 export * from './backup-schedule/index.ts';
 export * from './buildkit/index.ts';

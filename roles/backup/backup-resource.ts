@@ -1,45 +1,46 @@
 import { createHash } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Resource, refused, removal, sh, type Writer } from '../../lib/index.ts';
 import { writeEncrypted } from '../../lib/internal.ts';
 import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 import { archiveFile, archiveScript, workFolder } from './archive-script.ts';
-import { backupName, makeFolder, pruneBackups } from './files.ts';
+import { backupName, pruneBackups } from './files.ts';
 import type { BackupVars } from './vars.ts';
 
 export interface BackupResult {
   readonly file: string;
   readonly bytes: number;
   readonly sha256: string;
-  /** of etcd; undefined = its programs do not say */
+  /** The etcd revision, or undefined if the etcd tools do not report it. */
   readonly revision: number | undefined;
   readonly pruned: readonly string[];
 }
 
-const pieceMiB = 8;
+const chunkMiB = 8;
 
-/** A new backup lies on this machine. It is always made anew: nothing that is there already is as good. */
+/** Takes a backup and downloads it to the controller. An existing backup never satisfies this resource. */
 export function newBackup(vars: BackupVars, api: ApiServer): Resource<undefined, BackupResult> {
   const self: Resource<undefined, BackupResult> = {
     kind: 'backup',
     id: vars.cluster,
     probe: { script: sh`:`, parse: () => undefined },
-    diff: (_, seen) => (seen.changed(self) ? [] : [{ path: 'backup', to: `a new one in ${vars.directory}` }]),
+    diff: (_, prior) => (prior.changed(self) ? [] : [{ path: `create a backup in ${vars.directory}` }]),
     async apply(host) {
-      makeFolder(vars.directory);
+      mkdirSync(vars.directory, { recursive: true, mode: 0o700 });
       const { stdout } = await host.run(archiveScript(vars, api, workFolder), {
-        what: 'snapshot of etcd, and what belongs to it',
+        what: 'archive the etcd snapshot, PKI and configuration',
         timeout: 1800,
       });
-      const [status = '{}', size = '', sum = ''] = stdout.toString('utf8').trim().split('\n').slice(-3);
+      const [status = '{}', size = '', checksum = ''] = stdout.toString('utf8').trim().split('\n').slice(-3);
       const bytes = Number(size);
-      const sha256 = sum.slice(0, 64);
+      const sha256 = checksum.slice(0, 64);
       const file = join(vars.directory, backupName(vars.cluster, new Date(), vars.recipients.length > 0));
-      await writeEncrypted(file, fetched(host, bytes, sha256), vars.recipients);
+      await writeEncrypted(file, downloadArchive(host, bytes, sha256), vars.recipients);
       await host.run(
         sh`${removal}
 remove_tree ${workFolder}`,
-        { what: 'nothing of it stays on the host' },
+        { what: 'delete the temporary archive on the host' },
       );
       const revision = /"revision":(\d+)/.exec(status)?.[1];
       return {
@@ -54,17 +55,17 @@ remove_tree ${workFolder}`,
   return self;
 }
 
-/** The archive, piece by piece. @throws Refused at its end when it is not what the host has */
-async function* fetched(host: Writer, size: number, sha256: string): AsyncGenerator<Uint8Array> {
+/** Downloads the archive in chunks. @throws Refused after the last chunk if the checksum differs from the host's */
+async function* downloadArchive(host: Writer, size: number, sha256: string): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
-  for (let at = 0; at * 1_048_576 < size; at += pieceMiB) {
-    const { stdout } = await host.run(sh`dd if=${archiveFile} bs=1M skip=${at} count=${pieceMiB} 2>/dev/null`, {
-      what: `backup: ${Math.min(100, Math.round((at * 104_857_600) / size))} % fetched`,
+  for (let offsetMiB = 0; offsetMiB * 1_048_576 < size; offsetMiB += chunkMiB) {
+    const { stdout } = await host.run(sh`dd if=${archiveFile} bs=1M skip=${offsetMiB} count=${chunkMiB} 2>/dev/null`, {
+      what: `download the backup: ${Math.min(100, Math.round((offsetMiB * 104_857_600) / size))} %`,
       secret: true,
     });
     hash.update(stdout);
     yield stdout;
   }
   if (hash.digest('hex') === sha256) return;
-  throw refused('the backup arrived with another sha256 than it has on the host', { fix: 'run again' });
+  throw refused('backup checksum mismatch after download', { fix: 'run npx konverge backup again' });
 }

@@ -1,39 +1,38 @@
-import { type Context, defineRole, refused } from '../../lib/index.ts';
+import { type Context, defineRole } from '../../lib/index.ts';
 import {
   clusterVersionsProbe,
   configuredVersion,
   findHealthyControlPlane,
   findInitCandidate,
   hostApiServer,
+  requireControlPlane,
 } from '../../lib/kubernetes/internal.ts';
 import { newBackup } from './backup-resource.ts';
 import { type BackupVars, backupVars } from './vars.ts';
 
 /**
- * Afterwards this machine has a new backup of the cluster. For all control planes: the first healthy one makes it, and the others
- * have nothing to do. With `before` it is the one to which an upgrade can go back: once that has begun, none is made.
+ * Backs up the cluster to the controller. Run it on all control-plane nodes: only the first healthy one takes the
+ * backup. With `before`, it takes the rollback backup for an upgrade, and does nothing once that upgrade has begun.
  */
 export const backup = defineRole({ name: 'backup', vars: backupVars, run });
 
 async function run(context: Context, vars: BackupVars): Promise<void> {
-  const speaker = await findHealthyControlPlane(context, vars);
-  if (speaker === undefined && findInitCandidate(context, vars) === context.host.name) {
-    throw refused('no control plane with a ready API server can be reached: there is nothing to take a backup from', {
-      fix: 'npx konverge status says what is wrong',
-    });
-  }
-  if (speaker?.host.name !== context.host.name) return;
+  // Only one host reports that no API server is ready.
+ const reportsError = findInitCandidate(context, vars) === context.host.name;
+ const fix = 'run npx konverge status to find the cause; a backup needs a ready API server';
+ const source = await (reportsError ? requireControlPlane(context, vars, fix) : findHealthyControlPlane(context, vars));
+  if (source?.host.name !== context.host.name) return;
   const api = hostApiServer(context.host, vars);
   if (vars.before !== undefined && configuredVersion(await context.read(clusterVersionsProbe(api))) === vars.before)
     return;
   const [{ out }] = await context.ensure(newBackup(vars, api));
   if (out === undefined) return;
-  const revision = out.revision === undefined ? '' : `, revision ${out.revision}`;
-  context.note(`${out.file}: ${(out.bytes / 1_048_576).toFixed(1)} MiB${revision}, sha256 ${out.sha256}`);
+  const revision = out.revision === undefined ? '' : `, etcd revision ${out.revision}`;
+  context.note(`saved ${out.file} (${(out.bytes / 1_048_576).toFixed(1)} MiB${revision}, sha256 ${out.sha256})`);
   if (vars.recipients.length === 0) {
-    context.note('it holds every key of the cluster and is not encrypted: see backup.recipients');
+    context.note('the backup contains the private keys of the cluster and is not encrypted: set backup.recipients');
   }
-  for (const name of out.pruned) context.note(`${name} is deleted: there are ${vars.keep} newer ones`);
+  for (const name of out.pruned) context.note(`deleted old backup ${name} (backup.keep is ${vars.keep})`);
 }
 
 // Exported by earlier releases.

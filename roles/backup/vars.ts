@@ -2,30 +2,40 @@ import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
 
-/** What an operator may say. */
+/** The `backup` section of the cluster vars. */
 export const backupSettings = z.strictObject({
-  directory: z.string().min(1).default('backups').describe('on this machine; relative to the folder of the inventory'),
+  directory: z
+    .string()
+    .min(1)
+    .default('backups')
+    .describe('directory on the controller, relative to the inventory directory'),
   recipients: z
-    .array(fields.pattern(/^age1[0-9a-z]+$/, 'is no public key of age', 'age1example0public0key'))
+    .array(fields.pattern(/^age1[0-9a-z]+$/, 'is not an age public key', 'age1example0public0key'))
     .default([])
-    .describe('who can open a backup, by their public keys; [] = it lies there unencrypted, for your user alone'),
+    .describe('age public keys to encrypt backups to; if empty, backups are unencrypted and have mode 0600'),
   schedule: fields
-    .pattern(/^[\w*.,:/ -]+$/, 'is no time', 'Mon..Fri 04:00')
+    .pattern(/^[\w*.,:/ -]+$/, 'is not a systemd calendar expression', 'Mon..Fri 04:00')
     .optional()
     .describe(
-      'when each control plane makes a backup that stays there, as systemd.time(7) writes it: 01:30; absent = never',
+      'when each control-plane node takes a local backup, in systemd.time(7) format, such as 01:30; default: never',
     ),
-  keep: z.int().min(1).default(14).describe('so many of a cluster stay; older ones are deleted after a new one'),
+  keep: z
+    .int()
+    .min(1)
+    .default(14)
+    .describe('number of backups to keep per cluster; older ones are deleted after each backup'),
 });
 
 export const backupVars = backupSettings.omit({ schedule: true }).extend({
-  directory: z.string().startsWith('/').describe('on this machine'),
-  cluster: z.string().describe('name of the cluster; backups are called after it'),
-  versions: z.record(z.string(), z.string().optional()).describe('those of the inventory, kept in the backup'),
-  before: clusterShape.version.optional().describe('only while the cluster is not at this version yet'),
+  directory: z.string().startsWith('/').describe('directory on the controller'),
+  cluster: z.string().describe('cluster name, used as the prefix of backup file names'),
+  versions: z
+    .record(z.string(), z.string().optional())
+    .describe('component versions from the inventory, recorded in the backup'),
+  before: clusterShape.version.optional().describe('skip the backup if the cluster is already at this version'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
-  externalEtcd: externalEtcdSchema.optional().describe('how the API servers reach an etcd that runs by itself'),
+  externalEtcd: externalEtcdSchema.optional().describe('connection settings for external etcd'),
 });
 
 export type BackupVars = z.output<typeof backupVars>;

@@ -1,54 +1,60 @@
-import { archive, defineRole, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
-import { buildkitVars } from './vars.ts';
+import { z } from 'zod';
+import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
+import { isAtLeast } from '../../lib/internal.ts';
+
+export const buildkitSettings = z.strictObject({
+  enabled: z
+    .boolean()
+    .default(false)
+    .describe('install BuildKit; false does not uninstall it'),
+  namespace: fields.containerdNamespace.describe('containerd namespace for built images; the kubelet uses k8s.io'),
+});
+
+export const buildkitVars = buildkitSettings.extend({
+  version: fields.version('0.12.5').describe('version of `source`; versions with known container escapes are rejected'),
+  source: artifact.optional().describe('release archive buildkit-vVERSION.linux-ARCH.tar.gz'),
+});
 
 const address = 'unix:///run/buildkit/buildkitd.sock';
 const config = '/etc/buildkit/buildkitd.toml';
 
-/** Afterwards buildkitd runs and builds into the images that the kubelet sees. */
+/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
 export const buildkit = defineRole({
   name: 'buildkit',
   dir: import.meta.dirname,
   vars: buildkitVars,
   refuse: ({ enabled, version, source }) => [
     ...(enabled && source === undefined
-      ? [{ message: 'buildkit is enabled and has no source', fix: 'give source, or leave enabled out' }]
+      ? [{ message: 'buildkit is enabled but has no source', fix: 'set source, or set enabled: false' }]
       : []),
-    ...(enabled && isUnsafe(version)
+    ...(enabled && !isAtLeast(version, '0.12.5')
       ? [
           {
-            message: `buildkit ${version} lets a build break out of its container (CVE-2024-23651 and others)`,
-            fix: 'take 0.12.5 or later',
+            message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
+            fix: 'use 0.12.5 or later',
           },
         ]
       : []),
   ],
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;
-    const programs = archive('/usr/local/bin', {
+    const binaries = archive('/usr/local/bin', {
       name: 'buildkit',
       ...sourceFor(facts, 'buildkit', source),
       members: { 'bin/buildkitd': 'buildkitd', 'bin/buildctl': 'buildctl' },
     });
-    const settings = file(config, { content: template('buildkitd.toml.ejs', { namespace }) });
-    const daemon = unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config }) });
+    const configFile = file(config, { content: template('buildkitd.toml.ejs', { namespace }) });
+    const unitFile = unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config }) });
     await ensure(
-      programs,
-      settings,
-      daemon,
-      service('buildkit.service', { enabled: true, running: true, restartOn: [programs, settings, daemon] }),
+      binaries,
+      configFile,
+      unitFile,
+      service('buildkit.service', { enabled: true, running: true, restartOn: [binaries, configFile, unitFile] }),
       waitFor('buildkitd has a worker', {
         until: sh`buildctl --addr ${address} debug workers`,
         seconds: 60,
-        fix: 'see journalctl -u buildkit; containerd must run',
+        fix: 'check that containerd is running, then see `journalctl -u buildkit`',
       }),
     );
   },
 });
-
-/** Fixed in 0.12.5 and, for those who stayed, nowhere before. */
-function isUnsafe(version: string): boolean {
-  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
-  return major === 0 && (minor < 12 || (minor === 12 && patch < 5));
-}
-
-export { buildkitSettings, buildkitVars } from './vars.ts';

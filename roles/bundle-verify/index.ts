@@ -1,19 +1,63 @@
-import { defineRole } from '../../lib/index.ts';
-import { bundleVerifyVars } from './vars.ts';
-import { intactBundle } from './whole.ts';
+import { z } from 'zod';
+import { defineRole, fields, precondition, type Resource, refused, sh } from '../../lib/index.ts';
+import { bundleMetadataName, checkFormatVersion } from '../../lib/internal.ts';
 
-/** Changes nothing. The host is refused unless it has a bundle of which every byte is as it was when it was made. */
+export const bundleVerifyVars = z.strictObject({
+  folder: fields.absolutePath.describe('directory of the bundle on this host'),
+});
+
+/** Verifies the checksums of the offline bundle on the host. Changes nothing. */
 export const bundleVerify = defineRole({
   name: 'bundle-whole',
   vars: bundleVerifyVars,
   run: async ({ ensure }, { folder }) => void (await ensure(intactBundle(folder))),
 });
 
-// Exported by earlier releases.
+interface BundleState {
+  /** Content of the metadata file, or an empty string if there is none. */
+  readonly metadata: string;
+  /** Missing or modified files, or undefined if there is no complete bundle. */
+  readonly damaged: readonly string[] | undefined;
+}
+
+const maxListedFiles = 5;
+
+/** Requires every file listed in the bundle's SHA256SUMS to pass sha256sum(1). */
+function intactBundle(folder: string): Resource<BundleState> {
+  return precondition('bundle', folder, {
+    probe: {
+      script: sh`
+cat ${`${folder}/${bundleMetadataName}`} 2>/dev/null | tr -d '\n'; echo
+cd ${folder} 2>/dev/null && [ -f SHA256SUMS ] || { echo 'no bundle'; exit 0; }
+sha256sum -c --quiet SHA256SUMS 2>/dev/null
+exit 0`,
+      parse(out) {
+        const [metadata = '', ...rest] = out.toString('utf8').split('\n');
+        const lines = rest.filter((line) => line !== '');
+        const damaged = lines[0] === 'no bundle' ? undefined : lines.map((line) => line.replace(/: FAILED.*$/, ''));
+        return { metadata, damaged };
+      },
+    },
+    refuse({ metadata, damaged }) {
+      const newer = checkFormatVersion('bundle', `the bundle in ${folder}`, metadata);
+      if (newer !== undefined) return refused(newer.message, { fix: newer.fix });
+      if (damaged === undefined) {
+        return refused(`no complete bundle found in ${folder}`, {
+          fix: `create one with npx konverge bundle and copy it to the host: scp -r bundle/. HOST:${folder}/`,
+        });
+      }
+      if (damaged.length === 0) return undefined;
+      const more = damaged.length > maxListedFiles ? ` and ${damaged.length - maxListedFiles} more` : '';
+      return refused(`the bundle in ${folder} is damaged: ${damaged.slice(0, maxListedFiles).join(', ')}${more}`, {
+        fix: 'copy these files again; check the original with npx konverge bundle DIR --verify',
+      });
+    },
+  });
+}
+
 export {
-  bundleVerifyVars,
+  /** @deprecated Use `bundleVerify`. */
+  bundleVerify as bundleWhole,
   /** @deprecated Use `bundleVerifyVars`. */
   bundleVerifyVars as bundleWholeVars,
-} from './vars.ts';
-/** @deprecated Use `bundleVerify`. */
-export { bundleVerify as bundleWhole };
+};

@@ -1,13 +1,20 @@
-import { withVariant } from '../../lib/compat/calico.ts';
-import { defineRole } from '../../lib/index.ts';
-import { installCalico } from './install.ts';
-import { capTyphaReplicas } from './typha.ts';
-import { calicoVars, defaultTyphaReplicas } from './vars.ts';
+import { waitIfLegacy, withVariant } from '../../lib/compat/calico.ts';
+import { type Context, concurrentProbe, defineRole, download, type Probe, sh } from '../../lib/index.ts';
+import {
+  type ApiServer,
+  applyClusterManifest,
+  defineKubectl,
+  hostApiServer,
+  markerDir,
+} from '../../lib/kubernetes/internal.ts';
+import { calicoWorkloads } from './network.ts';
+import { calicoObjects } from './objects.ts';
+import { capTyphaReplicas } from './network.ts';
+import { type CalicoVars, calicoVars, defaultTyphaReplicas } from './vars.ts';
 
 /**
- * Afterwards Calico is the cluster’s network: its objects are as wished. It starts on every host that is there or comes; the role
- * network-ready waits for that. Meant for the control planes; the first healthy one acts, the others see that they have
- * nothing to do.
+ * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
+ * applies the manifest. The network-ready role waits for the pods to start.
  */
 export const calico = defineRole({
   name: 'calico',
@@ -16,18 +23,64 @@ export const calico = defineRole({
     ...source.urls
       .filter((url) => /\/(master|main|blob)\//.test(url))
       .map((url) => ({
-        message: `source.urls: ${url} moves or is a web page`,
-        fix: 'take the file of a release tag',
+        message: `source.urls: ${url} points to a branch or a web page`,
+        fix: 'use the raw file of a release tag',
       })),
     ...(encapsulation === 'vxlan' && mode === 'Never'
-      ? [{ message: 'mode Never is routing by BGP, which vxlan does without', fix: 'take Always or CrossSubnet' }]
+      ? [
+          {
+            message: 'mode Never requires BGP routing, which is disabled with vxlan',
+            fix: 'use mode Always or CrossSubnet',
+          },
+        ]
       : []),
     ...(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas)
-      ? [{ message: `typhaReplicas: ${typhaReplicas} need as many hosts`, fix: `take ${inventory.length} at most` }]
+      ? [
+          {
+            message: `typhaReplicas is ${typhaReplicas}, but each replica needs its own host`,
+            fix: `set it to ${inventory.length} or less`,
+          },
+        ]
       : []),
   ],
   run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) }),
 });
+
+const manifestPath = `${markerDir}/calico-upstream.yaml`;
+
+/**
+ * Downloads the manifest to every control-plane node, so that any of them can apply it.
+ * @throws Refused if no control-plane node is healthy
+ */
+async function installCalico(context: Context, vars: CalicoVars): Promise<void> {
+  const applied = await applyClusterManifest(context, vars, {
+    name: 'calico',
+    kept: download(manifestPath, { ...vars.source }),
+    path: manifestPath,
+    sha256: vars.source.sha256,
+    objects: (documents) => calicoObjects(documents, vars),
+  });
+  if (!applied) return;
+  await waitIfLegacy(context, vars, calicoWorkloads(vars), hostApiServer(context.host, vars));
+  await comparePools(context, vars);
+}
+
+async function comparePools(context: Context, vars: CalicoVars): Promise<void> {
+  const pools = await context.read(ipPoolsProbe(hostApiServer(context.host, vars)));
+  if (pools.length === 0 || pools.includes(vars.podSubnet)) return;
+  context.note(
+    `Calico's IP pool is ${pools.join(', ')}, not ${vars.podSubnet}: changing podSubnet does not update an existing pool`,
+  );
+}
+
+/** Reads the CIDRs of Calico's IP pools. calico-node creates the first pool if it finds none at startup. */
+function ipPoolsProbe(api: ApiServer): Probe<readonly string[]> {
+  return {
+    script: concurrentProbe(sh`${defineKubectl(api)}
+k get ippools.crd.projectcalico.org -o 'jsonpath={.items[*].spec.cidr}' 2>/dev/null || :`),
+    parse: (out) => out.toString('utf8').trim().split(/\s+/).filter(Boolean),
+  };
+}
 
 // Exported by earlier releases.
 export {

@@ -1,8 +1,9 @@
 import type { z } from 'zod';
 import { definePort, type Port } from '../../lib/kubernetes/internal.ts';
-import type { calicoSettings } from './vars.ts';
+import type { calicoSettings, CalicoVars } from './vars.ts';
+import type { HostView } from '../../lib/index.ts';
 
-/** What Calico needs of a host: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */
+/** Ports that Calico uses on each node: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */
 export function calicoPorts({
   encapsulation,
   variant,
@@ -12,7 +13,7 @@ export function calicoPorts({
     ...(encapsulation === 'ipip'
       ? [
           definePort('179/tcp', 'bird', 'hosts'),
-          // protocols(5) calls protocol 4 so; Calico wraps IPv4 in IPv4.
+          // The name of IP protocol 4 (IPv4 in IPv4) in protocols(5).
           definePort('ipencap', 'calico-node', 'hosts'),
         ]
       : [definePort('4789/udp', 'calico-node', 'hosts')]),
@@ -20,9 +21,18 @@ export function calicoPorts({
   ];
 }
 
-/** What runs of it, and what runs only where there is a network. */
+/** Calico's workloads, plus CoreDNS, which becomes ready only when the pod network works. */
 export const calicoWorkloads = ({ variant }: Pick<z.output<typeof calicoSettings>, 'variant'>): string[] => [
   'daemonset/calico-node',
   ...(variant === 'typha' ? ['deployment/calico-typha'] : []),
   'deployment/coredns',
 ];
+
+/** Typha listens on a host port, so replicas beyond the number of nodes would stay Pending. */
+export function capTyphaReplicas(
+  { typhaReplicas, nodeGroups }: Pick<CalicoVars, 'typhaReplicas' | 'nodeGroups'>,
+  inventory: readonly Pick<HostView, 'groups'>[],
+): number {
+  const nodes = inventory.filter(({ groups }) => nodeGroups?.some((name) => groups.includes(name)) ?? true);
+  return Math.min(typhaReplicas, nodes.length);
+}

@@ -37,41 +37,41 @@ export type ObjectSettings = Pick<
 >;
 
 /**
- * Upstream's manifest as this cluster needs it. Objects are found by kind and name, never by their place in the text.
- * @throws BadInput when these are not the documents of Calico's manifest of this version
+ * Adapts the upstream manifest to this cluster. Objects are matched by kind and name, not by position.
+ * @throws BadInput if the documents are not the Calico manifest of this version
  */
 export function calicoObjects(documents: readonly unknown[], settings: ObjectSettings): readonly KubernetesObject[] {
   const objects = documents.map((value) => objectSchema.parse(value));
   if (!objects.some(({ kind, metadata }) => kind === 'DaemonSet' && metadata.name === 'calico-node')) {
-    throw badInput('the Calico manifest holds no DaemonSet calico-node', {
-      fix: 'source.urls must lead to calico.yaml or calico-typha.yaml itself, not to a web page about it',
+    throw badInput('the Calico manifest has no DaemonSet calico-node', {
+      fix: 'point source.urls to the raw calico.yaml or calico-typha.yaml, not to a web page',
     });
   }
-  return objects.map((object) => edited(object, settings));
+  return objects.map((object) => patchObject(object, settings));
 }
 
-function edited(object: KubernetesObject, settings: ObjectSettings): KubernetesObject {
+function patchObject(object: KubernetesObject, settings: ObjectSettings): KubernetesObject {
   switch (`${object.kind} ${object.metadata.name}`) {
     case 'ConfigMap calico-config':
-      return configured(object, settings);
+      return patchConfigMap(object, settings);
     case 'DaemonSet calico-node':
-      return workload(object, settings, (container) => nodeContainer(container, settings));
+      return patchWorkload(object, settings, (container) => patchNodeContainer(container, settings));
     case 'Deployment calico-typha':
-      return workload(object, settings, (container) => container, settings.typhaReplicas);
+      return patchWorkload(object, settings, (container) => container, settings.typhaReplicas);
     case 'Deployment calico-kube-controllers':
-      return workload(object, settings, (container) => container);
+      return patchWorkload(object, settings, (container) => container);
     default:
       return object;
   }
 }
 
-function configured(object: KubernetesObject, { encapsulation, mtu }: ObjectSettings): KubernetesObject {
+function patchConfigMap(object: KubernetesObject, { encapsulation, mtu }: ObjectSettings): KubernetesObject {
   const data = z.record(z.string(), z.string()).parse(object['data']);
   const backend = encapsulation === 'vxlan' ? { calico_backend: 'vxlan' } : {};
   return { ...object, data: { ...data, ...backend, ...(mtu === undefined ? {} : { veth_mtu: String(mtu) }) } };
 }
 
-function workload(
+function patchWorkload(
   object: KubernetesObject,
   settings: ObjectSettings,
   edit: (container: Container) => Container,
@@ -79,27 +79,27 @@ function workload(
 ): KubernetesObject {
   const { spec } = workloadSchema.parse(object);
   const pod = spec.template.spec;
-  const change = (container: Container): Container => edit({ ...container, image: imageOf(container, settings) });
+  const change = (container: Container): Container => edit({ ...container, image: rewriteImage(container, settings) });
   const init = pod.initContainers === undefined ? {} : { initContainers: pod.initContainers.map(change) };
   const template = { ...spec.template, spec: { ...pod, ...init, containers: pod.containers.map(change) } };
   return { ...object, spec: { ...spec, ...(replicas === undefined ? {} : { replicas }), template } };
 }
 
-function imageOf({ image }: Container, { imageRegistry, version }: ObjectSettings): string {
-  // Of docker.io until 3.30, of quay.io in later manifests.
+function rewriteImage({ image }: Container, { imageRegistry, version }: ObjectSettings): string {
+  // Manifests use docker.io up to 3.30 and quay.io after that.
   const [, name, tag] = /^(?:docker|quay)\.io\/calico\/([a-z-]+):(.+)$/.exec(image) ?? [];
   if (name === undefined) return image;
   if (tag === `v${version}`) return `${imageRegistry}/${name}:${tag}`;
-  throw badInput(`the Calico manifest is not of version ${version}: it uses ${image}`, {
-    fix: 'take source.urls from the tag of the version, not from a branch',
+  throw badInput(`the Calico manifest is not for version ${version}: it uses ${image}`, {
+    fix: 'point source.urls to the release tag of that version, not to a branch',
   });
 }
 
-const environment = z.array(z.looseObject({ name: z.string() }));
-const probe = z.looseObject({ exec: z.looseObject({ command: z.array(z.string()) }) });
+const envSchema = z.array(z.looseObject({ name: z.string() }));
+const probeSchema = z.looseObject({ exec: z.looseObject({ command: z.array(z.string()) }) });
 
-function nodeContainer(container: Container, settings: ObjectSettings): Container {
-  if (container.name === 'install-cni') return installer(container, settings);
+function patchNodeContainer(container: Container, settings: ObjectSettings): Container {
+  if (container.name === 'install-cni') return patchInstaller(container, settings);
   if (container.name !== 'calico-node') return container;
   const { encapsulation, mode } = settings;
   const changed = withEnvironment(container, {
@@ -112,25 +112,25 @@ function nodeContainer(container: Container, settings: ObjectSettings): Containe
 }
 
 /**
- * It copies all plugins of its image over those of the host each time that it starts: cni-plugin/pkg/install of Calico. With two
- * owners of /opt/cni/bin each run of ours would put back what the next pod of Calico's overwrites.
+ * On every start, install-cni overwrites the host's plugins with those in its image (cni-plugin/pkg/install in Calico).
+ * Unless it skips them, Calico and the cni-plugins role keep overwriting each other's files in /opt/cni/bin.
  */
-function installer(container: Container, { hostPlugins }: ObjectSettings): Container {
+function patchInstaller(container: Container, { hostPlugins }: ObjectSettings): Container {
   return hostPlugins.length === 0
     ? container
     : withEnvironment(container, { SKIP_CNI_BINARIES: hostPlugins.join(',') });
 }
 
-function withEnvironment(container: Container, wished: Readonly<Record<string, string>>): Container {
-  const others = environment.parse(container['env'] ?? []).filter(({ name }) => !(name in wished));
-  return { ...container, env: [...others, ...Object.entries(wished).map(([name, value]) => ({ name, value }))] };
+function withEnvironment(container: Container, variables: Readonly<Record<string, string>>): Container {
+  const others = envSchema.parse(container['env'] ?? []).filter(({ name }) => !(name in variables));
+  return { ...container, env: [...others, ...Object.entries(variables).map(([name, value]) => ({ name, value }))] };
 }
 
-/** With VXLAN there is no BIRD, and a pod whose probes ask for it never gets Ready. */
+/** BIRD does not run with VXLAN, so a pod whose probes check it never becomes Ready. */
 function withoutBird(container: Container): Readonly<Record<string, unknown>> {
   const changed = ['livenessProbe', 'readinessProbe'].map((name) => {
-    const { exec, ...rest } = probe.parse(container[name]);
-    const command = exec.command.filter((word) => !/^-bird-(live|ready)$/.test(word));
+    const { exec, ...rest } = probeSchema.parse(container[name]);
+    const command = exec.command.filter((arg) => !/^-bird-(live|ready)$/.test(arg));
     return [name, { ...rest, exec: { ...exec, command } }] as const;
   });
   return Object.fromEntries(changed);

@@ -1,5 +1,26 @@
-import { defineRole, file, pkg, service, sh, timezone, unit, waitFor } from '../../lib/index.ts';
-import { chronyVars } from './vars.ts';
+import { z } from 'zod';
+import { defineRole, fields, file, pkg, service, sh, timezone, unit, waitFor } from '../../lib/index.ts';
+
+export const chronySettings = z
+  .strictObject({
+    servers: z.array(fields.addressOrName).default([]).describe('NTP servers; at least one server or pool is required'),
+    pools: z.array(fields.addressOrName).default([]).describe('NTP pools'),
+    allow: z
+      .array(fields.network)
+      .default([])
+      .describe('networks that may use this host as an NTP server; it keeps serving them if its own sources fail'),
+    waitForSync: fields.seconds
+      .optional()
+      .describe('seconds to wait for the clock to synchronize; default: do not wait'),
+  })
+  .refine(({ servers, pools }) => servers.length + pools.length > 0, {
+    error: 'has no NTP server or pool',
+    params: { fix: 'set servers or pools: clock drift breaks tokens and certificates' },
+  });
+
+export const chronyVars = chronySettings.safeExtend({
+  timezone: fields.timezone.optional().describe('time zone, such as Asia/Shanghai; default: unchanged'),
+});
 
 const paths = {
   rhel: {
@@ -18,7 +39,7 @@ const paths = {
   },
 } as const;
 
-/** Afterwards chrony keeps the clock by the given servers, alone, and the time zone is as said. */
+/** Makes chrony the only time daemon, configures its sources and sets the time zone. */
 export const chrony = defineRole({
   name: 'chrony',
   dir: import.meta.dirname,
@@ -31,22 +52,22 @@ export const chrony = defineRole({
       validate: (candidate) => sh`chronyd -p -f ${candidate}`,
       backup: true,
     });
-    const onlyWatch = unit(os.unit, { dropIn: 'konverge-container', content: onlyWatching(os.options) });
+    const containerDropIn = unit(os.unit, { dropIn: 'konverge-container', content: trackOnlyDropIn(os.options) });
     await ensure(
-      // Two that set one clock work against each other. First, as Debian's chrony takes its package away.
+      // Two time daemons would conflict. Stop timesyncd first, because installing chrony on Debian removes its package.
       service('systemd-timesyncd.service', { enabled: false, running: false }),
       pkg(['chrony', 'tzdata']),
       ...(vars.timezone === undefined ? [] : [timezone(vars.timezone)]),
       conf,
-      ...(container ? [onlyWatch] : []),
-      service(os.unit, { enabled: true, running: true, restartOn: container ? [conf, onlyWatch] : [conf] }),
-      ...(vars.waitForSync === undefined ? [] : [synchronised(vars.waitForSync)]),
+      ...(container ? [containerDropIn] : []),
+      service(os.unit, { enabled: true, running: true, restartOn: container ? [conf, containerDropIn] : [conf] }),
+      ...(vars.waitForSync === undefined ? [] : [waitForClockSync(vars.waitForSync)]),
     );
   },
 });
 
-/** A container shares the machine's clock: -x serves and watches the time and never sets it, chronyd(8). */
-const onlyWatching = (options: string): string => `[Unit]
+/** A container shares the host's clock. With -x, chronyd tracks and serves time but never sets it: chronyd(8). */
+const trackOnlyDropIn = (options: string): string => `[Unit]
 ConditionCapability=
 
 [Service]
@@ -55,19 +76,17 @@ ExecStart=!/usr/sbin/chronyd -x ${options}
 `;
 
 /**
- * Exits 0 when the clock follows a source that is selected, be it only to watch it (a container). "Leap status: Normal" also holds
- * for a clock that follows nothing but itself.
+ * Exits 0 if chrony has selected a source, even if it only tracks it (in a container). "Leap status: Normal" is not
+ * enough, because chrony also reports it for a clock that has only its local reference.
  */
 export const clockSynchronized = sh`chronyc -n sources | grep -q '^[\^=#]\*'`;
 
-const synchronised = (seconds: number): ReturnType<typeof waitFor> =>
-  waitFor('the clock is synchronised', {
+const waitForClockSync = (seconds: number): ReturnType<typeof waitFor> =>
+  waitFor('the clock is synchronized', {
     until: clockSynchronized,
     seconds,
-    fix: 'chronyc -n sources on the host shows which servers answer; UDP port 123 to them must be open',
+    fix: 'run `chronyc -n sources` on the host to see which servers respond, and allow UDP port 123 to them',
   });
-
-export { chronySettings, chronyVars } from './vars.ts';
 
 /** @deprecated Use `clockSynchronized`. */
 export { clockSynchronized as followsSource };

@@ -2,7 +2,7 @@ import { archive, defineRole, sourceFor } from '../../lib/index.ts';
 import { leftoverConfigsProbe, leftoverNotes } from './leftovers.ts';
 import { cniPluginsVars, listReleasePlugins } from './vars.ts';
 
-/** Afterwards the plugins are in /opt/cni/bin, all from the same release. */
+/** Installs the CNI plugins of one release into /opt/cni/bin. */
 export const cniPlugins = defineRole({
   name: 'cni-plugins',
   vars: cniPluginsVars,

@@ -4,8 +4,8 @@ const folder = '/etc/cni/net.d';
 const calico = '10-calico.conflist';
 
 /**
- * Configurations that would win over Calico's: containerd takes the first file of the folder by name, and only that one. On
- * a node that has none of Calico's they are the cluster's own network.
+ * Lists CNI configurations that would take precedence over Calico's: containerd uses only the first file in name order.
+ * A joined node without Calico's file uses another network plugin, so nothing is reported there.
  */
 export const leftoverConfigsProbe: Probe<readonly string[]> = {
   script: sh`
@@ -19,9 +19,8 @@ done`,
   },
 };
 
-/** One line for the operator about each. */
 export const leftoverNotes = (names: readonly string[]): readonly string[] =>
   names.map(
     (name) =>
-      `${folder}/${name} wins over what sorts after it, as Calico's ${calico}: remove it if it is left from another network plugin`,
+      `${folder}/${name} takes precedence over later files such as Calico's ${calico}: remove it if another network plugin left it behind`,
   );

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { artifact, fields } from '../../lib/index.ts';
+import { isAtLeast } from '../../lib/internal.ts';
 
-const always = [
+const basePlugins = [
   'bandwidth',
   'bridge',
   'dhcp',
@@ -20,14 +21,13 @@ const always = [
   'vrf',
 ];
 
-/** name → minor version of 1.x that first had it */
-const later = { dummy: 2, tap: 3 } as const;
+/** Plugins that were added after 1.0, with the first release that has them. */
+const laterPlugins = { dummy: '1.2', tap: '1.3' } as const;
 
-/** The plugins in the archive of a release. */
+/** Lists the plugins in the archive of a release. */
 export function listReleasePlugins(version: string): readonly string[] {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const added = Object.entries(later).filter(([, since]) => major > 1 || (major === 1 && minor >= since));
-  return [...always, ...added.map(([name]) => name)];
+  const added = Object.entries(laterPlugins).filter(([, since]) => isAtLeast(version, since));
+  return [...basePlugins, ...added.map(([name]) => name)];
 }
 
 export const cniPluginsSettings = z.strictObject({
@@ -35,10 +35,10 @@ export const cniPluginsSettings = z.strictObject({
     .array(fields.cniPlugin)
     .min(1)
     .optional()
-    .describe('which of the archive are installed; default: all that releases of this version have'),
+    .describe('plugins to install; default: all plugins of this version'),
 });
 
 export const cniPluginsVars = cniPluginsSettings.extend({
-  version: fields.version('1.4.0').describe('of the source; tells which plugins there are'),
-  source: artifact.describe('cni-plugins-linux-ARCH-vVERSION.tgz of a release'),
+  version: fields.version('1.4.0').describe('version of `source`; determines the available plugins'),
+  source: artifact.describe('release archive cni-plugins-linux-ARCH-vVERSION.tgz'),
 });

@@ -1,16 +1,18 @@
+import { parseVersion } from '../../lib/internal.ts';
+
 /** https://github.com/containerd/containerd/blob/main/docs/cri/config.md: 2 for containerd 1.x, 3 for 2.x. */
 export type ConfigVersion = 2 | 3;
 
-/** undefined = a release this role does not know how to configure. */
+/** Returns the config.toml version for a containerd release, or undefined if the release is not supported. */
 export function configVersion(containerd: string): ConfigVersion | undefined {
-  const [major = 0, minor = 0] = containerd.split('.').map(Number);
+  const { major, minor } = parseVersion(containerd);
   if (major === 2) return 3;
   return major === 1 && minor >= 6 ? 2 : undefined;
 }
 
 export const registryFolder = '/etc/containerd/certs.d';
 
-/** A setting in the words of `containerd config dump`, tables with their keys. */
+/** A setting as `containerd config dump` prints it. */
 export interface Setting {
   readonly table: string;
   readonly key: string;
@@ -30,26 +32,26 @@ const tables = {
   },
 } as const;
 
-/** What containerd calls its CRI plugin: one in 1.x, two in 2.x. */
+/** IDs of the CRI plugin, which containerd 2.x splits in two. */
 export const plugins = {
   2: { images: 'io.containerd.grpc.v1.cri', runtime: 'io.containerd.grpc.v1.cri' },
   3: { images: 'io.containerd.cri.v1.images', runtime: 'io.containerd.cri.v1.runtime' },
 } as const;
 
-/** The headers of the role's own part of config.toml. */
+/** Returns the table headers that the role writes to config.toml. */
 export function managedTableHeaders(version: ConfigVersion): string {
   const { images, runtime } = plugins[version];
   const names = [
     ...(version === 2 ? [] : [`"${images}".pinned_images`]),
     `"${images}".registry`,
     ...['', '.containerd', '.containerd.runtimes.runc', '.containerd.runtimes.runc.options'].map(
-      (below) => `"${runtime}"${below}`,
+      (suffix) => `"${runtime}"${suffix}`,
     ),
   ];
   return names.map((name) => `[plugins.${name}]`).join('\n');
 }
 
-/** What must be effective whatever else is in config.toml: the kubelet and kubeadm rely on it. */
+/** Returns the settings that the kubelet and kubeadm rely on, whatever else config.toml contains. */
 export function requiredSettings(version: ConfigVersion, sandboxImage: string): readonly Setting[] {
   const { sandbox, registry, runc } = tables[version];
   return [
@@ -60,8 +62,8 @@ export function requiredSettings(version: ConfigVersion, sandboxImage: string): 
 }
 
 /**
- * `table|key` → value of what `containerd config dump` prints: one `key = value` a line below `[table]` lines, tables
- * quoted with " by 1.x and with ' by 2.x. Strings lose their quotes, arrays over several lines are not read.
+ * Parses the output of `containerd config dump` into a map from `table|key` to value. Table names are quoted with " in
+ * 1.x and with ' in 2.x. Quotes around values are removed; multi-line arrays are not parsed.
  */
 export function parseDump(text: string): ReadonlyMap<string, string> {
   const settings = new Map<string, string>();

@@ -2,76 +2,81 @@ import { parse, TomlError } from 'smol-toml';
 import type { Diagnostic } from '../../lib/index.ts';
 import { type ConfigVersion, managedTableHeaders, plugins } from './config.ts';
 
-/** Settings that the kubelet, kubeadm and other roles know the value of, by their way through the tables. */
-const relied = (version: ConfigVersion): readonly (readonly [way: readonly string[], why: string])[] => {
+/** Settings that `extra` must not override, because the kubelet, kubeadm or other roles depend on their values. */
+const reservedSettings = (
+  version: ConfigVersion,
+): readonly (readonly [keyPath: readonly string[], reason: string])[] => {
   const [images, runtime] = [
     ['plugins', plugins[version].images],
     ['plugins', plugins[version].runtime],
   ];
-  const registries = 'contradicts the registries of these vars';
+  const registries = 'conflicts with containerd.registries';
   return [
     // With config_path set, these make containerd disable its CRI plugin at start.
     [[...images, 'registry', 'mirrors'], registries],
     [[...images, 'registry', 'configs'], registries],
     [[...images, 'registry', 'auths'], registries],
-    [[...runtime, 'cni', 'bin_dir'], 'is /opt/cni/bin: plugins are installed there'],
-    [[...runtime, 'cni', 'bin_dirs'], 'is /opt/cni/bin: plugins are installed there'],
-    [[...runtime, 'cni', 'conf_dir'], 'is /etc/cni/net.d: the network plugin writes there'],
-    [['grpc', 'address'], 'is /run/containerd/containerd.sock: the kubelet, crictl and nerdctl ask there'],
+    [[...runtime, 'cni', 'bin_dir'], 'must stay /opt/cni/bin, where the plugins are installed'],
+    [[...runtime, 'cni', 'bin_dirs'], 'must stay /opt/cni/bin, where the plugins are installed'],
+    [[...runtime, 'cni', 'conf_dir'], 'must stay /etc/cni/net.d, where the network plugin writes its configuration'],
+    [['grpc', 'address'], 'must stay /run/containerd/containerd.sock, which the kubelet, crictl and nerdctl use'],
   ];
 };
 
 /**
- * What is wrong with TOML that is to stand at the end of config.toml. There a key without a table of its own would belong to
- * the table before it, where containerd ignores it without a word, and a table that occurs twice keeps it from starting.
+ * Validates TOML that is appended to config.toml. A key without its own table header would join the preceding table,
+ * where containerd silently ignores it. A duplicate table prevents containerd from starting.
  */
 export function validateExtraToml(extra: string, version: ConfigVersion): readonly Diagnostic[] {
-  const alone = parsed(extra);
-  if (typeof alone === 'string') return [{ message: `extra is no TOML: ${alone}`, fix: 'correct that line' }];
-  const first = extra.split('\n').find((row) => /^\s*[^\s#]/.test(row));
+  const tables = tryParse(extra);
+  if (typeof tables === 'string') return [{ message: `extra is not valid TOML: ${tables}`, fix: 'correct that line' }];
+  const first = extra.split('\n').find((line) => /^\s*[^\s#]/.test(line));
   if (first !== undefined && !/^\s*\[/.test(first)) {
-    return Object.hasOwn(alone, 'disabled_plugins')
+    return Object.hasOwn(tables, 'disabled_plugins')
       ? [
           {
-            message: 'extra turns plugins off, and the kubelet needs the CRI plugin',
-            fix: 'leave disabled_plugins out: the others do no harm',
+            message: 'extra sets disabled_plugins, but the kubelet needs the CRI plugin',
+            fix: 'remove disabled_plugins; unused plugins are harmless',
           },
         ]
       : [
           {
-            message: `extra: '${first.trim()}' would belong to the table before it, and have no effect`,
-            fix: 'begin with the [table] that it belongs to',
+            message: `extra: '${first.trim()}' has no table header, so it would have no effect`,
+            fix: 'start extra with the [table] that the key belongs to',
           },
         ];
   }
-  const wrong = relied(version).filter(([way]) => has(alone, way));
-  if (wrong.length > 0)
-    return wrong.map(([way, why]) => ({ message: `extra: ${way.slice(-2).join('.')} ${why}`, fix: 'leave it out' }));
-  // As it will stand there: behind the tables of the role, however theirs and these are spelt.
-  const whole = parsed(`${managedTableHeaders(version)}\n${extra}`);
-  if (typeof whole !== 'string') return [];
+  const overridden = reservedSettings(version).filter(([keyPath]) => hasKeyPath(tables, keyPath));
+  if (overridden.length > 0)
+    return overridden.map(([keyPath, reason]) => ({
+      message: `extra: ${keyPath.slice(-2).join('.')} ${reason}`,
+      fix: 'remove this setting',
+    }));
+  // Parse it after the role's own tables, so that duplicates are found however they are quoted.
+  const combined = tryParse(`${managedTableHeaders(version)}\n${extra}`);
+  if (typeof combined !== 'string') return [];
   return [
     {
-      message: `extra and config.toml have a table in common: ${whole}`,
-      fix: 'leave out what is there already: TOML allows each table once',
+      message: `extra repeats a table that config.toml already defines: ${combined}`,
+      fix: 'remove that table from extra: TOML allows each table only once',
     },
   ];
 }
 
-/** The tables, or what is wrong with the text. */
-function parsed(text: string): object | string {
+/** Returns the parsed tables, or the error message if the text is not valid TOML. */
+function tryParse(text: string): object | string {
   try {
     return parse(text);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    const [what = ''] = error.message.replace(/^Invalid TOML document: /, '').split('\n');
+    const [summary = ''] = error.message.replace(/^Invalid TOML document: /, '').split('\n');
     const line = text.split('\n')[error.line - 1]?.trim() ?? '';
-    return `${what}: ${line}`;
+    return `${summary}: ${line}`;
   }
 }
 
-function has(tree: unknown, [key, ...rest]: readonly string[]): boolean {
+function hasKeyPath(tree: unknown, [key, ...rest]: readonly string[]): boolean {
   if (key === undefined) return true;
   if (typeof tree !== 'object' || tree === null) return false;
-  return Object.entries(tree).some(([name, below]) => name === key && has(below, rest));
+  return Object.entries(tree).some(([name, child]) => name === key && hasKeyPath(child, rest));
 }

@@ -19,12 +19,12 @@ import { validateExtraToml } from './extra.ts';
 import { hostsToml, validateRegistries } from './registries.ts';
 import { type ContainerdVars, containerdVars } from './vars.ts';
 
-const program = '/usr/local/bin/containerd';
+const binary = '/usr/local/bin/containerd';
 const configPath = '/etc/containerd/config.toml';
 
 /**
- * Afterwards containerd of exactly this archive runs, with a configuration that Kubernetes can work with, and answers.
- * It is restarted only when its programs, its config.toml or its unit are newer than what runs; containers go on.
+ * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
+ * config.toml or unit changed since it started. Containers keep running during a restart.
  */
 export const containerd = defineRole({
   name: 'containerd',
@@ -34,8 +34,8 @@ export const containerd = defineRole({
     ...(configVersion(version) === undefined
       ? [
           {
-            message: `containerd ${version} is not known to this role`,
-            fix: 'take 1.6, 1.7 or 2.x: Kubernetes no longer supports older ones',
+            message: `containerd ${version} is not supported`,
+            fix: 'use 1.6, 1.7 or 2.x; Kubernetes no longer supports older versions',
           },
         ]
       : []),
@@ -44,7 +44,7 @@ export const containerd = defineRole({
   ],
   async run(context, vars) {
     const { facts, ensure, template } = context;
-    const programs = archive('/usr/local/bin', {
+    const binaries = archive('/usr/local/bin', {
       name: 'containerd',
       ...sourceFor(facts, 'containerd', vars.source),
       members: Object.fromEntries(
@@ -53,7 +53,7 @@ export const containerd = defineRole({
     });
     const version = configVersion(vars.version) ?? 2;
     const config = configFile(context, vars, version);
-    const daemon = unit('containerd.service', {
+    const unitFile = unit('containerd.service', {
       content: template('containerd.service.ejs', {
         openFiles: vars.openFiles,
         proxy: vars.proxy,
@@ -63,26 +63,27 @@ export const containerd = defineRole({
     await ensure(
       noConflictingPackages(
         ['containerd', 'containerd.io', 'docker.io', 'docker-ce'],
-        'it brings a containerd with a unit, a configuration and upgrades of its own',
+        'it installs a second containerd with its own unit, configuration and upgrades',
       ),
-      programs,
+      binaries,
       ...registryFiles(context, vars),
       config,
-      daemon,
-      effectiveConfig(program, config, requiredSettings(version, vars.sandboxImage), confirmedBefore(vars)),
-      service('containerd.service', { enabled: true, running: true, restartOn: [programs, config, daemon] }),
-      criAnswers,
+      unitFile,
+      effectiveConfig(binary, config, requiredSettings(version, vars.sandboxImage), alreadyVerified(vars)),
+      service('containerd.service', { enabled: true, running: true, restartOn: [binaries, config, unitFile] }),
+      waitForCri,
     );
   },
 });
 
 /**
- * To ask containerd is the dearest question to a host. It was asked before we last started it, and has the same to say while program and
- * file are the same and no other file has a word: `extra` may import some, and containerd 2 reads conf.d by itself.
+ * `containerd config dump` is the slowest probe on a host. It ran before containerd was last started, and its result
+ * holds while the binary and config.toml are unchanged and no other file contributes: `extra` can import files, and
+ * containerd 2 reads conf.d by default.
  */
-const confirmedBefore = ({ extra }: ContainerdVars): Script =>
+const alreadyVerified = ({ extra }: ContainerdVars): Script =>
   extra.trim() === ''
-    ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter('containerd.service', [program, configPath])}`
+    ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter('containerd.service', [binary, configPath])}`
     : sh`false`;
 
 function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3) {
@@ -96,7 +97,7 @@ function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3)
   };
   return file(configPath, {
     content: template(`config-v${version}.toml.ejs`, data),
-    validate: (candidate) => sh`${program} --config ${candidate} config dump >/dev/null`,
+    validate: (candidate) => sh`${binary} --config ${candidate} config dump >/dev/null`,
     backup: true,
   });
 }
@@ -110,13 +111,13 @@ const registryFiles = ({ template, secretTemplate }: Context, { registries }: Co
       : file(path, { content: secretTemplate('hosts.toml.ejs', data), mode: 0o600 });
   });
 
-const criAnswers = waitFor('the CRI plugin of containerd is up', {
+const waitForCri = waitFor('containerd CRI plugin is ready', {
   until: sh`
-said=$(/usr/local/bin/ctr --connect-timeout 5s plugins ls) || exit
-echo "$said" | grep -E '^io\.containerd\.grpc\.v1 +cri ' || echo 'no CRI plugin'
-echo "$said" | grep -Eq '^io\.containerd\.grpc\.v1 +cri +.* ok *$'`,
+plugins=$(/usr/local/bin/ctr --connect-timeout 5s plugins ls) || exit
+echo "$plugins" | grep -E '^io\.containerd\.grpc\.v1 +cri ' || echo 'no CRI plugin'
+echo "$plugins" | grep -Eq '^io\.containerd\.grpc\.v1 +cri +.* ok *$'`,
   seconds: 60,
-  fix: 'see journalctl -u containerd for what the plugin says',
+  fix: 'look for errors of the CRI plugin in `journalctl -u containerd`',
 });
 
 export { containerdSettings, containerdVars } from './vars.ts';

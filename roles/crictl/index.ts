@@ -1,8 +1,18 @@
-import { archive, defineRole, file, sourceFor } from '../../lib/index.ts';
+import { z } from 'zod';
+import { legacyCrictlVars } from '../../lib/compat/runtime-vars.ts';
+import { archive, artifact, defineRole, file, sourceFor } from '../../lib/index.ts';
 import { criSocket } from '../../lib/kubernetes/internal.ts';
-import { crictlVars } from './vars.ts';
 
-/** Afterwards crictl is installed and asks the one runtime there is, instead of trying a list of old sockets. */
+export const crictlSettings = z.strictObject({
+  timeout: z.int().min(1).default(10).describe('timeout of a crictl request in seconds'),
+});
+
+export const crictlVars = crictlSettings.extend({
+  source: artifact.describe('release archive crictl-vVERSION-linux-ARCH.tar.gz'),
+  ...legacyCrictlVars,
+});
+
+/** Installs crictl and points it at containerd, so that it does not try its deprecated default endpoints. */
 export const crictl = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
@@ -18,5 +28,3 @@ export const crictl = defineRole({
     );
   },
 });
-
-export { crictlSettings, crictlVars } from './vars.ts';

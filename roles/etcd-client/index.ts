@@ -1,9 +1,12 @@
 import { dirname } from 'node:path';
+import { z } from 'zod';
 import {
   archive,
+  artifact,
   type Context,
   defineRole,
   directory,
+  fields,
   file,
   type HostHandle,
   pkg,
@@ -17,12 +20,26 @@ import { signedCertificate } from '../etcd/certificate.ts';
 import { signingProbe } from '../etcd/certificate-scripts.ts';
 import { etcdKubeletDropInAbsent } from '../etcd/install.ts';
 import { probeEtcdPeers } from '../etcd/peers.ts';
-import { type EtcdClientVars, etcdClientVars } from './vars.ts';
+import { certificateDays, renewBelow } from '../etcd/vars.ts';
+
+const { absolutePath } = fields;
+
+export const etcdClientVars = z.strictObject({
+  source: artifact.describe('release archive etcd-vVERSION-linux-ARCH.tar.gz; only etcdctl is installed'),
+  etcdGroup: z.string().default('etcd').describe('inventory group of the etcd hosts'),
+  caFile: absolutePath.describe('path of the etcd CA certificate'),
+  certFile: absolutePath.describe("path of the API server's client certificate, in the same directory"),
+  keyFile: absolutePath.describe('path of its private key, in the same directory'),
+  certificateDays,
+  renewBelow,
+});
+
+type EtcdClientVars = z.output<typeof etcdClientVars>;
 
 /**
- * Afterwards the API server of this control plane can speak to an external etcd: the CA, a certificate of it and its key are there.
- * Any etcd host signs; the private key is made here. kubeadm copies that of one control plane, encrypted, to every one that
- * joins. And there is an etcdctl.
+ * Gives the API server on this control-plane node access to external etcd: installs etcdctl, the etcd CA and a client
+ * certificate. The private key is generated on this node, and any etcd host signs the request. kubeadm copies one
+ * node's key, encrypted, to each control-plane node that joins.
  */
 export const etcdClient = defineRole({
   name: 'etcd-client',
@@ -32,8 +49,8 @@ export const etcdClient = defineRole({
       ? []
       : [
           {
-            message: 'caFile, certFile and keyFile are not in one folder, which the API server is shown',
-            fix: 'put them into one',
+            message: 'caFile, certFile and keyFile must be in one directory, which is mounted into the API server',
+            fix: 'move them to the same directory',
           },
         ],
   run,
@@ -41,7 +58,7 @@ export const etcdClient = defineRole({
 
 async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   const { facts, host, ensure } = context;
-  const program = archive('/usr/local/bin', {
+  const etcdctl = archive('/usr/local/bin', {
     name: 'etcdctl',
     strip: 1,
     ...sourceFor(facts, 'etcd', vars.source),
@@ -49,16 +66,16 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   });
   await ensure(
     pkg('openssl'),
-    // An etcd host has it already.
-    ...(host.groups.includes(vars.etcdGroup) ? [] : [program]),
+    // The etcd role already installs it on etcd hosts.
+    ...(host.groups.includes(vars.etcdGroup) ? [] : [etcdctl]),
     directory(dirname(vars.certFile), { mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );
   const signer = await findSigner(context, vars);
-  if (signer === undefined) return promise(context, vars);
+  if (signer === undefined) return planCertificate(context, vars);
   const sign = (request: string): Promise<string> =>
-    signer.reach.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
-  const wish = {
+    signer.handle.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
+  const spec = {
     name: 'kube-apiserver-etcd-client',
     sans: [],
     authority: signer.pem,
@@ -66,35 +83,36 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   };
   await ensure(
     file(vars.caFile, { content: signer.pem }),
-    signedCertificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, wish, sign),
+    signedCertificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, spec, sign),
   );
 }
 
 interface Signer {
-  readonly reach: HostHandle;
+  readonly handle: HostHandle;
   readonly pem: string;
 }
 
-/** The first etcd host that has the CA with its key; undefined under `--check` when it is still to be made. @throws Refused */
+/**
+ * Returns the first etcd host that has the CA and its key, or undefined in a dry run if the CA does not exist yet.
+ * @throws Refused if there is none
+ */
 async function findSigner(context: Context, { etcdGroup }: EtcdClientVars): Promise<Signer | undefined> {
-  const here = context.host.groups.includes(etcdGroup)
+  const local = context.host.groups.includes(etcdGroup)
     ? [{ name: context.host.name, reach: context, state: await ifReachable(() => context.read(etcdCaProbe)) }]
     : [];
-  for (const { reach, state } of [...here, ...(await probeEtcdPeers(context, etcdGroup, () => etcdCaProbe))]) {
-    if (reach !== undefined && state?.pem !== undefined && state.signs) return { reach, pem: state.pem };
+  for (const { reach, state } of [...local, ...(await probeEtcdPeers(context, etcdGroup, () => etcdCaProbe))]) {
+    if (reach !== undefined && state?.pem !== undefined && state.signs) return { handle: reach, pem: state.pem };
   }
   if (context.check) return undefined;
-  throw refused('no etcd host that has the CA of etcd can be reached', {
-    fix: 'look at the play before this one (etcd): one of its hosts is enough',
+  throw refused('no etcd host with the etcd CA is reachable', {
+    fix: 'fix the errors of the etcd play; one reachable etcd host is enough',
   });
 }
 
-/** What a real run will ensure once there is a CA. */
-async function promise({ ensure }: Context, { caFile, certFile }: EtcdClientVars): Promise<void> {
+/** Reports what a real run will create once the CA exists. */
+async function planCertificate({ ensure }: Context, { caFile, certFile }: EtcdClientVars): Promise<void> {
   await ensure(
     planned('file', caFile, [{ path: 'file', to: '0644 root:root' }]),
-    planned('certificate', certFile, [{ path: 'certificate', to: 'for kube-apiserver-etcd-client' }]),
+    planned('certificate', certFile, [{ path: 'issue a certificate for kube-apiserver-etcd-client' }]),
   );
 }
-
-export { etcdClientVars } from './vars.ts';

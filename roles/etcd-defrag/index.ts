@@ -1,5 +1,7 @@
+import { z } from 'zod';
 import { type Context, defineRole } from '../../lib/index.ts';
 import {
+  clusterShape,
   controlPlaneTarget,
   defineStackedEtcdctl,
   etcdStateProbe,
@@ -10,43 +12,49 @@ import {
   waitForApiServer,
   waitForEtcdMember,
 } from '../../lib/kubernetes/internal.ts';
+import { etcdVars } from '../etcd/index.ts';
 import { localEtcdctl } from '../etcd/member-state.ts';
 import { etcdHosts } from '../etcd/peers.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
-import { defragmentedMember, noSpaceAlarmCleared } from './resources.ts';
-import { hasNoSpaceAlarm } from './space.ts';
-import { type EtcdDefragVars, etcdDefragVars } from './vars.ts';
+import { defragmentedMember, hasNoSpaceAlarm, noSpaceAlarmCleared } from './resources.ts';
+
+export const etcdDefragVars = z.strictObject({
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+  etcd: clusterShape.etcd,
+  etcdGroup: etcdVars.shape.etcdGroup,
+});
+
+type EtcdDefragVars = z.output<typeof etcdDefragVars>;
 
 /**
- * Afterwards the file of this host's member of etcd is hardly larger than its data, and where a full file had ended all writes, etcd takes
- * them again. One at a time (`serial: 1`), on every host that has a member.
+ * Defragments the etcd member on this host and clears a NOSPACE alarm. Run it on every host that has a member, one at a
+ * time (`serial: 1`).
  */
 export const etcdDefrag = defineRole({ name: 'etcd-defrag', vars: etcdDefragVars, run: defragment });
 
 async function defragment(context: Context, vars: EtcdDefragVars): Promise<void> {
-  const { host, inventory, failedHosts: lost, ensure, read } = context;
+  const { host, inventory, failedHosts, ensure, read } = context;
   const stacked = etcdTopology(vars) === 'stacked';
   const etcdctl = stacked ? defineStackedEtcdctl(controlPlaneTarget(context, vars)) : localEtcdctl(host.address);
-  const log = stacked ? `kubectl -n kube-system logs etcd-${host.name}` : 'journalctl -u etcd';
-  const view = await read(etcdStateProbe(etcdctl));
-  if (hasNoSpaceAlarm(view)) {
+  const logCommand = stacked ? `kubectl -n kube-system logs etcd-${host.name}` : 'journalctl -u etcd';
+  const state = await read(etcdStateProbe(etcdctl));
+  if (hasNoSpaceAlarm(state)) {
     const members = stacked
       ? listControlPlanes(inventory, vars.controlPlaneGroup)
       : etcdHosts(inventory, vars.etcdGroup);
-    // Nothing can be written meanwhile, so the first one sees to all members at once.
-    if (members.find(({ name }) => !lost.has(name))?.name !== host.name) return;
-    await ensure(noSpaceAlarmCleared(etcdctl), waitForEtcdMember(host, etcdctl, log));
+    // etcd rejects writes anyway, so the first host defragments all members at once.
+    if (members.find(({ name }) => !failedHosts.has(name))?.name !== host.name) return;
+    await ensure(noSpaceAlarmCleared(etcdctl), waitForEtcdMember(host, etcdctl, logCommand));
     return;
   }
-  const own = defragmentedMember(host.name, etcdctl);
-  if (own.diff(view, { changed: () => false }).length === 0) return;
-  // An API server asks the member beside it, which answers nobody meanwhile.
+  const member = defragmentedMember(host.name, etcdctl);
+  if (member.diff(state, { changed: () => false }).length === 0) return;
+  // With stacked etcd, the API server uses only the local member, which is blocked while it defragments.
   if (stacked) await takeOutOfService(context, vars);
   else await ensure(transferLeadership(host.name, etcdctl));
-  await ensure(own, waitForEtcdMember(host, etcdctl, log));
+  await ensure(member, waitForEtcdMember(host, etcdctl, logCommand));
   if (!stacked) return;
   await ensure(waitForApiServer(host.name, hostApiServer(host, vars)));
   await returnToService(context, vars.controlPlaneGroup);
 }
-
-export { etcdDefragVars } from './vars.ts';

@@ -1,13 +1,29 @@
 import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
 import { type EtcdState, etcdStateProbe, type MemberStatus } from '../../lib/kubernetes/internal.ts';
-import { formatUsage, hasNoSpaceAlarm, needsDefrag } from './space.ts';
 
-/** A large file takes minutes, in which the member answers nobody. */
-const longest = 900;
+const MiB = 2 ** 20;
 
-/** The file of the member `name` is hardly larger than its data. `etcdctl` defines the shell function `e`, which asks this member. */
+/** Whether etcd rejects writes because a member's database has reached its quota. */
+export const hasNoSpaceAlarm = ({ alarms }: Pick<EtcdState, 'alarms'>): boolean =>
+  alarms.some((alarm) => alarm.startsWith('NOSPACE'));
+
+/** Defragmentation blocks the member, so it is only worthwhile if it reclaims a lot of space. */
+export const needsDefrag = ({ size, inUse }: Pick<MemberStatus, 'size' | 'inUse'>): boolean =>
+  size - inUse > Math.max(100 * MiB, size / 2);
+
+/** Formats the database size, such as `2.1 GiB (400 MiB in use)`. */
+export function formatUsage({ size, inUse }: Pick<MemberStatus, 'size' | 'inUse'>): string {
+  const formatSize = (bytes: number): string =>
+    bytes >= 1024 * MiB ? `${(bytes / 1024 / MiB).toFixed(1)} GiB` : `${Math.ceil(bytes / MiB)} MiB`;
+  return `${formatSize(size)} (${formatSize(inUse)} in use)`;
+}
+
+/** Defragmenting a large database takes minutes, during which the member serves no requests. */
+const timeoutSeconds = 900;
+
+/** Defragments the member `name` if needed. `etcdctl` defines the shell function `e` for this member. */
 export function defragmentedMember(name: string, etcdctl: Script): Resource<EtcdState> {
-  const own = ({ members, statuses }: EtcdState): MemberStatus | undefined => {
+  const findStatus = ({ members, statuses }: EtcdState): MemberStatus | undefined => {
     const id = members.find((member) => member.name === name)?.id;
     return statuses.find((status) => status.id === id);
   };
@@ -15,42 +31,40 @@ export function defragmentedMember(name: string, etcdctl: Script): Resource<Etcd
     kind: 'etcd-file',
     id: name,
     probe: etcdStateProbe(etcdctl),
-    diff(view): readonly Change[] {
-      const status = own(view);
-      return status === undefined || !needsDefrag(status)
-        ? []
-        : [{ path: 'size', from: formatUsage(status), to: 'its data' }];
+    diff(state): readonly Change[] {
+      const status = findStatus(state);
+      return status === undefined || !needsDefrag(status) ? [] : [{ path: `defragment ${formatUsage(status)}` }];
     },
     async apply(host) {
       await host.run(
         sh`${etcdctl}
-seconds=${longest}
-e defrag --command-timeout=${longest}s`,
-        { what: `defragment the etcd of ${name}`, timeout: longest + 60 },
+seconds=${timeoutSeconds}
+e defrag --command-timeout=${timeoutSeconds}s`,
+        { what: `defragment etcd member ${name}`, timeout: timeoutSeconds + 60 },
       );
     },
   };
 }
 
 /**
- * etcd takes writes again: the history of its keys is dropped, every member gives back what that had taken, and the alarm is off. Where the
- * data themselves fill the quota, the next write raises it again.
+ * Compacts the key history, defragments every member and disarms the NOSPACE alarm. If the live data alone exceeds the
+ * quota, the next write raises the alarm again.
  */
 export function noSpaceAlarmCleared(etcdctl: Script): Resource<EtcdState> {
   return {
     kind: 'etcd',
-    id: 'takes writes',
+    id: 'accepts writes',
     probe: etcdStateProbe(etcdctl),
-    diff: (view) => (hasNoSpaceAlarm(view) ? [{ path: 'alarm', from: 'NOSPACE', to: 'off' }] : []),
+    diff: (state) => (hasNoSpaceAlarm(state) ? [{ path: 'alarm', from: 'NOSPACE', to: 'cleared' }] : []),
     async apply(host, { statuses }) {
       const revision = Math.max(...statuses.map((status) => status.revision));
       await host.run(
         sh`${etcdctl}
-seconds=${longest}
-e compact ${revision} --physical --command-timeout=${longest}s || exit 1
-e defrag --cluster --command-timeout=${longest}s || exit 1
+seconds=${timeoutSeconds}
+e compact ${revision} --physical --command-timeout=${timeoutSeconds}s || exit 1
+e defrag --cluster --command-timeout=${timeoutSeconds}s || exit 1
 e alarm disarm`,
-        { what: 'make room in etcd', timeout: 4 * longest },
+        { what: 'compact and defragment etcd', timeout: 4 * timeoutSeconds },
       );
     },
   };

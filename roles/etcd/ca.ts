@@ -4,11 +4,11 @@ import { parseCertificate } from './certificate.ts';
 import { createCaScript } from './certificate-scripts.ts';
 import { caFiles } from './paths.ts';
 
-/** What an etcd host has of the CA. */
+/** The state of the etcd CA on one host. */
 export interface CaState {
-  /** PEM of its certificate; undefined = none */
+  /** The CA certificate in PEM format, or undefined if there is none. */
   readonly pem: string | undefined;
-  /** the private key of that certificate is there: this host can sign */
+  /** Whether the host has the matching private key and can therefore sign. */
   readonly signs: boolean;
 }
 
@@ -25,81 +25,84 @@ cat ${certFile}`,
   },
 };
 
-/** The CA's private key, for another etcd host: whichever of them is lost, the others can still sign. */
+/** Reads the CA's private key to copy it to another etcd host, so that any surviving host can sign. */
 export const caKeyProbe: Probe<Secret<string>> = {
-  // Whatever it prints is the key, so it never fails: what a failing probe prints is shown.
+  // Must never fail: the output of a failed probe is displayed, and this output is the key.
   script: sh`cat ${keyFile} 2>/dev/null; exit 0`,
   parse: (out) => secret(out.toString('utf8')),
 };
 
-/** This host has a CA for etcd. Only for one that nobody has a CA of yet. */
+/** Generates the etcd CA on this host. Use it only if no host has a CA yet. */
 export function generatedCa(): Resource<CaState> {
   return {
     kind: 'etcd-ca',
     id: certFile,
     probe: etcdCaProbe,
-    diff: ({ pem, signs }) => (pem !== undefined && signs ? [] : [{ path: 'CA', to: 'made here, for ten years' }]),
+    diff: ({ pem, signs }) => (pem !== undefined && signs ? [] : [{ path: 'generate a CA, valid for 10 years' }]),
     async apply(host) {
-      await host.run(createCaScript(caFiles), { what: 'make the CA of etcd' });
+      await host.run(createCaScript(caFiles), { what: 'generate the etcd CA' });
     },
   };
 }
 
 export interface CaSituation {
   readonly name: string;
-  readonly own: CaState;
-  /** the other etcd hosts; no state = cannot be reached */
+  readonly local: CaState;
+  /** The other etcd hosts. `state` is undefined for an unreachable host. */
   readonly others: readonly { readonly name: string; readonly state: CaState | undefined }[];
-  /** any etcd host holds data */
-  readonly data: boolean;
+  /** Whether any etcd host has data. */
+  readonly hasData: boolean;
   readonly assumeNoCluster: readonly string[];
 }
 
 export type CaDecision =
-  | { readonly act: 'keep' | 'make' }
-  | { readonly act: 'copy'; readonly from: string }
-  | { readonly act: 'refuse'; readonly why: string; readonly fix: string };
+  | { readonly action: 'keep' | 'generate' }
+  | { readonly action: 'copy'; readonly from: string }
+  | { readonly action: 'refuse'; readonly reason: string; readonly fix: string };
 
-/** Where this host’s CA comes from. Pure. There is one CA, and every etcd host has all of it. */
-export function decideCa({ name, own, others, data, assumeNoCluster }: CaSituation): CaDecision {
-  const all = [{ name, state: own }, ...others].flatMap(({ name: host, state }) =>
+/** Decides where this host gets the CA. There is one CA, and every etcd host has its certificate and key. */
+export function decideCa({ name, local, others, hasData, assumeNoCluster }: CaSituation): CaDecision {
+  const all = [{ name, state: local }, ...others].flatMap(({ name: host, state }) =>
     state?.pem === undefined ? [] : [{ host, pem: state.pem, signs: state.signs }],
   );
   const [first] = all;
-  const stranger = all.find(({ pem }) => fingerprint(pem) !== fingerprint(first?.pem ?? ''));
-  if (first !== undefined && stranger !== undefined) {
+  const different = all.find(({ pem }) => fingerprint(pem) !== fingerprint(first?.pem ?? ''));
+  if (first !== undefined && different !== undefined) {
     return {
-      act: 'refuse',
-      why: `${first.host} and ${stranger.host} have two different CAs for etcd`,
+      action: 'refuse',
+      reason: `${first.host} and ${different.host} have different etcd CAs`,
       fix: `remove ${certFile} and its key from the host that is not part of the cluster`,
     };
   }
-  if (own.pem !== undefined && own.signs) return { act: 'keep' };
+  if (local.pem !== undefined && local.signs) return { action: 'keep' };
   const holder = all.find(({ signs }) => signs);
-  if (holder !== undefined) return { act: 'copy', from: holder.host };
-  return withoutHolder(first?.host, others, data, assumeNoCluster);
+  if (holder !== undefined) return { action: 'copy', from: holder.host };
+  return decideWithoutKey(first?.host, others, hasData, assumeNoCluster);
 }
 
-function withoutHolder(
-  known: string | undefined,
+function decideWithoutKey(
+  certificateHolder: string | undefined,
   others: CaSituation['others'],
-  data: boolean,
+  hasData: boolean,
   assumeNoCluster: readonly string[],
 ): CaDecision {
-  const silent = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
-  if (silent.length > 0) {
-    const names = silent.map(({ name }) => name).join(', ');
+  const unreachable = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
+  if (unreachable.length > 0) {
+    const names = unreachable.map(({ name }) => name).join(', ');
     return {
-      act: 'refuse',
-      why: `no reachable etcd host has the CA and its key, but ${names} cannot be reached and may`,
-      fix: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
+      action: 'refuse',
+      reason: `no reachable etcd host has the CA and its key, but ${names} is unreachable and may have them`,
+      fix: `make ${names} reachable, or, if you are sure that it has no etcd, set etcd.assumeNoCluster: [${names}]`,
     };
   }
-  if (known === undefined && !data) return { act: 'make' };
+  if (certificateHolder === undefined && !hasData) return { action: 'generate' };
   return {
-    act: 'refuse',
-    why: known === undefined ? 'there is etcd data, but no CA' : `${known} has the CA, but nobody has its private key`,
-    fix: `put ${certFile} and ${keyFile} back on one etcd host, from a backup`,
+    action: 'refuse',
+    reason:
+      certificateHolder === undefined
+        ? 'etcd data exists, but no host has the CA'
+        : `${certificateHolder} has the CA certificate, but no host has its private key`,
+    fix: `restore ${certFile} and ${keyFile} from a backup on one etcd host`,
   };
 }
 

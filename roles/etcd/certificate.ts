@@ -5,57 +5,57 @@ import { createRequestScript, installCertificateScript, setKeyOwnerScript } from
 export interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
-  /** of the private key, which nobody else reads */
+  /** Owner of the private key. No other user can read it. */
   readonly owner: string;
 }
 
 export interface CertificateSpec {
-  /** common name of the subject */
+  /** The subject's common name. */
   readonly name: string;
-  /** DNS names and IPv4 addresses that it is good for */
+  /** Subject alternative names: DNS names and IPv4 addresses. */
   readonly sans: readonly string[];
-  /** PEM of the CA; undefined = it is still to be made (`--check`) */
+  /** The CA certificate in PEM format, or undefined in a dry run if the CA does not exist yet. */
   readonly authority: string | undefined;
-  /** days; made anew when fewer remain */
+  /** The certificate is reissued when fewer than this many days remain. */
   readonly renewBelow: number;
 }
 
 export interface CertificateState {
-  /** undefined = none, or none that can be read */
+  /** Undefined if the certificate is missing or unreadable. */
   readonly pem: string | undefined;
-  /** the private key is there and is this certificate's */
+  /** Whether the private key exists and matches the certificate. */
   readonly keyFits: boolean;
-  /** `600 etcd` of the key; '' = none */
+  /** Mode and owner of the key, such as `600 etcd`. Empty if there is no key. */
   readonly keyMode: string;
-  /** by the host's own clock */
+  /** The host's current time. */
   readonly now: Date;
 }
 
-const day = 86_400_000;
+const msPerDay = 86_400_000;
 
 /**
- * A certificate and its private key, of this CA, for exactly these names, with so many days left at least. The key is made on the host
- * and does not leave it; `sign` turns a request (PEM) into a certificate (PEM).
+ * Ensures a certificate from the given CA, with exactly the given names and enough validity left. The private key is
+ * generated on the host and never leaves it. `sign` turns a PEM request into a PEM certificate.
  */
 export function signedCertificate(
   files: CertificateFiles,
-  wish: CertificateSpec,
+  spec: CertificateSpec,
   sign: (request: string) => Promise<string>,
 ): Resource<CertificateState> {
   return {
     kind: 'certificate',
     id: files.certFile,
     probe: certificateProbe(files),
-    diff: (state) => diffCertificate(state, wish, files.owner),
+    diff: (state) => diffCertificate(state, spec, files.owner),
     async apply(host, state) {
-      if (reasonToMake(state, wish) === undefined) {
+      if (reasonToIssue(state, spec) === undefined) {
         await host.run(setKeyOwnerScript(files), { what: `set mode of ${files.keyFile}` });
         return;
       }
-      const asked = await host.run(createRequestScript(files, wish.name), {
-        what: `make key and request of ${wish.name}`,
+      const request = await host.run(createRequestScript(files, spec.name), {
+        what: `generate a key and certificate request for ${spec.name}`,
       });
-      const signed = await sign(asked.stdout.toString('utf8'));
+      const signed = await sign(request.stdout.toString('utf8'));
       await host.run(installCertificateScript(files), { stdin: signed, what: `install ${files.certFile}` });
     },
   };
@@ -82,48 +82,50 @@ cat ${certFile}`,
   };
 }
 
-/** The first certificate in a text. */
+/** Returns the first certificate in `text`, or undefined if there is no valid one. */
 export function parseCertificate(text: string): X509Certificate | undefined {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
   try {
     return pem === undefined ? undefined : new X509Certificate(pem);
   } catch {
-    // A file that was cut off.
+    // The file is truncated or corrupt.
     return undefined;
   }
 }
 
-export function diffCertificate(state: CertificateState, wish: CertificateSpec, owner: string): readonly Change[] {
-  const why = reasonToMake(state, wish);
-  if (why !== undefined) {
-    const to = [wish.name, ...wish.sans].filter((each, i, all) => all.indexOf(each) === i).join(', ');
-    return [{ path: 'certificate', ...(why === 'none' ? {} : { from: why }), to: `for ${to}` }];
+export function diffCertificate(state: CertificateState, spec: CertificateSpec, owner: string): readonly Change[] {
+  const reason = reasonToIssue(state, spec);
+  if (reason !== undefined) {
+    const names = [...new Set([spec.name, ...spec.sans])].join(', ');
+    if (reason === 'missing') return [{ path: `issue a certificate for ${names}` }];
+ return [{ path: `reissue the certificate for ${names} (${reason})` }];
   }
   const mode = `600 ${owner}`;
   return state.keyMode === mode ? [] : [{ path: 'key mode', from: state.keyMode, to: mode }];
 }
 
-function reasonToMake(
+function reasonToIssue(
   { pem, keyFits, now }: CertificateState,
   { sans, authority, renewBelow }: CertificateSpec,
 ): string | undefined {
-  if (pem === undefined) return 'none';
-  const found = new X509Certificate(pem);
-  if (authority === undefined || !isOf(found, authority)) return 'of another CA';
-  if (!keyFits) return 'its private key is missing or another one';
-  const names = namesOf(found);
-  if (names.toSorted().join() !== [...new Set(sans)].toSorted().join()) return `for ${names.join(', ') || 'no name'}`;
-  const days = Math.floor((new Date(found.validTo).getTime() - now.getTime()) / day);
+  if (pem === undefined) return 'missing';
+  const certificate = new X509Certificate(pem);
+  if (authority === undefined || !isIssuedBy(certificate, authority)) return 'issued by another CA';
+  if (!keyFits) return 'private key is missing or does not match';
+  const names = listAltNames(certificate);
+  if (names.toSorted().join() !== [...new Set(sans)].toSorted().join())
+    return `currently valid for ${names.join(', ') || 'no name'}`;
+  const days = Math.floor((new Date(certificate.validTo).getTime() - now.getTime()) / msPerDay);
   return days < renewBelow ? `${days} days left` : undefined;
 }
 
-function isOf(found: X509Certificate, authority: string): boolean {
+function isIssuedBy(certificate: X509Certificate, authority: string): boolean {
   const ca = new X509Certificate(authority);
-  return found.checkIssued(ca) && found.verify(ca.publicKey);
+  return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
 }
 
-const namesOf = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
+const listAltNames = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
   subjectAltName
     .split(', ')
-    .map((each) => each.replace(/^(DNS|IP Address):/, ''))
-    .filter((each) => each !== '');
+    .map((name) => name.replace(/^(DNS|IP Address):/, ''))
+    .filter((name) => name !== '');

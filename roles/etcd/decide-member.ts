@@ -1,112 +1,124 @@
 import { describeMember, type EtcdMember, etcdPeerUrl, findEtcdMember } from '../../lib/kubernetes/internal.ts';
 import type { MemberState } from './member-state.ts';
 
-/** All that is known before something is done about one etcd host. */
+/** The observed state on which the decision for one etcd host is based. */
 export interface MemberSituation {
   readonly name: string;
   readonly address: string;
-  readonly own: MemberState;
-  /** the other etcd hosts; no witness = cannot be reached */
-  readonly others: readonly { readonly name: string; readonly witness: MemberState | undefined }[];
+  readonly local: MemberState;
+  /** The other etcd hosts. `state` is undefined for an unreachable host. */
+  readonly others: readonly { readonly name: string; readonly state: MemberState | undefined }[];
   readonly assumeNoCluster: readonly string[];
 }
 
 /**
- * One step of the way from what is to a voting member, in the order in which they are made: the first member of a new cluster;
- * a stale member gone; announced as one that learns; started; voting.
+ * The steps towards a voting member, in execution order: bootstrap a new cluster, remove a stale member, add the host
+ * as a learner, start etcd, promote the learner.
  */
-export type MemberStep = 'found' | 'remove' | 'add' | 'start' | 'vote';
+export type MemberStep = 'bootstrap' | 'remove' | 'add' | 'start' | 'promote';
 
 export type MemberDecision =
   | {
       readonly steps: readonly MemberStep[];
-      readonly why: string;
-      /** a healthy member that the cluster is asked and changed through */
+      readonly reason: string;
+      /** A healthy member through which the cluster is queried and changed. */
       readonly via?: string;
       readonly refuse?: undefined;
     }
   | { readonly refuse: string; readonly fix: string };
 
 /**
- * What is to be done about an etcd host. Pure, and the same for a first start, for growth and for a machine that was built
- * anew. Data is never cleared, and a cluster is begun only where nobody can have one.
+ * Decides how to make an etcd host a voting member: on first installation, when scaling out, or after a reinstall. It
+ * never deletes data, and bootstraps a cluster only if no host can already have one.
  */
-export function decideMember(scene: MemberSituation): MemberDecision {
-  const { name, own, others } = scene;
-  const healthy = [{ name, witness: own }, ...others].filter(({ witness }) => witness?.healthy);
-  const [first, ...more] = healthy;
-  const stranger = more.find(({ witness }) => witness?.cluster !== first?.witness?.cluster);
-  if (first !== undefined && stranger !== undefined) {
+export function decideMember(situation: MemberSituation): MemberDecision {
+  const { name, local, others } = situation;
+  const healthy = [{ name, state: local }, ...others].filter(({ state }) => state?.healthy);
+  const [first, ...rest] = healthy;
+  const different = rest.find(({ state }) => state?.cluster !== first?.state?.cluster);
+  if (first !== undefined && different !== undefined) {
     return {
-      refuse: `${first.name} and ${stranger.name} are members of two different etcd clusters`,
-      fix: 'find out which one holds your data, stop etcd on the other host and move its data folder away',
+      refuse: `${first.name} and ${different.name} are members of two different etcd clusters`,
+      fix: 'determine which cluster holds your data, then stop etcd on the other host and move its data directory away',
     };
   }
-  if (own.healthy) return { steps: [], why: 'it is a member' };
-  const via = others.find(({ witness }) => witness?.healthy);
-  return via?.witness === undefined ? alone(scene) : beside(scene, via.name, via.witness.members);
+  if (local.healthy) return { steps: [], reason: 'already an etcd member' };
+  const via = others.find(({ state }) => state?.healthy);
+  return via?.state === undefined
+    ? decideWithoutQuorum(situation)
+    : decideWithQuorum(situation, via.name, via.state.members);
 }
 
-/** Nobody else is a healthy member. */
-function alone({ own, others, assumeNoCluster }: MemberSituation): MemberDecision {
-  if (own.data) return { steps: ['start'], why: 'it goes on with its data' };
-  const holder = others.find(({ witness }) => witness?.data);
+/** Handles the case in which no other host is a healthy member. */
+function decideWithoutQuorum({ local, others, assumeNoCluster }: MemberSituation): MemberDecision {
+  if (local.hasData) return { steps: ['start'], reason: 'starting etcd with its existing data' };
+  const holder = others.find(({ state }) => state?.hasData);
   if (holder !== undefined) {
     return {
-      refuse: `${holder.name} holds etcd data, but no member answers: a cluster was there and is down`,
-      fix: `bring it back first: \`systemctl status etcd\` and \`journalctl -u etcd\` on ${holder.name}`,
+      refuse: `${holder.name} has etcd data, but no member responds: the existing cluster is down`,
+      fix: `recover it first: see \`systemctl status etcd\` and \`journalctl -u etcd\` on ${holder.name}`,
     };
   }
-  const silent = others.filter(({ name, witness }) => witness === undefined && !assumeNoCluster.includes(name));
-  if (silent.length === 0) return { steps: ['found', 'start'], why: 'no etcd host has a cluster' };
-  const names = silent.map(({ name }) => name).join(', ');
+  const unreachable = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
+  if (unreachable.length === 0)
+    return { steps: ['bootstrap', 'start'], reason: 'no etcd cluster exists yet: bootstrapping one' };
+  const names = unreachable.map(({ name }) => name).join(', ');
   return {
-    refuse: `no reachable etcd host has a cluster, but ${names} cannot be reached and may hold it`,
-    fix: `bring ${names} back; if you know that there is no etcd on it, say so: etcd.assumeNoCluster: [${names}]`,
+    refuse: `no reachable etcd host has a cluster, but ${names} is unreachable and may have one`,
+    fix: `make ${names} reachable, or, if you are sure that it has no etcd, set etcd.assumeNoCluster: [${names}]`,
   };
 }
 
-/** There is a cluster with a quorum. */
-function beside({ name, address, own }: MemberSituation, via: string, members: readonly EtcdMember[]): MemberDecision {
+/** Handles the case in which a cluster with quorum exists. */
+function decideWithQuorum(
+  { name, address, local }: MemberSituation,
+  via: string,
+  members: readonly EtcdMember[],
+): MemberDecision {
   const member = findEtcdMember({ name, address, members });
   if (member !== undefined && !member.peerUrls.includes(etcdPeerUrl(address))) {
     return {
-      refuse: `etcd knows ${name} at ${member.peerUrls.join(', ')}, the inventory at ${address}`,
-      fix: 'give the host its old address in the inventory, or remove that member first (`etcdctl member remove`)',
+      refuse: `etcd lists ${name} at ${member.peerUrls.join(', ')}, but its inventory address is ${address}`,
+      fix: 'restore the old address in the inventory, or remove the member first (`etcdctl member remove`)',
     };
   }
-  if (own.data) return withData(name, via, member);
-  const learner = members.find((each) => each.learner && each !== member);
+  if (local.hasData) return decideWithData(name, via, member);
+  const learner = members.find((other) => other.learner && other !== member);
   if (learner !== undefined) {
     return {
-      refuse: `${describeMember(learner)} still learns, and etcd takes one new member at a time`,
+      refuse: `${describeMember(learner)} is still a learner, and etcd allows only one learner at a time`,
       fix: 'run again once that host is back, or remove its member (`etcdctl member remove`)',
     };
   }
-  if (member === undefined) return { steps: ['add', 'start', 'vote'], why: 'it is no member yet', via };
+  if (member === undefined)
+    return { steps: ['add', 'start', 'promote'], reason: 'not an etcd member yet: joining as a learner', via };
   if (member.name === '') {
-    const vote = member.learner ? ['vote' as const] : [];
-    return { steps: ['start', ...vote], why: 'it was announced and has never started', via };
+    const promote = member.learner ? ['promote' as const] : [];
+    return { steps: ['start', ...promote], reason: 'the etcd member was added but never started', via };
   }
-  return { steps: ['remove', 'add', 'start', 'vote'], why: 'the machine was built anew under its old name', via };
+  return {
+    steps: ['remove', 'add', 'start', 'promote'],
+    reason: 'the host was reinstalled under the same name: replacing its etcd member',
+    via,
+  };
 }
 
-function withData(name: string, via: string, member: EtcdMember | undefined): MemberDecision {
+function decideWithData(name: string, via: string, member: EtcdMember | undefined): MemberDecision {
   if (member === undefined) {
     return {
-      refuse: `${name} holds data of a member that the cluster does not list (any more)`,
-      fix: 'if it was removed on purpose: stop etcd there and move `member` in its data folder away, then run again',
+      refuse: `${name} has the data of a member that is not in the cluster's member list`,
+      fix: 'if the member was removed on purpose, stop etcd on the host, move `member` out of its data directory and run again',
     };
   }
-  if (member.learner) return { steps: ['start', 'vote'], why: 'it still learns', via };
-  return { steps: ['start'], why: 'it is a member and does not answer', via };
+  if (member.learner) return { steps: ['start', 'promote'], reason: 'the etcd member is still a learner', via };
+  return { steps: ['start'], reason: 'the etcd member is not responding', via };
 }
 
-/** Whether there can be a quorum once this host runs: until then there is nothing to wait for. */
-export function canReachQuorum({ own, others }: MemberSituation, decision: MemberDecision): boolean {
+/** Whether quorum is possible once this host runs. If not, there is no point in waiting for it. */
+export function canReachQuorum({ local, others }: MemberSituation, decision: MemberDecision): boolean {
   if (decision.refuse !== undefined) return false;
-  if (own.healthy || decision.via !== undefined || decision.steps.includes('found')) return true;
-  const voters = others.filter(({ witness }) => witness === undefined || witness.data);
-  const running = voters.filter(({ witness }) => witness?.running);
+  if (local.healthy || decision.via !== undefined || decision.steps.includes('bootstrap')) return true;
+  const voters = others.filter(({ state }) => state === undefined || state.hasData);
+  const running = voters.filter(({ state }) => state?.running);
   return running.length + 1 > (voters.length + 1) / 2;
 }

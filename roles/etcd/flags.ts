@@ -1,15 +1,15 @@
 import { caFiles, memberFiles } from './paths.ts';
 
-/** What a member's command line is made from. */
+/** The inputs for a member's command line. */
 export interface MemberSettings {
   readonly name: string;
   readonly address: string;
-  /** where clients are listened to */
+  /** Addresses on which etcd listens for clients. */
   readonly clientAddresses: readonly string[];
   readonly dataDir: string;
   readonly heartbeatInterval: number;
   readonly electionTimeout: number;
-  /** MiB */
+  /** In MiB. */
   readonly quota: number;
   readonly snapshotCount: number;
   readonly extraArgs: Readonly<Record<string, string>>;
@@ -18,8 +18,8 @@ export interface MemberSettings {
 export const clientUrl = (address: string): string => `https://${address}:2379`;
 
 /**
- * etcd's flags but for those of its beginning, which lie in a file of their own: they change with every member that comes,
- * and mean nothing once there is data. @see https://etcd.io/docs/v3.5/op-guide/configuration/
+ * Returns etcd's flags except the `initial-*` ones. Those are kept in a separate file, because they change with every
+ * new member and are ignored once the member has data. See https://etcd.io/docs/v3.5/op-guide/configuration/
  */
 export function memberFlags(settings: MemberSettings): readonly string[] {
   return Object.entries({ ...fixedFlags(settings), ...settings.extraArgs }).map(
@@ -34,7 +34,7 @@ function fixedFlags({ name, address, clientAddresses, dataDir, ...settings }: Me
     'listen-client-urls': clientAddresses.map(clientUrl).join(','),
     'advertise-client-urls': clientUrl(address),
     'listen-peer-urls': `https://${address}:2380`,
-    // Plain HTTP, as kubeadm has it: for this host alone.
+    // Plain HTTP on loopback only, as kubeadm configures it.
     'listen-metrics-urls': 'http://127.0.0.1:2381',
     'cert-file': memberFiles.certFile,
     'key-file': memberFiles.keyFile,
@@ -52,7 +52,7 @@ function fixedFlags({ name, address, clientAddresses, dataDir, ...settings }: Me
   };
 }
 
-const anyMember: MemberSettings = {
+const placeholderMember: MemberSettings = {
   name: '',
   address: '',
   clientAddresses: [],
@@ -64,9 +64,9 @@ const anyMember: MemberSettings = {
   extraArgs: {},
 };
 
-/** Flags that extraArgs must not give. */
+/** Flags that extraArgs must not set. */
 export const reservedEtcdFlags: readonly string[] = [
-  ...Object.keys(fixedFlags(anyMember)).filter((flag) => flag !== 'listen-metrics-urls' && flag !== 'logger'),
+  ...Object.keys(fixedFlags(placeholderMember)).filter((flag) => flag !== 'listen-metrics-urls' && flag !== 'logger'),
   'config-file',
   'initial-cluster',
   'initial-cluster-state',
@@ -79,11 +79,11 @@ export interface InitialCluster {
   readonly state: 'new' | 'existing';
   readonly token: string;
   readonly address: string;
-  /** every member, this one included */
+  /** All members, including this one. */
   readonly members: readonly { readonly name: string; readonly peerUrl: string }[];
 }
 
-/** The environment that a member without data begins with. */
+/** Renders the environment file for the first start of a member. */
 export function initialEnvironment({ state, token, address, members }: InitialCluster): string {
   return `# Written by konverge before the member began. Once there is data, etcd does not look at it.
 ETCD_INITIAL_CLUSTER_STATE=${state}

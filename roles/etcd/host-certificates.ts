@@ -9,86 +9,86 @@ import type { EtcdVars } from './vars.ts';
 
 export interface CertificateInputs {
   readonly peers: readonly Peer<CaState>[];
-  /** any etcd host, this one included, holds data */
-  readonly data: boolean;
-  /** under `--check`: another host will have made the CA by the time it is this one's turn */
-  readonly later: boolean;
+  /** Whether any etcd host, including this one, has data. */
+  readonly hasData: boolean;
+  /** In a dry run: whether an earlier host would already have generated the CA. */
+  readonly createdByEarlierHost: boolean;
 }
 
-/** The CA as this host has it now. */
-interface Trusted {
-  /** undefined = it will only be made by a real run */
+interface HostCa {
+  /** Undefined in a dry run if the CA does not exist yet. */
   readonly pem: string | undefined;
-  /** what etcd is to be restarted on */
-  readonly basis: readonly AnyResource[];
+  /** Resources whose change requires a restart of etcd. */
+  readonly restartOn: readonly AnyResource[];
 }
 
 /**
- * Afterwards this host has the CA with its key, and a certificate of it for its own name and addresses. What it returns is
- * what etcd is to be restarted on: it reads its own certificate anew by itself, the CA's only at its start. @throws Refused
+ * Ensures that this host has the CA, the CA key and a member certificate for its name and addresses. Returns the
+ * resources that require a restart: etcd reloads its own certificate, but reads the CA only at startup.
+ * @throws Refused if the CA is inconsistent or unavailable
  */
 export async function ensureCertificates(
   context: Context,
   vars: EtcdVars,
-  turn: CertificateInputs,
+  inputs: CertificateInputs,
 ): Promise<readonly AnyResource[]> {
   const { host, ensure, read } = context;
-  const { pem, basis } = await trusted(context, vars, turn);
+  const { pem, restartOn } = await ensureCa(context, vars, inputs);
   const sans = [host.name, host.address, 'localhost', '127.0.0.1'];
   const sign = (request: string): Promise<string> =>
     read(signingProbe({ request, sans, usage: 'serverAuth,clientAuth', days: vars.certificateDays }));
-  const wish = {
+  const spec = {
     name: host.name,
     sans,
     authority: pem,
     renewBelow: Math.min(vars.renewBelow, vars.certificateDays - 1),
   };
-  await ensure(signedCertificate({ ...memberFiles, owner: account }, wish, sign));
-  return basis;
+  await ensure(signedCertificate({ ...memberFiles, owner: account }, spec, sign));
+  return restartOn;
 }
 
-async function trusted(context: Context, { assumeNoCluster }: EtcdVars, turn: CertificateInputs): Promise<Trusted> {
+async function ensureCa(context: Context, { assumeNoCluster }: EtcdVars, inputs: CertificateInputs): Promise<HostCa> {
   const { host, ensure, read } = context;
-  const { peers, data, later } = turn;
-  const own = await read(etcdCaProbe);
-  const decision = decideCa({ name: host.name, own, others: peers, data, assumeNoCluster });
-  switch (decision.act) {
+  const { peers, hasData, createdByEarlierHost } = inputs;
+  const local = await read(etcdCaProbe);
+  const decision = decideCa({ name: host.name, local, others: peers, hasData, assumeNoCluster });
+  switch (decision.action) {
     case 'refuse':
-      throw refused(decision.why, { fix: decision.fix });
+      throw refused(decision.reason, { fix: decision.fix });
     case 'keep':
-      return kept(context, own.pem);
+      return ensureCaCertificate(context, local.pem);
     case 'copy':
-      return copied(
+      return copyCa(
         context,
         peers.find(({ name }) => name === decision.from),
       );
     default:
-      if (later) return promised(context);
+      if (createdByEarlierHost) return planCaCopy(context);
       await ensure(generatedCa());
-      return kept(context, (await read(etcdCaProbe)).pem);
+      return ensureCaCertificate(context, (await read(etcdCaProbe)).pem);
   }
 }
 
-async function kept({ ensure }: Context, pem: string | undefined): Promise<Trusted> {
-  if (pem === undefined) return { pem, basis: [] };
-  const basis = [file(caFiles.certFile, { content: pem })];
-  await ensure(...basis);
-  return { pem, basis };
+async function ensureCaCertificate({ ensure }: Context, pem: string | undefined): Promise<HostCa> {
+  if (pem === undefined) return { pem, restartOn: [] };
+  const restartOn = [file(caFiles.certFile, { content: pem })];
+  await ensure(...restartOn);
+  return { pem, restartOn };
 }
 
-async function copied(context: Context, from: Peer<CaState> | undefined): Promise<Trusted> {
-  if (from?.reach === undefined) throw refused('the host that has the CA of etcd can no longer be reached');
-  const key = await from.reach.read(caKeyProbe);
-  // The key first: a certificate alone would be a CA that cannot sign.
+async function copyCa(context: Context, source: Peer<CaState> | undefined): Promise<HostCa> {
+  if (source?.reach === undefined) throw refused('the host with the etcd CA is no longer reachable');
+  const key = await source.reach.read(caKeyProbe);
+  // Copy the key first, so that an interrupted run does not leave a CA that cannot sign.
   await context.ensure(file(caFiles.keyFile, { content: key, mode: 0o600 }));
-  return kept(context, from.state?.pem);
+  return ensureCaCertificate(context, source.state?.pem);
 }
 
-/** What a real run will have copied from the host that makes the CA before. */
-async function promised({ ensure }: Context): Promise<Trusted> {
+/** Reports the files that a real run will copy from the host that generates the CA. */
+async function planCaCopy({ ensure }: Context): Promise<HostCa> {
   await ensure(
     planned('file', caFiles.keyFile, [{ path: 'file (secret)', to: '0600 root:root' }]),
     planned('file', caFiles.certFile, [{ path: 'file', to: '0644 root:root' }]),
   );
-  return { pem: undefined, basis: [] };
+  return { pem: undefined, restartOn: [] };
 }

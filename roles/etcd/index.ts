@@ -1,4 +1,5 @@
 import { type Context, defineRole } from '../../lib/index.ts';
+import { parseVersion } from '../../lib/internal.ts';
 import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { etcdCaProbe } from './ca.ts';
 import { reservedEtcdFlags } from './flags.ts';
@@ -10,8 +11,8 @@ import { runMember } from './run-member.ts';
 import { type EtcdVars, etcdVars } from './vars.ts';
 
 /**
- * Afterwards the host runs a healthy, voting member of the one etcd of its group. One host at a time (`serial: 1`), the same way
- * for the first start, for growth and for a machine that was built anew.
+ * Runs a healthy, voting member of the external etcd cluster on this host. Run it on one host at a time (`serial: 1`).
+ * The same steps handle the first installation, scaling out and a reinstalled host.
  */
 export const etcd = defineRole({
   name: 'etcd',
@@ -19,20 +20,25 @@ export const etcd = defineRole({
   vars: etcdVars,
   refuse({ version, extraArgs, etcdGroup, assumeNoCluster }, host, inventory) {
     const names = etcdHosts(inventory, etcdGroup).map(({ name }) => name);
-    const [major = 0, minor = 0] = version.split('.').map(Number);
+    const { major, minor } = parseVersion(version);
     return [
       ...(major === 3 && minor >= 4
         ? []
-        : [{ message: `etcd ${version} has no member that learns first`, fix: 'take 3.4 or later' }]),
+        : [
+            {
+              message: `etcd ${version} is not supported: the role needs learner members`,
+              fix: 'use 3.4 or a later 3.x release',
+            },
+          ]),
       ...Object.keys(extraArgs)
         .filter((flag) => reservedEtcdFlags.includes(flag))
-        .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, fix: 'leave it out' })),
+        .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, fix: 'remove it from extraArgs' })),
       ...checkHostInGroup(etcdGroup, host),
       ...assumeNoCluster
         .filter((name) => !names.includes(name))
         .map((name) => ({
-          message: `assumeNoCluster: no etcd host ${name}`,
-          fix: `name hosts of ${etcdGroup} alone`,
+          message: `assumeNoCluster: ${name} is not an etcd host`,
+          fix: `list only hosts of the group ${etcdGroup}`,
         })),
     ];
   },
@@ -41,25 +47,25 @@ export const etcd = defineRole({
 
 async function run(context: Context, vars: EtcdVars): Promise<void> {
   const { host, read } = context;
-  const { basis, all } = etcdInstallation(context, vars);
-  await context.ensure(...all);
-  const own = await read(memberStateProbe(host, vars.dataDir));
-  const peers = await probeEtcdPeers(context, vars.etcdGroup, (each) => memberStateProbe(each, vars.dataDir));
-  const founder = founderBefore(context, vars);
-  const authority = await ensureCertificates(context, vars, {
+  const { restartOn, resources } = etcdInstallation(context, vars);
+  await context.ensure(...resources);
+  const local = await read(memberStateProbe(host, vars.dataDir));
+  const peers = await probeEtcdPeers(context, vars.etcdGroup, (peer) => memberStateProbe(peer, vars.dataDir));
+  const bootstrapHost = findBootstrapHost(context, vars);
+  const caResources = await ensureCertificates(context, vars, {
     peers: await probeEtcdPeers(context, vars.etcdGroup, () => etcdCaProbe),
-    data: own.data || peers.some(({ state }) => state?.data),
-    later: founder !== undefined,
+    hasData: local.hasData || peers.some(({ state }) => state?.hasData),
+    createdByEarlierHost: bootstrapHost !== undefined,
   });
-  await runMember(context, vars, { own, peers, basis: [...basis, ...authority], founder });
+  await runMember(context, vars, { local, peers, restartOn: [...restartOn, ...caResources], bootstrapHost });
 }
 
-/** Under `--check`, the host whose turn would have come before this one's. */
-function founderBefore(
-  { check, host, inventory, failedHosts: lost }: Context,
+/** In a dry run, returns the earlier host that would have bootstrapped the cluster. */
+function findBootstrapHost(
+  { check, host, inventory, failedHosts }: Context,
   { etcdGroup }: EtcdVars,
 ): string | undefined {
-  const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !lost.has(name));
+  const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !failedHosts.has(name));
   return check && first?.name !== host.name ? first?.name : undefined;
 }
 

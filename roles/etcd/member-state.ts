@@ -11,34 +11,31 @@ import {
 import { clientUrl } from './flags.ts';
 import { caFiles, memberFiles, memberMarker } from './paths.ts';
 
-/** What one etcd host says of itself, and of the cluster when it is a healthy member. */
+/** The observed state of one etcd host and, if it is a healthy member, of its cluster. */
 export interface MemberState {
-  /** its data folder holds a member's log: etcd begins no more, it goes on */
-  readonly data: boolean;
-  /** that data, or what may come to be there, is of this role's making */
-  readonly ours: boolean;
-  /** others can speak to it: its certificate is good */
+  /** Whether the data directory has a write-ahead log, in which case etcd resumes instead of bootstrapping. */
+  readonly hasData: boolean;
+  /** Whether the service is active with an unexpired certificate, so that peers can connect. */
   readonly running: boolean;
-  /** it votes, and has a quorum behind it */
+  /** Whether it is a voting member of a cluster with quorum. */
   readonly healthy: boolean;
-  /** the cluster's id in hex, when healthy */
+  /** The cluster ID in hex, if healthy. */
   readonly cluster: string | undefined;
-  /** as it lists them, when healthy */
+  /** The member list, if healthy. */
   readonly members: readonly EtcdMember[];
 }
 
-const header = z.object({ header: z.object({ cluster_id: z.string() }) });
+const headerSchema = z.object({ header: z.object({ cluster_id: z.string() }) });
 
-/** Defines the shell function `e` on an etcd host: etcdctl, asking the member of that host alone. */
+/** Defines the shell function `e`, which runs etcdctl against the local member only. */
 export const localEtcdctl = (address: string): Script =>
   defineExternalEtcdctl({ endpoints: [clientUrl(address)], caFile: caFiles.certFile, ...memberFiles });
 
-/** One script that only reads. A host on which nothing is installed yet says nothing. */
+/** Reads the member's state. The script prints nothing on a host without etcd. */
 export function memberStateProbe({ address }: { readonly address: string }, dataDir: string): Probe<MemberState> {
   return {
-    // As etcd's own wal.Exist has it: without a log it takes the folder for empty.
+    // Like wal.Exist in etcd, treat a directory without a write-ahead log as empty.
     script: sh`ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1 && echo data
-[ ! -e ${memberMarker} ] || echo ours
 [ "$(systemctl is-active etcd.service 2>/dev/null)" = active ] || exit 0
 openssl x509 -in ${memberFiles.certFile} -noout -checkend 0 >/dev/null 2>&1 || exit 0
 echo running
@@ -48,24 +45,24 @@ e endpoint health >/dev/null 2>&1 || exit 0
 members=$(e member list -w json) || exit 0
 printf '@@\n%s\n@@\n%s\n' "$members" "$(e endpoint health --cluster -w json 2>/dev/null)"`,
     parse(out) {
-      const [words = '', members, health = ''] = out.toString('utf8').split('@@\n');
-      const said = new Set(words.split('\n'));
+      const [flagLines = '', members, health = ''] = out.toString('utf8').split('@@\n');
+      const flags = new Set(flagLines.split('\n'));
       return {
-        data: said.has('data'),
-        ours: said.has('ours'),
-        running: said.has('running'),
+        hasData: flags.has('data'),
+
+        running: flags.has('running'),
         healthy: members !== undefined,
-        cluster: members === undefined ? undefined : clusterIn(members),
+        cluster: members === undefined ? undefined : parseClusterId(members),
         members: members === undefined ? [] : parseMembers(members, health),
       };
     },
   };
 }
 
-const clusterIn = (members: string): string =>
-  BigInt(header.parse(parseEtcdJson(members)).header.cluster_id).toString(16);
+const parseClusterId = (members: string): string =>
+  BigInt(headerSchema.parse(parseEtcdJson(members)).header.cluster_id).toString(16);
 
-/** No other etcd is here: neither kubeadm's own member nor data that this role has not made. */
+/** Rejects a host that has a stacked etcd member, or etcd data that this role did not create. */
 export const noOtherEtcd = (dataDir: string): Resource<string> =>
   precondition('etcd-data', dataDir, {
     probe: {
@@ -74,15 +71,15 @@ elif [ ! -e ${memberMarker} ] && ls ${dataDir}/member/wal/*.wal >/dev/null 2>&1;
 fi`,
       parse: (out) => out.toString('utf8').trim(),
     },
-    refuse(found) {
-      if (found === 'pod') {
-        return refused('kubeadm runs a member of etcd here, beside the API server', {
-          fix: 'a cluster that stands keeps its topology: cluster.etcd: stacked. If it is given up: `kubeadm reset` on the host',
+    refuse(conflict) {
+      if (conflict === 'pod') {
+        return refused('this host already runs a stacked etcd member managed by kubeadm', {
+          fix: 'set cluster.etcd: stacked, because an existing cluster cannot change its etcd topology; to discard that cluster, run `kubeadm reset` on the host',
         });
       }
-      if (found !== 'data') return undefined;
-      return refused(`${dataDir} holds etcd data that is not of this role’s making`, {
-        fix: `save or move away ${dataDir}/member, then run again. If you have restored it there for this very member: touch ${memberMarker}`,
+      if (conflict !== 'data') return undefined;
+      return refused(`${dataDir} contains etcd data that konverge did not create`, {
+        fix: `move ${dataDir}/member away and run again; if you restored it there for this member, run: touch ${memberMarker}`,
       });
     },
   });

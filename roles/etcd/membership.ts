@@ -3,51 +3,56 @@ import { etcdPeerUrl } from '../../lib/kubernetes/internal.ts';
 import { localEtcdctl } from './member-state.ts';
 
 /**
- * etcd lists the host as a member that learns: one that never comes up takes no quorum with it. `etcdctl` defines the shell
- * function `e`. etcd itself waits until all members have been connected for some seconds.
+ * Adds the host as a learner, which cannot cost the cluster its quorum if it never starts. `etcdctl` defines the shell
+ * function `e`. Retries, because etcd accepts a new member only after all members have been connected for a few
+ * seconds.
  */
 export function learnerAdded({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
   const url = etcdPeerUrl(address);
-  const listed = sh`list=$(e member list) || exit 1
+  const isListed = sh`list=$(e member list) || exit 1
 case $list in *${`, ${url}, `}*) ;; *) exit 1 ;; esac`;
-  return command(`etcd member ${name} announced`, {
+  return command(`etcd member ${name}`, {
+    changes: [{ path: 'add as a learner' }],
+    what: `add etcd member ${name} as a learner`,
     unless: sh`${etcdctl}
-${listed}`,
+${isListed}`,
     run: sh`${etcdctl}
 n=0
-until said=$(e member add ${name} --learner --peer-urls=${url} 2>&1); do
-  ( ${listed} ) && exit 0
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { echo "$said" >&2; exit 1; }
+until output=$(e member add ${name} --learner --peer-urls=${url} 2>&1); do
+  ( ${isListed} ) && exit 0
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { echo "$output" >&2; exit 1; }
   sleep 3
 done`,
   });
 }
 
-/** The host's member votes. etcd agrees to that once it has caught up. */
+/** Promotes the host's learner to a voting member. etcd allows this once the learner has caught up. */
 export function memberPromoted({ name, address }: HostView, etcdctl: Script): Resource<unknown> {
   const url = etcdPeerUrl(address);
-  const own = sh`own=$(e member list | grep -F ${`, ${url}, `})`;
-  return command(`etcd member ${name} votes`, {
+  const findMember = sh`member=$(e member list | grep -F ${`, ${url}, `})`;
+  return command(`voting etcd member ${name}`, {
+    changes: [{ path: 'promote the learner' }],
+    what: `promote etcd member ${name}`,
     unless: sh`${etcdctl}
-${own} || exit 1
-case $own in *', started, '*', false') ;; *) exit 1 ;; esac`,
+${findMember} || exit 1
+case $member in *', started, '*', false') ;; *) exit 1 ;; esac`,
     run: sh`${etcdctl}
-${own} || { echo ${`no member at ${url}`} >&2; exit 1; }
+${findMember} || { echo ${`no member at ${url}`} >&2; exit 1; }
 n=0
-until said=$(e member promote "\${own%%,*}" 2>&1); do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo "$said" >&2; exit 1; }
+until output=$(e member promote "\${member%%,*}" 2>&1); do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo "$output" >&2; exit 1; }
   sleep 2
 done`,
     timeout: 400,
   });
 }
 
-/** Waits until the host's own member answers as one that votes does, with a quorum behind it. */
+/** Waits until the local member is a healthy voting member of a cluster with quorum. */
 export function memberReady({ name, address }: HostView): Resource<unknown> {
-  return waitFor(`etcd answers on ${name}`, {
+  return waitFor(`etcd member ${name} is healthy`, {
     until: sh`${localEtcdctl(address)}
 e endpoint health`,
     seconds: 120,
-    fix: `look at \`journalctl -u etcd\` on ${name}: can it reach port 2380 of the other members, and they its own? A run that is started again goes on from here`,
+    fix: `see \`journalctl -u etcd\` on ${name} and check that all members can reach each other on port 2380, then run again to resume`,
   });
 }

@@ -4,20 +4,20 @@ import { listOtherHosts, queryHosts } from '../../lib/kubernetes/internal.ts';
 export interface Peer<State> {
   readonly name: string;
   readonly reach: HostHandle | undefined;
-  /** undefined = it cannot be reached */
+  /** Undefined if the host is unreachable. */
   readonly state: State | undefined;
 }
 
 export const etcdHosts = (inventory: readonly HostView[], group: string): readonly HostView[] =>
   inventory.filter(({ groups }) => groups.includes(group));
 
-/** Asks every etcd host but this one the same, all at once. */
+/** Runs a probe on all other etcd hosts concurrently. */
 export async function probeEtcdPeers<State>(
   context: Context,
   group: string,
-  question: (host: HostView) => Probe<State>,
+  createProbe: (host: HostView) => Probe<State>,
 ): Promise<readonly Peer<State>[]> {
   const others = listOtherHosts(context, etcdHosts(context.inventory, group));
-  const answers = await queryHosts(context, others, (reach) => reach.read(question(reach.host)));
-  return answers.map(({ host: { name }, reach, answer }) => ({ name, reach, state: answer }));
+  const results = await queryHosts(context, others, (reach) => reach.read(createProbe(reach.host)));
+  return results.map(({ host: { name }, reach, answer }) => ({ name, reach, state: answer }));
 }

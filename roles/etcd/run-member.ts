@@ -17,53 +17,57 @@ import type { Peer } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
 export interface MemberInputs {
-  readonly own: MemberState;
+  readonly local: MemberState;
   readonly peers: readonly Peer<MemberState>[];
-  /** etcd is restarted when one of these is newer than what runs */
-  readonly basis: readonly AnyResource[];
-  /** under `--check`: the host that will have begun the cluster by the time it is this one's turn */
-  readonly founder: string | undefined;
+  /** etcd is restarted if one of these changed since it started. */
+  readonly restartOn: readonly AnyResource[];
+  /** In a dry run: the earlier host that would have bootstrapped the cluster. */
+  readonly bootstrapHost: string | undefined;
 }
 
-/** The host's member runs, votes, and has a quorum behind it. @throws Refused with what to do, where going on would do harm */
-export async function runMember(context: Context, vars: EtcdVars, turn: MemberInputs): Promise<void> {
+/** Starts the host's member and makes it a healthy voting member. @throws Refused if proceeding would be unsafe */
+export async function runMember(context: Context, vars: EtcdVars, inputs: MemberInputs): Promise<void> {
   const { host, ensure, note } = context;
-  const others = turn.peers.map(({ name, state }) => ({ name, witness: state }));
-  const scene = { ...host, own: turn.own, others, assumeNoCluster: vars.assumeNoCluster };
-  const decision = afterFounding(decideMember(scene), turn.founder);
+    const situation = { ...host, local: inputs.local, others: inputs.peers, assumeNoCluster: vars.assumeNoCluster };
+  const decision = adjustForDryRun(decideMember(situation), inputs.bootstrapHost);
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   const { steps } = decision;
-  if (steps.length > 0) note(decision.why);
-  const via = turn.peers.find(({ name }) => name === decision.via);
-  await announce(context, steps, via);
-  const begins = steps.includes('start') && !turn.own.data;
-  if (begins) await ensure(beginning(context, vars, steps, via));
-  await started(context, turn);
-  if (steps.includes('vote')) await via?.reach?.ensure(memberPromoted(host, localEtcdctl(via.reach.host.address)));
-  if (canReachQuorum(scene, decision)) await ensure(memberReady(host), beginsNoMore(context, begins));
-  else note('it runs; there is no quorum until other members do as well');
+  if (steps.length > 0) note(decision.reason);
+  const via = inputs.peers.find(({ name }) => name === decision.via);
+  await registerMember(context, steps, via);
+  const isFirstStart = steps.includes('start') && !inputs.local.hasData;
+  if (isFirstStart) await ensure(initialEnvFile(context, vars, steps, via));
+  await startMember(context, inputs);
+  if (steps.includes('promote')) await via?.reach?.ensure(memberPromoted(host, localEtcdctl(via.reach.host.address)));
+  if (canReachQuorum(situation, decision)) await ensure(memberReady(host), initialEnvRemoved(context, isFirstStart));
+  else note('etcd is running, but has no quorum until more members start');
 }
 
-/** etcd runs with what lies on the host. One that has to restart, and leads, hands over first: who asks just then could get an error. */
-async function started({ host, ensure, read }: Context, { own, basis }: MemberInputs): Promise<void> {
-  const daemon = service('etcd.service', { enabled: true, running: true, restartOn: basis });
-  if (own.healthy && daemon.diff(await read(daemon.probe), { changed: () => false }).length > 0) {
+/** Starts or restarts etcd. A leader transfers leadership before it restarts, so that client requests do not fail. */
+async function startMember({ host, ensure, read }: Context, { local, restartOn }: MemberInputs): Promise<void> {
+  const etcdService = service('etcd.service', { enabled: true, running: true, restartOn });
+  if (local.healthy && etcdService.diff(await read(etcdService.probe), { changed: () => false }).length > 0) {
     await ensure(transferLeadership(host.name, localEtcdctl(host.address)));
   }
   await ensure(
     file(memberMarker, { content: 'The data of etcd.service on this host is of konverge’s making.\n' }),
-    daemon,
+    etcdService,
   );
 }
 
-/** `--check` changes nothing, so that for each host there seems to be no cluster yet. */
-function afterFounding(decision: MemberDecision, founder: string | undefined): MemberDecision {
-  if (founder === undefined || decision.refuse !== undefined || !decision.steps.includes('found')) return decision;
-  return { steps: ['add', 'start', 'vote'], why: `${founder} will have begun the cluster`, via: founder };
+/** A dry run changes nothing, so every host would otherwise decide to bootstrap the cluster. */
+function adjustForDryRun(decision: MemberDecision, bootstrapHost: string | undefined): MemberDecision {
+  if (bootstrapHost === undefined || decision.refuse !== undefined || !decision.steps.includes('bootstrap'))
+    return decision;
+  return {
+    steps: ['add', 'start', 'promote'],
+    reason: `${bootstrapHost} will bootstrap the etcd cluster first`,
+    via: bootstrapHost,
+  };
 }
 
-/** etcd knows of the member. Shows the arithmetic first, and refuses what would cost the quorum. */
-async function announce(
+/** Removes a stale member and adds the host as a learner, as `steps` requires. Refuses to break quorum. */
+async function registerMember(
   { host, note }: Context,
   steps: readonly MemberStep[],
   via: Peer<MemberState> | undefined,
@@ -76,7 +80,7 @@ async function announce(
     const { allowed, sum } = checkMemberRemoval(members, stale);
     if (!allowed) {
       throw refused(`etcd would lose its quorum: ${sum}`, {
-        fix: 'bring the other members back first (`systemctl status etcd`, `journalctl -u etcd` on them)',
+        fix: 'recover the other members first: see `systemctl status etcd` and `journalctl -u etcd` on their hosts',
       });
     }
     note(`etcd: ${sum}`);
@@ -85,30 +89,33 @@ async function announce(
   if (steps.includes('add')) await via.reach.ensure(learnerAdded(host, etcdctl));
 }
 
-function beginning(
+function initialEnvFile(
   { host }: Context,
   { token }: EtcdVars,
   steps: readonly MemberStep[],
   via: Peer<MemberState> | undefined,
 ) {
   const { name, address } = host;
-  const own = { name, peerUrl: etcdPeerUrl(address) };
-  const members = [...(via?.state?.members ?? []).flatMap(asInitial).filter((each) => !isSame(each, own)), own];
-  const state = steps.includes('found') ? 'new' : 'existing';
+  const local = { name, peerUrl: etcdPeerUrl(address) };
+  const members = [
+    ...(via?.state?.members ?? []).flatMap(toInitialMembers).filter((member) => !isSameHost(member, local)),
+    local,
+  ];
+  const state = steps.includes('bootstrap') ? 'new' : 'existing';
   return file(initialEnv, { content: initialEnvironment({ state, token, address, members }) });
 }
 
-/** What it began with is gone: the unit says why. `began`: in this run, or, under `--check`, in the one to come. */
-const beginsNoMore = ({ check }: Context, began: boolean): AnyResource =>
-  check && began ? planned('absent', initialEnv, [{ path: 'path', from: 'a file' }]) : absent(initialEnv);
+/** Removes the initial cluster settings; the unit template explains why. In a dry run, the file was never written. */
+const initialEnvRemoved = ({ check }: Context, wasFirstStart: boolean): AnyResource =>
+  check && wasFirstStart ? planned('absent', initialEnv, [{ path: 'delete the file' }]) : absent(initialEnv);
 
-interface Initial {
+interface InitialMember {
   readonly name: string;
   readonly peerUrl: string;
 }
 
-const asInitial = ({ id, name, peerUrls }: EtcdMember): readonly Initial[] =>
+const toInitialMembers = ({ id, name, peerUrls }: EtcdMember): readonly InitialMember[] =>
   peerUrls.map((peerUrl) => ({ name: name || `unnamed-${id}`, peerUrl }));
 
-/** The same host: of the old self of a machine that was built anew nothing is left. */
-const isSame = (a: Initial, b: Initial): boolean => a.name === b.name || a.peerUrl === b.peerUrl;
+/** Matches by name or peer URL, so that the stale entry of a reinstalled host is dropped. */
+const isSameHost = (a: InitialMember, b: InitialMember): boolean => a.name === b.name || a.peerUrl === b.peerUrl;

@@ -1,12 +1,10 @@
 import { trustedZones } from '../../lib/compat/firewalld-zones.ts';
 import { isLegacyFirewall, withFirewalldPorts } from '../../lib/compat/ports.ts';
 import { defineRole, pkg, service } from '../../lib/index.ts';
-import { anyonesService, openToAnyone } from './open-to-anyone.ts';
-import { opened } from './opened.ts';
-import { hostsService, policies } from './rules.ts';
+import { hostsService, policies, publicService, publicServiceEnabled, serviceFile } from './rules.ts';
 import { firewalldVars } from './vars.ts';
 
-/** Afterwards no firewall runs, or firewalld runs and lets through what the cluster needs. */
+/** Disables the firewall, or configures firewalld to allow the cluster's traffic. */
 export const firewalld = defineRole({
   name: 'firewalld',
   vars: firewalldVars.overwrite(withFirewalldPorts),
@@ -15,37 +13,39 @@ export const firewalld = defineRole({
     (vars.podSubnet === undefined || (vars.nodeNetwork === undefined && !isLegacyFirewall(vars)))
       ? [
           {
-            message: 'firewalld: mode rules would keep hosts and pods from each other',
-            fix: 'give nodeNetwork and podSubnet too',
+            message:
+              'firewalld: mode rules needs nodeNetwork and podSubnet, or it would block traffic between hosts and pods',
+            fix: 'set nodeNetwork and podSubnet',
           },
         ]
       : [],
-  async run({ ensure }, { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra }) {
+  async run({ ensure, note }, { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra }) {
     if (mode === 'off' || podSubnet === undefined) {
-      // Ubuntu's ufw drops as much; a host that has neither is as wished.
+      // ufw on Ubuntu blocks the same traffic. A host that has neither service needs no change.
       const off = { enabled: false, running: false };
       await ensure(service('firewalld.service', off), service('ufw.service', off));
       return;
     }
-    const asked = [...ports, ...extra.map((what) => ({ what, owner: 'asked for', askedBy: 'anyone' as const }))];
+    const allPorts = [...ports, ...extra.map((what) => ({ what, owner: 'asked for', askedBy: 'anyone' as const }))];
+    if (allPorts.length === 0) note('no cluster port is opened: mode is rules, but ports is empty');
     if (nodeNetwork === undefined) {
       // Deprecated form: every port is open to anyone, and the cluster's subnets are trusted.
-      const all = opened(
-        anyonesService,
-        asked.filter(({ askedBy }) => askedBy !== 'itself'),
+      const publicPorts = serviceFile(
+        publicService,
+        allPorts.filter(({ askedBy }) => askedBy !== 'itself'),
       );
-      const running = service('firewalld.service', { enabled: true, running: true, reloadOn: [all] });
-      await ensure(pkg('firewalld'), all, running, trustedZones([podSubnet, serviceSubnet ?? []].flat()));
+      const running = service('firewalld.service', { enabled: true, running: true, reloadOn: [publicPorts] });
+      await ensure(pkg('firewalld'), publicPorts, running, trustedZones([podSubnet, serviceSubnet ?? []].flat()));
       return;
     }
     const files = [
-      opened(
-        anyonesService,
-        asked.filter(({ askedBy }) => askedBy === 'anyone'),
+      serviceFile(
+        publicService,
+        allPorts.filter(({ askedBy }) => askedBy === 'anyone'),
       ),
-      opened(
+      serviceFile(
         hostsService,
-        asked.filter(({ askedBy }) => askedBy === 'hosts'),
+        allPorts.filter(({ askedBy }) => askedBy === 'hosts'),
       ),
       ...policies({ nodeNetwork, podSubnet }),
     ];
@@ -53,7 +53,7 @@ export const firewalld = defineRole({
       pkg('firewalld'),
       ...files,
       service('firewalld.service', { enabled: true, running: true, reloadOn: files }),
-      openToAnyone(),
+      publicServiceEnabled(),
     );
   },
 });

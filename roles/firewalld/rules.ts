@@ -1,17 +1,18 @@
-import { type AnyResource, file } from '../../lib/index.ts';
+import { type AnyResource, command, file, lines, sh } from '../../lib/index.ts';
+import type { Port } from '../../lib/kubernetes/internal.ts';
 
 export interface Networks {
   readonly nodeNetwork: string;
   readonly podSubnet: string;
 }
 
-/** A service of firewalld's that the role writes: what hosts of the cluster ask of each other. */
+/** The firewalld service for ports that only cluster hosts may use. */
 export const hostsService = 'konverge-hosts';
 
 /**
- * What holds whatever the zone of an interface says, firewalld.policy(5). To this host: hosts ask what they must, pods all. Through it: pods
- * reach everyone, and hosts every pod. The latter's own packets come so where no tunnel is between, and those of a NodePort
- * whose pod runs elsewhere.
+ * Returns policies that apply in every zone: firewalld.policy(5). Inbound, cluster hosts may use the cluster ports and
+ * pods may use any port. Forwarded traffic is allowed from pods to anywhere and from hosts to pods. The latter covers
+ * unencapsulated traffic and NodePort traffic for a pod on another node.
  */
 export function policies({ nodeNetwork, podSubnet }: Networks): readonly AnyResource[] {
   const fromHosts = `<source address="${nodeNetwork}"/>`;
@@ -22,14 +23,59 @@ export function policies({ nodeNetwork, podSubnet }: Networks): readonly AnyReso
   ];
 }
 
-const policy = (name: string, to: 'HOST' | 'ANY', accepted: readonly string[]): AnyResource =>
+const policy = (name: string, egressZone: 'HOST' | 'ANY', accepted: readonly string[]): AnyResource =>
   file(`/etc/firewalld/policies/${name}.xml`, {
     content: `<?xml version="1.0" encoding="utf-8"?>
 <policy target="CONTINUE">
   <short>${name}</short>
   <description>Written by konverge; changes are lost.</description>
   <ingress-zone name="ANY"/>
-  <egress-zone name="${to}"/>
-${accepted.map((each) => `  <rule family="ipv4">${each}<accept/></rule>\n`).join('')}</policy>
+  <egress-zone name="${egressZone}"/>
+${accepted.map((rule) => `  <rule family="ipv4">${rule}<accept/></rule>\n`).join('')}</policy>
 `,
   });
+
+/** The firewalld service for ports that are open to all sources. */
+export const publicService = 'konverge';
+
+/** Adds the public service to the default zone, permanently and at runtime. The zone is otherwise left unchanged. */
+export function publicServiceEnabled(): AnyResource {
+  return command('firewalld default zone', {
+    unless: lines(defaultZone, isPermanent, isActive),
+    run: lines(
+      defaultZone,
+      sh`
+firewall-cmd --quiet --permanent --zone="$zone" --add-service=${publicService} &&
+firewall-cmd --quiet --zone="$zone" --add-service=${publicService}`,
+    ),
+    changes: [{ path: `add service ${publicService}` }],
+  });
+}
+
+const defaultZone = sh`
+zone=$(sed -n 's/^DefaultZone=[[:space:]]*//p' /etc/firewalld/firewalld.conf 2>/dev/null)
+[ "$zone" ] || zone=public`;
+
+// firewall-cmd is slow to start, so read the permanent configuration from its file: firewalld.zone(5).
+const isPermanent = sh`grep -qs ${`<service name="${publicService}"/>`} "/etc/firewalld/zones/$zone.xml" || exit 1`;
+
+// Exit code 252 means that firewalld is not running. The permanent configuration applies once it starts.
+const isActive = sh`firewall-cmd --quiet --zone="$zone" --query-service=${publicService} 2>/dev/null || [ $? = 252 ]`;
+
+/** Defines a firewalld service with the given ports and IP protocols: firewalld.service(5). */
+export function serviceFile(name: string, ports: readonly Port[]): AnyResource {
+  const elements = ports.map(({ what, owner = 'the network plugin' }) => {
+    const [port, protocol] = what.split('/');
+    const element =
+      protocol === undefined ? `<protocol value="${what}"/>` : `<port port="${port}" protocol="${protocol}"/>`;
+    return `  ${element} <!-- ${owner} -->\n`;
+  });
+  return file(`/etc/firewalld/services/${name}.xml`, {
+    content: `<?xml version="1.0" encoding="utf-8"?>
+<service>
+  <short>${name}</short>
+  <description>What this host of the Kubernetes cluster is asked for. Written by konverge; changes are lost.</description>
+${elements.join('')}</service>
+`,
+  });
+}

@@ -6,19 +6,25 @@ import { portSchema } from '../../lib/kubernetes/internal.ts';
 export const firewallMode = z
   .enum(['off', 'rules'])
   .default('off')
-  .describe('off: no firewall runs. rules: firewalld runs, with what the cluster needs open');
+  .describe('off: disable the firewall. rules: run firewalld and open the ports that the cluster needs');
 
 export const firewalldSettings = z.strictObject({
-  extra: z.array(fields.portRange).default([]).describe('more ports that anyone may ask: `9100/tcp`, `5000-5010/udp`'),
+  extra: z
+    .array(fields.portRange)
+    .default([])
+    .describe('additional ports to open to all sources, such as `9100/tcp` or `5000-5010/udp`'),
 });
 
 export const firewalldVars = firewalldSettings.extend({
   mode: firewallMode,
-  ports: z.array(portSchema).default([]).describe('what the host listens on; those that others ask are opened to them'),
+  ports: z
+    .array(portSchema)
+    .default([])
+    .describe('ports that the host listens on; each is opened to the sources that need it'),
   nodeNetwork: fields.network
     .optional()
-    .describe('the network of the hosts: what only they ask of each other is open to it; needed for `rules`'),
-  podSubnet: fields.network.optional().describe('traffic from these addresses is let through; needed for `rules`'),
+    .describe('network of the hosts, to which cluster-internal ports are opened; required for `rules`'),
+  podSubnet: fields.network.optional().describe('pod network, from which all traffic is allowed; required for `rules`'),
   ...legacyFirewalldVars,
 });
 

@@ -12,28 +12,26 @@ import {
 import { backendDrained, backendRestored } from './backend-state.ts';
 
 /**
- * haproxy runs on every control plane, and whichever holds the VIP sends the clients. One that is off sends nobody. What is given back
- * in the same breath is no change, and no line of `--check`; what a killed run had taken is one, of the role haproxy.
+ * Ensures a backend state on every reachable control-plane node, because any of them can hold the VIP. A temporary
+ * drain is not reported as a change, not even in a dry run. Restoring a backend after an interrupted run is reported, by
+ * the haproxy role.
  */
-async function onBalancers(context: Context, group: string, wish: Resource<unknown>): Promise<void> {
+async function ensureOnBalancers(context: Context, group: string, resource: Resource<unknown>): Promise<void> {
   for (const { name } of listControlPlanes(context.inventory, group)) {
-    const reach = await tryConnect(context, name);
-    if (reach !== undefined) await ifReachable(() => reach.ensure({ ...wish, gate: true }));
+    const balancer = await tryConnect(context, name);
+    if (balancer !== undefined) await ifReachable(() => balancer.ensure({ ...resource, gate: true }));
   }
 }
 
-/**
- * No load balancer sends new clients to the API server of this control plane, which is about to restart, and the member of etcd beside it
- * leads nobody.
- */
+/** Prepares this node's API server for a restart: drains it in every haproxy and moves etcd leadership away. */
 export async function takeOutOfService(context: Context, vars: ControlPlaneAccess): Promise<void> {
   const { host, ensure } = context;
-  await onBalancers(context, vars.controlPlaneGroup, backendDrained(host.name));
+  await ensureOnBalancers(context, vars.controlPlaneGroup, backendDrained(host.name));
   const etcdctl = sh`[ -e ${etcdManifest} ] || exit 0
 ${defineStackedEtcdctl(controlPlaneTarget(context, vars))}`;
   await ensure(transferLeadership(host.name, etcdctl));
 }
 
-/** Every load balancer sends clients to it again, unless somebody else took it out. */
+/** Re-enables this node's API server in every haproxy, unless an operator disabled it. */
 export const returnToService = (context: Context, group: string): Promise<void> =>
-  onBalancers(context, group, backendRestored(context.host.name));
+  ensureOnBalancers(context, group, backendRestored(context.host.name));

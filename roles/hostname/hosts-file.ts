@@ -1,6 +1,7 @@
+import { type AnyResource, command, edit, precondition, type Resource, refused, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
 
-/** A name and the address that our block in /etc/hosts gives for it. */
+/** An entry of the managed block in /etc/hosts. */
 export interface Entry {
   readonly name: string;
   readonly address: string;
@@ -8,44 +9,91 @@ export interface Entry {
 
 interface HostsLine {
   readonly address: string;
-  /** lower case, as names are compared without regard to it */
+  /** In lower case, because host names are case-insensitive. */
   readonly names: readonly string[];
-  /** what follows them, from the `#` on */
+  /** The trailing comment, including the `#`. */
   readonly comment: string;
 }
 
-/** One line of hosts(5). The address is empty on a line that has none. */
+/** Parses one line of hosts(5). The address is empty for a blank or comment line. */
 export function parseHostsLine(line: string): HostsLine {
   const [, text = '', comment = ''] = /^([^#]*)(.*)$/s.exec(line) ?? [];
   const [address = '', ...names] = text.split(/[ \t]+/).filter((word) => word !== '');
   return { address, names: names.map((name) => name.toLowerCase()), comment };
 }
 
-/** What asks for such a name means the machine it runs on: RFC 6761, and the names that RHEL and Debian add for IPv6. */
+/** Whether the name always means the local machine: RFC 6761, plus the IPv6 names that RHEL and Debian add. */
 export const isLoopbackName = (name: string): boolean =>
   /^(localhost[46]?|localdomain|ip6-[a-z]+)(\.|$)|\.localhost$/i.test(name);
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
-const addressesIn = memoize(
+const indexByName = memoize(
   (entries: readonly Entry[]) => new Map(entries.map(({ name, address }) => [name.toLowerCase(), address])),
 );
 
-/** Tells a line that gives another address for one of the entries; one that `offLoopback` mends is none. */
+/**
+ * Returns a predicate for lines that map an entry's name to another address. Loopback lines for `self` do not count,
+ * because `removeFromLoopback` corrects them.
+ */
 export function conflictMatcher(entries: readonly Entry[], self: string): (line: string) => boolean {
-  const wished = addressesIn(entries);
+  const addresses = indexByName(entries);
   return (line) => {
     const { address, names } = parseHostsLine(line);
-    return names.some((name) => (wished.get(name) ?? address) !== address && !(name === self && isLoopback(address)));
+    return names.some(
+      (name) => (addresses.get(name) ?? address) !== address && !(name === self && isLoopback(address)),
+    );
   };
 }
 
-/** The line without the name, also with a domain, if it is one of a loopback address; undefined = no name is left on it. */
+/** Removes `name`, with or without a domain, from a loopback line. Returns undefined if the line becomes empty. */
 export function removeFromLoopback(line: string, name: string): string | undefined {
   const { address, names, comment } = parseHostsLine(line);
-  const isOwn = (each: string): boolean => each === name || each.startsWith(`${name}.`);
-  if (!isLoopback(address) || !names.some(isOwn)) return line;
-  if (names.every(isOwn)) return comment === '' ? undefined : comment;
+  const isHostName = (alias: string): boolean => alias === name || alias.startsWith(`${name}.`);
+  if (!isLoopback(address) || !names.some(isHostName)) return line;
+  if (names.every(isHostName)) return comment === '' ? undefined : comment;
   const text = line.slice(0, line.length - comment.length);
-  return text.replaceAll(/[ \t]+[^ \t]+/g, (word) => (isOwn(word.trim().toLowerCase()) ? '' : word)) + comment;
+  return text.replaceAll(/[ \t]+[^ \t]+/g, (word) => (isHostName(word.trim().toLowerCase()) ? '' : word)) + comment;
 }
+
+/**
+ * Rejects a line outside the managed block that maps the API endpoint's name to another address. The first match in
+ * hosts(5) wins, so kubeadm and the kubelet would use that address. The line may be intentional, so it is not removed.
+ */
+export const noEndpointConflict = (endpoint: Entry): Resource<string> =>
+  precondition('conflicts', `/etc/hosts: ${endpoint.name}`, {
+    probe: { script: sh`cat /etc/hosts 2>/dev/null; exit 0`, parse: (out) => out.toString('utf8') },
+    refuse(text) {
+      const [first] = findConflictingAddresses(text, endpoint);
+      if (first === undefined) return undefined;
+      return refused(
+        `/etc/hosts maps the API endpoint ${endpoint.name} to ${first}, but the vars specify ${endpoint.address}`,
+        { fix: 'remove that line from /etc/hosts, or correct cluster.endpoint' },
+      );
+    },
+  });
+
+/** Returns the other addresses that lines outside the managed block give for the name. */
+function findConflictingAddresses(text: string, { name, address }: Entry): readonly string[] {
+  return text
+    .replace(/^# BEGIN cluster \(konverge\)$[^]*?^# END cluster \(konverge\)$/m, '')
+    .split('\n')
+    .map((line) => parseHostsLine(line.replace(/\r$/, '')))
+    .flatMap((line) => (line.address !== address && line.names.includes(name) ? [line.address] : []));
+}
+
+/**
+ * Removes the host's name from loopback lines, which the Debian installer and cloud-init create. Programs that resolve
+ * their own name (etcd, the kubelet, `hostname -i`) would otherwise use 127.0.1.1, which other hosts cannot reach.
+ */
+export const nameNotOnLoopback = (name: string): AnyResource =>
+  edit('/etc/hosts', { name: `${name} does not resolve to loopback`, each: (line) => removeFromLoopback(line, name) });
+
+const cloudInitConfig = '/etc/cloud/cloud.cfg.d/99-konverge.cfg';
+
+/** Prevents cloud-init, if installed, from resetting the hostname and /etc/hosts at the next boot. */
+export const cloudInitOverride: AnyResource = command('cloud-init preserves the hostname and /etc/hosts', {
+  unless: sh`[ ! -d /etc/cloud/cloud.cfg.d ] || grep -qx 'preserve_hostname: true' ${cloudInitConfig} 2>/dev/null`,
+  run: sh`printf '%s\n' 'preserve_hostname: true' 'manage_etc_hosts: false' >${cloudInitConfig}`,
+  changes: [{ path: `write ${cloudInitConfig}` }],
+});

@@ -1,18 +1,33 @@
-import { badInput, block, defineRole, hostname as hostnameResource } from '../../lib/index.ts';
+import { z } from 'zod';
+import { badInput, block, defineRole, fields, hostname as hostnameResource } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { noEndpointConflict } from './contradictions.ts';
-import { conflictMatcher, type Entry, isLoopbackName } from './hosts-file.ts';
-import { cloudInitOverride, nameNotOnLoopback } from './own-name.ts';
-import { hostnameVars } from './vars.ts';
+import {
+  cloudInitOverride,
+  conflictMatcher,
+  type Entry,
+  isLoopbackName,
+  nameNotOnLoopback,
+  noEndpointConflict,
+} from './hosts-file.ts';
 
-/** Afterwards the host is called as in the inventory, and every host (and the API's name) is found in /etc/hosts. */
+export const hostnameVars = z.strictObject({
+  endpoint: z
+    .strictObject({
+      name: fields.dnsName.describe('DNS name of the API endpoint'),
+      vip: fields.address.describe('address that the name resolves to'),
+    })
+    .optional()
+    .describe('API endpoint to add to /etc/hosts; default: only the inventory hosts are added'),
+});
+
+/** Sets the hostname to the inventory name, and adds all hosts and the API endpoint to /etc/hosts. */
 export const hostname = defineRole({
   name: 'hostname',
   dir: import.meta.dirname,
   vars: hostnameVars,
   async run({ host, inventory, ensure }, { endpoint }) {
     const api = endpoint && { name: endpoint.name, address: endpoint.vip };
-    const { entries, content } = blockOf(inventory)(api);
+    const { entries, content } = cachedBlock(inventory)(api);
     await ensure(
       ...(api === undefined ? [] : [noEndpointConflict(api)]),
       hostnameResource(host.name),
@@ -21,7 +36,7 @@ export const hostname = defineRole({
         name: 'cluster',
         content,
         create: true,
-        // hosts(5) is read from the top.
+        // The first match in hosts(5) wins.
         above: conflictMatcher(entries, host.name),
       }),
       cloudInitOverride,
@@ -29,19 +44,20 @@ export const hostname = defineRole({
   },
 });
 
-/** Every host has a line for every host: made once, and not 500 times 500. */
-const blockOf = memoize((hosts: readonly Entry[]) =>
-  memoize((api: Entry | undefined) => blockWith(api === undefined ? hosts : [...hosts, api]), JSON.stringify),
+/** The block is the same on every host, so it is built once per inventory. */
+const cachedBlock = memoize((hosts: readonly Entry[]) =>
+  memoize((api: Entry | undefined) => buildBlock(api === undefined ? hosts : [...hosts, api]), JSON.stringify),
 );
 
-function blockWith(entries: readonly Entry[]): { readonly entries: readonly Entry[]; readonly content: string } {
-  const odd = entries.find(({ name }) => isLoopbackName(name));
-  if (odd !== undefined) {
-    throw badInput(`${odd.name} is every machine's name for itself, and cannot be that of ${odd.address}`, {
-      fix: 'give it another name in the inventory, or in cluster.endpoint',
-    });
+function buildBlock(entries: readonly Entry[]): { readonly entries: readonly Entry[]; readonly content: string } {
+  const reserved = entries.find(({ name }) => isLoopbackName(name));
+  if (reserved !== undefined) {
+    throw badInput(
+      `${reserved.name} is reserved for the loopback address and cannot be the name of ${reserved.address}`,
+      {
+        fix: 'use another name in the inventory or in cluster.endpoint',
+      },
+    );
   }
   return { entries, content: entries.map(({ address, name }) => `${address} ${name}`).join('\n') };
 }
-
-export { hostnameVars } from './vars.ts';

@@ -1,60 +1,105 @@
-import { defineRole, file, pkg, refused, service, sh } from '../../lib/index.ts';
-import { refuse } from './refuse.ts';
-import { keepalivedVars } from './vars.ts';
+import {
+  type Diagnostic,
+  defineRole,
+  file,
+  type HostView,
+  pkg,
+  refused,
+  reveal,
+  service,
+  sh,
+} from '../../lib/index.ts';
+import { type KeepalivedVars, keepalivedVars } from './vars.ts';
 import { findVipInterface } from './vip-interface.ts';
 
-/** Afterwards exactly one of the members holds the virtual address, and another takes it when its haproxy dies. */
+/** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
 export const keepalived = defineRole({
   name: 'keepalived',
   dir: import.meta.dirname,
   vars: keepalivedVars,
-  refuse,
+  refuse: validateVars,
   async run({ ensure, facts, host, template, secretTemplate }, vars) {
-    const place = findVipInterface(facts, { ...vars, address: host.address });
-    if ('wrong' in place) throw refused(place.wrong, { fix: place.fix });
+    const vipInterface = findVipInterface(facts, { ...vars, address: host.address });
+    if ('wrong' in vipInterface) throw refused(vipInterface.wrong, { fix: vipInterface.fix });
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
-    const settings = file('/etc/keepalived/keepalived.conf', {
+    const configFile = file('/etc/keepalived/keepalived.conf', {
       content: secretTemplate('keepalived.conf.ejs', {
         ...vars,
         ...host,
         check,
-        ...place,
+        ...vipInterface,
         priority: vars.members.find(({ name }) => name === host.name)?.priority,
         peers: vars.members.filter(({ name }) => name !== host.name).map(({ address }) => address),
         authPass: vars.authPass,
       }),
       mode: 0o600,
       backup: true,
-      // Only 0 is well; 5 and 6 are settings that it would take and then not do (keepalived(8), --config-test).
+      // Exit codes 5 and 6 mean settings that keepalived would accept but ignore: see --config-test in keepalived(8).
       validate: (candidate) => sh`keepalived --config-test --use-file ${candidate}`,
     });
     await ensure(
       pkg(['keepalived', 'curl']),
       script,
-      settings,
-      service('keepalived.service', { enabled: true, running: true, reloadOn: [settings] }),
+      configFile,
+      service('keepalived.service', { enabled: true, running: true, reloadOn: [configFile] }),
     );
   },
 });
 
 /**
- * keepalived runs no script that anyone but root could write to. On RHEL the folder decides the SELinux label of what is
- * made in it, and only the scripts of this one may do what a check does (keepalived.fc of selinux-policy).
+ * keepalived runs only scripts that no user but root can modify. On RHEL, the directory determines the SELinux label,
+ * and only scripts in this one have the permissions that a check needs (keepalived.fc in selinux-policy).
  */
 const checkScript = {
   debian: '/etc/keepalived/check-haproxy.sh',
   rhel: '/usr/libexec/keepalived/check-haproxy.sh',
 } as const;
 
+/** Rejects settings that would prevent a failover, or that keepalived would silently misread. */
+function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: HostView): readonly Diagnostic[] {
+  const priorities = members.map((member) => member.priority);
+  const spread = Math.max(...priorities) - Math.min(...priorities);
+  return [
+    ...(members.some(({ name }) => name === host.name)
+      ? []
+      : [{ message: `${host.name} is not among the members`, fix: 'list every host that runs this role in members' }]),
+    ...(new Set(priorities).size === priorities.length
+      ? []
+      : [
+          {
+            message: `priorities are not unique: ${priorities.join(', ')}`,
+            fix: 'give each member a different priority',
+          },
+        ]),
+    ...members.flatMap(({ name, address }) =>
+      address === vip ? [{ message: `the VIP ${vip} is the address of ${name}`, fix: 'use an unused address' }] : [],
+    ),
+    // In keepalived.conf, `!` and `#` start a comment and a space ends the value, which would truncate the password.
+    ...(authPass === undefined || /^[\w.+=@%/-]+$/.test(reveal(authPass))
+      ? []
+      : [
+          {
+            message: 'authPass contains a character at which keepalived truncates it',
+            fix: 'use letters, digits and . + = @ % / _ -',
+          },
+        ]),
+    ...(members.length > 1 && -weight <= spread
+      ? [
+          {
+            message: `weight ${weight} cannot cause a failover: priorities differ by ${spread}`,
+            fix: `set weight to ${-spread - 1} or less`,
+          },
+        ]
+      : []),
+  ];
+}
+
+// Exported by earlier releases.
+export { placeOf } from '../../lib/compat/keepalived.ts';
 export {
   /** @deprecated Internal. */
   keepalivedPriority,
   keepalivedSettings,
   keepalivedVars,
 } from './vars.ts';
-// Exported by earlier releases.
-export {
-  /** @deprecated Internal. */
-  findVipInterface as placeOf,
-} from './vip-interface.ts';

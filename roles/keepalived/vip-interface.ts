@@ -1,51 +1,51 @@
 import type { Facts } from '../../lib/index.ts';
 import { cidrContains, parseAddress, parseCidr } from '../../lib/internal.ts';
 
-/** Where the virtual address goes on a host, or why it cannot. */
+/** The interface for the VIP, or the reason why the host has none. */
 export type VipInterface =
   | { readonly device: string; readonly prefix: string }
   | { readonly wrong: string; readonly fix: string };
 
-interface Wish {
+interface VipOptions {
   readonly address: string;
   readonly vip: string;
-  /** undefined = the one that holds the host's address */
+  /** Defaults to the interface that has the host's address. */
   readonly interface?: string | undefined;
 }
 
 /**
- * The interface for the VIP, and the prefix length of the network there. keepalived would put the address anywhere without a
- * word, and then nobody would find it.
+ * Finds the interface for the VIP and the prefix length of its network. keepalived accepts any interface without a
+ * warning, even one on which the VIP is unreachable.
  */
 export function findVipInterface(
   { interfaces }: Pick<Facts, 'interfaces'>,
-  { address, vip, interface: wished }: Wish,
+  { address, vip, interface: configured }: VipOptions,
 ): VipInterface {
-  const holder = interfaces.find(({ addresses }) => addresses.some((each) => each.startsWith(`${address}/`)));
-  const found = wished === undefined ? holder : interfaces.find(({ name }) => name === wished);
-  if (found === undefined) {
-    const there = interfaces.map(({ name, addresses }) => `${name} (${addresses.join(' ')})`).join(', ');
+  const holder = interfaces.find(({ addresses }) => addresses.some((cidr) => cidr.startsWith(`${address}/`)));
+  const selected = configured === undefined ? holder : interfaces.find(({ name }) => name === configured);
+  if (selected === undefined) {
+    const available = interfaces.map(({ name, addresses }) => `${name} (${addresses.join(' ')})`).join(', ');
     return {
-      wrong: `no interface ${wished ?? `with the address ${address}`}; there are: ${there}`,
+      wrong: `no interface ${configured ?? `with the address ${address}`}; available interfaces: ${available}`,
       fix: 'set keepalived.interface, or correct the address of the host in hosts.ts',
     };
   }
-  const own = found.addresses.find((each) => each.startsWith(`${address}/`));
-  if (own === undefined) {
-    const right = holder === undefined ? '' : `, ${holder.name} has`;
+  const hostCidr = selected.addresses.find((cidr) => cidr.startsWith(`${address}/`));
+  if (hostCidr === undefined) {
+    const hint = holder === undefined ? '' : `; ${holder.name} has it`;
     return {
-      wrong: `the interface ${found.name} has not the address ${address} of the host${right}`,
-      fix: 'leave keepalived.interface out: the one with the address of the host is taken',
+      wrong: `interface ${selected.name} does not have the host's address ${address}${hint}`,
+      fix: "remove keepalived.interface to use the interface that has the host's address",
     };
   }
-  const network = parseCidr(own);
-  const number = parseAddress(vip);
-  // A /32 says nothing of who else is there.
-  if (network !== undefined && network.prefix < 32 && number !== undefined && !cidrContains(network, number)) {
+  const network = parseCidr(hostCidr);
+  const vipAddress = parseAddress(vip);
+  // A /32 prefix gives no information about the surrounding network.
+  if (network !== undefined && network.prefix < 32 && vipAddress !== undefined && !cidrContains(network, vipAddress)) {
     return {
-      wrong: `the virtual address ${vip} is outside the network of ${found.name}, ${own}`,
-      fix: 'take a free address of that network as cluster.endpoint.vip, or correct the prefix length of the interface',
+      wrong: `the VIP ${vip} is outside the network of ${selected.name}, ${hostCidr}`,
+      fix: 'set cluster.endpoint.vip to an unused address in that network, or correct the prefix length of the interface',
     };
   }
-  return { device: found.name, prefix: own.split('/')[1] ?? '32' };
+  return { device: selected.name, prefix: hostCidr.split('/')[1] ?? '32' };
 }

@@ -3,30 +3,30 @@ import { type ClusterSettings, etcdTopology, type StaticPod } from '../../lib/ku
 const folder = '/etc/kubernetes';
 const pki = `${folder}/pki`;
 
-/** What `kubeadm certs renew` calls a certificate, and the file that it is in. */
+/** A certificate's name in `kubeadm certs renew`, and the file that contains it. */
 export interface Certificate {
   readonly name: string;
   readonly path: string;
 }
 
-/** A static pod, and the certificates that it reads at its start alone. */
+/** A static pod and the certificates that it reads only at startup. */
 export interface Consumer {
   readonly name: StaticPod;
   readonly paths: readonly string[];
-  /** where it shows the first of them */
+  /** The port on which it serves the first of those certificates. */
   readonly port?: number;
 }
 
 /** Source: https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/ */
 export function listCertificates(settings: ClusterSettings): readonly Certificate[] {
-  const ofEtcd = ['server', 'peer', 'healthcheck-client'].map((name) => ({
+  const etcdCertificates = ['server', 'peer', 'healthcheck-client'].map((name) => ({
     name: `etcd-${name}`,
     path: `${pki}/etcd/${name}.crt`,
   }));
   const named = (name: string, path: string): Certificate => ({ name, path });
   const stacked = etcdTopology(settings) === 'stacked';
   return [
-    ...(stacked ? [...ofEtcd, named('apiserver-etcd-client', `${pki}/apiserver-etcd-client.crt`)] : []),
+    ...(stacked ? [...etcdCertificates, named('apiserver-etcd-client', `${pki}/apiserver-etcd-client.crt`)] : []),
     ...['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'].map((name) => named(name, `${pki}/${name}.crt`)),
     ...['admin.conf', 'super-admin.conf', 'controller-manager.conf', 'scheduler.conf'].map((name) =>
       named(name, `${folder}/${name}`),
@@ -34,16 +34,21 @@ export function listCertificates(settings: ClusterSettings): readonly Certificat
   ];
 }
 
-/** In the order in which they are restarted: what the others stand on comes first. */
+/** Lists the components in restart order, dependencies first. */
 export function listConsumers(settings: ClusterSettings): readonly Consumer[] {
   const { external } = settings.etcd;
-  const toEtcd = external === undefined ? `${pki}/apiserver-etcd-client.crt` : external.certFile;
+  const etcdClientCertificate = external === undefined ? `${pki}/apiserver-etcd-client.crt` : external.certFile;
   const etcd: Consumer = { name: 'etcd', paths: [`${pki}/etcd/server.crt`, `${pki}/etcd/peer.crt`], port: 2379 };
   return [
     ...(external === undefined ? [etcd] : []),
     {
       name: 'kube-apiserver',
-      paths: [`${pki}/apiserver.crt`, `${pki}/apiserver-kubelet-client.crt`, `${pki}/front-proxy-client.crt`, toEtcd],
+      paths: [
+        `${pki}/apiserver.crt`,
+        `${pki}/apiserver-kubelet-client.crt`,
+        `${pki}/front-proxy-client.crt`,
+        etcdClientCertificate,
+      ],
       port: settings.apiPort,
     },
     { name: 'kube-controller-manager', paths: [`${folder}/controller-manager.conf`] },

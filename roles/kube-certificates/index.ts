@@ -1,5 +1,7 @@
-import { type Context, defineRole, pkg, sh, waitFor } from '../../lib/index.ts';
+import { z } from 'zod';
+import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import {
+  clusterShape,
   controlPlaneTarget,
   defineKubectl,
   defineStackedEtcdctl,
@@ -10,14 +12,31 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
-import { quorumProbe } from './quorum.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from './renew.ts';
 import { certificatesInUse, consumerProbe, reasonToRestart } from './restart.ts';
-import { type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
+
+export const certificatesSettings = z.strictObject({
+  days: z
+    .int()
+    .min(1)
+    .max(364)
+    .default(364)
+    .describe(
+      'npx konverge renew renews certificates with fewer days left; kubeadm issues them for 365 days, so 364 skips only those issued today',
+    ),
+});
+
+export const kubeCertificatesVars = certificatesSettings.extend({
+  step: z.enum(['renew', 'take-up']).describe('step to run; use one play per step, in this order'),
+  ...clusterShape,
+});
+
+type KubeCertificatesVars = z.output<typeof kubeCertificatesVars>;
 
 /**
- * Two steps, a play each. `renew`: the certificates that kubeadm made on this control plane have a year again. `take-up`: everything that
- * reads them runs with them, by the serial number that it shows; one control plane at a time (`serial: 1`), one component after the other.
+ * Renews the kubeadm certificates of a control-plane node in two steps, one play each. `renew` reissues them for a
+ * year. `take-up` restarts the components that use them, one at a time, and verifies the serial number that each
+ * serves. Run `take-up` on one node at a time (`serial: 1`).
  */
 export const kubeCertificates = defineRole({
   name: 'kube-certificates',
@@ -25,7 +44,7 @@ export const kubeCertificates = defineRole({
   run: (context, vars) => steps[vars.step](context, vars),
 });
 
-const steps = { renew, 'take-up': takeUp } as const;
+const steps = { renew, 'take-up': restartConsumers } as const;
 
 async function renew(context: Context, vars: KubeCertificatesVars): Promise<void> {
   const { host, ensure, read, check } = context;
@@ -34,37 +53,39 @@ async function renew(context: Context, vars: KubeCertificatesVars): Promise<void
   const { now } = await read(certificatesProbe(certificates));
   await ensure(certificatesRenewed(certificates, now, vars.days));
   if (check || etcdTopology(vars) === 'external') return;
-  // Members whose certificates have expired let nobody in: none can wait for the others, so all of them restart at once.
+  // Members with expired certificates reject their peers. A rolling restart would never regain quorum, so all of them
+  // restart at once.
   const [etcd] = listConsumers(vars);
   if (etcd === undefined || (await read(quorumProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars)))))) return;
   await ensure(certificatesInUse(etcd, host.address));
 }
 
-async function takeUp(context: Context, vars: KubeCertificatesVars): Promise<void> {
+async function restartConsumers(context: Context, vars: KubeCertificatesVars): Promise<void> {
   const { host, ensure, read } = context;
   const certificates = listCertificates(vars);
   const consumers = listConsumers(vars);
-  const left = context.check ? await read(certificatesProbe(certificates)) : undefined;
-  const planned = left === undefined ? [] : findDueCertificates(left, left.now, vars.days).map(({ path }) => path);
-  const uses = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
-  if (planned.length > 0 || uses.some((use) => reasonToRestart(use) !== undefined)) {
+  const current = context.check ? await read(certificatesProbe(certificates)) : undefined;
+  const duePaths =
+    current === undefined ? [] : findDueCertificates(current, current.now, vars.days).map(({ path }) => path);
+  const states = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
+  if (duePaths.length > 0 || states.some((state) => reasonToRestart(state) !== undefined)) {
     await takeOutOfService(context, vars);
     for (const consumer of consumers) {
-      const renewing = consumer.paths.some((path) => planned.includes(path));
+      const renewing = consumer.paths.some((path) => duePaths.includes(path));
       await ensure(certificatesInUse(consumer, host.address, renewing));
-      await ensure(healthy(context, vars, consumer));
+      await ensure(waitForConsumer(context, vars, consumer));
     }
   }
   await returnToService(context, vars.controlPlaneGroup);
 }
 
-/** What is waited for before the next component restarts. Of etcd not the API server: that may itself wait for its restart. */
-function healthy(context: Context, vars: KubeCertificatesVars, { name }: Consumer) {
+/** Waits for a restarted component. The etcd check bypasses the API server, which may still need its own restart. */
+function waitForConsumer(context: Context, vars: KubeCertificatesVars, { name }: Consumer) {
   const { host } = context;
   const api = hostApiServer(host, vars);
   if (name === 'etcd') {
-    const log = `kubectl -n kube-system logs etcd-${host.name}`;
-    return waitForEtcdMember(host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), log);
+    const logCommand = `kubectl -n kube-system logs etcd-${host.name}`;
+    return waitForEtcdMember(host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), logCommand);
   }
   if (name === 'kube-apiserver') return waitForApiServer(host.name, api);
   const pod = `${name}-${host.name}`;
@@ -73,8 +94,21 @@ function healthy(context: Context, vars: KubeCertificatesVars, { name }: Consume
     until: sh`${defineKubectl(api)}
 [ "$(k -n kube-system get pod ${pod} -o ${template})" = True ]`,
     seconds: 120,
-    fix: `look at \`kubectl -n kube-system describe pod ${pod}\``,
+    fix: `see \`kubectl -n kube-system describe pod ${pod}\``,
   });
 }
 
-export { certificatesSettings, kubeCertificatesVars } from './vars.ts';
+/**
+ * Checks whether the member has quorum. It retries for 30 seconds, because an election may be in progress and a false
+ * negative would restart all members at once. `etcdctl` defines the shell function `e`.
+ */
+const quorumProbe = (etcdctl: Script): Probe<boolean> => ({
+  script: sh`${etcdctl}
+seconds=${scaledTimeout(6)} n=0
+until e endpoint health >/dev/null 2>&1; do
+  n=$((n + 1)); [ $n -lt 5 ] || exit 0
+  sleep 1
+done
+echo yes`,
+  parse: (out) => out.toString('utf8').trim() === 'yes',
+});

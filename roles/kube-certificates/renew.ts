@@ -2,21 +2,21 @@ import { X509Certificate } from 'node:crypto';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
 import type { Certificate } from './catalog.ts';
 
-/** One certificate as it lies on the host. */
+/** The state of one certificate on the host. */
 export interface CertificateStatus extends Certificate {
-  /** undefined = there is none that can be read */
-  readonly until: Date | undefined;
-  /** false: the run that made it died between the key and the certificate */
+  /** The expiry date, or undefined if the certificate is missing or unreadable. */
+  readonly expires: Date | undefined;
+  /** False if a renewal was interrupted between writing the key and the certificate. */
   readonly keyFits: boolean;
 }
 
 export interface CertificatesState {
-  /** by the host's own clock */
+  /** The host's current time. */
   readonly now: Date;
-  readonly found: readonly CertificateStatus[];
+  readonly statuses: readonly CertificateStatus[];
 }
 
-/** Reads certificates, those inside kubeconfigs too. Of the private keys nothing leaves the host. */
+/** Reads certificates, including those embedded in kubeconfigs. Private keys never leave the host. */
 export function certificatesProbe(certificates: readonly Certificate[]): Probe<CertificatesState> {
   const paths = certificates.map(({ path }) => path);
   return {
@@ -34,36 +34,40 @@ for f in ${paths}; do
 done`,
     parse(out) {
       const [first = '', ...parts] = out.toString('utf8').split(/^@@ /m);
-      const seen = new Map(parts.map((part) => [part.split(' ', 1)[0], part]));
+      const partsByPath = new Map(parts.map((part) => [part.split(' ', 1)[0], part]));
       return {
         now: new Date(Number(first.slice('now '.length)) * 1000),
-        found: certificates.map((each) => ({ ...each, ...readPart(seen.get(each.path) ?? '') })),
+        statuses: certificates.map((certificate) => ({
+          ...certificate,
+          ...parsePart(partsByPath.get(certificate.path) ?? ''),
+        })),
       };
     },
   };
 }
 
-function readPart(part: string): Pick<CertificateStatus, 'until' | 'keyFits'> {
+function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits'> {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(part) ?? [];
   const keyFits = part.split('\n', 1)[0]?.endsWith(' yes') === true;
-  return { keyFits, until: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo) };
+  return { keyFits, expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo) };
 }
 
-const day = 86_400_000;
+const msPerDay = 86_400_000;
 
-/** Those that are to be made anew: fewer than `days` left at `since`, or without their key. One that is not there is none of ours. */
+/** Returns the existing certificates that expire within `days` of `since` or do not match their key. */
 export const findDueCertificates = (
-  { found }: CertificatesState,
+  { statuses }: CertificatesState,
   since: Date,
   days: number,
 ): readonly CertificateStatus[] =>
-  found.filter(
-    ({ until, keyFits }) => until !== undefined && (!keyFits || until.getTime() < since.getTime() + days * day),
+  statuses.filter(
+    ({ expires, keyFits }) =>
+      expires !== undefined && (!keyFits || expires.getTime() < since.getTime() + days * msPerDay),
   );
 
 /**
- * Each certificate of kubeadm has `days` left, counted from `since`, when this run first looked: what is renewed in it is not
- * renewed again. What runs goes on with the old ones until it restarts.
+ * Renews the kubeadm certificates that expire within `days` of `since`. `since` is the time of this run's first probe,
+ * so that no certificate is renewed twice. Running components use the old certificates until they restart.
  */
 export function certificatesRenewed(
   certificates: readonly Certificate[],
@@ -72,13 +76,13 @@ export function certificatesRenewed(
 ): Resource<CertificatesState> {
   return {
     kind: 'certificates',
-    id: 'of kubeadm',
+    id: 'kubeadm',
     probe: certificatesProbe(certificates),
     diff: (state): readonly Change[] =>
-      findDueCertificates(state, since, days).map(({ path, until, keyFits }) => ({
+      findDueCertificates(state, since, days).map(({ path, expires, keyFits }) => ({
         path,
-        from: keyFits && until !== undefined ? `until ${until.toISOString().slice(0, 10)}` : 'without its private key',
-        to: 'a year',
+        from: keyFits && expires !== undefined ? `expires ${expires.toISOString().slice(0, 10)}` : 'key mismatch',
+        to: 'renewed for one year',
       })),
     async apply(host, state) {
       const names = findDueCertificates(state, since, days).map(({ name }) => name);

@@ -3,19 +3,19 @@ import { type Change, type Probe, type Resource, refused, sh } from '../../lib/i
 import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
 import type { Consumer } from './catalog.ts';
 
-/** What one component runs with. */
+/** The certificates that a component is running with. */
 export interface ConsumerState {
   readonly manifest: string;
-  /** seconds since it started; undefined = it does not run */
+  /** Seconds since the process started, or undefined if it is not running. */
   readonly age: number | undefined;
-  /** seconds since the youngest of its certificates was written */
-  readonly youngest: number;
-  /** serial numbers: of the file, and of what it shows to who connects; '' = it shows none */
+  /** Seconds since its newest certificate was written. */
+  readonly certificateAge: number;
+  /** Serial numbers of the certificate on disk and of the one served. Empty if the component serves none. */
   readonly file: string;
   readonly served: string;
 }
 
-/** `address`: of the host, where its servers listen. */
+/** `address` is the host address on which the components listen. */
 export function consumerProbe(consumer: Consumer, address: string): Probe<ConsumerState> {
   const { paths, port } = consumer;
   const [first = ''] = paths;
@@ -27,66 +27,69 @@ export function consumerProbe(consumer: Consumer, address: string): Probe<Consum
 openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null || echo`;
   return {
     script: sh`{ ${age}; } || echo
-now=$(date +%s); youngest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
-echo $((now - youngest))
+now=$(date +%s); newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
+echo $((now - newest))
 ${served}
 cat ${staticPodManifestPath(consumer.name)}`,
     parse(out) {
-      const [ran = '', youngest = '', file = '', shown = '', ...manifest] = out.toString('utf8').split('\n');
+      const [processAge = '', certificateAge = '', file = '', servedSerial = '', ...manifest] = out
+        .toString('utf8')
+        .split('\n');
       return {
         manifest: manifest.join('\n'),
-        age: ran.trim() === '' ? undefined : Number(ran),
-        youngest: Number(youngest),
+        age: processAge.trim() === '' ? undefined : Number(processAge),
+        certificateAge: Number(certificateAge),
         file: file.trim(),
-        served: shown.trim(),
+        served: servedSerial.trim(),
       };
     },
   };
 }
 
-/** Why it has to restart; undefined = it runs with what lies there. Pure. */
-export function reasonToRestart({ age, youngest, file, served }: ConsumerState): string | undefined {
-  if (age === undefined) return 'does not run';
-  if (file !== served) return `shows the certificate ${served.replace('serial=', '') || 'of nobody'}`;
-  return age > youngest ? 'started before its certificates were made' : undefined;
+/** Returns the reason why the component must restart, or undefined if it uses the certificates on disk. */
+export function reasonToRestart({ age, certificateAge, file, served }: ConsumerState): string | undefined {
+  if (age === undefined) return 'not running';
+  if (file !== served)
+    return served === '' ? 'serves no certificate' : `serves the old certificate ${served.replace('serial=', '')}`;
+  return age > certificateAge ? 'started before its certificates were renewed' : undefined;
 }
 
 export const annotation = 'konverge/certificates';
 
 /**
- * The manifest with another note on it: to the kubelet this is another pod, which takes the place of the one that runs.
- * @throws Refused when it holds none, as after a disk was full
+ * Returns the manifest with the annotation set to `value`. The kubelet treats it as a new pod and replaces the old one.
+ * @throws Refused if the manifest contains no pod, for example after the disk was full
  */
-export function withAnnotation(manifest: string, note: string): string {
+export function withAnnotation(manifest: string, value: string): string {
   const document = parseDocument(manifest, { version: '1.1' });
   if (!isMap(document.contents)) {
-    throw refused('its manifest below /etc/kubernetes/manifests holds no pod', {
-      fix: 'write it anew by `kubeadm init phase control-plane` or `kubeadm init phase etcd local`, then run this again',
+    throw refused('the static pod manifest in /etc/kubernetes/manifests contains no pod', {
+      fix: 'recreate it with `kubeadm init phase control-plane` or `kubeadm init phase etcd local`, then run again',
     });
   }
-  const notes = ['metadata', 'annotations'];
-  // Left to itself, the library would make an ordered map of YAML 1.1, which Kubernetes does not read.
-  if (!document.hasIn(notes)) document.setIn(notes, document.createNode({}));
-  document.setIn([...notes, annotation], note);
+  const annotationsPath = ['metadata', 'annotations'];
+  // By default, the library would create a YAML 1.1 ordered map, which Kubernetes cannot parse.
+  if (!document.hasIn(annotationsPath)) document.setIn(annotationsPath, document.createNode({}));
+  document.setIn([...annotationsPath, annotation], value);
   return document.toString({ lineWidth: 0 });
 }
 
 /**
- * The component runs with the certificates that lie on the host. It is restarted by a change of its manifest, in one step: at no
- * time is a manifest missing, whenever this ends. `renewing`: under `--check`, its certificates are still to be renewed.
+ * Restarts the component if it does not use the certificates on disk. The manifest is replaced atomically, so an
+ * interruption never leaves it missing. `renewing` is true in a dry run if the certificates would have been renewed.
  */
 export function certificatesInUse(consumer: Consumer, address: string, renewing = false): Resource<ConsumerState> {
   return {
     kind: 'certificates-in-use',
     id: consumer.name,
     probe: consumerProbe(consumer, address),
-    diff(use): readonly Change[] {
-      const reason = reasonToRestart(use) ?? (renewing ? 'started before its certificates will be made' : undefined);
-      return reason === undefined ? [] : [{ path: consumer.name, from: reason, to: 'restarted' }];
+    diff(state): readonly Change[] {
+      const reason = reasonToRestart(state) ?? (renewing ? 'its certificates will be renewed' : undefined);
+      return reason === undefined ? [] : [{ path: `restart (${reason})` }];
     },
-    async apply(host, use) {
-      const stdin = withAnnotation(use.manifest, new Date().toISOString());
-      await host.run(replaceStaticPod(consumer.name, port(consumer, address)), {
+    async apply(host, state) {
+      const stdin = withAnnotation(state.manifest, new Date().toISOString());
+      await host.run(replaceStaticPod(consumer.name, acceptsConnections(consumer, address)), {
         stdin,
         what: `restart ${consumer.name}`,
         timeout: 400,
@@ -95,8 +98,8 @@ export function certificatesInUse(consumer: Consumer, address: string, renewing 
   };
 }
 
-/** Exits 0 when it takes connections. */
-const port = ({ port: number }: Consumer, address: string) =>
-  number === undefined
+/** Exits 0 if the component accepts TLS connections. */
+const acceptsConnections = ({ port }: Consumer, address: string) =>
+  port === undefined
     ? sh`true`
-    : sh`openssl s_client -connect ${`${address}:${number}`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;
+    : sh`openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;

@@ -1,18 +1,24 @@
-import { defineRole } from '../../lib/index.ts';
-import { buildInitConfig, listControlPlanes } from '../../lib/kubernetes/internal.ts';
+import { z } from 'zod';
+import { defineRole, fields } from '../../lib/index.ts';
+import { buildInitConfig, clusterShape, listControlPlanes } from '../../lib/kubernetes/internal.ts';
 import { kubeImagesPresent } from './images-resource.ts';
-import { kubeImagesVars } from './vars.ts';
+
+export const kubeImagesSettings = z.strictObject({
+  extra: z.array(fields.taggedImage).default([]).describe('additional images to pull on every host'),
+});
+
+export const kubeImagesVars = kubeImagesSettings.extend(clusterShape);
 
 /**
- * Afterwards containerd holds the images that kubeadm wants for exactly this configuration: all of them on control planes,
- * those of every node on workers. So init and join need no network, and do not run into their time limits.
+ * Pre-pulls the images that kubeadm requires: all of them on control-plane nodes, and the node images on workers.
+ * `kubeadm init` and `kubeadm join` then need no registry and do not time out on slow pulls.
  */
 export const kubeImages = defineRole({
   name: 'kube-images',
   vars: kubeImagesVars,
   async run({ ensure, host, inventory }, vars) {
     const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
-    // Images do not depend on the machine, and with the same one all hosts are asked the same.
+    // The image list does not depend on the machine. Using the same one gives all hosts the same probe.
     const [machine = host] = controlPlanes;
     const config = buildInitConfig({ settings: vars, machine, controlPlanes });
     await ensure(
@@ -25,5 +31,3 @@ export const kubeImages = defineRole({
     );
   },
 });
-
-export { kubeImagesSettings, kubeImagesVars } from './vars.ts';

@@ -2,10 +2,7 @@ import { defineRole, packageRepo, service } from '../../lib/index.ts';
 import { nodePackages } from './node-packages.ts';
 import { kubePackagesVars } from './vars.ts';
 
-/**
- * Afterwards kubeadm, kubelet and kubectl of exactly this version are installed and held. On every host: each one runs
- * kubeadm to join, whatever the article says.
- */
+/** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
 export const kubePackages = defineRole({
   name: 'kube-packages',
   vars: kubePackagesVars,
@@ -13,7 +10,7 @@ export const kubePackages = defineRole({
     await ensure(
       packageRepo('kubernetes', { deb: vars.deb, rpm: vars.rpm }),
       nodePackages(vars),
-      // Until kubeadm has written its configuration the kubelet restarts over and over; that is as it should be.
+      // The kubelet is expected to crash-loop until kubeadm writes its configuration.
       service('kubelet.service', { enabled: true, running: 'any' }),
     );
   },

@@ -4,17 +4,17 @@ import type { KubePackagesVars } from './vars.ts';
 
 const names = ['kubeadm', 'kubelet', 'kubectl'];
 const packages = (version: string, allowDowngrade: boolean) => pkg(names, { version, hold: true, allowDowngrade });
-const mark = '# in a cluster\n';
+const separator = '# in a cluster\n';
 
 export interface NodePackagesState {
   readonly packages: Parameters<ReturnType<typeof packages>['diff']>[0];
-  /** the kubelet has credentials of a cluster */
+  /** Whether the kubelet has cluster credentials. */
   readonly joined: boolean;
 }
 
 /**
- * kubeadm, kubelet and kubectl of exactly this version, held: otherwise the next upgrade of the host would upgrade the
- * cluster behind its back. For the same reason a node of a cluster keeps its version unless `upgrade` is set.
+ * Installs kubeadm, kubelet and kubectl and holds them, so that an OS update cannot upgrade the node. For the same
+ * reason, a joined node's version changes only if `upgrade` is set.
  */
 export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<NodePackagesState> {
   const inner = packages(version, upgrade);
@@ -23,28 +23,28 @@ export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<N
     probe: {
       script: lines(
         inner.probe.script,
-        sh`printf '\n%s' ${mark}; if [ -e /etc/kubernetes/kubelet.conf ]; then echo yes; fi`,
+        sh`printf '\n%s' ${separator}; if [ -e /etc/kubernetes/kubelet.conf ]; then echo yes; fi`,
       ),
       parse(out) {
-        const end = out.lastIndexOf(mark);
-        const joined = out.toString('utf8', end + mark.length).trim() === 'yes';
+        const end = out.lastIndexOf(separator);
+        const joined = out.toString('utf8', end + separator.length).trim() === 'yes';
         return { packages: inner.probe.parse(out.subarray(0, end)), joined };
       },
     },
-    diff: (state, seen) => inner.diff(state.packages, seen),
+    diff: (state, prior) => inner.diff(state.packages, prior),
     refuse: (state) =>
-      (state.joined && !upgrade ? behindItsBack(state, version) : undefined) ?? inner.refuse?.(state.packages),
-    apply: (host, state, seen) => inner.apply(host, state.packages, seen),
+      (state.joined && !upgrade ? versionChangeError(state, version) : undefined) ?? inner.refuse?.(state.packages),
+    apply: (host, state, prior) => inner.apply(host, state.packages, prior),
   };
 }
 
-function behindItsBack({ packages: found }: NodePackagesState, version: string): KonvergeError | undefined {
-  const [moved] = names.flatMap((name) => {
-    const has = findMismatchedVersion(name, version, found);
-    return has === undefined ? [] : [`${name} ${has}`];
+function versionChangeError({ packages: installed }: NodePackagesState, version: string): KonvergeError | undefined {
+  const [mismatch] = names.flatMap((name) => {
+    const current = findMismatchedVersion(name, version, installed);
+    return current === undefined ? [] : [`${name} ${current}`];
   });
-  if (moved === undefined) return undefined;
-  return refused(`this node of a cluster has ${moved}, the vars say ${version}`, {
-    fix: 'this is an upgrade: type npx konverge upgrade with the same flags; or set versions.kubernetes back to what runs',
+  if (mismatch === undefined) return undefined;
+  return refused(`this cluster node has ${mismatch}, but the vars specify ${version}`, {
+    fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the installed version',
   });
 }

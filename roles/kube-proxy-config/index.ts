@@ -1,11 +1,17 @@
+import { z } from 'zod';
 import { defineRole } from '../../lib/index.ts';
-import { findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/internal.ts';
+import { clusterShape, findHealthyControlPlane, hostApiServer, waitForRollout } from '../../lib/kubernetes/internal.ts';
 import { kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
-import { kubeProxyConfigVars } from './vars.ts';
+
+export const kubeProxyConfigVars = z.strictObject({
+  kubeProxy: clusterShape.kubeProxy,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
 
 /**
- * Afterwards kube-proxy runs with these fields of KubeProxyConfiguration on every Node. The first healthy control plane sees to it; where
- * something else does the work of kube-proxy, nothing happens.
+ * Applies KubeProxyConfiguration fields and rolls out kube-proxy, from the first healthy control-plane node. Does
+ * nothing if the cluster has no kube-proxy.
  */
 export const kubeProxyConfig = defineRole({
   name: 'kube-proxy-config',
@@ -13,16 +19,14 @@ export const kubeProxyConfig = defineRole({
   async run(context, { kubeProxy, ...vars }) {
     if ((await findHealthyControlPlane(context, vars))?.host.name !== context.host.name) return;
     const api = hostApiServer(context.host, vars);
-    const wish = kubeProxyConfigured(kubeProxy, api);
-    if (wish.diff(await context.read(kubeProxyProbe(api)), { changed: () => false }).length === 0) return;
-    await context.ensure(wish, waitForRollout({ ...rollout, seconds: 300 }, api));
+    const config = kubeProxyConfigured(kubeProxy, api);
+    if (config.diff(await context.read(kubeProxyProbe(api)), { changed: () => false }).length === 0) return;
+    await context.ensure(config, waitForRollout({ ...rollout, seconds: 300 }, api));
   },
 });
 
 const rollout = {
   namespace: 'kube-system',
   workloads: ['daemonset/kube-proxy'],
-  fix: 'kubectl -n kube-system logs daemonset/kube-proxy: a field of kubeadm.kubeProxy that this version does not know?',
+  fix: 'see `kubectl -n kube-system logs daemonset/kube-proxy`; this version may not support a field in kubeadm.kubeProxy',
 };
-
-export { kubeProxyConfigVars } from './vars.ts';

@@ -1,15 +1,15 @@
 import { concurrentProbe, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { type ApiServer, defineKubectl, mergeConfigFields } from '../../lib/kubernetes/internal.ts';
 
-/** On the ConfigMap once we have changed it, and on the pods that were started since. */
-const note = 'konverge/changed';
+/** Set on the ConfigMap when konverge changes it, and on the pod template when the pods are restarted. */
+const annotation = 'konverge/changed';
 
-/** undefined = there is no kube-proxy */
+/** Undefined if the cluster has no kube-proxy. */
 export type KubeProxy =
   | { readonly config: string; readonly changed: string | undefined; readonly started: string | undefined }
   | undefined;
 
-const template = `jsonpath={range .items[*]}{"@@"}{.metadata.annotations.${note}}{"\\n"}{.spec.template.metadata.annotations.${note}}{"\\n"}{.data.config\\.conf}{end}`;
+const template = `jsonpath={range .items[*]}{"@@"}{.metadata.annotations.${annotation}}{"\\n"}{.spec.template.metadata.annotations.${annotation}}{"\\n"}{.data.config\\.conf}{end}`;
 
 export const kubeProxyProbe = (api: ApiServer): Probe<KubeProxy> => ({
   script: concurrentProbe(sh`${defineKubectl(api)}
@@ -22,7 +22,7 @@ k -n kube-system get --ignore-not-found configmap/kube-proxy daemonset/kube-prox
   },
 });
 
-/** kube-proxy runs with these fields on every Node. That its pods have to start anew is noted where they are changed, and so never lost. */
+/** Sets the fields and restarts the pods. The ConfigMap records the pending restart in case of an interruption. */
 export function kubeProxyConfigured(fields: Readonly<Record<string, unknown>>, api: ApiServer): Resource<KubeProxy> {
   return {
     kind: 'kube-proxy',
@@ -33,22 +33,22 @@ export function kubeProxyConfigured(fields: Readonly<Record<string, unknown>>, a
       const { config, changed, started } = state;
       const text = { before: config, after: mergeConfigFields(config, fields) };
       return [
-        ...(text.after === text.before ? [] : [{ path: 'content', from: 'not as wished', to: 'as wished', text }]),
-        ...(changed === started ? [] : [{ path: 'pods', from: 'started before that', to: 'started anew' }]),
+        ...(text.after === text.before ? [] : [{ path: 'content differs', text }]),
+        ...(changed === started ? [] : [{ path: 'restart the kube-proxy pods' }]),
       ];
     },
     async apply(host, state) {
       if (state === undefined) return;
       const config = mergeConfigFields(state.config, fields);
       const changed = config === state.config ? state.changed : new Date().toISOString();
-      const annotations = { [note]: changed };
-      const toConfig = { metadata: { annotations }, data: { 'config.conf': config } };
-      const toPods = { spec: { template: { metadata: { annotations } } } };
+      const annotations = { [annotation]: changed };
+      const configMapPatch = { metadata: { annotations }, data: { 'config.conf': config } };
+      const daemonSetPatch = { spec: { template: { metadata: { annotations } } } };
       await host.run(
         sh`${defineKubectl(api)}
-k -n kube-system patch configmap kube-proxy --type merge -p ${JSON.stringify(toConfig)} &&
-  k -n kube-system patch daemonset kube-proxy --type merge -p ${JSON.stringify(toPods)}`,
-        { what: 'set kube-proxy' },
+k -n kube-system patch configmap kube-proxy --type merge -p ${JSON.stringify(configMapPatch)} &&
+  k -n kube-system patch daemonset kube-proxy --type merge -p ${JSON.stringify(daemonSetPatch)}`,
+        { what: 'update the kube-proxy configuration' },
       );
     },
   };

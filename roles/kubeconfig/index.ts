@@ -1,9 +1,18 @@
-import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
+import { z } from 'zod';
+import { defineRole, fields } from '../../lib/index.ts';
+import { checkHostInGroup, clusterShape } from '../../lib/kubernetes/internal.ts';
 import { userKubeconfig } from './user-kubeconfig.ts';
-import { kubeconfigVars } from './vars.ts';
 
-/** Afterwards each of the users has admin.conf as ~/.kube/config on this control plane. */
+export const kubeconfigSettings = z.strictObject({
+  users: z
+    .array(fields.userName)
+    .default(['root'])
+    .describe('users on the control-plane nodes who get ~/.kube/config, which grants cluster-admin access'),
+});
+
+export const kubeconfigVars = kubeconfigSettings.extend({ controlPlaneGroup: clusterShape.controlPlaneGroup });
+
+/** Copies admin.conf to ~/.kube/config for each of the users on this control-plane node. */
 export const kubeconfig = defineRole({
   name: 'kubeconfig',
   vars: kubeconfigVars,
@@ -12,5 +21,3 @@ export const kubeconfig = defineRole({
     await ensure(...users.map((user) => userKubeconfig(user)));
   },
 });
-
-export { kubeconfigSettings, kubeconfigVars } from './vars.ts';

@@ -2,12 +2,12 @@ import { command, type Resource, type Script, sh } from '../../lib/index.ts';
 import { adminConf } from '../../lib/kubernetes/internal.ts';
 
 /**
- * The user's ~/.kube/config has the content of this host's admin.conf, is the user's own and nobody else can read it.
- * The content never leaves the host: the two files are compared there. One that was there before is kept beside it.
+ * Copies admin.conf to the user's ~/.kube/config with mode 0600, keeping a backup of a different existing file. The
+ * files are compared on the host, so their content never leaves it.
  */
 export function userKubeconfig(user: string): Resource<unknown> {
   return command(`~${user}/.kube/config`, {
-    changes: [{ path: 'kubeconfig (secret)', to: `${adminConf}, mode 0600, owner ${user}` }],
+    changes: [{ path: `copy ${adminConf} (mode 0600, owner ${user})` }],
     unless: sh`home=$(getent passwd ${user} | cut -d: -f6) && f=$home/.kube/config
 [ -n "$home" ] && [ -f "$f" ] && [ "$(stat -c '%a %U' "$f")" = '600 ${user}' ] || exit 1
 [ "$(sha256sum <"$f")" = "$(sha256sum <${adminConf})" ]`,
@@ -15,7 +15,7 @@ export function userKubeconfig(user: string): Resource<unknown> {
   });
 }
 
-// As the user, not as root: in a folder of the user's own, a link could lead root anywhere.
+// Runs as the user: a symlink in the user's directory could otherwise redirect a write by root.
 function copyAs(user: string): Script {
   const copy = sh`set -eu
 umask 077
@@ -27,9 +27,9 @@ cat >"$new"
 [ ! -f "$f" ] || cmp -s "$f" "$new" || cp -p "$f" "$f.$(date -u +%Y%m%dT%H%M%SZ)~"
 mv -fT "$new" "$f"
 chmod 600 "$f"`;
-  return sh`[ -f ${adminConf} ] || { echo "there is no ${adminConf}: this host has not joined the cluster" >&2; exit 1; }
+  return sh`[ -f ${adminConf} ] || { echo "${adminConf} does not exist: this host has not joined the cluster" >&2; exit 1; }
 home=$(getent passwd ${user} | cut -d: -f6)
-[ -n "$home" ] || { echo "there is no user ${user} on this host" >&2; exit 1; }
+[ -n "$home" ] || { echo "user ${user} does not exist on this host" >&2; exit 1; }
 if [ "$(id -u ${user})" = 0 ]; then HOME=$home sh -c ${copy.text} <${adminConf}
 else HOME=$home runuser -u ${user} -- sh -c ${copy.text} <${adminConf}; fi`;
 }

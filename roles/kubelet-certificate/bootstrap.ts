@@ -13,18 +13,18 @@ import {
 import { bootstrapConf, kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 
 export interface KubeletClient {
-  /** by the host's own clock */
+  /** The host's current time. */
   readonly now: Date;
-  /** undefined = it has none that can be read */
-  readonly until: Date | undefined;
-  /** kubelet.conf names the file that the kubelet renews, and does not hold a copy that nobody renews */
-  readonly followed: boolean;
+  /** The expiry date, or undefined if the certificate is missing or unreadable. */
+  readonly expires: Date | undefined;
+  /** Whether kubelet.conf refers to the rotated certificate file instead of embedding a copy that is never renewed. */
+  readonly usesRotatedFile: boolean;
 }
 
-/** What the kubelet shows to the API; the key in the same file is not read. */
+/** Reads the kubelet's client certificate, but not the key in the same file. */
 export const kubeletClientProbe: Probe<KubeletClient> = {
   script: sh`echo "now $(date +%s)"
-grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo followed
+grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo rotated
 sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null
 exit 0`,
   parse(out) {
@@ -32,22 +32,22 @@ exit 0`,
     const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(text) ?? [];
     return {
       now: new Date(Number(/^now (\d+)/.exec(text)?.[1]) * 1000),
-      until: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo),
-      followed: /^followed$/m.test(text),
+      expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo),
+      usesRotatedFile: /^rotated$/m.test(text),
     };
   },
 };
 
-/** Whether the kubelet is locked out: no certificate, or one that has expired while the machine was off. */
-export const isLockedOut = ({ now, until }: KubeletClient): boolean => until === undefined || until < now;
+/** Whether the certificate is missing or has expired, for example while the machine was powered off. */
+export const isLockedOut = ({ now, expires }: KubeletClient): boolean => expires === undefined || expires < now;
 
 export const diffKubeletClient = (client: KubeletClient): readonly Change[] =>
   isLockedOut(client)
     ? [
         {
           path: kubeletClientFile,
-          from: client.until === undefined ? 'none' : `expired ${client.until.toISOString()}`,
-          to: 'new',
+          from: client.expires === undefined ? 'missing' : `expired ${client.expires.toISOString()}`,
+          to: 'reissued',
         },
       ]
     : [];
@@ -59,12 +59,12 @@ export interface BootstrapCredentials {
 }
 
 /**
- * The kubelet has a certificate that is good. It is introduced to the API as when it joined, by a token that lives minutes, and asks for
- * a new certificate itself; no CA key is touched. `introduction` undefined: under `--check` there is no token.
+ * Repeats the kubelet's TLS bootstrap with a short-lived token, so that it requests a new certificate. No CA key is
+ * needed. `credentials` is undefined in a dry run, which creates no token.
  */
 export function kubeletBootstrapped(
   name: string,
-  introduction: BootstrapCredentials | undefined,
+  credentials: BootstrapCredentials | undefined,
 ): Resource<KubeletClient> {
   return {
     kind: 'kubelet-certificate',
@@ -72,17 +72,17 @@ export function kubeletBootstrapped(
     probe: kubeletClientProbe,
     diff: diffKubeletClient,
     async apply(host) {
-      if (introduction === undefined) return;
-      await host.run(introduce, {
-        stdin: bootstrapFile(introduction),
-        what: `new certificate for ${name}`,
+      if (credentials === undefined) return;
+      await host.run(bootstrapScript, {
+        stdin: bootstrapKubeconfig(credentials),
+        what: `bootstrap a new kubelet certificate for ${name}`,
         timeout: 180,
       });
     },
   };
 }
 
-function bootstrapFile({ server, token }: BootstrapCredentials): Secret<string> {
+function bootstrapKubeconfig({ server, token }: BootstrapCredentials): Secret<string> {
   const name = 'bootstrap';
   return secret(
     stringify({
@@ -96,8 +96,8 @@ function bootstrapFile({ server, token }: BootstrapCredentials): Secret<string> 
   );
 }
 
-// The old files are moved away, not read: a kubelet that finds one that it can parse may go on with it.
-const introduce = sh`umask 077
+// Remove the old files first: the kubelet may keep using any that it can still parse.
+const bootstrapScript = sh`umask 077
 cat >${bootstrapConf} || exit 1
 trap 'rm -f ${bootstrapConf}' EXIT
 systemctl stop kubelet

@@ -1,27 +1,42 @@
-import { type Context, defineRole, pkg, refused } from '../../lib/index.ts';
-import { controlPlaneTarget, findHealthyControlPlane, formatEndpoint } from '../../lib/kubernetes/internal.ts';
+import { z } from 'zod';
+import { type Context, defineRole, pkg } from '../../lib/index.ts';
+import {
+  clusterShape,
+  controlPlaneTarget,
+  formatEndpoint,
+  requireControlPlane,
+} from '../../lib/kubernetes/internal.ts';
 import { bootstrapToken, revokeJoinCredentials } from '../kubeadm-join/credentials.ts';
 import { isLockedOut, kubeletBootstrapped, kubeletClientProbe } from './bootstrap.ts';
 import { hasCaKeyProbe, locallySignedCertificate } from './sign-locally.ts';
-import { type KubeletCertificateVars, kubeletCertificateVars } from './vars.ts';
+
+export const kubeletCertificateVars = z.strictObject({
+  endpoint: clusterShape.endpoint,
+  endpointPort: clusterShape.endpointPort,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
+
+type KubeletCertificateVars = z.output<typeof kubeletCertificateVars>;
 
 /**
- * Afterwards the kubelet has a certificate that the API takes. It renews it itself while it runs; a machine that was off for too long is
- * locked out for good, and is introduced anew here; a control plane's gets one from the CA beside it, as there may be no API without it.
+ * Replaces a missing or expired kubelet client certificate. A running kubelet rotates its certificate, but cannot
+ * recover once it has expired. Workers repeat the TLS bootstrap. Control-plane nodes sign with the local CA, because
+ * the API server may be down without their kubelet.
  */
 export const kubeletCertificate = defineRole({
   name: 'kubelet-certificate',
   vars: kubeletCertificateVars,
-  run: letIn,
+  run: renewCertificate,
 });
 
-async function letIn(context: Context, vars: KubeletCertificateVars): Promise<void> {
+async function renewCertificate(context: Context, vars: KubeletCertificateVars): Promise<void> {
   const { host, read, ensure, note } = context;
   const client = await read(kubeletClientProbe);
   if (!isLockedOut(client)) {
-    if (!client.followed) {
+    if (!client.usesRotatedFile) {
       note(
-        'kubelet.conf holds a copy of the certificate, which nobody renews: let it name /var/lib/kubelet/pki/kubelet-client-current.pem (client-certificate, client-key)',
+        'kubelet.conf embeds a certificate that is never rotated: set client-certificate and client-key to /var/lib/kubelet/pki/kubelet-client-current.pem',
       );
     }
     return;
@@ -30,20 +45,14 @@ async function letIn(context: Context, vars: KubeletCertificateVars): Promise<vo
     await ensure(pkg('openssl'), locallySignedCertificate(host.name));
     return;
   }
-  const via = await findHealthyControlPlane(context, vars, host.name);
-  if (via === undefined) {
-    throw refused('no control plane with a ready API server can be reached', {
-      fix: 'the kubelet asks the API for a new certificate: bring a control plane back first',
-    });
-  }
-  const [minted] = await via.ensure(bootstrapToken(host.name));
-  const token = minted.out;
-  const introduction = token === undefined ? undefined : { server: `https://${formatEndpoint(vars)}`, token };
+  const fix = 'recover a control-plane node first: the kubelet requests its new certificate from the API server';
+  const via = await requireControlPlane(context, vars, fix, host.name);
+  const [created] = await via.ensure(bootstrapToken(host.name));
+  const token = created.out;
+  const credentials = token === undefined ? undefined : { server: `https://${formatEndpoint(vars)}`, token };
   try {
-    await ensure(kubeletBootstrapped(host.name, introduction));
+    await ensure(kubeletBootstrapped(host.name, credentials));
   } finally {
     await via.ensure(revokeJoinCredentials(host.name, token, controlPlaneTarget(via, vars), false));
   }
 }
-
-export { kubeletCertificateVars } from './vars.ts';

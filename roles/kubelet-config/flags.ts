@@ -1,13 +1,13 @@
 /**
- * What kubeadm wrote for the kubelet's command line, with these flags: `KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.11 --v=4"`. All others stay.
- * The text itself when it has them already.
+ * Sets flags in kubeadm-flags.env, such as `KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.11 --v=4"`, and keeps all others.
+ * Returns `text` unchanged if it already has them.
  */
 export function withFlags(text: string, flags: Readonly<Record<string, string>>): string {
-  const [, before = 'KUBELET_KUBEADM_ARGS="', said = '', after = '"\n'] =
+  const [, before = 'KUBELET_KUBEADM_ARGS="', current = '', after = '"\n'] =
     /^(KUBELET_KUBEADM_ARGS=")([^"]*)(".*)$/s.exec(text) ?? [];
-  const words = said.split(' ').filter((word) => word !== '');
-  const wished = new Map(words.map((word) => [word.split('=', 1)[0], word]));
-  for (const [name, value] of Object.entries(flags)) wished.set(`--${name}`, `--${name}=${value}`);
-  const line = [...wished.values()].join(' ');
-  return line === words.join(' ') ? text : `${before}${line}${after}`;
+  const args = current.split(' ').filter((arg) => arg !== '');
+  const argsByName = new Map(args.map((arg) => [arg.split('=', 1)[0], arg]));
+  for (const [name, value] of Object.entries(flags)) argsByName.set(`--${name}`, `--${name}=${value}`);
+  const line = [...argsByName.values()].join(' ');
+  return line === args.join(' ') ? text : `${before}${line}${after}`;
 }

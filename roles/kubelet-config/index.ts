@@ -1,7 +1,9 @@
+import { z } from 'zod';
 import { type Context, defineRole, file, type Probe, service, sh, waitFor } from '../../lib/index.ts';
 import {
   type ApiServer,
   checkKubeletHealth,
+  clusterShape,
   configMapEntry,
   defineKubectl,
   findHealthyControlPlane,
@@ -10,43 +12,49 @@ import {
   kubeletConfig as path,
 } from '../../lib/kubernetes/internal.ts';
 import { withFlags } from './flags.ts';
-import { kubeletConfigVars } from './vars.ts';
+
+export const kubeletConfigVars = z.strictObject({
+  kubelet: clusterShape.kubelet,
+  kubeletExtraArgs: clusterShape.kubeletExtraArgs,
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
 
 /**
- * Afterwards the kubelet runs with these flags and fields of KubeletConfiguration, and the cluster gives the fields to hosts that join or are upgraded.
- * A host that has not joined is left alone: it gets them when it does.
+ * Applies kubelet flags and KubeletConfiguration fields, and stores the fields in the cluster for nodes that join or
+ * upgrade later. Skips a host that has not joined yet, which receives them when it joins.
  */
 export const kubeletConfig = defineRole({
   name: 'kubelet-config',
   vars: kubeletConfigVars,
   async run(context, { kubelet, kubeletExtraArgs, ...vars }) {
-    const { text, flags, mode } = await context.read(ownConfig);
+    const { text, flags, mode } = await context.read(localConfigProbe);
     if (text === '') return;
     if ((await findHealthyControlPlane(context, vars))?.host.name === context.host.name) {
-      await clusterKeeps(context, kubelet, hostApiServer(context.host, vars));
+      await updateClusterConfig(context, kubelet, hostApiServer(context.host, vars));
     }
-    const own = file(path, { content: mergeConfigFields(text, kubelet), mode });
-    const started = file(flagsFile, { content: withFlags(flags, kubeletExtraArgs) });
+    const configFile = file(path, { content: mergeConfigFields(text, kubelet), mode });
+    const argsFile = file(flagsFile, { content: withFlags(flags, kubeletExtraArgs) });
     await context.ensure(
-      own,
-      started,
-      service('kubelet.service', { running: true, restartOn: [own, started] }),
-      healthy,
+      configFile,
+      argsFile,
+      service('kubelet.service', { running: true, restartOn: [configFile, argsFile] }),
+      waitForKubelet,
     );
   },
 });
 
-/** What kubeadm lets systemd give to the kubelet. */
+/** The environment file through which systemd passes kubeadm's flags to the kubelet. */
 const flagsFile = '/var/lib/kubelet/kubeadm-flags.env';
 
-interface Config {
+interface LocalConfig {
   readonly text: string;
   readonly flags: string;
-  /** kubeadm's own, which is not the same in all its versions */
+  /** The mode that kubeadm set, which differs between versions. */
   readonly mode: number;
 }
 
-const ownConfig: Probe<Config> = {
+const localConfigProbe: Probe<LocalConfig> = {
   script: sh`[ ! -f ${path} ] || { stat -c %a ${path} && cat ${flagsFile} && echo @@ && cat ${path}; }`,
   parse(out) {
     const [, mode = '', flags = '', text = ''] = /^(\d+)\n(.*?)^@@\n(.*)$/ms.exec(out.toString('utf8')) ?? [];
@@ -54,25 +62,23 @@ const ownConfig: Probe<Config> = {
   },
 };
 
-async function clusterKeeps(
+async function updateClusterConfig(
   context: Context,
   fields: Readonly<Record<string, unknown>>,
   api: ApiServer,
 ): Promise<void> {
-  const kept = await context.read({
+  const current = await context.read({
     script: sh`${defineKubectl(api)}
 k -n kube-system get configmap kubelet-config -o 'jsonpath={.data.kubelet}'`,
     parse: (out) => out.toString('utf8'),
   });
-  const wished = mergeConfigFields(kept, fields);
-  if (wished !== kept) await context.ensure(configMapEntry('kubelet-config', 'kubelet', wished, api));
+  const desired = mergeConfigFields(current, fields);
+  if (desired !== current) await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));
 }
 
-/** A kubelet that cannot read a field ends at once, and systemd starts it again and again. */
-const healthy = waitFor('the kubelet is well', {
+/** A kubelet that cannot parse a field exits immediately and crash-loops. */
+const waitForKubelet = waitFor('the kubelet is healthy', {
   until: checkKubeletHealth,
   seconds: 60,
-  fix: 'journalctl -u kubelet: a field of kubeadm.kubelet that this version does not know?',
+  fix: 'see `journalctl -u kubelet`; this version may not support a field in kubeadm.kubelet',
 });
-
-export { kubeletConfigVars } from './vars.ts';

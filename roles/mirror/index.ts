@@ -1,13 +1,18 @@
-import { command, defineRole, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
+import { z } from 'zod';
+import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
 import { manifestKinds } from '../../lib/internal.ts';
-import { mirrorVars } from './vars.ts';
+
+export const mirrorVars = z.strictObject({
+  folder: fields.absolutePath.describe('directory of the bundle on this host'),
+  port: fields.port.describe('HTTP port; all content is verified by signature or sha256'),
+});
 
 const config = '/etc/nginx/konverge-mirror.conf';
 const manifests = Object.entries(manifestKinds).map(([type, end]) => ({ type, end }));
 
 /**
- * Afterwards the host serves its bundle: release files and packages as a web server does, images as a registry does. nginx comes
- * out of the bundle too, where role package-repos has made the host take its packages from there.
+ * Serves the offline bundle: release files and packages over HTTP, and images as a read-only registry. nginx itself is
+ * installed from the bundle if the package-repos role points the host at it.
  */
 export const mirror = defineRole({
   name: 'mirror',
@@ -15,32 +20,31 @@ export const mirror = defineRole({
   vars: mirrorVars,
   async run({ ensure, facts, template }, { folder, port }) {
     if (facts.os.family !== 'debian') {
-      throw refused('bundles hold a web server for Debian alone', { fix: 'let a host that runs Debian serve it' });
+      throw refused('bundles include a web server only for Debian', { fix: 'serve the bundle from a Debian host' });
     }
-    const settings = file(config, {
+    const configFile = file(config, {
       content: template('nginx.conf.ejs', { folder, port, manifests }),
       validate: (candidate) => sh`nginx -q -t -c ${candidate}`,
     });
-    const daemon = unit('konverge-mirror.service', { content: template('konverge-mirror.service.ejs', { config }) });
+    const unitFile = unit('konverge-mirror.service', { content: template('konverge-mirror.service.ejs', { config }) });
     await ensure(
       pkg('nginx'),
-      onlyOurs,
-      settings,
-      daemon,
-      service('konverge-mirror.service', { enabled: true, running: true, restartOn: [settings, daemon] }),
-      waitFor(`the bundle is served at port ${port}`, {
+      defaultServerDisabled,
+      configFile,
+      unitFile,
+      service('konverge-mirror.service', { enabled: true, running: true, restartOn: [configFile, unitFile] }),
+      waitFor(`the bundle is served on port ${port}`, {
         until: sh`curl -fsS --noproxy '*' -o /dev/null ${`http://127.0.0.1:${port}/SHA256SUMS`}`,
         seconds: 20,
-        fix: `see journalctl -u konverge-mirror; nginx must be able to read it: chmod -R a+rX ${folder}`,
+        fix: `see \`journalctl -u konverge-mirror\`; if nginx cannot read the bundle, run: chmod -R a+rX ${folder}`,
       }),
     );
   },
 });
 
-// The package would have a server of its own greet the world on port 80 from the next boot on. One that runs is an operator's.
-const onlyOurs = command('nginx.service stays off', {
+// The package enables a default server on port 80. If nginx.service is running, the operator uses it, so it stays.
+const defaultServerDisabled = command('nginx.service', {
+  changes: [{ path: 'disable the default server' }],
   unless: sh`systemctl is-active --quiet nginx.service || ! systemctl is-enabled --quiet nginx.service`,
   run: sh`systemctl disable nginx.service`,
 });
-
-export { mirrorVars } from './vars.ts';

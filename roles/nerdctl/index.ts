@@ -1,14 +1,23 @@
-import { archive, defineRole, file, sourceFor } from '../../lib/index.ts';
-import { nerdctlVars } from './vars.ts';
+import { z } from 'zod';
+import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
 
-/** Afterwards nerdctl is installed and sees the kubelet's containers and images; registries' certificates are checked. */
+export const nerdctlSettings = z.strictObject({
+  enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),
+  namespace: fields.containerdNamespace.describe('containerd namespace that nerdctl uses; the kubelet uses k8s.io'),
+});
+
+export const nerdctlVars = nerdctlSettings.extend({
+  source: artifact.optional().describe('release archive nerdctl-VERSION-linux-ARCH.tar.gz (not nerdctl-full)'),
+});
+
+/** Installs nerdctl, configured to show the kubelet's containers and images and to verify registry certificates. */
 export const nerdctl = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
   vars: nerdctlVars,
   refuse: ({ enabled, source }) =>
     enabled && source === undefined
-      ? [{ message: 'nerdctl is enabled and has no source', fix: 'give source, or enabled: false' }]
+      ? [{ message: 'nerdctl is enabled but has no source', fix: 'set source, or set enabled: false' }]
       : [],
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;
@@ -22,5 +31,3 @@ export const nerdctl = defineRole({
     );
   },
 });
-
-export { nerdctlSettings, nerdctlVars } from './vars.ts';

@@ -1,36 +1,66 @@
 import { createHash } from 'node:crypto';
-import { defineRole, download, file } from '../../lib/index.ts';
+import { z } from 'zod';
+import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import {
   applyClusterManifest,
   type ClusterManifest,
+  clusterShape,
   markerDir,
   parseDocuments,
 } from '../../lib/kubernetes/internal.ts';
-import { objectsIn } from './objects.ts';
-import { type NetworkManifestVars, networkManifestVars } from './vars.ts';
+
+export const networkManifestVars = z.strictObject({
+  text: z.string().optional().describe('content of the manifest; set either this or `source`'),
+  source: z
+    .strictObject({ urls: z.array(z.url()).min(1).describe('tried in order'), sha256: fields.sha256 })
+    .optional()
+    .describe('where the control-plane nodes download the manifest'),
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
+
+type NetworkManifestVars = z.output<typeof networkManifestVars>;
 
 const path = `${markerDir}/network.yaml`;
 
-/** Afterwards the cluster has every object of the operator's manifest. The role network-ready waits until they work. */
+/** Applies the operator's network plugin manifest. The network-ready role waits for its workloads. */
 export const networkManifest = defineRole({
   name: 'network-manifest',
   vars: networkManifestVars,
   refuse: ({ text, source }) => [
     ...((text === undefined) === (source === undefined)
-      ? [{ message: 'the manifest is given twice, or not at all', fix: 'give either text or source' }]
+      ? [{ message: 'exactly one of text and source is required', fix: 'set either text or source' }]
       : []),
     ...(text === undefined || parseDocuments(text).length > 0
       ? []
-      : [{ message: 'the manifest holds nothing', fix: 'see what its file holds' }]),
+      : [{ message: 'the manifest is empty', fix: 'check the content of the manifest file' }]),
   ],
   async run(context, vars) {
-    await applyClusterManifest(context, vars, { name: 'network', path, objects: objectsIn, ...kept(vars) });
+    await applyClusterManifest(context, vars, {
+      name: 'network',
+      path,
+      objects: parseObjects,
+      ...manifestSource(vars),
+    });
   },
 });
 
-function kept({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
+function manifestSource({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
   if (source !== undefined) return { kept: download(path, source), sha256: source.sha256 };
   return { kept: file(path, { content: text }), text, sha256: createHash('sha256').update(text).digest('hex') };
 }
 
-export { networkManifestVars } from './vars.ts';
+const objectSchema = z.looseObject({
+  apiVersion: z.string(),
+  kind: z.string(),
+  metadata: z.looseObject({ name: z.string() }),
+});
+
+/** @throws BadInput if a document is not a Kubernetes object */
+function parseObjects(documents: readonly unknown[]): readonly z.output<typeof objectSchema>[] {
+  const parsed = z.array(objectSchema).safeParse(documents);
+  if (parsed.success) return parsed.data;
+  throw badInput(`the network manifest is invalid: ${z.prettifyError(parsed.error)}`, {
+    fix: 'give each document apiVersion, kind and metadata.name',
+  });
+}

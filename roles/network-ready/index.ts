@@ -1,5 +1,7 @@
-import { defineRole } from '../../lib/index.ts';
+import { z } from 'zod';
+import { defineRole, fields } from '../../lib/index.ts';
 import {
+  clusterShape,
   dnsSpread,
   findHealthyControlPlane,
   findInitCandidate,
@@ -8,29 +10,37 @@ import {
   waitForNodesReady,
   waitForRollout,
 } from '../../lib/kubernetes/internal.ts';
-import { networkReadyVars } from './vars.ts';
+
+export const networkReadyVars = z.strictObject({
+  workloads: z
+    .array(fields.pattern(/^(daemonset|deployment)\/\S+$/, 'is not a valid KIND/NAME', 'daemonset/calico-node'))
+    .default([])
+    .describe('workloads of the network plugin in kube-system that must finish rolling out'),
+  timeout: fields.seconds.default(600).describe('seconds to wait'),
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
 
 /**
- * Afterwards the network that was installed has come up on every Node, and the cluster's DNS is on more than one. The plugin is
- * installed as soon as there is a cluster, and starts while the other hosts join; so does CoreDNS, where it alone can: on the first
- * Node. The first healthy control plane looks, for all.
+ * Waits until the network plugin is ready on every node, and spreads CoreDNS over more than one node. The plugin is
+ * installed before the other hosts join, so all CoreDNS pods start on the first node. Only the first healthy
+ * control-plane node runs the checks.
  */
 export const networkReady = defineRole({
   name: 'network-ready',
   vars: networkReadyVars,
   async run(context, vars) {
-    const speaker = await findHealthyControlPlane(context, vars);
-    const isFirst = speaker === undefined && context.check && findInitCandidate(context, vars) === context.host.name;
-    if (isFirst && context.inventory.length > 1) await context.ensure(plannedDnsSpread());
-    if (speaker?.host.name !== context.host.name) return;
+    const controlPlane = await findHealthyControlPlane(context, vars);
+    const willInitialize =
+      controlPlane === undefined && context.check && findInitCandidate(context, vars) === context.host.name;
+    if (willInitialize && context.inventory.length > 1) await context.ensure(plannedDnsSpread());
+    if (controlPlane?.host.name !== context.host.name) return;
     const api = hostApiServer(context.host, vars);
     const fix =
-      'look at `kubectl -n kube-system get pods -o wide` and at `describe` and `logs` of those that are not Ready';
+      'run `kubectl -n kube-system get pods -o wide`, then `describe` and `logs` for the pods that are not Ready';
     const { workloads, timeout: seconds } = vars;
     const rollout =
       workloads.length === 0 ? [] : [waitForRollout({ namespace: 'kube-system', workloads, seconds, fix }, api)];
     await context.ensure(waitForNodesReady(seconds, api), dnsSpread(api), ...rollout);
   },
 });
-
-export { networkReadyVars } from './vars.ts';

@@ -4,71 +4,74 @@ import { repoConflictError } from '../../lib/internal.ts';
 type FileProbe = ReturnType<typeof file> extends Resource<infer State> ? State : never;
 
 export interface RepoFileState {
-  /** the text of all the files that said it until now */
+  /** The current content of the `sources` files. */
   readonly before: string;
-  /** what `rivals` printed */
-  readonly rivals: string;
+  /** The output of the `findConflicts` script. */
+  readonly conflicts: string;
   readonly file: FileProbe;
 }
 
-const marks = ['# files of others', '# the file itself'] as const;
+const separators = ['# conflicting files', '# managed file'] as const;
 
 export interface RepoFileOptions {
-  /** files that said it until now */
+  /** Files that have defined these repositories so far. */
   readonly sources: readonly string[];
   readonly contentFor: (before: string) => string;
-  /** finds files of others that would contradict this text; see lib/resources/packages/repo-conflicts.ts */
-  readonly rivals: (text: string) => Script;
+  /** Returns a script that lists other files which conflict with `text`. */
+  readonly findConflicts: (text: string) => Script;
 }
 
 /**
- * A whole file of our own, the old one kept beside it, that goes on saying what the operator has chosen in `sources`.
- * @throws Refused (from diff) where a file of others describes the same repositories otherwise
+ * Replaces a repository file and keeps a backup. The operator's choices in `sources` carry over to the new content.
+ * Refuses if another file defines the same repositories differently.
  */
 export function managedRepoFile(
   path: string,
-  { sources, contentFor, rivals }: RepoFileOptions,
+  { sources, contentFor, findConflicts }: RepoFileOptions,
 ): Resource<RepoFileState> {
-  const made = (before: string) => file(path, { content: contentFor(before), backup: true });
-  const { kind, id, probe } = made('');
-  const [second, third] = marks;
+  const buildFile = (before: string) => file(path, { content: contentFor(before), backup: true });
+  const { kind, id, probe } = buildFile('');
+  const [conflictsSeparator, fileSeparator] = separators;
   return {
     kind,
     id,
     probe: {
       script: lines(
-        sh`cat ${sources} 2>/dev/null; printf '\n%s\n' ${second}`,
-        rivals(contentFor('')),
-        sh`printf '\n%s\n' ${third}`,
+        sh`cat ${sources} 2>/dev/null; printf '\n%s\n' ${conflictsSeparator}`,
+        findConflicts(contentFor('')),
+        sh`printf '\n%s\n' ${fileSeparator}`,
         probe.script,
       ),
       parse(out) {
-        const [atSecond, atThird] = [out.indexOf(`\n${second}\n`), out.indexOf(`\n${third}\n`)];
+        const [conflictsStart, fileStart] = [
+          out.indexOf(`\n${conflictsSeparator}\n`),
+          out.indexOf(`\n${fileSeparator}\n`),
+        ];
         return {
-          before: out.toString('utf8', 0, atSecond),
-          rivals: out.toString('utf8', atSecond + second.length + 2, atThird),
-          file: probe.parse(out.subarray(atThird + third.length + 2)),
+          before: out.toString('utf8', 0, conflictsStart),
+          conflicts: out.toString('utf8', conflictsStart + conflictsSeparator.length + 2, fileStart),
+          file: probe.parse(out.subarray(fileStart + fileSeparator.length + 2)),
         };
       },
     },
-    diff: (state, seen) => made(state.before).diff(state.file, seen),
-    refuse: (state) => repoConflictError('the package mirror', state.rivals),
-    apply: (host, state, seen) => made(state.before).apply(host, state.file, seen),
+    diff: (state, prior) => buildFile(state.before).diff(state.file, prior),
+    refuse: (state) => repoConflictError('the package mirror', state.conflicts),
+    apply: (host, state, prior) => buildFile(state.before).apply(host, state.file, prior),
   };
 }
 
-const known = ['main', 'contrib', 'non-free', 'non-free-firmware'];
+const knownComponents = ['main', 'contrib', 'non-free', 'non-free-firmware'];
 
-/** The components of Debian's archive that sources.list(5), in either of its forms, takes packages from; `main` always. */
+/** Returns the Debian components that either sources.list(5) format enables. `main` is always included. */
 export function parseComponents(before: string): readonly string[] {
   const words = before
     .split('\n')
     .filter((line) => /^\s*(?:deb\s|Components:)/.test(line))
     .flatMap((line) => line.replace(/#.*$/, '').split(/\s+/));
-  return known.filter((name) => name === 'main' || words.includes(name));
+  return knownComponents.filter((name) => name === 'main' || words.includes(name));
 }
 
-/** Whether a repository of dnf.conf(5) is on: it is, unless its section says otherwise. */
+/** Whether a dnf.conf(5) repository is enabled, which is the default for a section that exists. */
 export function isEnabled(before: string, repository: string): boolean {
   const section = before.split(/^\[/m).find((part) => part.startsWith(`${repository}]`));
   return section !== undefined && !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);

@@ -1,23 +1,25 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 
-/** Where the distribution's own packages come from. */
+/** Mirrors of the distribution's package repositories. */
 export const packageMirror = z.strictObject({
   rocky: fields.packagesUrl
     .optional()
-    .describe('instead of https://dl.rockylinux.org/pub/rocky; absent = as the host has it'),
-  debian: fields.packagesUrl.optional().describe("instead of Debian's own archive; absent = as the host has it"),
+    .describe('mirror of https://dl.rockylinux.org/pub/rocky; default: leave the repositories unchanged'),
+  debian: fields.packagesUrl
+    .optional()
+    .describe('mirror of the Debian archive; default: leave the repositories unchanged'),
   debianSecurity: fields.packagesUrl
     .optional()
-    .describe('security updates, where `debian` is given; default: that address with -security at its end'),
+    .describe('mirror of the Debian security archive; default: the `debian` URL with -security appended'),
   frozen: z
     .boolean()
     .default(false)
-    .describe('a copy of one day that has lists of packages and nothing else, such as a bundle'),
+    .describe('the mirror is a static snapshot whose only indexes are package lists, such as a bundle'),
 });
 
 export const packagesSettings = z.strictObject({
-  extra: z.array(z.string()).default([]).describe('more packages of the distribution for every host'),
+  extra: z.array(z.string()).default([]).describe('additional distribution packages to install on every host'),
 });
 
 export const packageReposVars = packageMirror.extend(packagesSettings.shape);

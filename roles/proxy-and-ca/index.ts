@@ -1,11 +1,37 @@
-import { defineRole } from '../../lib/index.ts';
-import { proxyResources } from './proxied.ts';
-import { trustStoreResources } from './trusted.ts';
-import { proxyAndCaVars } from './vars.ts';
+import { z } from 'zod';
+import {
+  type AnyResource,
+  absent,
+  block,
+  blockAbsent,
+  type Context,
+  command,
+  defineRole,
+  type Facts,
+  fields,
+  file,
+  sh,
+} from '../../lib/index.ts';
+
+const proxySchema = z.strictObject({
+  http: fields.baseUrl,
+  https: fields.baseUrl,
+  except: z.array(z.string()).describe('host names, .domains, addresses and networks that bypass the proxy'),
+});
+
+type Proxy = z.output<typeof proxySchema>;
+
+export const proxyAndCaVars = z.strictObject({
+  proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),
+  authorities: z
+    .string()
+    .optional()
+    .describe('CA certificates (PEM) to trust in addition to those of the distribution'),
+});
 
 /**
- * Afterwards the host gets at what it installs: through a proxy, or from those whose certificates an authority of your own has signed.
- * No environment variable is set: kubectl and kubeadm would ask a proxy for the API server.
+ * Configures an HTTP proxy and additional trusted CAs for package installs and downloads. It sets no environment
+ * variables, because kubectl and kubeadm would then send API requests to the proxy.
  */
 export const proxyAndCa = defineRole({
   name: 'way-out',
@@ -15,11 +41,83 @@ export const proxyAndCa = defineRole({
   },
 });
 
-// Exported by earlier releases.
+const trustStores = {
+  debian: {
+    folder: '/usr/local/share/ca-certificates',
+    update: 'update-ca-certificates',
+    list: '/etc/ssl/certs/ca-certificates.crt',
+  },
+  rhel: {
+    folder: '/etc/pki/ca-trust/source/anchors',
+    update: 'update-ca-trust',
+    list: '/etc/pki/tls/certs/ca-bundle.crt',
+  },
+} as const;
+
+/**
+ * Adds the PEM certificates to the system trust store as one file, or removes that file. See update-ca-certificates(8)
+ * and update-ca-trust(8).
+ */
+function trustStoreResources({ os }: Pick<Facts, 'os'>, authorities: string | undefined): readonly AnyResource[] {
+  const { folder, update, list: caBundle } = trustStores[os.family];
+  const path = `${folder}/konverge.crt`;
+  // In a reproducibly built image, all files have the same modification time.
+  const isUnmodified = sh`{ [ -e ${caBundle} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${caBundle} ]; }`;
+  return [
+    authorities === undefined ? absent(path) : file(path, { content: `${authorities.trim()}\n` }),
+    command('system trust store', {
+      changes: [{ path: `run ${update}` }],
+      // Adding, replacing or removing a file makes the directory newer than the CA bundle.
+      unless: sh`[ ! -d ${folder} ] || [ ${caBundle} -nt ${folder} ] || ${isUnmodified}`,
+      run: sh`${update} >/dev/null && touch ${caBundle}`,
+    }),
+  ];
+}
+
+/** Configures the proxy for the package manager and curl, or removes that configuration if `proxy` is undefined. */
+function proxyResources(
+  { facts, inventory }: Pick<Context, 'facts' | 'inventory'>,
+  proxy: Proxy | undefined,
+): readonly AnyResource[] {
+  const isDebian = facts.os.family === 'debian';
+  const apt = '/etc/apt/apt.conf.d/80konverge-proxy';
+  if (proxy === undefined) {
+    return [
+      blockAbsent('/root/.curlrc', blockName),
+      isDebian ? absent(apt) : blockAbsent('/etc/dnf/dnf.conf', blockName),
+    ];
+  }
+  // List each host's address, because older versions of curl do not support CIDR ranges in noproxy.
+  const except = [...new Set([...proxy.except, ...inventory.map(({ address }) => address)])];
+  const curl = `proxy = "${proxy.https}"\nnoproxy = "${except.join(',')}"`;
+  return [
+    block('/root/.curlrc', { name: blockName, content: curl, create: true, mode: 0o600 }),
+    isDebian
+      ? file(apt, { content: renderAptConfig(proxy) })
+      : block('/etc/dnf/dnf.conf', { name: blockName, content: `proxy=${proxy.https}` }),
+  ];
+}
+
+const blockName = 'proxy';
+
+/** apt.conf(5) supports exceptions only for single hosts. */
+function renderAptConfig({ http, https, except }: Proxy): string {
+  const hosts = except.filter((entry) => !/^\.|\/|\*/.test(entry));
+  const lines = (scheme: string, proxy: string): readonly string[] => [
+    `Acquire::${scheme}::Proxy "${proxy}";`,
+    ...hosts.map((host) => `Acquire::${scheme}::Proxy::${host} "DIRECT";`),
+  ];
+  return [
+    '// Kept by konverge; changes made here are undone.',
+    ...lines('http', http),
+    ...lines('https', https),
+    '',
+  ].join('\n');
+}
+
 export {
-  proxyAndCaVars,
+  /** @deprecated Use `proxyAndCa`. */
+  proxyAndCa as wayOut,
   /** @deprecated Use `proxyAndCaVars`. */
   proxyAndCaVars as wayOutVars,
-} from './vars.ts';
-/** @deprecated Use `proxyAndCa`. */
-export { proxyAndCa as wayOut };
+};

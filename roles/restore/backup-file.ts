@@ -1,11 +1,34 @@
+import { createHash } from 'node:crypto';
+import { closeSync, openSync, readSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { badInput } from '../../lib/index.ts';
 import { checkFormatVersion, readEncrypted } from '../../lib/internal.ts';
 
+/** Returns the absolute path and sha256 of a backup on the controller. @throws BadInput if it cannot be read */
+export function resolveBackupFile(file: string): { readonly from: string; readonly sha256: string } {
+  const from = resolve(file);
+  const hash = createHash('sha256');
+  const chunk = Buffer.alloc(1_048_576);
+  try {
+    const handle = openSync(from, 'r');
+    for (let read = readSync(handle, chunk); read > 0; read = readSync(handle, chunk)) {
+      hash.update(chunk.subarray(0, read));
+    }
+    closeSync(handle);
+  } catch (cause) {
+    throw badInput(`--from ${file} cannot be read`, { cause, fix: 'pass a file created by npx konverge backup' });
+  }
+  return { from, sha256: hash.digest('hex') };
+}
+
 const blockSize = 512;
 
-/** Reads the start of a backup on the controller. @throws BadInput when its format is newer than this konverge reads */
+/**
+ * Reads the start of a backup on the controller.
+ * @throws BadInput if its format is newer than this konverge supports
+ */
 export async function refuseNewerBackup(file: string): Promise<void> {
   // A damaged archive or a missing identity is reported where the backup is unpacked and verified in full: see stage.ts.
   const about = await readAbout(file).catch(() => undefined);
@@ -16,11 +39,14 @@ export async function refuseNewerBackup(file: string): Promise<void> {
 /** konverge writes about.json first, so the size of the snapshot does not matter. */
 async function readAbout(file: string): Promise<string | undefined> {
   const tar = pipeline(Readable.from(await readEncrypted(file)), createGunzip(), () => undefined);
-  return tarEntry(tar, 'about.json');
+  return readTarEntry(tar, 'about.json');
 }
 
-/** The text of a small file in a tar stream, which is read no further. A header has the name at 0 and the octal size at 124: tar(5). */
-async function tarEntry(tar: AsyncIterable<Uint8Array>, name: string): Promise<string | undefined> {
+/**
+ * Reads a tar stream up to a small file and returns its text. Headers have the name at 0 and the octal size at 124:
+ * tar(5).
+ */
+async function readTarEntry(tar: AsyncIterable<Uint8Array>, name: string): Promise<string | undefined> {
   let pending = Buffer.alloc(0);
   let nextHeader = 0;
   for await (const chunk of tar) {

@@ -13,8 +13,8 @@ import { dataSwapped, etcdStarted, memberHealthy } from './swap.ts';
 import { type RestoreVars, restoreVars } from './vars.ts';
 
 /**
- * One step of putting a backup back. Each can be broken off anywhere and made again: what is done is seen on the host, and the data
- * are exchanged once in a restore, however often it is run.
+ * Runs one step of a restore. Every step can be interrupted and repeated: progress is recorded on the host, and the
+ * data directory is swapped only once per restore.
  */
 export const restore = defineRole({
   name: 'restore',
@@ -46,28 +46,30 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
 
   async serve(context, vars) {
     await context.ensure(
-      staticPodsStarted('API server', ['kube-apiserver']),
+      staticPodsStarted('the API server', ['kube-apiserver']),
       waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
-      staticPodsStarted('controllers', ['kube-controller-manager', 'kube-scheduler']),
+      staticPodsStarted('kube-controller-manager and kube-scheduler', ['kube-controller-manager', 'kube-scheduler']),
     );
   },
 
-  // What has watched the API before knows of things that never were.
+  // Clients that watched the API before the restore have cached objects that no longer exist.
   async refresh({ ensure }) {
-    await ensure(output('kubelet begins anew', { run: sh`systemctl restart kubelet.service`, parse: () => undefined }));
+    await ensure(output('restart the kubelet', { run: sh`systemctl restart kubelet.service`, parse: () => undefined }));
   },
 
   async finish(context, vars) {
     const id = await readRestoreId(context, vars);
-    const speaker = await findHealthyControlPlane(context, vars);
-    if (speaker?.host.name === context.host.name) {
+    const controlPlane = await findHealthyControlPlane(context, vars);
+    if (controlPlane?.host.name === context.host.name) {
       const run = sh`${defineKubectl(hostApiServer(context.host, vars))}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
-      await context.ensure(output('pods of kube-system begin anew', { run, parse: () => undefined }));
+      await context.ensure(output('restart the kube-system pods', { run, parse: () => undefined }));
     }
     await context.ensure(absent(restoreMarker));
     if (!context.check && isMember(context, vars))
-      context.note(`the old data are in ${previousDataFolder(vars, id)}: delete them when all is well`);
+      context.note(
+        `the previous etcd data is kept in ${previousDataFolder(vars, id)}: delete it after you have verified the cluster`,
+      );
   },
 };
 
@@ -76,5 +78,5 @@ export {
   resolveBackupFile,
   /** @deprecated Use `resolveBackupFile`. */
   resolveBackupFile as backupAt,
-} from './backup-at.ts';
+} from './backup-file.ts';
 export { restoreVars } from './vars.ts';

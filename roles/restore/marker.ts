@@ -2,15 +2,15 @@ import { type Context, file, type Probe, refused, sh } from '../../lib/index.ts'
 import { ifReachable, markerDir, tryConnect } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
-/** There while a restore has begun and not ended: its id, and the sha256 of the backup. */
+/** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
 export const restoreMarker = `${markerDir}/restore.unfinished`;
 
-interface Begun {
+interface RestoreMarker {
   readonly id: string;
   readonly sha256: string;
 }
 
-const begun: Probe<Begun | undefined> = {
+const markerProbe: Probe<RestoreMarker | undefined> = {
   script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,
   parse(out) {
     const [id, sha256] = out.toString('utf8').trim().split(' ');
@@ -18,33 +18,33 @@ const begun: Probe<Begun | undefined> = {
   },
 };
 
-/** The restore that is under way by the note on this host, or the one that begins. */
+/** Returns the ID in this host's marker file, or the ID of the new restore if there is none. */
 export async function readRestoreId({ read }: Context, { id }: RestoreVars): Promise<string> {
-  return (await read(begun))?.id ?? id;
+  return (await read(markerProbe))?.id ?? id;
 }
 
 /**
- * Afterwards this host says which restore it is in: the one that any host has begun, else a new one.
- * @throws Refused when one from another backup was broken off
+ * Writes the marker file and returns the restore's ID. An interrupted restore found on any host is resumed.
+ * @throws Refused if a restore from a different backup was interrupted
  */
 export async function recordRestore(context: Context, vars: RestoreVars): Promise<string> {
   const hosts = context.inventory.filter(
     ({ name, groups }) =>
       groups.includes(vars.controlPlaneGroup) || vars.members.some((member) => member.name === name),
   );
-  const notes = await Promise.all(
+  const markers = await Promise.all(
     hosts.map(async ({ name }) => {
-      const reach = await tryConnect(context, name);
-      return reach && ifReachable(() => reach.read(begun));
+      const handle = await tryConnect(context, name);
+      return handle && ifReachable(() => handle.read(markerProbe));
     }),
   );
-  const earlier = notes.find((note) => note !== undefined);
-  if (earlier !== undefined && earlier.sha256 !== vars.sha256) {
-    throw refused('a restore from another backup was begun and has not ended', {
-      fix: `run it again with --from that backup (its sha256 is ${earlier.sha256}); then restore this one`,
+  const interrupted = markers.find((marker) => marker !== undefined);
+  if (interrupted !== undefined && interrupted.sha256 !== vars.sha256) {
+    throw refused('an interrupted restore from a different backup must be finished first', {
+      fix: `run npx konverge restore --from FILE with that backup (sha256 ${interrupted.sha256}), then restore this one`,
     });
   }
-  const id = earlier?.id ?? vars.id;
+  const id = interrupted?.id ?? vars.id;
   await context.ensure(file(restoreMarker, { content: `${id} ${vars.sha256}\n` }));
   return id;
 }

@@ -12,12 +12,12 @@ import type { RestoreVars } from './vars.ts';
 const workFolder = '/var/lib/konverge/restore';
 const archive = `${workFolder}/backup.tgz`;
 
-/** Where the data of a backup lie until they take the place of the old ones; on the same file system. */
+/** Holds the restored data until the swap. It is on the same file system as the live data. */
 export const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/restore-${id}`;
-/** Where the old data stay. There = they have made room. */
+/** Holds the previous data after the swap. Its existence shows that the previous data has been moved. */
 export const previousDataFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
 
-/** etcd's data as the backup has them lie beside those of now, whole and checked. Nothing is stopped for it. */
+/** Verifies the snapshot and restores it into a staging directory. etcd keeps running meanwhile. */
 export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): Resource<{ readonly done: boolean }> {
   return {
     kind: 'etcd-data',
@@ -26,27 +26,28 @@ export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): R
       script: sh`[ -d ${stagedFolder(vars, id)}/member ] || [ -e ${previousDataFolder(vars, id)} ] && echo done; exit 0`,
       parse: (out) => ({ done: out.toString('utf8').trim() === 'done' }),
     },
-    diff: ({ done }): readonly Change[] => (done ? [] : [{ path: 'backup', to: `beside ${vars.dataDir}/member` }]),
+    diff: ({ done }): readonly Change[] =>
+      done ? [] : [{ path: 'verify the snapshot and restore it to a staging directory' }],
     async apply(writer) {
       await writer.run(
         sh`${removal}
 umask 077
 remove_tree ${workFolder} && mkdir -p ${workFolder}`,
-        { what: 'room for the backup' },
+        { what: `create ${workFolder}` },
       );
-      await withPlain(vars.from, (plain) => writer.upload(plain, archive));
-      await writer.run(stagingScript(host, vars, id), { what: 'the data of the backup', timeout: 1800 });
+      await withDecrypted(vars.from, (decrypted) => writer.upload(decrypted, archive));
+      await writer.run(stagingScript(host, vars, id), { what: 'verify and stage the etcd snapshot', timeout: 1800 });
     },
   };
 }
 
-/** The backup, decrypted into a file that is gone afterwards. */
-async function withPlain(file: string, use: (plain: string) => Promise<void>): Promise<void> {
+/** Decrypts the backup to a temporary file, which is deleted after `use` returns. */
+async function withDecrypted(file: string, use: (decrypted: string) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-restore-'));
   try {
-    const plain = join(folder, 'backup.tgz');
-    await writeEncrypted(plain, await readEncrypted(file), []);
-    await use(plain);
+    const decrypted = join(folder, 'backup.tgz');
+    await writeEncrypted(decrypted, await readEncrypted(file), []);
+    await use(decrypted);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -60,9 +61,9 @@ function stagingScript({ name, address }: HostView, vars: RestoreVars, id: strin
 umask 077
 cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exit 1
 grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
-  { echo ${`the backup is not of the cluster ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
+  { echo ${`the backup belongs to a cluster other than ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
 [ ! -e ${caFile} ] || cmp -s pki/ca.crt ${caFile} ||
-  { echo 'the backup is of a cluster with another CA: put its pki back first (node_modules/konverge/docs/backup.md)' >&2; exit 1; }
+  { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/backup.md)' >&2; exit 1; }
 ${verifySnapshotChecksum('snapshot.db')}
 manifest=${etcdManifest}
 [ -e "$manifest" ] || manifest=${parked}

@@ -2,61 +2,62 @@ import { command, type Resource, type Script, scaledTimeout, sh } from '../../li
 import { controlPlaneManifests, markerDir } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
-/** Where the manifests of the control plane are while nothing of it is to run. */
+/** Holds the static pod manifests while the control plane is stopped. */
 export const parkedFolder = `${markerDir}/parked`;
 
-// As /proc has them: 15 letters.
-const pods = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];
+// Process names as in /proc/PID/comm, which is truncated to 15 characters.
+const processNames = ['kube-apiserver', 'kube-controller', 'kube-scheduler'];
 
 /**
- * Exits 0 when no program of these names runs in the host's own network, as the control plane does. Those in containers with a
- * network of their own (kind, podman) are somebody else's cluster.
+ * Exits 0 if no process with one of these names runs in the host's network namespace. Processes in other namespaces
+ * (kind, podman) belong to another cluster.
  */
-const noneRuns = (names: readonly string[]): Script => sh`(
-  own=$(readlink /proc/self/ns/net)
+const noProcessRuns = (names: readonly string[]): Script => sh`(
+  host_net=$(readlink /proc/self/ns/net)
   for p in /proc/[0-9]*; do
     { read -r name <"$p/comm"; } 2>/dev/null || continue
-    for each in ${names}; do
-      [ "$name" = "$each" ] && [ "$(readlink "$p/ns/net")" = "$own" ] && exit 1
+    for target in ${names}; do
+      [ "$name" = "$target" ] && [ "$(readlink "$p/ns/net")" = "$host_net" ] && exit 1
     done
   done
   exit 0
 )`;
 
 /**
- * Exits 0 when nothing of etcd.service runs, or will by itself: one that has lost its data is started again and again. A control plane
- * may have no such service.
+ * Exits 0 if etcd.service is stopped and will not restart; it crash-loops if it has lost its data. A control-plane node
+ * may not have this service.
  */
-const etcdServiceStill = sh`case $(systemctl is-active etcd.service) in inactive | failed | unknown) ;; *) false ;; esac`;
+const etcdServiceStopped = sh`case $(systemctl is-active etcd.service) in inactive | failed | unknown) ;; *) false ;; esac`;
 
-/** No API server, no controller and no etcd runs on this host. A second run that finds some stops them again. */
+/** Stops the API server, the controllers and etcd on this host. A resumed restore stops them again if they run. */
 export function controlPlaneStopped({ external }: RestoreVars): Resource<unknown> {
-  const isStill = noneRuns(external ? pods : [...pods, 'etcd']);
-  const noService = external ? etcdServiceStill : sh`:`;
-  return command('control plane stopped', {
-    changes: [
-      { path: 'API server, controllers and etcd', from: 'running', to: 'stopped until the data are exchanged' },
-    ],
+  const podsStopped = noProcessRuns(external ? processNames : [...processNames, 'etcd']);
+  const serviceStopped = external ? etcdServiceStopped : sh`:`;
+  return command('control plane', {
+    changes: [{ path: 'stop the API server, controllers and etcd' }],
+    what: 'stop the control plane',
     unless: sh`for f in ${controlPlaneManifests}; do [ ! -e "$f" ] || exit 1; done
-${isStill} && ${noService}`,
+${podsStopped} && ${serviceStopped}`,
     run: sh`mkdir -p ${parkedFolder} || exit 1
 for f in ${controlPlaneManifests.toReversed()}; do [ ! -e "$f" ] || mv "$f" ${parkedFolder}/ || exit 1; done
 n=0
-until ${isStill}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the kubelet has not stopped them: journalctl -u kubelet' >&2; exit 1; }
+until ${podsStopped}; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the kubelet did not stop the control-plane pods: see journalctl -u kubelet' >&2; exit 1; }
   sleep 2
 done
-${external ? sh`${etcdServiceStill} || systemctl stop etcd.service` : sh`:`}`,
+${external ? sh`${etcdServiceStopped} || systemctl stop etcd.service` : sh`:`}`,
     timeout: 300,
   });
 }
 
-/** Manifests of these components are in their place again: the kubelet starts them. */
+/** Moves the components' manifests back, so that the kubelet starts them. */
 export function staticPodsStarted(what: string, names: readonly string[]): Resource<unknown> {
   const parked = names.map((name) => `${parkedFolder}/${name}.yaml`);
-  const each = (script: Script): Script => sh`for f in ${parked}; do [ ! -e "$f" ] || ${script}; done`;
-  return command(`${what} started`, {
-    unless: each(sh`exit 1`),
-    run: each(sh`mv "$f" /etc/kubernetes/manifests/ || exit 1`),
+  const forEachParked = (script: Script): Script => sh`for f in ${parked}; do [ ! -e "$f" ] || ${script}; done`;
+  return command(`static pods ${names.join(', ')}`, {
+    changes: [{ path: `start ${what}` }],
+    what: `start ${what}`,
+    unless: forEachParked(sh`exit 1`),
+    run: forEachParked(sh`mv "$f" /etc/kubernetes/manifests/ || exit 1`),
   });
 }

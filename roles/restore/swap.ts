@@ -4,11 +4,12 @@ import { localEtcdctl } from '../etcd/member-state.ts';
 import { previousDataFolder, stagedFolder } from './stage.ts';
 import type { RestoreVars } from './vars.ts';
 
-/** The data of the backup are in place; the old ones lie beside them. Each of the two moves can be the last before a kill. */
+/** Moves the live data aside and the staged data into its place. Safe to interrupt after either move. */
 export function dataSwapped(vars: RestoreVars, id: string): Resource<unknown> {
   const [staged, old, member] = [stagedFolder(vars, id), previousDataFolder(vars, id), `${vars.dataDir}/member`];
-  return command('data exchanged', {
-    changes: [{ path: member, from: `the old data: they stay in ${old}`, to: 'those of the backup' }],
+  return command('etcd data directory', {
+    changes: [{ path: `replace ${member} with the snapshot and keep the previous data in ${old}` }],
+    what: 'swap the etcd data directory',
     unless: sh`[ -e ${old} ] && [ ! -e ${staged} ]`,
     run: sh`${removal}
 if [ ! -e ${old} ]; then
@@ -19,22 +20,24 @@ remove_tree ${staged}`,
   });
 }
 
-export const etcdStarted = command('etcd started', {
+export const etcdStarted = command('etcd.service', {
+  changes: [{ path: 'start etcd' }],
+  what: 'start etcd',
   unless: sh`[ "$(systemctl is-active etcd.service)" = active ]`,
   run: sh`systemctl start etcd.service`,
 });
 
-/** Waits until this member has a quorum behind it: the others are started at the same time. */
+/** Waits until this member has quorum. The other members start concurrently. */
 export function memberHealthy(host: HostView, { external }: RestoreVars): Resource<unknown> {
   const { endpoints, flags } = etcdClientOptions(undefined);
-  const asked = external
+  const checkHealth = external
     ? sh`${localEtcdctl(host.address)}
 e endpoint health`
     : sh`${defineEtcdTools(false)}
 ctl --endpoints=${endpoints.join(',')} ${flags} --command-timeout=5s endpoint health`;
-  return waitFor(`etcd of ${host.name} is healthy`, {
-    until: asked,
+  return waitFor(`etcd member ${host.name} is healthy`, {
+    until: checkHealth,
     seconds: 180,
-    fix: 'look at the logs of etcd on each of its hosts; the same command again goes on from here',
+    fix: 'check the etcd logs on each member, then run the same command again to resume',
   });
 }

@@ -1,18 +1,20 @@
-import { defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
-import { runcVars } from './vars.ts';
+import { z } from 'zod';
+import { artifact, defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
+
+export const runcVars = z.strictObject({
+  source: artifact.describe('static release binary runc.ARCH'),
+});
 
 export const runcPath = '/usr/local/sbin/runc';
 
-/** Afterwards /usr/local/sbin/runc is the wished release, and no package brings another one. */
+/** Installs a runc release as /usr/local/sbin/runc, and rejects packages that provide another runc. */
 export const runc = defineRole({
   name: 'runc',
   vars: runcVars,
   async run({ facts, ensure }, { source }) {
     await ensure(
-      noConflictingPackages(['runc', 'containerd.io'], 'it brings a runc of its own'),
+      noConflictingPackages(['runc', 'containerd.io'], 'it installs a second runc'),
       download(runcPath, { ...sourceFor(facts, 'runc', source), mode: 0o755 }),
     );
   },
 });
-
-export { runcVars } from './vars.ts';

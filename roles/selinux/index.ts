@@ -1,17 +1,17 @@
 import { command, defineRole, line, sh } from '../../lib/index.ts';
 import { selinuxVars } from './vars.ts';
 
-/** Afterwards SELinux is permissive now and after a reboot, or untouched when `enforcing` is chosen. */
+/** Sets SELinux to permissive, now and at boot. Leaves it unchanged if `mode` is `enforcing`. */
 export const selinux = defineRole({
   name: 'selinux',
   vars: selinuxVars,
   async run({ facts, ensure, note }, { mode }) {
     if (facts.selinux === 'absent') return;
     if (mode === 'enforcing') {
-      if (facts.selinux !== 'enforcing') note(`SELinux is ${facts.selinux} here, although enforcing is expected`);
+      if (facts.selinux !== 'enforcing') note(`SELinux is ${facts.selinux} on this host, but mode is enforcing`);
       return;
     }
-    // `disabled` allows as much; permissive would need the whole file system to be labelled anew first.
+    // Disabled SELinux blocks nothing either, and switching to permissive would require relabeling the file system.
     if (facts.selinux === 'disabled') return;
     await ensure(
       line('/etc/selinux/config', { line: 'SELINUX=permissive', match: /^SELINUX=/ }),

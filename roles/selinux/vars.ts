@@ -4,7 +4,7 @@ export const selinuxMode = z
   .enum(['permissive', 'enforcing'])
   .default('permissive')
   .describe(
-    'permissive: denials are logged, not enforced. enforcing: SELinux is left as it is, and keepalived and haproxy need a policy of yours',
+    'permissive: log denials without enforcing them. enforcing: leave SELinux unchanged; you must supply a policy for keepalived and haproxy',
   );
 
 export const selinuxVars = z.strictObject({ mode: selinuxMode });

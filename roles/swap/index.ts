@@ -1,7 +1,9 @@
+import { z } from 'zod';
 import { defineRole, swapOff } from '../../lib/index.ts';
-import { swapVars } from './vars.ts';
 
-/** Afterwards no swap is active and none comes back at boot. */
+export const swapVars = z.strictObject({});
+
+/** Disables swap, now and at boot. */
 export const swap = defineRole({
   name: 'swap',
   vars: swapVars,
@@ -9,5 +11,3 @@ export const swap = defineRole({
     await ensure(swapOff());
   },
 });
-
-export { swapVars } from './vars.ts';

@@ -1,31 +1,30 @@
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
-import { findConflictingSysctls } from './contradictions.ts';
-import { modulesToLoad } from './modules.ts';
 import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
+import { findConflictingSysctls, modulesToLoad } from './requirements.ts';
 import { sysctlVars } from './vars.ts';
 
-/** Afterwards the modules are loaded and the parameters set, now and after each boot. */
+/** Loads kernel modules and sets sysctls, now and at boot. */
 export const sysctl = defineRole({
   name: 'sysctl',
   vars: sysctlVars,
   refuse: findConflictingSysctls,
   async run({ ensure, read, note }, { modules, settings, networkManager }) {
-    // After 99-sysctl.conf, which leads to /etc/sysctl.conf on both families: the last file has the last word, sysctl.d(5).
+    // The last file wins (sysctl.d(5)), so sort after 99-sysctl.conf, the distributions' link to /etc/sysctl.conf.
     const name = '99-zz-konverge.conf';
     const names = modulesToLoad({ modules, settings });
     const loaded =
       names.length > 0 ? kernelModule(names, { persist: 'konverge' }) : absent('/etc/modules-load.d/konverge.conf');
-    // Modules first: net.bridge.* and net.netfilter.* exist only with theirs.
+    // Load modules first: net.bridge.* and net.netfilter.* exist only while their modules are loaded.
     const [, parameters] = await ensure(loaded, sysctls(name, settings));
-    for (const text of parameters.out?.notSettable ?? []) note(`not settable here: ${text}`);
+    for (const text of parameters.out?.notSettable ?? []) note(`cannot be set on this host: ${text}`);
 
-    const around = await read(sysctlEnvironmentProbe(name));
-    for (const text of describeOverrides(settings, around)) note(text);
-    if (!around.hasNetworkManager || networkManager === 'leave') return;
+    const environment = await read(sysctlEnvironmentProbe(name));
+    for (const text of describeOverrides(settings, environment)) note(text);
+    if (!environment.hasNetworkManager || networkManager === 'leave') return;
     const unmanaged = file('/etc/NetworkManager/conf.d/90-konverge.conf', { content: unmanagedDevices });
     await ensure(
       unmanaged,
-      // Asks the cloud for addresses and takes the default route over, also from a running CNI.
+      // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.
       service('nm-cloud-setup.timer', { enabled: false, running: false }),
       service('nm-cloud-setup.service', { enabled: false, running: false }),
       service('NetworkManager', { reloadOn: [unmanaged] }),
@@ -33,8 +32,8 @@ export const sysctl = defineRole({
   },
 });
 
-// NetworkManager.conf(5); the names are Calico's and those of the other common network plugins. `+=`, as `=` would give
-// NetworkManager back what the operator or the distribution (10-globally-managed-devices.conf) keeps from it.
+// Interfaces of Calico and other common network plugins: NetworkManager.conf(5). Uses `+=`, because `=` would discard
+// the exclusions of the operator or the distribution (10-globally-managed-devices.conf).
 const unmanagedDevices = `[keyfile]
 unmanaged-devices+=interface-name:cali*;interface-name:tunl*;interface-name:vxlan.calico;interface-name:vxlan-v6.calico;interface-name:wireguard.cali;interface-name:wg-v6.cali;interface-name:kube-ipvs0;interface-name:nodelocaldns
 `;

@@ -3,32 +3,32 @@ import { fields } from '../../lib/index.ts';
 
 const printable = /^[\x20-\x7e]+$/;
 
-const value = z.union([z.number(), z.string()]).superRefine((given, context) => {
-  const text = String(given);
+const value = z.union([z.number(), z.string()]).superRefine((input, context) => {
+  const text = String(input);
   if (printable.test(text) && text.trim() === text) return;
-  const odd = text.match(/[^\x20-\x7e]/)?.[0];
-  const message = odd === undefined ? `'${text}' is empty or has blanks around it` : `'${text}' holds '${odd}'`;
-  // sysctl takes 524288 and drops the rest without a word; every later comparison of the texts then fails.
-  context.addIssue({ code: 'custom', message, params: { fix: 'write a number, or words of plain ASCII' } });
+  const invalid = text.match(/[^\x20-\x7e]/)?.[0];
+  const message =
+    invalid === undefined
+      ? `'${text}' is empty or has leading or trailing whitespace`
+      : `'${text}' contains the invalid character '${invalid}'`;
+  // The kernel would parse the leading digits and silently drop the rest, so the value would never match.
+  context.addIssue({ code: 'custom', message, params: { fix: 'use a number or printable ASCII text' } });
 });
 
 export const kernelModules = z
   .array(fields.kernelModuleName)
   .default(['overlay', 'br_netfilter', 'nf_conntrack'])
-  .describe('kernel modules, loaded now and at each boot');
+  .describe('kernel modules to load now and at boot');
 
 export const kernelSettings = z
-  .record(
-    fields.pattern(/^[\w-]+(?:[./][\w*-]+)+$/, 'is not the name of a kernel setting', 'net.ipv4.ip_forward'),
-    value,
-  )
+  .record(fields.pattern(/^[\w-]+(?:[./][\w*-]+)+$/, 'is not a valid sysctl name', 'net.ipv4.ip_forward'), value)
   .default({})
-  .describe('kernel settings by their dotted names; a list of numbers is one text');
+  .describe('sysctls by dotted name; write a list of numbers as one string');
 
 export const networkManager = z
   .enum(['unmanaged', 'leave'])
   .default('unmanaged')
-  .describe("unmanaged: where NetworkManager runs, it is told to leave the cluster network's interfaces alone");
+  .describe('unmanaged: make NetworkManager, if installed, ignore the interfaces of the pod network');
 
 export const sysctlVars = z.strictObject({ modules: kernelModules, settings: kernelSettings, networkManager });
 

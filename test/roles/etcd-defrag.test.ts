@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatUsage, hasNoSpaceAlarm, needsDefrag } from '../../roles/etcd-defrag/space.ts';
+import { formatUsage, hasNoSpaceAlarm, needsDefrag } from '../../roles/etcd-defrag/resources.ts';
 
 const MiB = 2 ** 20;
 

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { findConflictingSysctls } from '../../roles/sysctl/contradictions.ts';
-import { modulesToLoad } from '../../roles/sysctl/modules.ts';
 import { describeOverrides, sysctlEnvironmentProbe } from '../../roles/sysctl/overrides.ts';
+import { findConflictingSysctls, modulesToLoad } from '../../roles/sysctl/requirements.ts';
 import { runOn } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';
 

@@ -4,7 +4,7 @@ import { buildCalicoVars } from '../../../cluster/network/calico.ts';
 import { roleVars } from '../../../cluster/role-vars/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { site } from '../../../playbooks/site.ts';
-import { capTyphaReplicas } from '../../../roles/calico/typha.ts';
+import { capTyphaReplicas } from '../../../roles/calico/network.ts';
 import { baseVars, fiveHosts, loadFixture, loadProblems } from '../../support/inventory.ts';
 
 const minimal = baseVars.slice(0, baseVars.indexOf('sysctl:'));

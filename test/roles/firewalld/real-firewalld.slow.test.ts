@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Script, sh } from '../../../lib/index.ts';
 import { definePort } from '../../../lib/kubernetes/internal.ts';
-import { anyonesService, openToAnyone } from '../../../roles/firewalld/open-to-anyone.ts';
-import { opened } from '../../../roles/firewalld/opened.ts';
-import { hostsService, policies } from '../../../roles/firewalld/rules.ts';
+import { anyonesService, hostsService, opened, openToAnyone, policies } from '../../../roles/firewalld/rules.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { type Firewall, from, startFirewall, to } from './real-firewalld.ts';
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { noEndpointConflict } from '../../../roles/hostname/contradictions.ts';
-import { cloudInitOverride, nameNotOnLoopback } from '../../../roles/hostname/own-name.ts';
+import { cloudInitOverride, nameNotOnLoopback, noEndpointConflict } from '../../../roles/hostname/hosts-file.ts';
 import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';

@@ -1,4 +1,0 @@
-import { z } from 'zod';
-
-/** Nothing to choose. */
-export const swapVars = z.strictObject({});

@@ -18,9 +18,11 @@ export const backup = defineRole({ name: 'backup', vars: backupVars, run });
 
 async function run(context: Context, vars: BackupVars): Promise<void> {
   // Only one host reports that no API server is ready.
- const reportsError = findInitCandidate(context, vars) === context.host.name;
- const fix = 'run npx konverge status to find the cause; a backup needs a ready API server';
- const source = await (reportsError ? requireControlPlane(context, vars, fix) : findHealthyControlPlane(context, vars));
+  const reportsError = findInitCandidate(context, vars) === context.host.name;
+  const fix = 'run npx konverge status to find the cause; a backup needs a ready API server';
+  const source = await (reportsError
+    ? requireControlPlane(context, vars, fix)
+    : findHealthyControlPlane(context, vars));
   if (source?.host.name !== context.host.name) return;
   const api = hostApiServer(context.host, vars);
   if (vars.before !== undefined && configuredVersion(await context.read(clusterVersionsProbe(api))) === vars.before)

@@ -3,10 +3,7 @@ import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, un
 import { isAtLeast } from '../../lib/internal.ts';
 
 export const buildkitSettings = z.strictObject({
-  enabled: z
-    .boolean()
-    .default(false)
-    .describe('install BuildKit; false does not uninstall it'),
+  enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
   namespace: fields.containerdNamespace.describe('containerd namespace for built images; the kubelet uses k8s.io'),
 });
 

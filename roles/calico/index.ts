@@ -7,9 +7,8 @@ import {
   hostApiServer,
   markerDir,
 } from '../../lib/kubernetes/internal.ts';
-import { calicoWorkloads } from './network.ts';
+import { calicoWorkloads, capTyphaReplicas } from './network.ts';
 import { calicoObjects } from './objects.ts';
-import { capTyphaReplicas } from './network.ts';
 import { type CalicoVars, calicoVars, defaultTyphaReplicas } from './vars.ts';
 
 /**

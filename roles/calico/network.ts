@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { definePort, type Port } from '../../lib/kubernetes/internal.ts';
-import type { calicoSettings, CalicoVars } from './vars.ts';
 import type { HostView } from '../../lib/index.ts';
+import { definePort, type Port } from '../../lib/kubernetes/internal.ts';
+import type { CalicoVars, calicoSettings } from './vars.ts';
 
 /** Ports that Calico uses on each node: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */
 export function calicoPorts({

@@ -98,7 +98,7 @@ export function diffCertificate(state: CertificateState, spec: CertificateSpec, 
   if (reason !== undefined) {
     const names = [...new Set([spec.name, ...spec.sans])].join(', ');
     if (reason === 'missing') return [{ path: `issue a certificate for ${names}` }];
- return [{ path: `reissue the certificate for ${names} (${reason})` }];
+    return [{ path: `reissue the certificate for ${names} (${reason})` }];
   }
   const mode = `600 ${owner}`;
   return state.keyMode === mode ? [] : [{ path: 'key mode', from: state.keyMode, to: mode }];

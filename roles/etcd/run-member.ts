@@ -28,7 +28,7 @@ export interface MemberInputs {
 /** Starts the host's member and makes it a healthy voting member. @throws Refused if proceeding would be unsafe */
 export async function runMember(context: Context, vars: EtcdVars, inputs: MemberInputs): Promise<void> {
   const { host, ensure, note } = context;
-    const situation = { ...host, local: inputs.local, others: inputs.peers, assumeNoCluster: vars.assumeNoCluster };
+  const situation = { ...host, local: inputs.local, others: inputs.peers, assumeNoCluster: vars.assumeNoCluster };
   const decision = adjustForDryRun(decideMember(situation), inputs.bootstrapHost);
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   const { steps } = decision;

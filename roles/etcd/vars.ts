@@ -21,23 +21,9 @@ export const etcdSettings = z
     dataDir: fields.ownFolder
       .default(defaultEtcdDataDir)
       .describe('data directory, also for stacked etcd; use a fast disk and do not change it once it has data'),
-    heartbeatInterval: z
-      .int()
-      .min(10)
-      .default(100)
-      .describe('in ms; about the round-trip time between members'),
-    electionTimeout: z
-      .int()
-      .min(50)
-      .max(50_000)
-      .default(1_000)
-      .describe('in ms; about ten heartbeats'),
-    quota: z
-      .int()
-      .min(64)
-      .max(8_192)
-      .default(2_048)
-      .describe('database size limit in MiB; writes fail above it'),
+    heartbeatInterval: z.int().min(10).default(100).describe('in ms; about the round-trip time between members'),
+    electionTimeout: z.int().min(50).max(50_000).default(1_000).describe('in ms; about ten heartbeats'),
+    quota: z.int().min(64).max(8_192).default(2_048).describe('database size limit in MiB; writes fail above it'),
     snapshotCount: z.int().min(1_000).default(10_000).describe('number of committed transactions between snapshots'),
     extraArgs: fields.flags(fields.plainWord).describe('additional etcd flags, without the leading dashes'),
     certificateDays,

@@ -7,15 +7,9 @@ const { seconds } = fields;
 
 export const haproxySettings = z.strictObject({
   livenessPort: fields.port.default(8404).describe('port of /alive on 127.0.0.1, which keepalived checks'),
-  maxConnections: z
-    .int()
-    .min(100)
-    .default(10_000)
-    .describe('limit on concurrent connections'),
+  maxConnections: z.int().min(100).default(10_000).describe('limit on concurrent connections'),
   connectTimeout: seconds.default(5).describe('seconds to wait for a connection to an API server'),
-  idleTimeout: seconds
-    .default(10_800)
-    .describe('in seconds; kubectl exec, logs and watches idle for long periods'),
+  idleTimeout: seconds.default(10_800).describe('in seconds; kubectl exec, logs and watches idle for long periods'),
   interval: seconds.default(5).describe('seconds between /readyz checks of each API server'),
   fall: z.int().min(1).default(2).describe('failed checks before an API server is marked down'),
   rise: z

@@ -5,17 +5,8 @@ const { seconds } = fields;
 const priority = z.int().min(1).max(254);
 
 export const keepalivedSettings = z.strictObject({
-  interface: z
-    .string()
-    .min(1)
-    .optional()
-    .describe("default: the interface that has the host's address"),
-  virtualRouterId: z
-    .int()
-    .min(1)
-    .max(255)
-    .default(51)
-    .describe('must be unique in the network segment'),
+  interface: z.string().min(1).optional().describe("default: the interface that has the host's address"),
+  virtualRouterId: z.int().min(1).max(255).default(51).describe('must be unique in the network segment'),
   // Must be negative, so that a failing check lowers the priority.
   weight: z
     .int()

@@ -3,28 +3,28 @@ import { plannedContent, planRole, resourceTitles } from '../../lib/testing/inde
 import { backupSchedule } from '../../roles/backup-schedule/index.ts';
 import { verifyUnits } from '../support/systemd-analyze.ts';
 
-const given = { cluster: 'lab', versions: {}, keep: 3 };
-const program = '/usr/local/sbin/konverge-backup';
+const vars = { cluster: 'lab', versions: {}, keep: 3 };
+const scriptPath = '/usr/local/sbin/konverge-backup';
 
-describe.each(['01:30', 'Mon..Fri 04:00', '*-*-* 00/6:00:00'])('at %s', (schedule) => {
-  test('its units are what systemd takes', async () => {
-    const plan = await planRole(backupSchedule({ ...given, schedule }));
+describe.each(['01:30', 'Mon..Fri 04:00', '*-*-* 00/6:00:00'])('schedule %s', (schedule) => {
+  test('renders units that systemd accepts', async () => {
+    const plan = await planRole(backupSchedule({ ...vars, schedule }));
     const units = Object.fromEntries(
       ['konverge-backup.timer', 'konverge-backup.service'].map((name) => [name, plannedContent(plan, name)]),
     );
-    expect(await verifyUnits(units, [program])).toBe('');
+    expect(await verifyUnits(units, [scriptPath])).toBe('');
   });
 });
 
-test('without a schedule nothing of it is there', async () => {
-  expect(resourceTitles(await planRole(backupSchedule(given)))).toEqual([
+test('removes the timer and the script if no schedule is set', async () => {
+  expect(resourceTitles(await planRole(backupSchedule(vars)))).toEqual([
     'service konverge-backup.timer',
     'absent /etc/systemd/system/konverge-backup.timer',
     'absent /etc/systemd/system/konverge-backup.service',
-    `absent ${program}`,
+    `absent ${scriptPath}`,
   ]);
 });
 
-test.each(['', '01:30\nExecStart=/bin/false', '$(reboot)'])('%j is no time', async (schedule) => {
-  await expect(planRole(backupSchedule({ ...given, schedule }))).rejects.toThrow(/is no time/);
+test.each(['', '01:30\nExecStart=/bin/false', '$(reboot)'])('rejects the schedule %j', async (schedule) => {
+  await expect(planRole(backupSchedule({ ...vars, schedule }))).rejects.toThrow(/calendar expression/);
 });

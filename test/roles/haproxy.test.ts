@@ -20,16 +20,16 @@ const path = '/etc/haproxy/haproxy.cfg';
 const backends = inventory.slice(0, 3).map(({ name, address }) => ({ name, address }));
 
 describe('the plan', () => {
-  test('packages, settings, service', async () => {
+  test('installs, configures and starts haproxy, and re-enables drained backends', async () => {
     expect(resourceTitles(await planRole(haproxy({ backends }), { hosts: inventory }))).toEqual([
       'pkg haproxy',
       `file ${path}`,
       'service haproxy.service',
-      ...backends.map(({ name }) => `command haproxy sends clients to ${name} again`),
+      ...backends.map(({ name }) => `command enable haproxy backend ${name}`),
     ]);
   });
 
-  test('SELinux that enforces lets haproxy reach 6443', async () => {
+  test('lets haproxy connect to port 6443 if SELinux is enforcing', async () => {
     const plan = await planRole(haproxy({ backends }), {
       hosts: inventory,
       family: 'rhel',
@@ -38,15 +38,15 @@ describe('the plan', () => {
     expect(resourceTitles(plan)[1]).toBe('command SELinux boolean haproxy_connect_any');
   });
 
-  // This machine has none either.
-  test('a policy that does not know haproxy has nothing to allow', async () => {
+  // The test machine has no such boolean either.
+  test('changes nothing if the SELinux policy has no haproxy boolean', async () => {
     const plan = await planRole(haproxy({ backends }), { hosts: inventory, facts: { selinux: 'enforcing' } });
     expect(await converge('dash', findResource(plan, 'command SELinux boolean haproxy_connect_any'))).toEqual([]);
   });
 
   test.each([
-    [{ port: 6443 }, 'haproxy cannot listen on 6443 beside the API server'],
-    [{ livenessPort: 6443 }, 'haproxy cannot listen on 6443 beside the API server'],
+    [{ port: 6443 }, 'haproxy cannot listen on port 6443'],
+    [{ livenessPort: 6443 }, 'haproxy cannot listen on port 6443'],
     [{ port: 8404 }, 'port and livenessPort are both 8404'],
   ])('%j is refused', async (vars, message) => {
     await expect(planRole(haproxy({ backends, ...vars }), { hosts: inventory })).rejects.toThrow(message);
@@ -54,16 +54,19 @@ describe('the plan', () => {
 });
 
 describe('the real haproxy', () => {
-  test.each(['debian', 'rhel'] as const)('takes the settings without a warning, %s', async (family) => {
-    const host = await sandbox();
-    await host.put(path, '# of the operator\n');
-    await writeFiles(await planRole(haproxy({ backends }), { hosts: inventory, family }), host);
-    expect(await host.get(path)).toContain('server mn03 10.0.0.33:6443');
-    const kept = await runOn('dash', sh`cat /etc/haproxy/haproxy.cfg.*~`, host.environment);
-    expect(kept.stdout.toString()).toBe('# of the operator\n');
-  });
+  test.each(['debian', 'rhel'] as const)(
+    'accepts the configuration without warnings, and the old file is backed up, on %s',
+    async (family) => {
+      const host = await sandbox();
+      await host.put(path, '# written by the operator\n');
+      await writeFiles(await planRole(haproxy({ backends }), { hosts: inventory, family }), host);
+      expect(await host.get(path)).toContain('server mn03 10.0.0.33:6443');
+      const backup = await runOn('dash', sh`cat /etc/haproxy/haproxy.cfg.*~`, host.environment);
+      expect(backup.stdout.toString()).toBe('# written by the operator\n');
+    },
+  );
 
-  test('a warning counts as a mistake', async () => {
+  test('a warning fails the validation', async () => {
     const host = await sandbox();
     await host.stub('haproxy', "echo '[WARNING] (1) : config : odd' >&2");
     await expect(writeFiles(await planRole(haproxy({ backends }), { hosts: inventory }), host)).rejects.toThrow(
@@ -72,70 +75,71 @@ describe('the real haproxy', () => {
     expect(await host.get(path)).toBeUndefined();
   });
 
-  test('sends clients to API servers that are ready, and only to these', { timeout: 30_000 }, async () => {
+  test('sends traffic only to ready API servers', { timeout: 30_000 }, async () => {
     const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
     two.ready = false;
     const [port, livenessPort] = [await freePort(), await freePort()];
     const vars = { port, livenessPort, interval: 1, maxConnections: 500, backends: [one.backend, two.backend] };
-    await started(folder, vars);
+    await startHaproxy(folder, vars);
 
     await until(async () => (await status(livenessPort)) === 200);
     await until(async () => (await servedBy(port, 6)).every((name) => name === 'one'));
-    const watching = await dial(port);
-    let cut = false;
-    watching.on('close', () => {
-      cut = true;
+    const watch = await dial(port);
+    let closed = false;
+    watch.on('close', () => {
+      closed = true;
     });
     [one.ready, two.ready] = [false, true];
-    await until(async () => cut && (await servedBy(port, 6)).every((name) => name === 'two'));
-    // Without any API server haproxy itself still lives.
+    await until(async () => closed && (await servedBy(port, 6)).every((name) => name === 'two'));
+    // haproxy stays alive when no API server is ready.
     two.ready = false;
-    await until(async () => (await servedBy(port, 1))[0] === 'nobody');
+    await until(async () => (await servedBy(port, 1))[0] === 'none');
     expect(await status(livenessPort)).toBe(200);
   });
 
-  test('an API server is taken out before it restarts, and given back', { timeout: 30_000 }, async () => {
+  test('drains and re-enables a backend', { timeout: 30_000 }, async () => {
     const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
     const [port, livenessPort] = [await freePort(), await freePort()];
-    const where = await started(folder, { port, livenessPort, interval: 1, backends: [one.backend, two.backend] });
+    const paths = await startHaproxy(folder, { port, livenessPort, interval: 1, backends: [one.backend, two.backend] });
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
-    const watching = await dial(port);
+    const watch = await dial(port);
 
-    expect(await converge('dash', backendDrained('one', where))).toHaveLength(1);
-    expect(await converge('dash', backendDrained('one', where))).toEqual([]);
+    expect(await converge('dash', backendDrained('one', paths))).toHaveLength(1);
+    expect(await converge('dash', backendDrained('one', paths))).toEqual([]);
     expect(new Set(await servedBy(port, 12))).toEqual(new Set(['two']));
-    // What stands is left alone.
-    expect(watching.closed).toBe(false);
-    expect(await converge('dash', backendRestored('one', where))).toHaveLength(1);
-    expect(await converge('dash', backendRestored('one', where))).toEqual([]);
+    // Existing connections stay open.
+    expect(watch.closed).toBe(false);
+    expect(await converge('dash', backendRestored('one', paths))).toHaveLength(1);
+    expect(await converge('dash', backendRestored('one', paths))).toEqual([]);
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
 
-    // What an operator took out is his, and where no haproxy runs there is nothing to take anything out of.
-    await runOn('dash', sh`echo 'set server apiservers/two state maint' | socat - ${`UNIX-CONNECT:${where.socket}`}`);
-    expect(await converge('dash', backendDrained('two', where))).toEqual([]);
-    expect(await converge('dash', backendRestored('two', where))).toEqual([]);
+    // A backend that an operator disabled stays disabled.
+    await runOn('dash', sh`echo 'set server apiservers/two state maint' | socat - ${`UNIX-CONNECT:${paths.socket}`}`);
+    expect(await converge('dash', backendDrained('two', paths))).toEqual([]);
+    expect(await converge('dash', backendRestored('two', paths))).toEqual([]);
     expect(new Set(await servedBy(port, 6))).toEqual(new Set(['one']));
-    // Nor is the last one that is left: an upgrade of a lone control plane asks its API by way of haproxy.
-    expect(await converge('dash', backendDrained('one', where))).toEqual([]);
+    // The last available backend is not drained: the upgrade of a single control-plane node goes through haproxy.
+    expect(await converge('dash', backendDrained('one', paths))).toEqual([]);
     expect(new Set(await servedBy(port, 6))).toEqual(new Set(['one']));
-    expect(await converge('dash', backendDrained('one', { ...where, socket: join(folder, 'nobody') }))).toEqual([]);
+    // Without a running haproxy there is nothing to drain.
+    expect(await converge('dash', backendDrained('one', { ...paths, socket: join(folder, 'none') }))).toEqual([]);
   });
 });
 
-/** The real haproxy with these settings, as an ordinary program. */
-async function started(folder: string, vars: Parameters<typeof haproxy>[0]): Promise<typeof adminPaths> {
-  const where = { socket: join(folder, 'orders'), leases: join(folder, 'leases') };
+/** Starts the real haproxy with these vars, without chroot or a user switch. */
+async function startHaproxy(folder: string, vars: Parameters<typeof haproxy>[0]): Promise<typeof adminPaths> {
+  const paths = { socket: join(folder, 'admin.sock'), markers: join(folder, 'markers') };
   const text = plannedContent(await planRole(haproxy({ maxConnections: 500, ...vars }), { hosts: inventory }), path)
     .replaceAll(/^ +(?:chroot|user|group) .*\n/gm, '')
-    .replace(adminPaths.socket, where.socket);
+    .replace(adminPaths.socket, paths.socket);
   await writeFile(join(folder, 'haproxy.cfg'), text);
   const running = spawn('haproxy', ['-db', '-f', join(folder, 'haproxy.cfg')], { stdio: 'ignore' });
   onTestFinished(() => void running.kill());
-  return where;
+  return paths;
 }
 
 interface Certificate {
@@ -155,17 +159,17 @@ interface ApiServer {
   readonly backend: { readonly name: string; readonly address: string; readonly port: number };
 }
 
-/** Answers /readyz as an API server does, and anything else with its name. */
+/** A stub API server that serves /readyz and returns its name for any other path. */
 async function apiServer(name: string, certificate: Certificate): Promise<ApiServer> {
   const server = createServer(certificate, ({ url }, response) => {
-    response.statusCode = url === '/readyz' && !made.ready ? 500 : 200;
+    response.statusCode = url === '/readyz' && !stub.ready ? 500 : 200;
     response.end(name);
   });
-  const made: ApiServer = { ready: true, backend: { name, address: '127.0.0.1', port: await listening(server) } };
-  return made;
+  const stub: ApiServer = { ready: true, backend: { name, address: '127.0.0.1', port: await listen(server) } };
+  return stub;
 }
 
-async function listening(server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => {
@@ -179,7 +183,7 @@ async function listening(server: Server): Promise<number> {
 
 async function freePort(): Promise<number> {
   const server = createServer();
-  const port = await listening(server);
+  const port = await listen(server);
   server.close();
   return port;
 }
@@ -188,25 +192,25 @@ async function dial(port: number): Promise<TLSSocket> {
   const socket = connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false });
   socket.on('error', () => {});
   onTestFinished(() => void socket.destroy());
-  // Without an API server haproxy takes the connection and closes it.
+  // Without a backend, haproxy accepts the connection and closes it.
   await new Promise<void>((resolve) => {
     socket.on('secureConnect', resolve).on('close', resolve);
   });
   return socket;
 }
 
-/** Which API server answers each of so many new connections. */
+/** Opens `times` connections and returns the name of the API server that served each. */
 async function servedBy(port: number, times: number): Promise<readonly string[]> {
   return Promise.all(
     Array.from({ length: times }, async () => {
       const socket = await dial(port);
-      let answer = '';
+      let response = '';
       socket.on('data', (chunk: Buffer) => {
-        answer += chunk.toString();
+        response += chunk.toString();
       });
       socket.write('GET / HTTP/1.0\r\n\r\n');
       if (!socket.closed) await new Promise((resolve) => socket.on('close', resolve));
-      return answer.split('\r\n\r\n')[1] ?? 'nobody';
+      return response.split('\r\n\r\n')[1] ?? 'none';
     }),
   );
 }
@@ -219,10 +223,10 @@ const status = (port: number): Promise<number | undefined> =>
     }).on('error', () => resolve(undefined));
   });
 
-async function until(isSo: () => Promise<boolean>): Promise<void> {
+async function until(condition: () => Promise<boolean>): Promise<void> {
   for (let tries = 0; tries < 100; tries += 1) {
-    if (await isSo()) return;
+    if (await condition()) return;
     await new Promise((resolve) => setTimeout(resolve, 100));
   }
-  throw new Error(`never: ${isSo.toString()}`);
+  throw new Error(`timed out waiting for ${condition.toString()}`);
 }

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { redact, secret, sh } from '../../lib/index.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
-import { keepalived } from '../../roles/keepalived/index.ts';
+import { keepalived, placeOf } from '../../roles/keepalived/index.ts';
 import { findVipInterface } from '../../roles/keepalived/vip-interface.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../support/resource-harness.ts';
@@ -23,7 +23,7 @@ describe('the plan', () => {
   test.each([
     ['debian', '/etc/keepalived/check-haproxy.sh'],
     ['rhel', '/usr/libexec/keepalived/check-haproxy.sh'],
-  ] as const)('%s keeps the check in %s', async (family, script) => {
+  ] as const)('on %s, installs the check script as %s', async (family, script) => {
     expect(resourceTitles(await planRole(keepalived(vars), { hosts: inventory, family }))).toEqual([
       'pkg keepalived curl',
       `file ${script}`,
@@ -32,7 +32,7 @@ describe('the plan', () => {
     ]);
   });
 
-  test('the password shows nowhere, addresses stay readable', async () => {
+  test('hides the password but not the addresses', async () => {
     const [change] = findResource(await planRole(keepalived(vars), { hosts: inventory }), `file ${path}`).diff(
       { type: 'absent' },
       { changed: () => false },
@@ -44,67 +44,86 @@ describe('the plan', () => {
 
   test.each([
     [{ members: members.slice(1) }, 'mn01 is not among the members'],
-    [
-      { members: members.map((each) => ({ ...each, priority: 100 })) },
-      'priorities are not all different: 100, 100, 100',
-    ],
+    [{ members: members.map((member) => ({ ...member, priority: 100 })) }, 'priorities are not unique: 100, 100, 100'],
     [{ vip: '10.0.0.22' }, 'the VIP 10.0.0.22 is the address of mn02'],
     [
-      { weight: -2, members: members.map((each, i) => ({ ...each, priority: [100, 90, 70][i] ?? 1 })) },
+      { weight: -2, members: members.map((member, i) => ({ ...member, priority: [100, 90, 70][i] ?? 1 })) },
       'cannot cause a failover: priorities differ by 30',
     ],
-    [{ authPass: 'a#b' }, 'authPass holds a sign that keepalived cuts it at'],
-    [{ authPass: 'a b' }, 'authPass holds a sign that keepalived cuts it at'],
-  ])('%j is refused', async (odd, message) => {
-    await expect(planRole(keepalived({ ...vars, ...odd }), { hosts: inventory })).rejects.toThrow(message);
+    [{ authPass: 'a#b' }, 'authPass contains a character'],
+    [{ authPass: 'a b' }, 'authPass contains a character'],
+  ])('%j is refused', async (overrides, message) => {
+    await expect(planRole(keepalived({ ...vars, ...overrides }), { hosts: inventory })).rejects.toThrow(message);
   });
 
-  test('one member alone needs no weight', async () => {
-    const alone = { ...vars, members: members.slice(0, 1), weight: -1 };
-    expect((await planRole(keepalived(alone), { hosts: inventory })).resources).not.toEqual([]);
+  test('accepts any weight for a single member', async () => {
+    const singleMember = { ...vars, members: members.slice(0, 1), weight: -1 };
+    expect((await planRole(keepalived(singleMember), { hosts: inventory })).resources).not.toEqual([]);
   });
 
   test.each([
-    [{ interface: 'ens9' }, 'no interface ens9; there are: eth0 (10.0.0.11/24)'],
-    [{}, 'no interface with the address 10.0.0.11; there are: eth1 (172.16.0.1/12)'],
-  ])('an interface that is not there is refused, %j', async (more, message) => {
+    [{ interface: 'ens9' }, 'no interface ens9; available interfaces: eth0 (10.0.0.11/24)'],
+    [{}, 'no interface with the address 10.0.0.11; available interfaces: eth1 (172.16.0.1/12)'],
+  ])('rejects a missing interface, given %j', async (more, message) => {
     const facts =
       'interface' in more ? {} : { interfaces: [{ name: 'eth1', mac: undefined, addresses: ['172.16.0.1/12'] }] };
     await expect(planRole(keepalived({ ...vars, ...more }), { hosts: inventory, facts })).rejects.toThrow(message);
   });
 
-  const card = (name: string, ...addresses: string[]) => ({ name, mac: undefined, addresses });
+  const nic = (name: string, ...addresses: string[]) => ({ name, mac: undefined, addresses });
   const [address, vip] = ['10.1.0.11', '10.1.9.240'];
   test.each([
-    ['a network that holds it', [card('eth0', '10.1.0.11/16')], undefined, 'eth0'],
-    ['a smaller one', [card('eth0', '10.1.0.11/24')], undefined, 'outside the network of eth0, 10.1.0.11/24'],
-    ['a smaller one, by its name', [card('eth0', '10.1.0.11/24')], 'eth0', 'outside the network of eth0'],
+    ['a network that contains the VIP', [nic('eth0', '10.1.0.11/16')], undefined, 'eth0'],
     [
-      'another card by its name',
-      [card('eth0', '10.1.0.11/16'), card('eth1', '10.2.0.1/16')],
-      'eth1',
-      'eth1 has not the address 10.1.0.11 of the host, eth0 has',
+      'a network that excludes the VIP',
+      [nic('eth0', '10.1.0.11/24')],
+      undefined,
+      'outside the network of eth0, 10.1.0.11/24',
     ],
-    ['a card without any address', [card('eth0', '10.1.0.11/16'), card('eth1')], 'eth1', 'eth1 has not the address'],
     [
-      'a card of IPv6 alone',
-      [card('eth0', '10.1.0.11/16'), card('eth1', 'fe80::1/64')],
-      'eth1',
-      'eth1 has not the address',
+      'a named interface whose network excludes the VIP',
+      [nic('eth0', '10.1.0.11/24')],
+      'eth0',
+      'outside the network of eth0',
     ],
-    ['a card that is not there', [card('eth0', '10.1.0.11/16')], 'bond0', 'no interface bond0'],
-    ['two addresses on one card', [card('eth0', 'fe80::1/64', '10.9.0.1/24', '10.1.0.11/16')], 'eth0', 'eth0'],
-    ['a route for each host', [card('eth0', '10.1.0.11/32')], undefined, 'eth0'],
-  ])('where the virtual address goes: %s', (_, interfaces, wished, said) => {
-    const place = findVipInterface({ interfaces }, { address, vip, interface: wished });
-    expect('wrong' in place ? place.wrong : place.device).toContain(said);
+    [
+      'a named interface with another address',
+      [nic('eth0', '10.1.0.11/16'), nic('eth1', '10.2.0.1/16')],
+      'eth1',
+      "eth1 does not have the host's address 10.1.0.11; eth0 has it",
+    ],
+    [
+      'an interface without addresses',
+      [nic('eth0', '10.1.0.11/16'), nic('eth1')],
+      'eth1',
+      "eth1 does not have the host's address",
+    ],
+    [
+      'an IPv6-only interface',
+      [nic('eth0', '10.1.0.11/16'), nic('eth1', 'fe80::1/64')],
+      'eth1',
+      "eth1 does not have the host's address",
+    ],
+    ['a missing interface', [nic('eth0', '10.1.0.11/16')], 'bond0', 'no interface bond0'],
+    ['several addresses on one interface', [nic('eth0', 'fe80::1/64', '10.9.0.1/24', '10.1.0.11/16')], 'eth0', 'eth0'],
+    ['a /32 address', [nic('eth0', '10.1.0.11/32')], undefined, 'eth0'],
+  ])('findVipInterface handles %s', (_, interfaces, configured, expected) => {
+    const result = findVipInterface({ interfaces }, { address, vip, interface: configured });
+    expect('wrong' in result ? result.wrong : result.device).toContain(expected);
+  });
+
+  test('the deprecated placeOf returns its fix as mend', () => {
+    expect(placeOf({ interfaces: [] }, { address, vip })).toEqual({
+      wrong: expect.stringContaining(address),
+      mend: expect.stringContaining('keepalived.interface'),
+    });
   });
 });
 
 const layers = ['/usr/libexec'];
 
 describe('the real keepalived', () => {
-  test.each(['debian', 'rhel'] as const)('takes the settings, %s', async (family) => {
+  test.each(['debian', 'rhel'] as const)('accepts the configuration on %s', async (family) => {
     const host = await sandbox({ layers });
     const interfaces = [
       { name: 'lo', mac: undefined, addresses: ['127.0.0.1/8'] },
@@ -123,24 +142,24 @@ describe('the real keepalived', () => {
     expect(mode.stdout.toString()).toBe('600\n');
   });
 
-  test('multicast, no password, an interface by name', async () => {
+  test('accepts multicast without a password on a named interface', async () => {
     const host = await sandbox({ layers });
-    const bare = { vip: vars.vip, livenessUrl: vars.livenessUrl, members, unicast: false, interface: 'eth0' };
+    const multicast = { vip: vars.vip, livenessUrl: vars.livenessUrl, members, unicast: false, interface: 'eth0' };
     const interfaces = [{ name: 'eth0', mac: undefined, addresses: ['fe80::1/64', '10.0.0.11/16'] }];
-    await writeFiles(await planRole(keepalived(bare), { hosts: inventory, facts: { interfaces } }), host);
+    await writeFiles(await planRole(keepalived(multicast), { hosts: inventory, facts: { interfaces } }), host);
     expect(await host.get(path)).not.toMatch(/unicast|auth/);
-    // Of the address family of the VIP, whichever comes first.
+    // The prefix comes from the IPv4 address, although the IPv6 address is listed first.
     expect(await host.get(path)).toContain('10.0.0.240/16 dev eth0');
   });
 
-  test('a control plane that is alone has nobody to tell', async () => {
+  test('omits unicast peers for a single member', async () => {
     const host = await sandbox({ layers });
-    const alone = { ...vars, members: members.slice(0, 1), interface: 'eth0' };
-    await writeFiles(await planRole(keepalived(alone), { hosts: inventory }), host);
+    const singleMember = { ...vars, members: members.slice(0, 1), interface: 'eth0' };
+    await writeFiles(await planRole(keepalived(singleMember), { hosts: inventory }), host);
     expect(await host.get(path)).not.toContain('unicast');
   });
 
-  test('refuses settings that it would take and then not do, such as a check that others may write to', async () => {
+  test('rejects settings that it would ignore, such as a world-writable check script', async () => {
     const host = await sandbox({ layers });
     const plan = await planRole(keepalived(vars), { hosts: inventory });
     await host.put('/etc/keepalived/check-haproxy.sh', '#!/bin/sh\n', 0o777);
@@ -150,8 +169,8 @@ describe('the real keepalived', () => {
   });
 });
 
-describe('the check', () => {
-  test.each(shells)('follows haproxy, and only haproxy, %s', async (shell) => {
+describe('the check script', () => {
+  test.each(shells)('succeeds only while the liveness URL returns 200, in %s', async (shell) => {
     let status = 200;
     const server = createServer((_request, response) => {
       response.statusCode = status;
@@ -164,7 +183,6 @@ describe('the check', () => {
     const livenessUrl = `http://127.0.0.1:${address.port}/alive`;
     const host = await sandbox();
     const plan = await planRole(keepalived({ ...vars, livenessUrl }), { hosts: inventory });
-    await host.put('/check.sh', plannedContent(plan, '/etc/keepalived/check-haproxy.sh'));
     const run = async () => (await runOn(shell, sh`. ${'/etc/check.sh'}`, host.environment)).code;
     await host.put('/etc/check.sh', plannedContent(plan, '/etc/keepalived/check-haproxy.sh'));
     expect(await run()).toBe(0);
@@ -175,7 +193,7 @@ describe('the check', () => {
     expect(await run()).not.toBe(0);
   });
 
-  test('asks what haproxy answers', async () => {
+  test('requests the liveness URL that haproxy serves', async () => {
     const plan = await planRole(haproxy({ backends: [{ name: 'a', address: '172.16.0.1' }] }), { hosts: inventory });
     const settings = plannedContent(plan, '/etc/haproxy/haproxy.cfg');
     const check = plannedContent(

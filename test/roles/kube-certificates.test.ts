@@ -12,11 +12,15 @@ import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
 import { runOn, shells, tempDir } from '../support/resource-harness.ts';
 
-const openssl = (...words: readonly string[]): string =>
-  execFileSync('openssl', words, { stdio: ['ignore', 'pipe', 'ignore'] }).toString();
+const openssl = (...args: readonly string[]): string =>
+  execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'] }).toString();
 
-/** A certificate and its key, for so many days. */
-function made(folder: string, name: string, days: number): { readonly path: string; readonly key: string } {
+/** Creates a self-signed certificate that is valid for `days`, and its key. */
+function createCertificate(
+  folder: string,
+  name: string,
+  days: number,
+): { readonly path: string; readonly key: string } {
   const [path, key] = [join(folder, `${name}.crt`), join(folder, `${name}.key`)];
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
   openssl('req', '-x509', ...curve, '-subj', `/CN=${name}`, '-days', String(days), '-keyout', key, '-out', path);
@@ -24,30 +28,34 @@ function made(folder: string, name: string, days: number): { readonly path: stri
 }
 
 describe.each(shells)('%s', (shell) => {
-  test('which certificates are due, with their keys left where they are', async () => {
+  test('finds the certificates that are due, without reading out their keys', async () => {
     const folder = await tempDir();
-    const [fresh, late, torn] = [made(folder, 'fresh', 365), made(folder, 'late', 20), made(folder, 'torn', 365)];
-    openssl('ecparam', '-name', 'prime256v1', '-genkey', '-noout', '-out', torn.key);
+    const [fresh, expiring, mismatched] = [
+      createCertificate(folder, 'fresh', 365),
+      createCertificate(folder, 'late', 20),
+      createCertificate(folder, 'torn', 365),
+    ];
+    openssl('ecparam', '-name', 'prime256v1', '-genkey', '-noout', '-out', mismatched.key);
     const conf = join(folder, 'admin.conf');
     const data = (path: string): string => readFileSync(path).toString('base64');
-    const text = `users:\n- user:\n    client-certificate-data: ${data(late.path)}\n    client-key-data: ${data(late.key)}\n`;
+    const text = `users:\n- user:\n    client-certificate-data: ${data(expiring.path)}\n    client-key-data: ${data(expiring.key)}\n`;
     writeFileSync(conf, text);
-    const all = [fresh.path, late.path, torn.path, conf, join(folder, 'none.crt')].map((path) => ({
+    const all = [fresh.path, expiring.path, mismatched.path, conf, join(folder, 'none.crt')].map((path) => ({
       name: path,
       path,
     }));
     const { code, stdout } = await runOn(shell, certificatesProbe(all).script);
     expect(code).toBe(0);
     expect(stdout.toString()).not.toMatch(/PRIVATE/);
-    const seen = certificatesProbe(all).parse(stdout);
-    const names = (days: number) => findDueCertificates(seen, seen.now, days).map(({ path }) => path);
-    expect(names(90)).toEqual([late.path, torn.path, conf]);
-    expect(names(364)).toEqual([late.path, torn.path, conf]);
-    expect(names(10)).toEqual([torn.path]);
+    const state = certificatesProbe(all).parse(stdout);
+    const names = (days: number) => findDueCertificates(state, state.now, days).map(({ path }) => path);
+    expect(names(90)).toEqual([expiring.path, mismatched.path, conf]);
+    expect(names(364)).toEqual([expiring.path, mismatched.path, conf]);
+    expect(names(10)).toEqual([mismatched.path]);
   });
 });
 
-test('an external etcd has no certificates of kubeadm’s', () => {
+test('omits the etcd certificates and the etcd pod for external etcd', () => {
   const external = {
     endpoints: ['https://10.0.0.51:2379'],
     caFile: '/etc/x/ca.crt',
@@ -55,33 +63,41 @@ test('an external etcd has no certificates of kubeadm’s', () => {
     keyFile: '/etc/x/client.key',
   };
   const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name);
-  const outside = clusterSettings({ etcd: { external } });
-  expect(names(listCertificates(outside)).filter((name) => name.includes('etcd'))).toEqual([]);
-  expect(names(listConsumers(outside))).toEqual(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
-  expect(listConsumers(outside)[0]?.paths).toContain('/etc/x/client.crt');
+  const externalSettings = clusterSettings({ etcd: { external } });
+  expect(names(listCertificates(externalSettings)).filter((name) => name.includes('etcd'))).toEqual([]);
+  expect(names(listConsumers(externalSettings))).toEqual([
+    'kube-apiserver',
+    'kube-controller-manager',
+    'kube-scheduler',
+  ]);
+  expect(listConsumers(externalSettings)[0]?.paths).toContain('/etc/x/client.crt');
   expect(names(listConsumers(clusterSettings()))[0]).toBe('etcd');
   expect(names(listCertificates(clusterSettings()))).toHaveLength(11);
 });
 
 test.each([
-  ['as they lie there', { age: 100, youngest: 200, file: 'serial=1', served: 'serial=1' }, ''],
-  ['older ones', { age: 300, youngest: 200, file: '', served: '' }, 'started before its certificates were made'],
+  ['uses the certificates on disk', { age: 100, certificateAge: 200, file: 'serial=1', served: 'serial=1' }, ''],
   [
-    'another than the file',
-    { age: 100, youngest: 200, file: 'serial=2', served: 'serial=1' },
-    'shows the certificate 1',
+    'is older than its certificates',
+    { age: 300, certificateAge: 200, file: '', served: '' },
+    'started before its certificates were renewed',
   ],
-  ['nothing: it does not run', { age: undefined, youngest: 200, file: '', served: '' }, 'does not run'],
-])('a component runs with %s', (_, use, reason) => {
-  expect(reasonToRestart({ manifest: '', ...use }) ?? '').toBe(reason);
+  [
+    'serves another certificate',
+    { age: 100, certificateAge: 200, file: 'serial=2', served: 'serial=1' },
+    'serves the old certificate 1',
+  ],
+  ['is not running', { age: undefined, certificateAge: 200, file: '', served: '' }, 'not running'],
+])('reasonToRestart for a component that %s', (_, consumer, reason) => {
+  expect(reasonToRestart({ manifest: '', ...consumer }) ?? '').toBe(reason);
 });
 
-/** Control planes whose certificates are new, and whose components have run since before. */
-const killedBefore = (hasQuorum: boolean) =>
+/** Control-plane nodes whose certificates were renewed after their components started. */
+const interruptedCluster = (hasQuorum: boolean) =>
   fakeHosts({
     hosts: inventory,
     answer(_, script) {
-      // Nobody answers for etcd either.
+      // The etcd probes get no response either.
       if (script === '' || script.includes('alarm list')) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
       if (script.includes('etimes')) return `100\n50\nserial=1\nserial=1\n${manifest}`;
@@ -91,14 +107,14 @@ const killedBefore = (hasQuorum: boolean) =>
     },
   });
 const manifest = 'kind: Pod\nmetadata: {}\n';
-const said = async (step: 'renew' | 'take-up', hasQuorum = true): Promise<readonly string[]> => {
-  const done = await killedBefore(hasQuorum).run(kubeCertificates({ ...clusterInput(), step }), 'mn02');
-  return done.said().filter((each) => !/haproxy/.test(each));
+const runStep = async (step: 'renew' | 'take-up', hasQuorum = true): Promise<readonly string[]> => {
+  const result = await interruptedCluster(hasQuorum).run(kubeCertificates({ ...clusterInput(), step }), 'mn02');
+  return result.said().filter((line) => !/haproxy/.test(line));
 };
 
-test('a run that was killed between renewal and restart: the next restarts each, with health between', async () => {
-  expect(await said('renew')).toEqual([]);
-  expect(await said('take-up')).toEqual([
+test('after an interruption between renewal and restart, restarts each component and waits for it', async () => {
+  expect(await runStep('renew')).toEqual([]);
+  expect(await runStep('take-up')).toEqual([
     'mn02: certificates-in-use etcd',
     'mn02: gate etcd is whole with mn02',
     'mn02: certificates-in-use kube-apiserver',
@@ -110,11 +126,11 @@ test('a run that was killed between renewal and restart: the next restarts each,
   ]);
 });
 
-test('where members of etcd let nobody in, all of them restart at once', async () => {
-  expect(await said('renew', false)).toEqual(['mn02: certificates-in-use etcd']);
+test('restarts etcd during the renew step if it has no quorum', async () => {
+  expect(await runStep('renew', false)).toEqual(['mn02: certificates-in-use etcd']);
 });
 
-test('a manifest gets a note, and is otherwise the same', () => {
+test('withAnnotation changes only the annotation', () => {
   const text = `apiVersion: v1
 kind: Pod
 metadata:
@@ -132,5 +148,5 @@ spec:
   expect(parse(withAnnotation(withAnnotation(text, 'one'), 'two')).metadata.annotations).toEqual({
     [annotation]: 'two',
   });
-  expect(() => withAnnotation('', 'one')).toThrow('holds no pod');
+  expect(() => withAnnotation('', 'one')).toThrow('contains no pod');
 });

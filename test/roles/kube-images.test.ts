@@ -16,19 +16,21 @@ const vars = {
   imageRepository: 'registry.example.internal/k8s',
 };
 const title = 'images Kubernetes v1.29.6';
-const images = async (on = 'mn01', more: { extra?: string[] } = {}) =>
-  findResource(await planRole(kubeImages({ ...vars, ...more }), { hosts: inventory, on }), title);
+const images = async (on = 'mn01', overrides: { extra?: string[] } = {}) =>
+  findResource(await planRole(kubeImages({ ...vars, ...overrides }), { hosts: inventory, on }), title);
 
-/** A kubeadm that answers from its configuration, and a containerd that remembers what was pulled. */
+/**
+ * Creates a sandbox with a kubeadm stub that lists images from its configuration, and runtime stubs that record pulls.
+ */
 async function host({ kubeadm = true } = {}): Promise<Sandbox> {
-  const made = await sandbox({ folders: ['/run'] });
-  const run = join(dirname(made.memory), 'upper/run/containerd');
+  const box = await sandbox({ folders: ['/run'] });
+  const run = join(dirname(box.memory), 'upper/run/containerd');
   await mkdir(run, { recursive: true });
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(join(run, 'containerd.sock'), resolve));
   onTestFinished(() => void server.close());
   if (kubeadm) {
-    await made.stub(
+    await box.stub(
       'kubeadm',
       `[ "$*" = 'config images list --config /dev/stdin' ] || exit 9
 config=$(cat); echo "$config" >$MEMORY/config
@@ -36,25 +38,25 @@ if [ -e $MEMORY/broken ]; then echo 'no kind "ClusterConfiguration"' >&2; exit 3
 repository=$(echo "$config" | sed -n 's/^imageRepository: //p')
 version=$(echo "$config" | sed -n 's/^kubernetesVersion: //p')
 for each in apiserver controller-manager scheduler proxy; do echo "$repository/kube-$each:$version"; done
-echo 'a word of warning' >&2
+echo 'a warning' >&2
 for each in coredns:v1.11.1 pause:3.9 etcd:3.5.12-0; do echo "$repository/$each"; done`,
     );
   }
-  await made.stub('ctr', 'case "$*" in *" ls -q") cat $MEMORY/held 2>/dev/null;; esac');
-  await made.stub('crictl', 'for last; do :; done; echo "$last" >>$MEMORY/held');
-  return made;
+  await box.stub('ctr', 'case "$*" in *" ls -q") cat $MEMORY/pulled 2>/dev/null;; esac');
+  await box.stub('crictl', 'for last; do :; done; echo "$last" >>$MEMORY/pulled');
+  return box;
 }
 
-const held = async ({ memory }: Sandbox): Promise<readonly string[]> =>
-  (await readFile(join(memory, 'held'), 'utf8')).trim().split('\n');
+const pulledImages = async ({ memory }: Sandbox): Promise<readonly string[]> =>
+  (await readFile(join(memory, 'pulled'), 'utf8')).trim().split('\n');
 
 describe('kube-images', () => {
-  test.each(shells)('a control plane holds all that kubeadm lists for its configuration, %s', async (shell) => {
+  test.each(shells)('pulls all images that kubeadm lists on a control-plane node, in %s', async (shell) => {
     const box = await host();
-    const wish = await images();
-    expect(await converge(shell, wish, box.environment)).toHaveLength(7);
-    expect((await held(box))[0]).toContain('kube-apiserver');
-    expect((await held(box)).toSorted()).toEqual(
+    const resource = await images();
+    expect(await converge(shell, resource, box.environment)).toHaveLength(7);
+    expect((await pulledImages(box))[0]).toContain('kube-apiserver');
+    expect((await pulledImages(box)).toSorted()).toEqual(
       [
         'kube-apiserver:v1.29.6',
         'kube-controller-manager:v1.29.6',
@@ -67,14 +69,14 @@ describe('kube-images', () => {
         .map((name) => `registry.example.internal/k8s/${name}`)
         .toSorted(),
     );
-    expect(await converge(shell, wish, box.environment)).toEqual([]);
+    expect(await converge(shell, resource, box.environment)).toEqual([]);
     expect(await readFile(join(box.memory, 'config'), 'utf8')).toContain('kubeadm.k8s.io/v1beta3');
   });
 
-  test('a worker holds what runs on every node, and what else is asked for', async () => {
+  test('pulls only the node images and the extra images on a worker', async () => {
     const box = await host();
     const changes = await converge('dash', await images('wn01', { extra: ['calico/node:v3.28.0'] }), box.environment);
-    expect(changes.map(({ path }) => path)).toEqual([
+    expect(changes.map(({ path }) => path.replace(/^pull /, ''))).toEqual([
       'registry.example.internal/k8s/kube-proxy:v1.29.6',
       'registry.example.internal/k8s/coredns:v1.11.1',
       'registry.example.internal/k8s/pause:3.9',
@@ -82,50 +84,50 @@ describe('kube-images', () => {
     ]);
   });
 
-  test('only what is missing is pulled', async () => {
+  test('pulls only missing images', async () => {
     const box = await host();
     await converge('dash', await images('wn01'), box.environment);
     expect(await converge('dash', await images(), box.environment)).toHaveLength(4);
   });
 
-  test('before there is a kubeadm it would change something, and cannot', async () => {
+  test('without kubeadm, reports a change and fails to apply it', async () => {
     const box = await host({ kubeadm: false });
-    const wish = await images();
-    const bare = await probeOn('dash', wish, box.environment);
-    expect(wish.diff(bare, noPriorChanges)).toEqual([{ path: 'images', to: 'all of v1.29.6' }]);
-    await expect(wish.apply(localWriter('dash', box.environment), bare, noPriorChanges)).rejects.toMatchObject({
-      message: 'kubeadm does not say which images it wants',
-      details: { said: 'there is no kubeadm on this host', touched: false },
+    const resource = await images();
+    const initial = await probeOn('dash', resource, box.environment);
+    expect(resource.diff(initial, noPriorChanges)).toEqual([{ path: 'pull all images' }]);
+    await expect(resource.apply(localWriter('dash', box.environment), initial, noPriorChanges)).rejects.toMatchObject({
+      message: 'kubeadm cannot list the required images',
+      details: { said: 'kubeadm is not installed on this host', touched: false },
     });
   });
 
-  const all = { path: 'images', to: 'all of v1.29.6' };
+  const all = { path: 'pull all images' };
   test.each([
-    ['containerd does not answer', 'ctr', [{ ...all, dependsOn: 'which of them containerd has' }]],
-    ['kubeadm does not say what it wants', 'kubeadm', [{ ...all, dependsOn: 'which of them kubeadm wants' }]],
-  ])('where images are already, and %s, what is missing depends on that', async (_name, broken, expected) => {
+    ['ctr fails', 'ctr', [{ ...all, dependsOn: 'the images that containerd already has' }]],
+    ['kubeadm fails', 'kubeadm', [{ ...all, dependsOn: 'the images that kubeadm requires' }]],
+  ])('reports a conditional change if images exist and %s', async (_name, broken, expected) => {
     const box = await host();
     await converge('dash', await images(), box.environment);
     await box.put('/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db', '');
-    const wish = await images();
-    expect(wish.diff(await probeOn('dash', wish, box.environment), noPriorChanges)).toEqual([]);
+    const resource = await images();
+    expect(resource.diff(await probeOn('dash', resource, box.environment), noPriorChanges)).toEqual([]);
     await box.stub(broken, 'exit 1');
-    expect(wish.diff(await probeOn('dash', wish, box.environment), noPriorChanges)).toEqual(expected);
+    expect(resource.diff(await probeOn('dash', resource, box.environment), noPriorChanges)).toEqual(expected);
   });
 
-  test('what kubeadm refuses is said', async () => {
+  test('includes the output of kubeadm in the error', async () => {
     const box = await host();
     await box.stub('kubeadm', 'echo "unknown field x" >&2; exit 3');
-    const wish = await images();
-    const state = await probeOn('dash', wish, box.environment);
-    await expect(wish.apply(localWriter('dash', box.environment), state, noPriorChanges)).rejects.toMatchObject({
+    const resource = await images();
+    const state = await probeOn('dash', resource, box.environment);
+    await expect(resource.apply(localWriter('dash', box.environment), state, noPriorChanges)).rejects.toMatchObject({
       details: { said: 'unknown field x' },
     });
   });
 
-  // What kubeadm 1.20 prints for these; later versions say 'strict decoding error', and several in one line.
-  const warning = (kind: string, said: string) =>
-    `W1219 19:32:31.692215 31581 strict.go:54] error unmarshaling configuration schema.GroupVersionKind{Group:"x", Version:"v1", Kind:"${kind}"}: ${said}`;
+  // The warning format of kubeadm 1.20. Later versions print 'strict decoding error', with several fields per line.
+  const warning = (kind: string, detail: string) =>
+    `W1219 19:32:31.692215 31581 strict.go:54] error unmarshaling configuration schema.GroupVersionKind{Group:"x", Version:"v1", Kind:"${kind}"}: ${detail}`;
   test.each([
     [
       'KubeletConfiguration',
@@ -136,18 +138,18 @@ describe('kube-images', () => {
     [
       'KubeletConfiguration',
       'strict decoding error: unknown field "a", unknown field "b.c"',
-      'a in KubeletConfiguration, no b.c in KubeletConfiguration',
+      'a in KubeletConfiguration, b.c in KubeletConfiguration',
     ],
-  ])('a field of %s that kubeadm does not know is refused', async (kind, said, named) => {
+  ])('rejects an unknown field of %s', async (kind, detail, named) => {
     const box = await host();
-    await box.stub('kubeadm', `echo registry/pause:3.9; echo '${warning(kind, said)}' >&2`);
-    const wish = await images();
-    const state = await probeOn('dash', wish, box.environment);
-    expect(wish.refuse?.(state)?.message).toBe(`kubeadm knows no ${named}`);
+    await box.stub('kubeadm', `echo registry/pause:3.9; echo '${warning(kind, detail)}' >&2`);
+    const resource = await images();
+    const state = await probeOn('dash', resource, box.environment);
+    expect(resource.refuse?.(state)?.message).toBe(`kubeadm reports unknown fields: ${named}`);
   });
 
-  test('another warning is none of it', async () => {
-    const wish = await images();
-    expect(wish.refuse?.(await probeOn('dash', wish, (await host()).environment))).toBeUndefined();
+  test('ignores other warnings', async () => {
+    const resource = await images();
+    expect(resource.refuse?.(await probeOn('dash', resource, (await host()).environment))).toBeUndefined();
   });
 });

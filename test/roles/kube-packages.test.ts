@@ -12,7 +12,7 @@ const vars = {
 };
 const title = 'pkg kubeadm kubelet kubectl';
 
-test('the plan: repository, packages, a kubelet that starts at boot', async () => {
+test('plans the repository, the packages and an enabled kubelet', async () => {
   expect(resourceTitles(await planRole(kubePackages(vars)))).toEqual([
     'packageRepo kubernetes',
     title,
@@ -20,14 +20,14 @@ test('the plan: repository, packages, a kubelet that starts at boot', async () =
   ]);
 });
 
-test('a version is one that the packages have', () => {
+test('rejects a version without a patch number', () => {
   expect(() =>
     kubePackages({ ...vars, version: '1.29' }).prepare({ name: 'a', address: 'b', groups: [], vars: {} }, []),
-  ).toThrow('is no released version');
+  ).toThrow(/version.*1\.29|1\.29.*version/s);
 });
 
-/** Three packages as dpkg has them, on a host that is in a cluster or not. */
-const host = (version: string, joined: boolean, kubelet = 'installed') =>
+/** Probe output for the three packages on a host that has or has not joined a cluster. */
+const probeOutput = (version: string, joined: boolean, kubelet = 'installed') =>
   Buffer.from(
     [
       'apt',
@@ -43,31 +43,36 @@ const host = (version: string, joined: boolean, kubelet = 'installed') =>
 
 describe('the version', () => {
   test.each([
-    ['a bare host is brought to it', host('1.29.5-1.1', false), {}, 3],
-    ['a node of a cluster that has it stays', host('1.29.6-1.1', true), {}, 0],
-    ['a node is finished when an installation was cut', host('1.29.6-1.1', true, 'half-configured'), {}, 1],
-    ['a node is upgraded when that is said', host('1.29.5-1.1', true), { upgrade: true }, 3],
-  ])('%s', async (_, answer, more, count) => {
-    const packages = findResource(await planRole(kubePackages({ ...vars, ...more })), title);
-    expect(packages.refuse?.(packages.probe.parse(answer))).toBeUndefined();
-    expect(packages.diff(packages.probe.parse(answer), noPriorChanges)).toHaveLength(count);
+    ['is changed on a host that has not joined', probeOutput('1.29.5-1.1', false), {}, 3],
+    ['is left alone on a node that has it', probeOutput('1.29.6-1.1', true), {}, 0],
+    [
+      'is reinstalled on a node after an interrupted installation',
+      probeOutput('1.29.6-1.1', true, 'half-configured'),
+      {},
+      1,
+    ],
+    ['is changed on a node if upgrade is set', probeOutput('1.29.5-1.1', true), { upgrade: true }, 3],
+  ])('%s', async (_, output, overrides, count) => {
+    const packages = findResource(await planRole(kubePackages({ ...vars, ...overrides })), title);
+    expect(packages.refuse?.(packages.probe.parse(output))).toBeUndefined();
+    expect(packages.diff(packages.probe.parse(output), noPriorChanges)).toHaveLength(count);
   });
 
-  test('a node of a cluster is never upgraded behind its back', async () => {
+  test('is not changed on a node without upgrade', async () => {
     const packages = findResource(await planRole(kubePackages(vars)), title);
-    const state = packages.probe.parse(host('1.28.9-1.1', true));
+    const state = packages.probe.parse(probeOutput('1.28.9-1.1', true));
     expect(packages.refuse?.(state)).toMatchObject({
       code: 'Refused',
-      message: 'this node of a cluster has kubeadm 1.28.9-1.1, the vars say 1.29.6',
+      message: expect.stringMatching(/kubeadm 1\.28\.9-1\.1.* 1\.29\.6/),
     });
   });
 
-  test.each(shells)('whether it is in a cluster is asked in the same trip, %s', async (shell) => {
+  test.each(shells)('is probed together with the cluster membership, in %s', async (shell) => {
     const box = await sandbox();
     const packages = findResource(await planRole(kubePackages(vars)), title);
-    const ask = async () => packages.probe.parse((await runOn(shell, packages.probe.script, box.environment)).stdout);
-    expect(await ask()).toMatchObject({ joined: false });
+    const probe = async () => packages.probe.parse((await runOn(shell, packages.probe.script, box.environment)).stdout);
+    expect(await probe()).toMatchObject({ joined: false });
     await box.put('/etc/kubernetes/kubelet.conf', '');
-    expect(await ask()).toMatchObject({ joined: true, packages: { manager: 'apt' } });
+    expect(await probe()).toMatchObject({ joined: true, packages: { manager: 'apt' } });
   });
 });

@@ -14,56 +14,56 @@ describe.each(shells)('%s', (shell) => {
   const setUp = async () => {
     const root = await createFileTree({ 'etc/kubernetes/admin.conf': secretLine, 'home/x': '' });
     const home = join(root, 'home');
-    const path = [await stubCommands({ getent: `[ "$2" != nobody2 ] && echo "$2:x:0:0::${home}:/bin/sh"` })];
+    const path = [await stubCommands({ getent: `[ "$2" != missing ] && echo "$2:x:0:0::${home}:/bin/sh"` })];
     const resource = userKubeconfig('root');
-    const isSo = async () => {
+    const isUpToDate = async () => {
       const { stdout } = await runOn(shell, rebaseScript(root, resource.probe.script), { path });
       return resource.diff(resource.probe.parse(stdout), { changed: () => false }).length === 0;
     };
     const scripts: string[] = [];
-    const apply = async (which = resource) => {
+    const apply = async (target = resource) => {
       let code = -1;
-      let said = '';
+      let output = '';
       const writer = {
         host: 'mn01',
         run: async (script: Parameters<typeof rebaseScript>[1]) => {
           scripts.push(script.text);
           const result = await runOn(shell, rebaseScript(root, script), { path });
           ({ code } = result);
-          said = result.stdout.toString() + result.stderr.toString();
+          output = result.stdout.toString() + result.stderr.toString();
           return result;
         },
         upload: () => Promise.resolve(),
       };
-      await which.apply(writer, { yes: false }, noPriorChanges);
-      return { code, said, text: scripts.join('') };
+      await target.apply(writer, { yes: false }, noPriorChanges);
+      return { code, output, text: scripts.join('') };
     };
-    return { root, home, isSo, apply };
+    return { root, home, isSo: isUpToDate, apply };
   };
 
-  test('a private copy, once', async () => {
-    const { home, isSo, apply } = await setUp();
-    expect(await isSo()).toBe(false);
-    expect(await apply()).toMatchObject({ code: 0, said: '' });
-    expect(await isSo()).toBe(true);
+  test('copies admin.conf with mode 0600, idempotently', async () => {
+    const { home, isSo: isUpToDate, apply } = await setUp();
+    expect(await isUpToDate()).toBe(false);
+    expect(await apply()).toMatchObject({ code: 0, output: '' });
+    expect(await isUpToDate()).toBe(true);
     expect(await readFile(join(home, '.kube/config'), 'utf8')).toBe(secretLine);
     expect((await stat(join(home, '.kube/config'))).mode & 0o777).toBe(0o600);
     expect((await stat(join(home, '.kube'))).mode & 0o777).toBe(0o700);
     await chmod(join(home, '.kube/config'), 0o644);
-    expect(await isSo()).toBe(false);
+    expect(await isUpToDate()).toBe(false);
     await apply();
     expect(await readdir(join(home, '.kube'))).toEqual(['config']);
-    expect(await isSo()).toBe(true);
+    expect(await isUpToDate()).toBe(true);
   });
 
-  test('what was there before is kept, a link is replaced and not followed', async () => {
-    const { root, home, isSo, apply } = await setUp();
+  test('backs up an existing file, and replaces a symlink without following it', async () => {
+    const { root, home, isSo: isUpToDate, apply } = await setUp();
     await mkdir(join(home, '.kube'));
-    await writeFile(join(home, '.kube/config'), 'of another cluster');
+    await writeFile(join(home, '.kube/config'), 'another cluster');
     await apply();
-    const [config, kept] = await readdir(join(home, '.kube'));
+    const [config, backup] = await readdir(join(home, '.kube'));
     expect(config).toBe('config');
-    expect(await readFile(join(home, '.kube', kept ?? ''), 'utf8')).toBe('of another cluster');
+    expect(await readFile(join(home, '.kube', backup ?? ''), 'utf8')).toBe('another cluster');
     await writeFile(join(root, 'victim'), 'untouched');
     await runOn(
       'dash',
@@ -72,22 +72,22 @@ describe.each(shells)('%s', (shell) => {
     await symlink(join(root, 'victim'), join(home, '.kube/config'));
     await apply();
     expect(await readFile(join(root, 'victim'), 'utf8')).toBe('untouched');
-    expect(await isSo()).toBe(true);
+    expect(await isUpToDate()).toBe(true);
   });
 
-  test('no such user', async () => {
+  test('fails for a user that does not exist', async () => {
     const { apply } = await setUp();
-    expect(await apply(userKubeconfig('nobody2'))).toMatchObject({
+    expect(await apply(userKubeconfig('missing'))).toMatchObject({
       code: 1,
-      said: 'there is no user nobody2 on this host\n',
+      output: 'user missing does not exist on this host\n',
     });
   });
 });
 
-test('the role: one resource a user, the content never passes the controller', async () => {
-  const made = fakeHosts({ hosts: inventory, answer: () => 'no' });
-  await made.run(kubeconfig({ users: ['root', 'ops'] }), 'mn01');
-  expect(made.said()).toEqual(['mn01: command ~root/.kube/config', 'mn01: command ~ops/.kube/config']);
-  expect(made.appliedChanges.flatMap((deed) => deed.ran.map((each) => each.stdin))).toEqual(['', '']);
-  await expect(made.run(kubeconfig({}), 'wn01')).rejects.toThrow(/is not in the group controlPlane/);
+test('the role ensures one resource per user and sends no content from the controller', async () => {
+  const cluster = fakeHosts({ hosts: inventory, answer: () => 'no' });
+  await cluster.run(kubeconfig({ users: ['root', 'ops'] }), 'mn01');
+  expect(cluster.said()).toEqual(['mn01: command ~root/.kube/config', 'mn01: command ~ops/.kube/config']);
+  expect(cluster.appliedChanges.flatMap((change) => change.ran.map((script) => script.stdin))).toEqual(['', '']);
+  await expect(cluster.run(kubeconfig({}), 'wn01')).rejects.toThrow(/wn01 is not in .*group.* controlPlane/);
 });

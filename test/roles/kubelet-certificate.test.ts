@@ -7,41 +7,38 @@ import { locallySignedCertificate } from '../../roles/kubelet-certificate/sign-l
 import { localWriter, noPriorChanges, runOn, shells } from '../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../support/stub-commands.ts';
 
-const authority = sh`openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -subj /CN=kubernetes -days 30 2>/dev/null`;
+const createCa = sh`openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.crt -subj /CN=kubernetes -days 30 2>/dev/null`;
 const conf = 'users:\n- user:\n    client-certificate-data: b2xk\n    client-key-data: b2xk\n';
 
-test.each(shells)(
-  'a control plane whose kubelet was off for too long gives it a certificate itself (%s)',
-  async (shell) => {
-    const root = await createFileTree({ 'etc/kubernetes/pki/sa.pub': '', 'etc/kubernetes/kubelet.conf': conf });
-    const pki = join(root, 'etc/kubernetes/pki');
-    await runOn(shell, sh`cd ${pki} && ${authority}`);
-    const surroundings = { path: [await stubCommands({ systemctl: `echo "$*" >>${root}/said`, curl: 'printf ok' })] };
-    const resource = locallySignedCertificate('mn01');
-    const state = async () =>
-      resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script), surroundings)).stdout);
-    expect(resource.diff(await state(), noPriorChanges)).toMatchObject([{ from: 'none', to: 'new' }]);
+test.each(shells)('signs a new kubelet certificate with the local CA, in %s', async (shell) => {
+  const root = await createFileTree({ 'etc/kubernetes/pki/sa.pub': '', 'etc/kubernetes/kubelet.conf': conf });
+  const pki = join(root, 'etc/kubernetes/pki');
+  await runOn(shell, sh`cd ${pki} && ${createCa}`);
+  const environment = { path: [await stubCommands({ systemctl: `echo "$*" >>${root}/calls`, curl: 'printf ok' })] };
+  const resource = locallySignedCertificate('mn01');
+  const state = async () =>
+    resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script), environment)).stdout);
+  expect(resource.diff(await state(), noPriorChanges)).toMatchObject([{ from: 'missing', to: 'reissued' }]);
 
-    const writer = localWriter(shell, surroundings);
-    await resource.apply(
-      { ...writer, run: (script, options) => writer.run(rebaseScript(root, script), options) },
-      await state(),
-      noPriorChanges,
-    );
-    const seen = await state();
-    expect(resource.diff(seen, noPriorChanges)).toEqual([]);
-    expect(seen.followed).toBe(true);
-    const current = join(root, 'var/lib/kubelet/pki/kubelet-client-current.pem');
-    expect(await readlink(current)).toMatch(/kubelet-client-\d{4}(-\d\d){5}\.pem$/);
-    const pem = await readFile(current, 'utf8');
-    const made = new X509Certificate(pem);
-    const ca = new X509Certificate(await readFile(join(pki, 'ca.crt')));
-    expect([made.subject, made.verify(ca.publicKey), made.keyUsage]).toEqual([
-      'O=system:nodes\nCN=system:node:mn01',
-      true,
-      ['1.3.6.1.5.5.7.3.2'],
-    ]);
-    expect(made.checkPrivateKey(createPrivateKey(pem))).toBe(true);
-    expect(await readFile(join(root, 'said'), 'utf8')).toBe('restart kubelet\n');
-  },
-);
+  const writer = localWriter(shell, environment);
+  await resource.apply(
+    { ...writer, run: (script, options) => writer.run(rebaseScript(root, script), options) },
+    await state(),
+    noPriorChanges,
+  );
+  const renewed = await state();
+  expect(resource.diff(renewed, noPriorChanges)).toEqual([]);
+  expect(renewed.usesRotatedFile).toBe(true);
+  const current = join(root, 'var/lib/kubelet/pki/kubelet-client-current.pem');
+  expect(await readlink(current)).toMatch(/kubelet-client-\d{4}(-\d\d){5}\.pem$/);
+  const pem = await readFile(current, 'utf8');
+  const certificate = new X509Certificate(pem);
+  const ca = new X509Certificate(await readFile(join(pki, 'ca.crt')));
+  expect([certificate.subject, certificate.verify(ca.publicKey), certificate.keyUsage]).toEqual([
+    'O=system:nodes\nCN=system:node:mn01',
+    true,
+    ['1.3.6.1.5.5.7.3.2'],
+  ]);
+  expect(certificate.checkPrivateKey(createPrivateKey(pem))).toBe(true);
+  expect(await readFile(join(root, 'calls'), 'utf8')).toBe('restart kubelet\n');
+});

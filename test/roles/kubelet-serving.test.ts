@@ -10,7 +10,7 @@ const nodes = [
 ];
 const api = { address: '10.0.0.11', port: 6443 };
 
-/** A request as a kubelet makes it, in base64. */
+/** Returns a base64-encoded CSR like the one a kubelet creates. */
 function requestFor(names: string): string {
   const pem = execFileSync(
     'openssl',
@@ -36,28 +36,28 @@ function requestFor(names: string): string {
 
 describe.each(shells)('%s', (shell) => {
   test.each([
-    ['its own name and address', 'wn01', 'DNS:wn01,IP:10.0.0.100', undefined],
-    ['its name alone', 'wn01', 'DNS:wn01', undefined],
-    ['the name of the API', 'wn01', 'DNS:wn01,DNS:api.example.internal', 'wn01 api.example.internal'],
-    ['the address of another', 'wn01', 'IP:10.0.0.11', 'wn01 10.0.0.11'],
-    ['the name of another', 'wn01', 'DNS:mn01', 'wn01 mn01'],
-    ['a Node that nobody knows', 'other', 'DNS:other', 'other other'],
-    ['the end of a name', 'n01', 'DNS:n01', 'n01 n01'],
-  ])('%s', async (_, node, names, strange) => {
+    ["approves the node's name and address", 'wn01', 'DNS:wn01,IP:10.0.0.100', undefined],
+    ["approves only the node's name", 'wn01', 'DNS:wn01', undefined],
+    ["rejects the API endpoint's name", 'wn01', 'DNS:wn01,DNS:api.example.internal', 'wn01 api.example.internal'],
+    ["rejects another node's address", 'wn01', 'IP:10.0.0.11', 'wn01 10.0.0.11'],
+    ["rejects another node's name", 'wn01', 'DNS:mn01', 'wn01 mn01'],
+    ['rejects an unknown node', 'other', 'DNS:other', 'other other'],
+    ['rejects a suffix of a node name', 'n01', 'DNS:n01', 'n01 n01'],
+  ])('%s', async (_, node, names, unexpected) => {
     const line = `csr-1 system:node:${node} |${requestFor(names)}`;
     const path = [
       await stubCommands({ kubectl: `echo '${line}'; echo 'csr-2 system:node:wn01 Approved|x'`, curl: 'exit 0' }),
     ];
-    const granted = servingCertificatesApproved(nodes, api).probe;
-    const { stdout } = await runOn(shell, granted.script, { path });
-    expect(granted.parse(stdout)).toEqual(strange === undefined ? [node] : []);
-    const told = unexpectedRequestsProbe(nodes, api);
-    expect(told.parse((await runOn(shell, told.script, { path })).stdout)).toEqual(
-      strange === undefined ? [] : [strange],
+    const approvalProbe = servingCertificatesApproved(nodes, api).probe;
+    const { stdout } = await runOn(shell, approvalProbe.script, { path });
+    expect(approvalProbe.parse(stdout)).toEqual(unexpected === undefined ? [node] : []);
+    const unexpectedProbe = unexpectedRequestsProbe(nodes, api);
+    expect(unexpectedProbe.parse((await runOn(shell, unexpectedProbe.script, { path })).stdout)).toEqual(
+      unexpected === undefined ? [] : [unexpected],
     );
   });
 
-  test('who shows a certificate of nobody is named', async () => {
+  test('lists a node whose serving certificate is not signed by the cluster CA', async () => {
     const path = [await stubCommands({ kubectl: ':', curl: 'case "$*" in *10.0.0.100:*) exit 60 ;; esac' })];
     const { probe } = servingCertificatesApproved(nodes, api);
     expect(probe.parse((await runOn(shell, probe.script, { path })).stdout)).toEqual(['wn01']);

@@ -14,43 +14,43 @@ kind: DaemonSet
 metadata: { name: cilium, namespace: cilium }
 `;
 
-async function run(on: string, vars: Parameters<typeof networkManifest>[0], found = text) {
-  const made = fakeHosts({
+async function run(on: string, vars: Parameters<typeof networkManifest>[0], stored = text) {
+  const cluster = fakeHosts({
     hosts: inventory,
     answer(_, script) {
       if (script.includes('unfinished init')) return kubeadmStateOutput.controlPlane;
       if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
       if (script.includes('sha256sum <')) return 'absent\n';
-      return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? found : 'no';
+      return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? stored : 'no';
     },
   });
-  return (await made.run(networkManifest(vars), on)).said();
+  return (await cluster.run(networkManifest(vars), on)).said();
 }
 
 const sha256 = createHash('sha256').update(text).digest('hex');
 
-test('the first healthy control plane applies it; the others keep it', async () => {
+test('writes the manifest on every node and applies it from the first healthy one', async () => {
   const file = 'file /etc/kubernetes/konverge/network.yaml';
   expect(await run('mn01', { text })).toEqual([`mn01: ${file}`, 'mn01: manifest network']);
   expect(await run('mn02', { text })).toEqual([`mn02: ${file}`]);
 });
 
-test('one that is fetched', async () => {
+test('downloads the manifest from source', async () => {
   const source = { urls: ['https://example.test/cilium.yaml'], sha256 };
   expect(await run('mn01', { source })).toContain('mn01: download /etc/kubernetes/konverge/network.yaml');
 });
 
 test.each([
-  [{}, 'the manifest is given twice, or not at all'],
-  [{ text, source: { urls: ['https://x.test/y'], sha256 } }, 'the manifest is given twice, or not at all'],
-  [{ text: '# nothing\n' }, 'holds nothing'],
-  [{ text: 'a: 1\n---\nb:\n    c: 1\n  d: 2\n' }, 'the manifest is no YAML'],
-])('refused before the first connection: %j', (vars, why) => {
+  [{}, 'exactly one of text and source'],
+  [{ text, source: { urls: ['https://x.test/y'], sha256 } }, 'exactly one of text and source'],
+  [{ text: '# nothing\n' }, 'the manifest is empty'],
+  [{ text: 'a: 1\n---\nb:\n    c: 1\n  d: 2\n' }, /manifest .*YAML/],
+])('rejects %j before connecting', (vars, message) => {
   const [mn01] = inventory;
   if (mn01 === undefined) throw new Error('no mn01');
-  expect(() => networkManifest(vars).prepare(mn01, inventory)).toThrow(why);
+  expect(() => networkManifest(vars).prepare(mn01, inventory)).toThrow(message);
 });
 
-test('what is no manifest', async () => {
-  await expect(run('mn01', { text: 'a: 1\n' }, 'a: 1\n')).rejects.toThrow("the network's manifest is none");
+test('rejects a document that is not a Kubernetes object', async () => {
+  await expect(run('mn01', { text: 'a: 1\n' }, 'a: 1\n')).rejects.toThrow('the network manifest is invalid');
 });

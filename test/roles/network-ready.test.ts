@@ -3,7 +3,7 @@ import { fakeHosts } from '../../lib/testing/index.ts';
 import { networkReady } from '../../roles/network-ready/index.ts';
 import { inventory, kubeadmStateOutput } from '../support/kubernetes-hosts.ts';
 
-interface Scene {
+interface Scenario {
   readonly check?: boolean;
   readonly host?: string;
   readonly dns?: string;
@@ -12,16 +12,16 @@ interface Scene {
 async function run(
   on: string,
   workloads: string[],
-  { check = false, host = kubeadmStateOutput.controlPlane, dns = 'no' }: Scene = {},
+  { check = false, host = kubeadmStateOutput.controlPlane, dns = 'no' }: Scenario = {},
 ) {
-  const made = fakeHosts({
+  const cluster = fakeHosts({
     hosts: inventory,
     answer: (_, script) => (script.includes('unfinished init') ? host : script.includes('labels.k8s-app') ? dns : 'no'),
   });
-  return (await made.run(networkReady({ workloads }), on, { check })).said();
+  return (await cluster.run(networkReady({ workloads }), on, { check })).said();
 }
 
-test('the first healthy control plane waits for all; nobody does under --check', async () => {
+test('only the first healthy control-plane node waits, and none under --check', async () => {
   const workloads = ['daemonset/calico-node', 'deployment/coredns'];
   expect(await run('mn01', workloads)).toEqual([
     'mn01: gate every Node is Ready',
@@ -31,7 +31,7 @@ test('the first healthy control plane waits for all; nobody does under --check',
   expect(await run('mn01', workloads, { check: true })).toEqual([]);
 });
 
-test('CoreDNS, which began on the first Node, is spread before its rollout is waited for', async () => {
+test('spreads CoreDNS before it waits for the rollout', async () => {
   const dns = 'mn01|True|\nwn01|True|\n@@\n\n@@\nkube-dns|coredns-a|mn01|\nkube-dns|coredns-b|mn01|\n';
   const spread = 'mn01: coredns on more than one Node';
   expect(await run('mn01', ['deployment/coredns'], { dns })).toEqual([
@@ -40,11 +40,11 @@ test('CoreDNS, which began on the first Node, is spread before its rollout is wa
     'mn01: gate deployment/coredns is rolled out',
   ]);
   expect(await run('mn01', [], { dns, check: true })).toEqual([spread]);
-  // Before there is a cluster it is known that this will be to do.
+  // A dry run predicts this change before the cluster exists.
   expect(await run('mn01', [], { host: '', check: true })).toEqual([spread]);
   expect(await run('mn02', [], { host: '', check: true })).toEqual([]);
 });
 
-test('a workload has a kind', async () => {
-  await expect(run('mn01', ['calico-node'])).rejects.toThrow('is no workload with its kind');
+test('rejects a workload without a kind', async () => {
+  await expect(run('mn01', ['calico-node'])).rejects.toThrow('is not a valid KIND/NAME');
 });

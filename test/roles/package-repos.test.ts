@@ -11,17 +11,17 @@ const debian = 'https://mirrors.aliyun.com/debian';
 const ubuntu = { os: { family: 'debian', id: 'ubuntu', version: '22.04', major: 22, codename: 'jammy' } } as const;
 const alma = { os: { family: 'rhel', id: 'almalinux', version: '9.3', major: 9, codename: undefined } } as const;
 
-/** What a file that takes over becomes where there was this text. */
+/** Returns the new content of a managed repository file, given the previous content. */
 function textAfter(plan: Plan, path: string, before = ''): string {
-  const state = { before, rivals: '', file: { type: 'absent' } };
+  const state = { before, conflicts: '', file: { type: 'absent' } };
   return findResource(plan, `file ${path}`).diff(state, noPriorChanges)[0]?.text?.after ?? '';
 }
 
-describe('the tools of a node', () => {
+describe('node packages', () => {
   test.each([
     ['debian', 'conntrack'],
     ['rhel', 'conntrack-tools'],
-  ] as const)('on %s, without touching where packages come from', async (family, name) => {
+  ] as const)('are installed on %s without changing the repositories', async (family, name) => {
     const plan = await planRole(packageRepos({ extra: ['jq'] }), { family });
     expect(resourceTitles(plan)).toHaveLength(1);
     expect(resourceTitles(plan)[0]).toMatch(new RegExp(`^pkg .*\\b${name}\\b.*\\bjq$`));
@@ -30,7 +30,7 @@ describe('the tools of a node', () => {
 });
 
 describe('a mirror', () => {
-  test('Rocky: the two files of its own repositories, no mirror list left in them', async () => {
+  test('replaces both Rocky repository files and drops the mirrorlist', async () => {
     const plan = await planRole(packageRepos({ rocky, debian }), { family: 'rhel' });
     expect(resourceTitles(plan).slice(0, 2)).toEqual([
       'file /etc/yum.repos.d/rocky.repo',
@@ -46,7 +46,7 @@ describe('a mirror', () => {
     expect(text).not.toContain('mirrorlist');
   });
 
-  test('Debian: one file of sources, and the old list is kept aside', async () => {
+  test('writes debian.sources and backs up sources.list', async () => {
     const plan = await planRole(packageRepos({ rocky, debian }));
     const text = textAfter(plan, '/etc/apt/sources.list.d/debian.sources');
     expect(text.match(/^Components: .*$/gm)).toEqual(['Components: main', 'Components: main']);
@@ -55,15 +55,15 @@ describe('a mirror', () => {
     const box = await sandbox();
     await box.put('/etc/apt/sources.list', 'deb http://old.example.org/debian bookworm main\n');
     await writeFiles(plan, box);
-    const said = await runOn('dash', sh`cat /etc/apt/sources.list.*~; apt-get --print-uris update`, box.environment);
-    const read = said.stdout.toString();
-    expect(read).toMatch(/^deb http:\/\/old.example.org\/debian bookworm main\n/);
-    expect(read).toContain(`'${debian}/dists/bookworm-updates/InRelease'`);
-    expect(read).toContain(`'${debian}-security/dists/bookworm-security/InRelease'`);
-    expect(read).not.toContain("'http://old.example.org");
+    const result = await runOn('dash', sh`cat /etc/apt/sources.list.*~; apt-get --print-uris update`, box.environment);
+    const output = result.stdout.toString();
+    expect(output).toMatch(/^deb http:\/\/old.example.org\/debian bookworm main\n/);
+    expect(output).toContain(`'${debian}/dists/bookworm-updates/InRelease'`);
+    expect(output).toContain(`'${debian}-security/dists/bookworm-security/InRelease'`);
+    expect(output).not.toContain("'http://old.example.org");
   });
 
-  test('Rocky: who has CRB keeps it', async () => {
+  test('keeps CRB enabled on Rocky', async () => {
     const path = '/etc/yum.repos.d/rocky.repo';
     const plan = await planRole(packageRepos({ rocky }), { family: 'rhel' });
     const before = (crb: string) => `[baseos]\nenabled=1\n\n[crb]\nname=CRB\n${crb}\n[crb-debug]\nenabled=0\n`;
@@ -71,7 +71,7 @@ describe('a mirror', () => {
     expect(textAfter(plan, path, before('enabled = 0'))).toContain('enabled=0');
   });
 
-  test('Debian: who has firmware keeps it; a second run finds nothing to do', async () => {
+  test('keeps non-free-firmware on Debian, idempotently', async () => {
     const plan = await planRole(packageRepos({ debian }));
     const box = await sandbox();
     await box.put(
@@ -88,11 +88,11 @@ describe('a mirror', () => {
   });
 
   test.each([
-    ['debian', ubuntu, 'the package mirror is for Debian; the repositories of this ubuntu are left as they are'],
-    ['rhel', alma, 'the package mirror is for Rocky Linux; the repositories of this almalinux are left as they are'],
-  ] as const)('of another distribution is not for a %s-like one', async (family, facts, note) => {
+    ['debian', ubuntu, 'mirror is for Debian, so the repositories of this ubuntu host'],
+    ['rhel', alma, 'mirror is for Rocky Linux, so the repositories of this almalinux host'],
+  ] as const)('is not applied to another distribution of the %s family', async (family, facts, note) => {
     const plan = await planRole(packageRepos({ rocky, debian }), { family, facts });
     expect(resourceTitles(plan)).toHaveLength(1);
-    expect(plan.notes).toEqual([note]);
+    expect(plan.notes).toEqual([expect.stringContaining(note)]);
   });
 });

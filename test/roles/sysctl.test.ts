@@ -21,14 +21,14 @@ test.each<[string, Record<string, number>, number]>([
   ['IPv6 off and filtered', { ...noIpv6, 'net/bridge/bridge-nf-call-ip6tables': 1 }, 1],
   ['IPv6 off', noIpv6, 0],
   ['IPv6 on', { 'net.ipv6.conf.all.disable_ipv6': 0, 'net.bridge.bridge-nf-call-ip6tables': 1 }, 0],
-])('%s', (_name, settings, count) => {
-  expect(findConflictingSysctls({ settings }).filter(({ message }) => message.includes('contradicts'))).toHaveLength(
+])('findConflictingSysctls with %s', (_name, settings, count) => {
+  expect(findConflictingSysctls({ settings }).filter(({ message }) => message.includes('conflicts with'))).toHaveLength(
     count,
   );
 });
 
-test('a file of others that wins at boot is named, one that does not is not', async () => {
-  const it = await sandbox({ layers: ['/usr/lib'] });
+test("notes only the files that change a sysctl's value at boot", async () => {
+  const box = await sandbox({ layers: ['/usr/lib'] });
   const name = '99-zz-konverge.conf';
   const settings = { 'net.core.somaxconn': 1024, 'net.ipv4.ip_local_reserved_ports': '30000-32767,8443' };
   const files: readonly (readonly [string, string])[] = [
@@ -38,14 +38,14 @@ test('a file of others that wins at boot is named, one that does not is not', as
     ['/etc/sysctl.d/zz-off.conf', ''],
     ['/etc/sysctl.d/zz-other.conf', 'net.core.other = 3\nnet.ipv4.conf.*.x = 3\n..= 1\nodd'],
   ];
-  for (const [path, text] of files) await it.put(path, `${text}\n`);
+  for (const [path, text] of files) await box.put(path, `${text}\n`);
   const probe = sysctlEnvironmentProbe(name);
   const notes = async () =>
-    describeOverrides(settings, probe.parse((await runOn('dash', probe.script, it.environment)).stdout));
+    describeOverrides(settings, probe.parse((await runOn('dash', probe.script, box.environment)).stdout));
   expect(await notes()).toEqual([]);
-  await it.put('/usr/lib/sysctl.d/zz-wins.conf', '-net/core/somaxconn = 128\n');
-  await it.put('/etc/sysctl.d/zy-loses.conf', 'net.core.somaxconn = 64\n');
+  await box.put('/usr/lib/sysctl.d/zz-wins.conf', '-net/core/somaxconn = 128\n');
+  await box.put('/etc/sysctl.d/zy-loses.conf', 'net.core.somaxconn = 64\n');
   expect(await notes()).toEqual([
-    '/usr/lib/sysctl.d/zz-wins.conf sets net.core.somaxconn = 128 after us at boot (wished 1024): remove that line',
+    '/usr/lib/sysctl.d/zz-wins.conf overrides net.core.somaxconn with 128 at boot (expected 1024): remove that line',
   ]);
 });

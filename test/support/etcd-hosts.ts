@@ -15,19 +15,19 @@ import { runOn, sessionOn } from './resource-harness.ts';
 import { sandbox } from './sandbox.ts';
 
 /**
- * Hosts on which the role runs for real, through the engine: real etcd and openssl, each host with an /etc, /var/lib and /usr/local
- * of its own on a loopback address of its own. systemd is a stand-in, which starts what the unit says as the unit's user.
+ * A host on which roles run through the engine, with real etcd and openssl. Each host has its own /etc, /var/lib,
+ * /usr/local and loopback address. systemd is a stub that starts the unit's command as the unit's user.
  */
 export interface EtcdHost {
   readonly view: HostView;
-  /** what a script prints there. @throws when it fails */
+  /** Runs a script on the host and returns its output. @throws if the script fails */
   readonly sh: (script: string) => Promise<string>;
-  /** as when the power goes: nothing is told to etcd */
+  /** Kills etcd without a shutdown, as a power failure would. */
   kill(): Promise<void>;
 }
 
 export interface RoleRunResult {
-  /** `mn01: file /etc/x` of what was changed, or would be; `mn02 on mn01: …` where it was done for another host */
+  /** The changed resources, as `mn01: file /etc/x`, or as `mn02 on mn01: …` if mn02's role changed mn01. */
   readonly changed: readonly string[];
   readonly notes: readonly string[];
 }
@@ -35,34 +35,37 @@ export interface RoleRunResult {
 export interface EtcdHosts {
   readonly inventory: readonly HostView[];
   host(name: string): EtcdHost;
-  /** the machine is replaced by a bare one of the same name and address */
+  /** Replaces the host with an empty one that has the same name and address. */
   wipe(name: string): Promise<void>;
-  /** from now on it cannot be reached (or can again) */
+  /** Makes the host unreachable, or reachable again. */
   cut(name: string, isCut?: boolean): void;
   run(step: Step, on: string, options?: RunOptions): Promise<RoleRunResult>;
 }
 
-/** A block of loopback addresses of this process, so that two runs of the tests do not meet. */
+/** A range of loopback addresses per process, so that concurrent test runs do not collide. */
 const block = `127.${60 + (process.pid % 150)}.${(Math.floor(process.pid / 150) % 200) + 1}`;
 
-/** `names` are control planes, and etcd hosts where they are not in `outside`. */
-export async function createEtcdHosts(names: readonly string[], outside: readonly string[] = []): Promise<EtcdHosts> {
+/** Creates control-plane hosts. Those not listed in `withoutEtcd` are etcd hosts too. */
+export async function createEtcdHosts(
+  names: readonly string[],
+  withoutEtcd: readonly string[] = [],
+): Promise<EtcdHosts> {
   const inventory = names.map((name, i): Host => {
-    const groups = outside.includes(name) ? ['controlPlane'] : ['controlPlane', 'etcd'];
+    const groups = withoutEtcd.includes(name) ? ['controlPlane'] : ['controlPlane', 'etcd'];
     const rest = { vars: {}, ssh: {}, become: { method: 'none' as const }, local: false };
     return { name, address: `${block}.${11 * (i + 1)}`, groups, ...rest };
   });
   const hosts = new Map<string, LiveHost>();
-  for (const view of inventory) hosts.set(view.name, await bareHost(view));
-  const silent = new Set<string>();
+  for (const view of inventory) hosts.set(view.name, await createHost(view));
+  const disconnected = new Set<string>();
   const find = (name: string): LiveHost => {
-    const found = hosts.get(name);
-    if (found === undefined) throw new Error(`no host ${name}`);
-    return found;
+    const liveHost = hosts.get(name);
+    if (liveHost === undefined) throw new Error(`no host ${name}`);
+    return liveHost;
   };
-  const reached = realHosts(inventory, async ({ name }) => {
+  const engine = realHosts(inventory, async ({ name }) => {
     const { view, session } = find(name);
-    if (silent.has(name)) throw unreachable(`${name} is silent`);
+    if (disconnected.has(name)) throw unreachable(`${name} is unreachable`);
     return { host: view, session, facts: fakeFacts(view) };
   });
   return {
@@ -71,12 +74,12 @@ export async function createEtcdHosts(names: readonly string[], outside: readonl
     async wipe(name) {
       const { view, end } = find(name);
       await end();
-      hosts.set(name, await bareHost(view));
+      hosts.set(name, await createHost(view));
     },
-    cut: (name, isCut = true) => void (isCut ? silent.add(name) : silent.delete(name)),
+    cut: (name, isCut = true) => void (isCut ? disconnected.add(name) : disconnected.delete(name)),
     async run(step, on, options) {
-      const { appliedChanges: deeds, notes } = await reached.run(step, on, options);
-      const changes = deeds.filter(({ status }) => status !== 'ok');
+      const { appliedChanges, notes } = await engine.run(step, on, options);
+      const changes = appliedChanges.filter(({ status }) => status !== 'ok');
       return {
         changed: changes.map(({ by, host, name }) => `${by}${by === host ? '' : ` on ${host}`}: ${name}`),
         notes,
@@ -91,44 +94,44 @@ interface LiveHost extends EtcdHost {
   readonly end: () => Promise<void>;
 }
 
-async function bareHost(view: Host): Promise<LiveHost> {
-  const made = await sandbox({ layers: ['/usr/local', '/var/cache'] });
-  await fakeSystemd(made);
-  const [bin = ''] = made.environment.path ?? [];
+async function createHost(view: Host): Promise<LiveHost> {
+  const box = await sandbox({ layers: ['/usr/local', '/var/cache'] });
+  await fakeSystemd(box);
+  const [bin = ''] = box.environment.path ?? [];
   renameSync(join(bin, 'systemctl'), join(bin, 'systemctl-fake'));
   rmSync(join(bin, 'sleep'));
-  await made.stub('systemctl', systemctl);
-  const { environment: surroundings, end: leave } = made;
-  const run = (text: string) => runOn('dash', scriptOf(text), surroundings);
-  const session = sessionOn('dash', surroundings, view.name);
+  await box.stub('systemctl', systemctl);
+  const { environment, end: endSandbox } = box;
+  const run = (text: string) => runOn('dash', rawScript(text), environment);
+  const session = sessionOn('dash', environment, view.name);
   const kill = async (): Promise<void> => {
     await run(powerOff);
   };
-  let isGone = false;
+  let hasEnded = false;
   const end = async (): Promise<void> => {
-    if (isGone) return;
-    isGone = true;
+    if (hasEnded) return;
+    hasEnded = true;
     await kill();
-    leave();
+    endSandbox();
   };
   onTestFinished(end);
-  await run(notInstalledHere);
-  return { view, session, kill, end, sh: (text) => said(view.name, run(text)) };
+  await run(hideLocalEtcd);
+  return { view, session, kill, end, sh: (text) => outputOrThrow(view.name, run(text)) };
 }
 
-const scriptOf = (text: string): Script => ({ ...sh``, text });
+const rawScript = (text: string): Script => ({ ...sh``, text });
 
-async function said(name: string, running: ReturnType<typeof runOn>): Promise<string> {
+async function outputOrThrow(name: string, running: ReturnType<typeof runOn>): Promise<string> {
   const { code, stdout, stderr } = await running;
   if (code !== 0) throw new Error(`${name}: exit ${code}: ${stderr.toString()}${stdout.toString()}`);
   return stdout.toString().trim();
 }
 
-/** The machine that runs the tests has Debian's etcd, whose programs these are; the hosts have none. */
-const notInstalledHere = `cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\\n\\n" } !/^Package: etcd/' status >status.new && cp status.new status
+/** Hides the test machine's own etcd package and data, so that the host starts without etcd. */
+const hideLocalEtcd = `cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\\n\\n" } !/^Package: etcd/' status >status.new && cp status.new status
 rm -rf /var/lib/etcd /etc/default/etcd`;
 
-/** Who has died counts as dead, though nobody may have asked for its exit code yet. */
+/** A zombie process counts as dead, because its parent may not have reaped it yet. */
 const powerOff = `[ -e "$MEMORY/pid" ] || exit 0
 pid=$(cat "$MEMORY/pid")
 kill -9 "$pid"
@@ -136,7 +139,9 @@ until grep -qs '^State:.Z' "/proc/$pid/status" || [ ! -e "/proc/$pid" ]; do slee
 rm "$MEMORY/pid"
 sed -i 's/^ActiveState=.*/ActiveState=failed/' "$MEMORY/unit"`;
 
-/** Starts what the unit says. All hosts share 127.0.0.1, so that none of them listens there. */
+/**
+ * A systemctl stub that runs the unit's command. The hosts share 127.0.0.1, so it drops the listeners on that address.
+ */
 const systemctl = `
 fake=\${0%/*}/systemctl-fake
 alive() { [ -e "$MEMORY/pid" ] && kill -0 "$(cat "$MEMORY/pid")" 2>/dev/null; }
@@ -158,14 +163,14 @@ esac
 if [ -e "$MEMORY/pid" ] && ! alive; then sed -i 's/^ActiveState=.*/ActiveState=failed/' "$MEMORY/unit"; fi
 exec "$fake" "$@"`;
 
-/** Debian's etcd as upstream would publish it, from a server of this machine. */
+/** Serves Debian's etcd binaries from a local server, in the layout of an upstream release archive. */
 export async function serveEtcdRelease() {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-etcd-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const inside = 'etcd-v3.4.23-linux-amd64';
-  mkdirSync(join(folder, inside));
-  for (const program of ['etcd', 'etcdctl']) copyFileSync(`/usr/bin/${program}`, join(folder, inside, program));
-  execFileSync('tar', ['-cf', join(folder, 'etcd.tar'), '-C', folder, inside]);
+  const rootDir = 'etcd-v3.4.23-linux-amd64';
+  mkdirSync(join(folder, rootDir));
+  for (const program of ['etcd', 'etcdctl']) copyFileSync(`/usr/bin/${program}`, join(folder, rootDir, program));
+  execFileSync('tar', ['-cf', join(folder, 'etcd.tar'), '-C', folder, rootDir]);
   const body = readFileSync(join(folder, 'etcd.tar'));
   const { url } = await serve({ '/file': { body } });
   return { amd64: { urls: [`${url}/file`], sha256: createHash('sha256').update(body).digest('hex') } };

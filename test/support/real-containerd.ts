@@ -7,15 +7,17 @@ import { tempDir } from './resource-harness.ts';
 
 const cache = resolve(import.meta.dirname, '../../node_modules/.cache/konverge-test');
 
-/** The folder with containerd and ctr of Debian's package `containerd` (1.6 in Debian 12): installed, or unpacked once. */
+/**
+ * Returns the directory of Debian's containerd and ctr (1.6 in Debian 12). Unpacks the package if it is not installed.
+ */
 export function containerdBinDir(): string {
   if (existsSync('/usr/bin/containerd')) return '/usr/bin';
-  const kept = join(cache, 'containerd');
-  if (!existsSync(kept)) unpackInto(kept);
-  return join(kept, 'usr/bin');
+  const target = join(cache, 'containerd');
+  if (!existsSync(target)) unpackInto(target);
+  return join(target, 'usr/bin');
 }
 
-function unpackInto(kept: string): void {
+function unpackInto(target: string): void {
   mkdirSync(cache, { recursive: true });
   const scratch = mkdtempSync(join(cache, 'unpacking-'));
   try {
@@ -28,17 +30,17 @@ function unpackInto(kept: string): void {
     const [deb = ''] = readdirSync(scratch);
     execFileSync('dpkg-deb', ['-x', join(scratch, deb), join(scratch, 'containerd')]);
     try {
-      renameSync(join(scratch, 'containerd'), kept);
+      renameSync(join(scratch, 'containerd'), target);
     } catch (error) {
       // Another test file was faster.
-      if (!existsSync(kept)) throw error;
+      if (!existsSync(target)) throw error;
     }
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-/** The configuration that containerd makes of this file, as TOML. @throws when it refuses the file */
+/** Returns the output of `containerd config dump` for this file. @throws if containerd rejects the file */
 export async function dumpContainerdConfig(config: string): Promise<string> {
   const file = join(await tempDir(), 'config.toml');
   writeFileSync(file, config);
@@ -47,13 +49,13 @@ export async function dumpContainerdConfig(config: string): Promise<string> {
   return stdout.toString();
 }
 
-/** A running containerd with this configuration. @returns what `ctr` prints when it is asked this */
-export async function startContainerd(config: string): Promise<(...words: readonly string[]) => Promise<string>> {
+/** Starts containerd with this configuration and returns a function that runs `ctr` against it. */
+export async function startContainerd(config: string): Promise<(...args: readonly string[]) => Promise<string>> {
   const folder = await tempDir();
   writeFileSync(join(folder, 'config.toml'), config);
   const socket = join(folder, 'socket');
-  const places = ['--root', join(folder, 'root'), '--state', join(folder, 'state'), '--address', socket];
-  const child = spawn(join(containerdBinDir(), 'containerd'), ['-c', join(folder, 'config.toml'), ...places], {
+  const pathArgs = ['--root', join(folder, 'root'), '--state', join(folder, 'state'), '--address', socket];
+  const child = spawn(join(containerdBinDir(), 'containerd'), ['-c', join(folder, 'config.toml'), ...pathArgs], {
     stdio: 'ignore',
   });
   const ended = new Promise((done) => child.once('exit', done));
@@ -62,17 +64,17 @@ export async function startContainerd(config: string): Promise<(...words: readon
     await ended;
   });
   for (let tries = 0; tries < 100 && !existsSync(socket); tries += 1) await setTimeout(50);
-  return (...words) => ask(join(containerdBinDir(), 'ctr'), ['--address', socket, ...words]);
+  return (...args) => runCommand(join(containerdBinDir(), 'ctr'), ['--address', socket, ...args]);
 }
 
-// Not spawnSync: the registries that containerd asks may live in this process.
-function ask(program: string, args: readonly string[]): Promise<string> {
+// Asynchronous, because the stub registries that containerd contacts may run in this process.
+function runCommand(program: string, args: readonly string[]): Promise<string> {
   return new Promise((done, fail) => {
     const child = spawn(program, args);
-    const said: Buffer[] = [];
-    child.stdout.on('data', (chunk: Buffer) => said.push(chunk));
-    child.stderr.on('data', (chunk: Buffer) => said.push(chunk));
+    const chunks: Buffer[] = [];
+    child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk));
+    child.stderr.on('data', (chunk: Buffer) => chunks.push(chunk));
     child.once('error', fail);
-    child.once('close', () => done(Buffer.concat(said).toString()));
+    child.once('close', () => done(Buffer.concat(chunks).toString()));
   });
 }

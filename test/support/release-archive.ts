@@ -6,14 +6,14 @@ import type { Artifact } from '../../lib/index.ts';
 import { serve } from './file-server.ts';
 import { tempDir } from './resource-harness.ts';
 
-const at = (name: string, sha256: string) => ({ urls: [`https://mirror.example/${name}`], sha256 });
+const placeholder = (name: string, sha256: string) => ({ urls: [`https://mirror.example/${name}`], sha256 });
 
-/** Where a release would lie, for plans: nothing is fetched from there. */
-export const sources = { amd64: at('amd64', 'a'.repeat(64)), arm64: at('arm64', 'b'.repeat(64)) };
+/** Placeholder sources for tests that only plan. Nothing is downloaded from them. */
+export const sources = { amd64: placeholder('amd64', 'a'.repeat(64)), arm64: placeholder('arm64', 'b'.repeat(64)) };
 
 export const shellStub = (script: string): string => `#!/bin/sh\n${script}\n`;
 
-/** A release archive of these files, as upstream would serve it: path in it → content. */
+/** Serves a release archive that contains `files`, a map from path to content. */
 export async function serveRelease(files: Readonly<Record<string, string>>): Promise<Artifact> {
   const folder = await tempDir();
   for (const [path, content] of Object.entries(files)) {
@@ -25,7 +25,7 @@ export async function serveRelease(files: Readonly<Record<string, string>>): Pro
   return serveArtifact(readFileSync(tarball));
 }
 
-/** These bytes under a URL of this machine, for amd64 only. */
+/** Serves `body` from a local server as an amd64 artifact. */
 export async function serveArtifact(body: Buffer): Promise<Artifact> {
   const { url } = await serve({ '/file': { body } });
   return { amd64: { urls: [`${url}/file`], sha256: createHash('sha256').update(body).digest('hex') } };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { mergeConfigFields } from '../../../lib/kubernetes/component-config.ts';
 
-// As kubeadm 1.32 writes it.
+// A kubelet configuration as written by kubeadm 1.32.
 const text = `apiVersion: kubelet.config.k8s.io/v1beta1
 authentication:
   anonymous:
@@ -16,7 +16,7 @@ kind: KubeletConfiguration
 maxPods: 110
 `;
 
-describe('what is there already leaves the text as it is', () => {
+describe('mergeConfigFields returns the text unchanged if the fields are already set', () => {
   test.each([
     [{}],
     [{ maxPods: 110 }],
@@ -35,7 +35,7 @@ test.each([
   [{ evictionPressureTransitionPeriod: '90s' }, 'evictionPressureTransitionPeriod: 90s'],
   [{ evictionHard: { 'memory.available': '5%' } }, '  memory.available: 5%'],
   [{ clusterDNS: ['172.16.0.10', '172.16.0.11'] }, '  - 172.16.0.11'],
-])('%j is written, and all else stays', (fields, line) => {
+])('mergeConfigFields sets %j and keeps the other fields', (fields, line) => {
   const after = mergeConfigFields(text, fields);
   expect(after.split('\n')).toContain(line);
   expect(after).toContain('clientCAFile: /etc/kubernetes/pki/ca.crt');

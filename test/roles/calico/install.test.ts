@@ -10,7 +10,7 @@ import { runOn, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 const text = labManifest.text;
-const given = {
+const baseVars = {
   version: labManifest.version,
   source: {
     urls: [
@@ -21,7 +21,7 @@ const given = {
   podSubnet: '10.244.0.0/16',
 };
 
-interface Scene {
+interface Scenario {
   readonly hosts: Readonly<Record<string, string>>;
   readonly text?: string;
   readonly pools?: string;
@@ -29,18 +29,18 @@ interface Scene {
   readonly vars?: Partial<Parameters<typeof calico>[0]>;
 }
 
-async function run(on: string, { hosts, text: found = text, pools = '', check = false, vars }: Scene) {
-  const made = fakeHosts({
+async function run(on: string, { hosts, text: downloaded = text, pools = '', check = false, vars }: Scenario) {
+  const cluster = fakeHosts({
     hosts: inventory,
     answer(name, script) {
       if (script.includes('unfinished init')) return hosts[name];
       if (script.includes('k get ippools')) return pools;
       if (script.includes('get --ignore-not-found -o json')) return emptyManifestOutput(script);
       if (script.includes('sum_of "$p"')) return 'absent\n';
-      return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? found : 'no';
+      return script.includes('cat /etc/kubernetes/konverge/calico-upstream.yaml') ? downloaded : 'no';
     },
   });
-  return made.run(calico({ ...given, ...vars }), on, { check });
+  return cluster.run(calico({ ...baseVars, ...vars }), on, { check });
 }
 
 const up = {
@@ -51,9 +51,9 @@ const up = {
 const down = { mn01: '', mn02: '', mn03: '' };
 const file = 'download /etc/kubernetes/konverge/calico-upstream.yaml';
 
-test('definitions first, then the rest', async () => {
-  const done = await run('mn01', { hosts: up });
-  expect(done.said()).toEqual([
+test('applies the CRDs before the other objects', async () => {
+  const result = await run('mn01', { hosts: up });
+  expect(result.said()).toEqual([
     `mn01: ${file}`,
     'mn01: manifest calico-crds',
     'mn01: gate the resource definitions are served',
@@ -61,55 +61,55 @@ test('definitions first, then the rest', async () => {
   ]);
   const kinds = text.match(/^kind: .*/gm) ?? [];
   const definitions = kinds.filter((kind) => kind === 'kind: CustomResourceDefinition');
-  expect(done.appliedChanges[1]?.changes).toHaveLength(definitions.length);
-  expect(done.appliedChanges[3]?.changes).toHaveLength(kinds.length - definitions.length);
-  expect(done.notes).toEqual([]);
+  expect(result.appliedChanges[1]?.changes).toHaveLength(definitions.length);
+  expect(result.appliedChanges[3]?.changes).toHaveLength(kinds.length - definitions.length);
+  expect(result.notes).toEqual([]);
 });
 
-test('with the deprecated kubernetesVersion it waits for the rollout', async () => {
+test('waits for the rollout if the deprecated kubernetesVersion is set', async () => {
   const vars = { kubernetesVersion: '1.29.6' };
   const typha = (await run('mn01', { hosts: up, vars })).said();
   expect(typha.at(-1)).toMatch(/gate .*calico-node.*calico-typha.*coredns/);
-  const source = { ...given.source, urls: ['https://example.com/v3.28.0/calico.yaml'] };
+  const source = { ...baseVars.source, urls: ['https://example.com/v3.28.0/calico.yaml'] };
   const plain = (await run('mn01', { hosts: up, vars: { ...vars, source } })).said();
   expect(plain.at(-1)).toMatch(/gate .*calico-node, \S*coredns/);
 });
 
-test('the others keep the manifest; the first healthy one acts', async () => {
+test('downloads the manifest on every node and applies it from the first healthy one', async () => {
   expect((await run('mn02', { hosts: up })).said()).toEqual([`mn02: ${file}`]);
   expect((await run('mn02', { hosts: { ...up, mn01: '' } })).said()).toContain('mn02: manifest calico');
 });
 
-test('an IP pool that is already there and another one', async () => {
+test('notes an existing IP pool that differs from podSubnet', async () => {
   expect((await run('mn01', { hosts: up, pools: '10.244.0.0/16' })).notes).toEqual([]);
   expect((await run('mn01', { hosts: up, pools: '10.0.0.0/8' })).notes.join()).toMatch(/pool is 10\.0\.0\.0\/8, not/);
 });
 
-test('--check: the same list before there is a cluster, or the file', async () => {
+test('--check plans the same resources before the cluster or the manifest file exists', async () => {
   const planned = [`mn01: ${file}`, 'mn01: manifest calico-crds', 'mn01: manifest calico'];
   expect((await run('mn01', { hosts: down, text: '', check: true })).said()).toEqual(planned);
   expect((await run('mn01', { hosts: up, text: '', check: true })).said()).toEqual(planned);
   expect((await run('mn02', { hosts: down, text: '', check: true })).said()).toEqual([`mn02: ${file}`]);
-  // In a cluster that stands the objects may all be there: only the file that was deleted tells.
-  const depends = async (hosts: Scene['hosts']) =>
+  // In an existing cluster the objects may all be present, which only the missing file could show.
+  const depends = async (hosts: Scenario['hosts']) =>
     (await run('mn01', { hosts, text: '', check: true })).appliedChanges.map(({ changes }) => changes[0]?.dependsOn);
   expect(await depends(down)).toEqual([undefined, undefined, undefined]);
   expect(await depends(up)).toEqual([undefined, file, file]);
-  await expect(run('mn01', { hosts: down })).rejects.toThrow(/no control plane/);
+  await expect(run('mn01', { hosts: down })).rejects.toThrow(/no control.plane/);
 });
 
 test.each([
   [
-    { source: { ...given.source, urls: ['https://github.com/projectcalico/calico/blob/master/x.yaml'] } },
-    /moves or is a web page/,
+    { source: { ...baseVars.source, urls: ['https://github.com/projectcalico/calico/blob/master/x.yaml'] } },
+    /blob\/master.* points to a branch/,
   ],
   [{ encapsulation: 'vxlan' as const, mode: 'Never' as const }, /vxlan/],
-  [{ typhaReplicas: 5 }, /as many hosts/],
-  [{ version: 'master' }, /no released version/],
-])('refused before the first connection: %j', (more, why) => {
+  [{ typhaReplicas: 5 }, /typhaReplicas is 5/],
+  [{ version: 'master' }, /version.*master|master.*version/s],
+])('rejects %j before connecting', (overrides, message) => {
   const [mn01] = inventory;
   if (mn01 === undefined) throw new Error('no mn01');
-  expect(() => calico({ ...given, ...more }).prepare(mn01, inventory)).toThrow(why);
+  expect(() => calico({ ...baseVars, ...overrides }).prepare(mn01, inventory)).toThrow(message);
 });
 
 describe.each(shells)('%s', (shell) => {
@@ -121,14 +121,14 @@ describe.each(shells)('%s', (shell) => {
     ['no', '1,1,3,,'],
     ['no', '1,,,,'],
     ['no', '1,1,0,0,0'],
-  ])('rolled out: %s (%s)', async (yes, state) => {
+  ])('the rollout probe prints %s for the DaemonSet status %s', async (expected, state) => {
     const workloads = ['deployment/calico-typha', 'daemonset/calico-node'];
-    const wished = { namespace: 'kube-system', workloads, seconds: 1, fix: '' };
-    const { script } = waitForRollout(wished, { address: '10.0.0.11', port: 6443 }).probe;
-    const said = `Deployment/calico-typha,1,1,2,2,2\\nDaemonSet/calico-node,${state}\\n`;
-    const kubectl = `printf 'Deployment/another,2,1,1,0,0\\n${said}'`;
+    const options = { namespace: 'kube-system', workloads, seconds: 1, fix: '' };
+    const { script } = waitForRollout(options, { address: '10.0.0.11', port: 6443 }).probe;
+    const statuses = `Deployment/calico-typha,1,1,2,2,2\\nDaemonSet/calico-node,${state}\\n`;
+    const kubectl = `printf 'Deployment/another,2,1,1,0,0\\n${statuses}'`;
     const { stdout } = await runOn(shell, script, { path: [await stubCommands({ kubectl })] });
-    expect(stdout.toString().trim()).toBe(yes);
+    expect(stdout.toString().trim()).toBe(expected);
   });
 
   test.each([
@@ -136,13 +136,13 @@ describe.each(shells)('%s', (shell) => {
     ['no', 'a.example.org=True b.example.org=False '],
     ['no', 'a.example.org=True xb.example.org=True '],
     ['no', ''],
-  ])('definitions served: %s (%s)', async (yes, state) => {
+  ])('the CRD probe prints %s for the conditions %s', async (expected, state) => {
     const kubectl = `grep -q '"name":"b.example.org"' && printf '%s' '${state}'`;
     const { script } = waitForCrds(['a.example.org', 'b.example.org'], {
       address: '10.0.0.11',
       port: 6443,
     }).probe;
     const { stdout } = await runOn(shell, script, { path: [await stubCommands({ kubectl })] });
-    expect(stdout.toString().trim()).toBe(yes);
+    expect(stdout.toString().trim()).toBe(expected);
   });
 });

@@ -21,10 +21,10 @@ const settings: ObjectSettings = {
   hostPlugins: [],
 };
 
-const nameOf = (object: KubernetesObject) => `${object.kind} ${object.metadata.name}`;
-const textOf = (objects: readonly KubernetesObject[], name: string): string =>
-  stringify(objects.filter((each) => nameOf(each) === name));
-const imagesIn = (text: string): readonly string[] => text.match(/(?<=^[ -]*image: )\S+$/gm) ?? [];
+const objectName = (object: KubernetesObject) => `${object.kind} ${object.metadata.name}`;
+const toYaml = (objects: readonly KubernetesObject[], name: string): string =>
+  stringify(objects.filter((item) => objectName(item) === name));
+const listImages = (text: string): readonly string[] => text.match(/(?<=^[ -]*image: )\S+$/gm) ?? [];
 
 /** The tests that every manifest must pass. */
 function manifestTests(version: string, hasTypha: boolean, read: () => string): void {
@@ -37,9 +37,10 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
     documents = [...parseDocuments(manifest)];
     original = [...parseDocuments(manifest)];
   });
-  const edited = (more: Partial<ObjectSettings> = {}) => calicoObjects(documents, { ...settings, version, ...more });
-  const node = (more: Partial<ObjectSettings> = {}) => textOf(edited(more), 'DaemonSet calico-node');
-  const config = (more: Partial<ObjectSettings> = {}) => textOf(edited(more), 'ConfigMap calico-config');
+  const edited = (overrides: Partial<ObjectSettings> = {}) =>
+    calicoObjects(documents, { ...settings, version, ...overrides });
+  const node = (overrides: Partial<ObjectSettings> = {}) => toYaml(edited(overrides), 'DaemonSet calico-node');
+  const config = (overrides: Partial<ObjectSettings> = {}) => toYaml(edited(overrides), 'ConfigMap calico-config');
 
   test('keeps every object, in the same order', () => {
     expect(edited()).toHaveLength(manifest.match(/^kind: /gm)?.length ?? -1);
@@ -47,22 +48,22 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
   });
 
   test('changes only the objects that the settings concern', () => {
-    const imageRegistry = imagesIn(manifest)[0]?.replace(/\/[^/]+$/, '') ?? '';
-    const changed = edited({ imageRegistry, mtu: 1400 }).filter((each, i) => !isDeepStrictEqual(each, original[i]));
+    const imageRegistry = listImages(manifest)[0]?.replace(/\/[^/]+$/, '') ?? '';
+    const changed = edited({ imageRegistry, mtu: 1400 }).filter((item, i) => !isDeepStrictEqual(item, original[i]));
     const typha = hasTypha ? ['Deployment calico-typha'] : [];
-    expect(changed.map(nameOf)).toEqual(['ConfigMap calico-config', 'DaemonSet calico-node', ...typha]);
+    expect(changed.map(objectName)).toEqual(['ConfigMap calico-config', 'DaemonSet calico-node', ...typha]);
   });
 
   test('takes every image from the configured registry', () => {
-    const images = imagesIn(stringify(edited().filter(({ kind }) => kind !== 'CustomResourceDefinition')));
+    const images = listImages(stringify(edited().filter(({ kind }) => kind !== 'CustomResourceDefinition')));
     const names = ['cni', 'node', 'kube-controllers', ...(hasTypha ? ['typha'] : [])];
     expect(new Set(images)).toEqual(new Set(names.map((name) => `registry.example:5000/calico/${name}:v${version}`)));
-    expect(images).toHaveLength(imagesIn(manifest).length);
+    expect(images).toHaveLength(listImages(manifest).length);
   });
 
   test('sets the replicas of Typha only', () => {
-    expect(textOf(edited(), 'Deployment calico-typha').includes('replicas: 3')).toBe(hasTypha);
-    expect(textOf(edited(), 'Deployment calico-kube-controllers')).toContain('replicas: 1');
+    expect(toYaml(edited(), 'Deployment calico-typha').includes('replicas: 3')).toBe(hasTypha);
+    expect(toYaml(edited(), 'Deployment calico-kube-controllers')).toContain('replicas: 1');
   });
 
   test('configures IPIP, with BIRD', () => {
@@ -91,7 +92,7 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
 
   test('keeps the other environment variables and probe settings', () => {
     const lines = (text: string) => text.match(/(- name: [A-Z_\d]+|\w+Seconds: \d+)$/gm) ?? [];
-    const before = lines(stringify(original[edited().map(nameOf).indexOf('DaemonSet calico-node')]));
+    const before = lines(stringify(original[edited().map(objectName).indexOf('DaemonSet calico-node')]));
     expect(before).toContain('- name: NODENAME');
     expect(lines(node({ encapsulation: 'vxlan' }))).toEqual(expect.arrayContaining([...before]));
   });
@@ -104,7 +105,7 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
   test("tells the installer not to overwrite the host's CNI plugins", () => {
     const hostPlugins = ['host-local', 'portmap'];
     expect(node({ hostPlugins }).match(/SKIP_CNI_BINARIES/g)).toHaveLength(1);
-    expect(edited({ hostPlugins }).find((each) => nameOf(each) === 'DaemonSet calico-node')).toHaveProperty(
+    expect(edited({ hostPlugins }).find((item) => objectName(item) === 'DaemonSet calico-node')).toHaveProperty(
       'spec.template.spec.initContainers',
       expect.arrayContaining([
         expect.objectContaining({
@@ -118,7 +119,7 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
 
   test('is refused for another version', () => {
     expect(() => edited({ version: '3.99.0' })).toThrow(`/calico/cni:v${version}`);
-    expect(() => edited({ version: '3.99.0' })).toThrow('not of version 3.99.0: it uses ');
+    expect(() => edited({ version: '3.99.0' })).toThrow('not for version 3.99.0');
   });
 }
 
@@ -126,7 +127,7 @@ describe("the lab's manifest", () => {
   manifestTests(labManifest.version, true, () => labManifest.text);
 });
 
-for (const [name, sums] of [
+for (const [name, checksums] of [
   ['calico', calico],
   ['calico-typha', calicoTypha],
 ] as const) {
@@ -134,7 +135,7 @@ for (const [name, sums] of [
     describeUpstream(`Calico's ${name}.yaml ${version}`, () => {
       const read = () => readUpstream(`calico/${name}-${version}.yaml`);
       test('has the checksum in releases/checksums', () => {
-        expect(createHash('sha256').update(read()).digest('hex')).toBe(sums[version]);
+        expect(createHash('sha256').update(read()).digest('hex')).toBe(checksums[version]);
       });
       manifestTests(version, name === 'calico-typha', read);
     });

@@ -27,26 +27,26 @@ it.each([
   ['quay.io', {}, { server: 'https://quay.io' }],
   ['registry.example:5000', { server: 'http://10.0.0.5:5000' }, { server: 'http://10.0.0.5:5000' }],
   ['_default', { server: 'https://all.example' }, { server: 'https://all.example' }],
-])('%s %j', async (name, registry, expected) => {
+])('renders the server of %s given %j', async (name, registry, expected) => {
   const host = { 'https://mirror.example': { capabilities: ['pull', 'resolve'] } };
   expect(parseToml(await hostsToml(name, registry))).toEqual({ ...expected, host });
 });
 
-it('mirrors keep their order; what is said of them is said of each', async () => {
+it('keeps the mirror order and applies the options to each mirror', async () => {
   const text = await hostsToml('quay.io', {
     mirrors: ['https://b.example', 'https://a.example'],
     overridePath: true,
     skipVerify: true,
   });
-  const each = { capabilities: ['pull', 'resolve'], override_path: true, skip_verify: true };
-  expect(parseToml(text)).toMatchObject({ host: { 'https://a.example': each, 'https://b.example': each } });
+  const options = { capabilities: ['pull', 'resolve'], override_path: true, skip_verify: true };
+  expect(parseToml(text)).toMatchObject({ host: { 'https://a.example': options, 'https://b.example': options } });
   expect(text.indexOf('b.example')).toBeLessThan(text.indexOf('a.example'));
 });
 
-/** A registry that has nothing and writes down what it was asked, under its name. */
-async function emptyRegistry(name: string, asked: string[]): Promise<string> {
+/** A stub registry that returns 404 and records each request under `name`. */
+async function emptyRegistry(name: string, requests: string[]): Promise<string> {
   const server = createServer((request, response) => {
-    asked.push(`${name} ${request.url}`);
+    requests.push(`${name} ${request.url}`);
     response.writeHead(404).end();
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -58,28 +58,25 @@ async function emptyRegistry(name: string, asked: string[]): Promise<string> {
 it.each([
   [false, '/v2/library/busybox/manifests/1?ns=docker.io'],
   [true, '/library/busybox/manifests/1?ns=docker.io'],
-])(
-  'a real containerd asks the mirrors in order, then the registry itself (overridePath %s)',
-  async (overridePath, path) => {
-    const asked: string[] = [];
-    const [first, second, server] = await Promise.all(
-      ['first', 'second', 'server'].map((name) => emptyRegistry(name, asked)),
-    );
-    const folder = join(await tempDir(), 'certs.d');
-    mkdirSync(join(folder, 'docker.io'), { recursive: true });
-    const text = await hostsToml('docker.io', { mirrors: [first, second], server, overridePath });
-    writeFileSync(join(folder, 'docker.io/hosts.toml'), text);
-    const ctr = await startContainerd('version = 2\n');
-    await ctr('content', 'fetch', '--hosts-dir', folder, 'docker.io/library/busybox:1');
-    const inOrder = [...new Set(asked)].filter((each) => each.includes('/manifests/'));
-    expect(inOrder).toEqual([`first ${path}`, `second ${path}`, 'server /v2/library/busybox/manifests/1?ns=docker.io']);
-  },
-);
+])('a real containerd tries the mirrors in order, then the registry (overridePath %s)', async (overridePath, path) => {
+  const requests: string[] = [];
+  const [first, second, server] = await Promise.all(
+    ['first', 'second', 'server'].map((name) => emptyRegistry(name, requests)),
+  );
+  const folder = join(await tempDir(), 'certs.d');
+  mkdirSync(join(folder, 'docker.io'), { recursive: true });
+  const text = await hostsToml('docker.io', { mirrors: [first, second], server, overridePath });
+  writeFileSync(join(folder, 'docker.io/hosts.toml'), text);
+  const ctr = await startContainerd('version = 2\n');
+  await ctr('content', 'fetch', '--hosts-dir', folder, 'docker.io/library/busybox:1');
+  const inOrder = [...new Set(requests)].filter((line) => line.includes('/manifests/'));
+  expect(inOrder).toEqual([`first ${path}`, `second ${path}`, 'server /v2/library/busybox/manifests/1?ns=docker.io']);
+});
 
-it('a real containerd tells a registry who asks, and the file is for root alone', async () => {
-  const seen: string[] = [];
+it('a real containerd sends the credentials, and the file has mode 0600', async () => {
+  const authorizations: string[] = [];
   const server = createServer((request, response) => {
-    seen.push(request.headers.authorization ?? 'nobody');
+    authorizations.push(request.headers.authorization ?? 'anonymous');
     response.writeHead(404).end();
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -90,28 +87,28 @@ it('a real containerd tells a registry who asks, and the file is for root alone'
   const vars = { version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9' };
   const plan = await planRole(containerd({ ...vars, registries: { 'registry.example': registry } }));
   const folder = await tempDir();
-  const found = plan.resources.find(({ id }) => id.endsWith('/hosts.toml'));
+  const resource = plan.resources.find(({ id }) => id.endsWith('/hosts.toml'));
   const written = join(folder, 'registry.example/hosts.toml');
-  // Nothing that is shown or compared has the text of a secret: it is read where it is written.
-  if (found === undefined) throw new Error('there is no hosts.toml');
-  const shown = JSON.stringify(found.diff({ type: 'absent' }, { changed: () => false }));
-  expect(shown).toContain('0600 root:root');
-  expect(shown).not.toContain('s3same');
-  const scripts: unknown[] = [];
+  // The diff never contains the secret, so capture the content from the stdin of the write.
+  if (resource === undefined) throw new Error('there is no hosts.toml');
+  const diff = JSON.stringify(resource.diff({ type: 'absent' }, { changed: () => false }));
+  expect(diff).toContain('0600 root:root');
+  expect(diff).not.toContain('s3same');
+  const inputs: unknown[] = [];
   const host = {
     host: 'x',
     upload: () => Promise.reject(new Error()),
     run: async (_: unknown, options?: WriteOptions) => {
-      scripts.push(options?.stdin);
+      inputs.push(options?.stdin);
       return { code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 };
     },
   };
-  await found.apply(host, { type: 'absent' }, { changed: () => false });
-  const [text] = scripts;
+  await resource.apply(host, { type: 'absent' }, { changed: () => false });
+  const [text] = inputs;
   mkdirSync(join(folder, 'registry.example'), { recursive: true });
   writeFileSync(written, isSecret<string>(text) ? reveal(text) : 'no secret');
   const ctr = await startContainerd('version = 2\n');
   await ctr('content', 'fetch', '--hosts-dir', folder, 'registry.example/tool:1');
   const basic = `Basic ${Buffer.from('puller:s3same-öffne').toString('base64')}`;
-  expect(new Set(seen)).toEqual(new Set([basic]));
+  expect(new Set(authorizations)).toEqual(new Set([basic]));
 });

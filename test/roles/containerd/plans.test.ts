@@ -20,7 +20,7 @@ const registries = {
 const dump = parseDump(readFileSync(new URL('../../fixtures/containerd/dump-1.6.20.toml', import.meta.url), 'utf8'));
 
 describe('containerd', () => {
-  it.each(['rhel', 'debian'] as const)('wishes for the same on %s', async (family) => {
+  it.each(['rhel', 'debian'] as const)('plans the same resources on %s', async (family) => {
     expect(resourceTitles(await planRole(containerd({ ...vars, registries }), { family }))).toEqual([
       'conflicts containerd containerd.io docker.io docker-ce',
       'archive containerd',
@@ -31,7 +31,7 @@ describe('containerd', () => {
       'unit containerd.service',
       'effective containerd config',
       'service containerd.service',
-      'gate the CRI plugin of containerd is up',
+      'gate containerd CRI plugin is ready',
     ]);
   });
 
@@ -39,11 +39,11 @@ describe('containerd', () => {
     ['1.6.33', 2],
     ['1.7.20', 2],
     ['2.0.1', 3],
-  ] as const)('renders a config for %s with all that Kubernetes needs', async (version, layout) => {
+  ] as const)('renders a config for %s with all that Kubernetes needs', async (version, configFormat) => {
     const text = plannedContent(await planRole(containerd({ ...vars, version })), '/etc/containerd/config.toml');
     expect(text).toMatchSnapshot(version);
     const settings = parseDump(text);
-    for (const { table, key, value } of requiredSettings(layout, vars.sandboxImage)) {
+    for (const { table, key, value } of requiredSettings(configFormat, vars.sandboxImage)) {
       expect(settings.get(`${table}|${key}`)).toBe(value);
     }
   });
@@ -57,31 +57,31 @@ describe('containerd', () => {
     expect(text).toContain('restrict_oom_score_adj = true');
   });
 
-  it('writes the mirrors in order, and the true server of docker.io', async () => {
+  it('writes the mirrors in order, and the real server of docker.io', async () => {
     const plan = await planRole(containerd({ ...vars, registries }));
     for (const name of Object.keys(registries)) {
       expect(plannedContent(plan, `/etc/containerd/certs.d/${name}/hosts.toml`)).toMatchSnapshot(name);
     }
   });
 
-  it('takes the archive of the host’s architecture', async () => {
+  it("uses the archive for the host's architecture", async () => {
     const {
-      resources: [, programs],
+      resources: [, binaries],
     } = await planRole(containerd(vars), { facts: { arch: 'arm64' } });
-    expect(programs?.evidence?.digest).toBe(sources.arm64.sha256);
-    const only = containerd({ ...vars, source: { amd64: sources.amd64 } });
-    await expect(planRole(only, { facts: { arch: 'arm64' } })).rejects.toThrow('arm64');
+    expect(binaries?.evidence?.digest).toBe(sources.arm64.sha256);
+    const amd64Only = containerd({ ...vars, source: { amd64: sources.amd64 } });
+    await expect(planRole(amd64Only, { facts: { arch: 'arm64' } })).rejects.toThrow('arm64');
   });
 
   it.each([
-    [{ version: '1.5.9' }, 'containerd 1.5.9 is not known to this role'],
-    [{ version: 'latest' }, 'is no released version'],
-    [{ sandboxImage: 'pause' }, 'is not an image with its tag'],
+    [{ version: '1.5.9' }, 'containerd 1.5.9 is not supported'],
+    [{ version: 'latest' }, /version.*latest|latest.*version/s],
+    [{ sandboxImage: 'pause' }, /sandboxImage.*tag/s],
     [{ extra: '[plugins."io.containerd.grpc.v1.cri".registry.mirrors]' }, 'registry.mirrors'],
     [{ registries: { 'docker.io': { mirrors: ['https://x'], server: 'https://docker.io' } } }, 'registry-1.docker.io'],
-    [{ registries: { 'https://docker.io': { mirrors: ['https://x'] } } }, 'is not the name of a registry'],
-    [{ registries: { 'quay.io': { mirrors: ['https://x"y'] } } }, 'is no http(s) URL'],
-  ])('refuses %j before anything is contacted', async (wrong, message) => {
+    [{ registries: { 'https://docker.io': { mirrors: ['https://x'] } } }, /https:\/\/docker\.io.*registry/s],
+    [{ registries: { 'quay.io': { mirrors: ['https://x"y'] } } }, /mirrors.*URL/s],
+  ])('rejects %j before connecting', async (wrong, message) => {
     await expect(planRole(containerd({ ...vars, ...wrong }))).rejects.toThrow(message);
   });
 
@@ -92,7 +92,7 @@ describe('containerd', () => {
     expect(unit).toMatch(/^LimitNOFILE=1048576$/m);
   });
 
-  it.runIf(existsSync('/usr/bin/systemd-analyze'))('has a unit that systemd has nothing to say about', async () => {
+  it.runIf(existsSync('/usr/bin/systemd-analyze'))('has a unit that passes systemd-analyze verify', async () => {
     const path = join(await tempDir(), 'containerd.service');
     const unit = plannedContent(await planRole(containerd(vars)), 'containerd.service');
     writeFileSync(path, unit.replace('/usr/local/bin/containerd', '/bin/true'));
@@ -102,88 +102,96 @@ describe('containerd', () => {
 });
 
 const cri = 'plugins."io.containerd.grpc.v1.cri"';
-const common = 'extra and config.toml have a table in common';
+const repeatedTable = 'extra repeats a table';
 
-describe('TOML of the operator', () => {
+describe('extra TOML', () => {
   it.each([
-    ['mirrors with quotes', `[${cri}.registry."mirrors"."docker.io"]\nendpoint = ["x"]`, 'extra: registry.mirrors'],
-    ['mirrors in a table', `[${cri}]\nregistry = { mirrors = {} }`, 'extra: registry.mirrors'],
+    ['quoted mirrors', `[${cri}.registry."mirrors"."docker.io"]\nendpoint = ["x"]`, 'extra: registry.mirrors'],
+    ['mirrors in an inline table', `[${cri}]\nregistry = { mirrors = {} }`, 'extra: registry.mirrors'],
     ['credentials', `[${cri}.registry.configs.x.auth]\nusername = "x"`, 'extra: registry.configs'],
-    ['a table that is there', `[${cri}.containerd]\nsnapshotter = "x"`, common],
-    ['the same with blanks', "[ plugins . 'io.containerd.grpc.v1.cri' ]\nsandbox_image = 'x'", common],
-    ['the same with escapes', '["plugins"."io.containerd.grpc.v1.\\u0063ri"]\nsandbox_image = "x"', common],
-    ['the same from above', '[plugins]\n"io.containerd.grpc.v1.cri".sandbox_image = "x"', common],
-    ['runc in one line', `[${cri}.containerd.runtimes]\nrunc = { runtime_type = "x" }`, common],
-    ['a socket elsewhere', '[grpc]\naddress = "/run/x.sock"', 'extra: grpc.address'],
-    ['plugins elsewhere', `[${cri}.cni]\nbin_dir = "/usr/lib/cni"`, 'extra: cni.bin_dir'],
-    ['a table given twice', '[debug]\n[debug]', 'extra is no TOML'],
-    ['no TOML', '[debug\n', 'extra is no TOML'],
-    ['a key without a table', 'oom_score = 1', "extra: 'oom_score = 1' would belong to the table before it"],
-    ['no CRI', 'disabled_plugins = ["cri"]', 'extra turns plugins off'],
-  ])('is refused: %s', (_, extra, said) => {
-    const [problem, ...more] = validateExtraToml(extra, 2);
-    expect(problem?.message).toContain(said);
-    expect(more).toEqual([]);
+    ['a repeated table', `[${cri}.containerd]\nsnapshotter = "x"`, repeatedTable],
+    ['a repeated table with spaces', "[ plugins . 'io.containerd.grpc.v1.cri' ]\nsandbox_image = 'x'", repeatedTable],
+    [
+      'a repeated table with escapes',
+      '["plugins"."io.containerd.grpc.v1.\\u0063ri"]\nsandbox_image = "x"',
+      repeatedTable,
+    ],
+    [
+      'a table repeated through a dotted key',
+      '[plugins]\n"io.containerd.grpc.v1.cri".sandbox_image = "x"',
+      repeatedTable,
+    ],
+    ['runc as an inline table', `[${cri}.containerd.runtimes]\nrunc = { runtime_type = "x" }`, repeatedTable],
+    ['another socket path', '[grpc]\naddress = "/run/x.sock"', 'extra: grpc.address'],
+    ['another CNI directory', `[${cri}.cni]\nbin_dir = "/usr/lib/cni"`, 'extra: cni.bin_dir'],
+    ['a table given twice', '[debug]\n[debug]', 'extra is not valid TOML'],
+    ['a syntax error', '[debug\n', 'extra is not valid TOML'],
+    ['a key without a table', 'oom_score = 1', "'oom_score = 1' has no table header"],
+    ['a disabled CRI plugin', 'disabled_plugins = ["cri"]', 'extra sets disabled_plugins'],
+  ])('rejects %s', (_, extra, message) => {
+    const [problem, ...others] = validateExtraToml(extra, 2);
+    expect(problem?.message).toContain(message);
+    expect(others).toEqual([]);
   });
 
   it.each([
     [2, ''],
-    [2, '# a word\n\n  [debug]\n  level = "debug"'],
+    [2, '# a comment\n\n  [debug]\n  level = "debug"'],
     [2, `[${cri}.containerd.runtimes.kata]\nruntime_type = "io.containerd.kata.v2"`],
     [2, '[plugins."io.containerd.internal.v1.opt"]\npath = "/opt/containerd"'],
     [3, `[${cri}]\ndisable_tcp_service = true`],
     [3, '[debug]\nnote = """\n[plugins]\n"""'],
-  ] as const)('is taken, layout %i: %s', (version, extra) => {
+  ] as const)('accepts for config version %i: %s', (version, extra) => {
     expect(validateExtraToml(extra, version)).toEqual([]);
   });
 
   it.each([['1.7.0', 2] as const, ['2.0.0', 3] as const])(
-    'is held against the tables that %s gets',
-    async (release, layout) => {
+    'is checked against the tables rendered for %s',
+    async (release, configFormat) => {
       const text = plannedContent(
         await planRole(containerd({ ...vars, version: release })),
         '/etc/containerd/config.toml',
       );
-      const headers = text.split('\n').filter((row) => row.startsWith('['));
-      expect(headers.map((row) => row.replaceAll("'", '"')).toSorted()).toEqual(
-        managedTableHeaders(layout).split('\n').toSorted(),
+      const headers = text.split('\n').filter((line) => line.startsWith('['));
+      expect(headers.map((line) => line.replaceAll("'", '"')).toSorted()).toEqual(
+        managedTableHeaders(configFormat).split('\n').toSorted(),
       );
     },
   );
 });
 
 describe('the effective configuration', () => {
-  const wished = requiredSettings(2, 'registry.k8s.io/pause:3.9');
+  const required = requiredSettings(2, 'registry.k8s.io/pause:3.9');
   const check = effectiveConfig(
     '/usr/local/bin/containerd',
     file('/etc/containerd/config.toml', { content: '' }),
-    wished,
+    required,
   );
 
-  it('is right in what containerd 1.6.20 makes of our file', () => {
+  it('accepts the config dump of containerd 1.6.20 for the rendered file', () => {
     expect(check.refuse?.(dump)).toBeUndefined();
   });
 
-  it('refuses a host whose own files say otherwise', () => {
+  it('rejects overridden settings and lists each one', () => {
     const wrong = new Map(dump);
     wrong.set('plugins."io.containerd.grpc.v1.cri"|sandbox_image', 'registry.k8s.io/pause:3.6');
     wrong.set('|disabled_plugins', '["io.containerd.grpc.v1.cri"]');
-    wrong.delete(`${wished[2]?.table}|SystemdCgroup`);
+    wrong.delete(`${required[2]?.table}|SystemdCgroup`);
     expect(check.refuse?.(wrong)?.message).toMatch(
-      /: sandbox_image is registry.k8s.io\/pause:3.6, must be registry.k8s.io\/pause:3.9; SystemdCgroup is not set, must be true; disabled_plugins is \["io.containerd.grpc.v1.cri"\], must be without cri$/,
+      /: sandbox_image is registry.k8s.io\/pause:3.6, must be registry.k8s.io\/pause:3.9; SystemdCgroup is not set, must be true; disabled_plugins is \["io.containerd.grpc.v1.cri"\], must not include cri$/,
     );
   });
 
-  it.each(shells)('asks for it once our own file is there, under %s', async (shell) => {
+  it.each(shells)('is checked only after the managed file is written, in %s', async (shell) => {
     const folder = await tempDir();
     const program = join(folder, 'containerd');
     writeFileSync(program, '#!/bin/sh\necho "SystemdCgroup = false"\n', { mode: 0o755 });
-    const config = file(join(folder, 'config.toml'), { content: 'ours' });
-    const resource = effectiveConfig(program, config, wished);
+    const config = file(join(folder, 'config.toml'), { content: 'managed' });
+    const resource = effectiveConfig(program, config, required);
     expect(await probeOn(shell, resource)).toBeUndefined();
-    writeFileSync(config.id, 'of the package');
+    writeFileSync(config.id, 'from the package');
     expect(await probeOn(shell, resource)).toBeUndefined();
-    writeFileSync(config.id, 'ours');
+    writeFileSync(config.id, 'managed');
     await expect(converge(shell, resource)).rejects.toThrow('SystemdCgroup is not set, must be true');
   });
 
@@ -192,7 +200,7 @@ describe('the effective configuration', () => {
     ['1.6.0', 2],
     ['2.1.3', 3],
     ['3.0.0', undefined],
-  ])('of containerd %s has layout %s', (version, layout) => {
-    expect(configVersion(version)).toBe(layout);
+  ])('containerd %s uses config version %s', (version, configFormat) => {
+    expect(configVersion(version)).toBe(configFormat);
   });
 });

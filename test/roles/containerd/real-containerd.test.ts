@@ -11,18 +11,18 @@ import { serveRelease, shellStub, sources } from '../../support/release-archive.
 import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
 import { parseToml } from '../../support/toml.ts';
 
-// Each script mounts its machine anew: seconds, and more where others work on the same processors.
+// Each script remounts its sandbox, which takes seconds on a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.example/k8s/pause:3.9' };
-const configOf = async (more: object = {}): Promise<string> =>
-  plannedContent(await planRole(containerd({ ...vars, ...more })), '/etc/containerd/config.toml');
+const renderConfig = async (overrides: object = {}): Promise<string> =>
+  plannedContent(await planRole(containerd({ ...vars, ...overrides })), '/etc/containerd/config.toml');
 
-// The first time it has to come from a package.
+// The first run may have to download the containerd package.
 beforeAll(() => void containerdBinDir(), 120_000);
 
-describe('config.toml as a real containerd 1.6 understands it', () => {
-  it('has what the kubelet needs', async () => {
+describe('config.toml parsed by a real containerd 1.6', () => {
+  it('has the settings that the kubelet needs', async () => {
     const cri = expect.objectContaining({
       sandbox_image: 'registry.example/k8s/pause:3.9',
       restrict_oom_score_adj: false,
@@ -37,33 +37,33 @@ describe('config.toml as a real containerd 1.6 understands it', () => {
         },
       }),
     });
-    expect(parseToml(await dumpContainerdConfig(await configOf()))).toMatchObject({
+    expect(parseToml(await dumpContainerdConfig(await renderConfig()))).toMatchObject({
       disabled_plugins: [],
       plugins: { 'io.containerd.grpc.v1.cri': cri },
     });
   });
 
-  it('takes the rest from the vars', async () => {
+  it('includes restrictOomScoreAdj and extra', async () => {
     const extra = '[debug]\n  level = "debug"\n\n[plugins."io.containerd.grpc.v1.cri".cni]\n  max_conf_num = 7';
-    const config = await dumpContainerdConfig(await configOf({ restrictOomScoreAdj: true, extra }));
+    const config = await dumpContainerdConfig(await renderConfig({ restrictOomScoreAdj: true, extra }));
     expect(parseToml(config)).toMatchObject({
       debug: { level: 'debug' },
       plugins: { 'io.containerd.grpc.v1.cri': { restrict_oom_score_adj: true, cni: { max_conf_num: 7 } } },
     });
   });
 
-  it('lets the CRI plugin start, so that the gate opens', async () => {
-    const ctr = await startContainerd(await configOf());
+  it('lets the CRI plugin start', async () => {
+    const ctr = await startContainerd(await renderConfig());
     expect(await ctr('plugins', 'ls')).toMatch(/^io\.containerd\.grpc\.v1 +cri +.* ok *$/m);
   });
 });
 
-it('config.toml of containerd 2 is TOML', async () => {
+it('config.toml for containerd 2 is valid TOML with the expected tables', async () => {
   const runc = {
     runtime_type: 'io.containerd.runc.v2',
     options: { SystemdCgroup: true, BinaryName: '/usr/local/sbin/runc' },
   };
-  expect(parseToml(await configOf({ version: '2.0.1' }))).toEqual({
+  expect(parseToml(await renderConfig({ version: '2.0.1' }))).toEqual({
     version: 3,
     plugins: {
       'io.containerd.cri.v1.images': {
@@ -78,21 +78,21 @@ it('config.toml of containerd 2 is TOML', async () => {
   });
 });
 
-describe('on a machine', () => {
+describe('in a sandbox', () => {
   const source = () =>
     serveRelease({
       'bin/containerd': shellStub(
-        `[ ! -e /etc/says-otherwise ] || exec echo nothing\nexec ${join(containerdBinDir(), 'containerd')} "$@"`,
+        `[ ! -e /etc/empty-dump ] || exec echo nothing\nexec ${join(containerdBinDir(), 'containerd')} "$@"`,
       ),
       'bin/containerd-shim-runc-v2': shellStub(':'),
       'bin/ctr': shellStub('echo "io.containerd.grpc.v1    cri    linux/amd64    ok    "'),
       'bin/containerd-stress': shellStub(':'),
     });
 
-  it('installs, then finds all as wished; a mirror needs no restart, a new setting does', async () => {
+  it('installs idempotently; a new setting restarts containerd, a new mirror does not', async () => {
     const host = await createRoleMachine();
-    const given = { ...vars, source: await source() };
-    const run = async (more: object = {}) => applyRole(host, containerd({ ...given, ...more }));
+    const roleVars = { ...vars, source: await source() };
+    const run = async (overrides: object = {}) => applyRole(host, containerd({ ...roleVars, ...overrides }));
     expect(await run()).toEqual([
       'archive containerd',
       'file /etc/containerd/config.toml',
@@ -111,64 +111,64 @@ describe('on a machine', () => {
   });
 
   it.each<[string, string, string | undefined]>([
-    ['its file was written since', '', '/etc/containerd/config.toml'],
-    ['its program was', '', '/usr/local/bin/containerd'],
-    ['there is a conf.d', '', '/etc/containerd/conf.d/more.toml'],
-    ['the vars have extra', '[debug]\n  level = "info"', undefined],
-  ])('containerd is asked again only when %s', async (_, extra, written) => {
+    ['config.toml was rewritten', '', '/etc/containerd/config.toml'],
+    ['the binary was rewritten', '', '/usr/local/bin/containerd'],
+    ['conf.d exists', '', '/etc/containerd/conf.d/more.toml'],
+    ['extra is set', '[debug]\n  level = "info"', undefined],
+  ])('rechecks the effective configuration only if %s', async (_, extra, written) => {
     const host = await createRoleMachine();
     const step = containerd({ ...vars, source: await source(), extra });
     await applyRole(host, step);
-    await host.put('/etc/says-otherwise', '');
+    await host.put('/etc/empty-dump', '');
     if (written !== undefined) {
       await applyRole(host, step);
       await host.put(written, (await host.get(written)) ?? '');
     }
-    await expect(applyRole(host, step)).rejects.toThrow('effective configuration is not what Kubernetes needs');
+    await expect(applyRole(host, step)).rejects.toThrow('effective configuration does not meet the requirements');
   });
 
-  it('what containerd cannot read never takes the place of a good config.toml', async () => {
+  it('keeps the current config.toml if containerd rejects the new one', async () => {
     const host = await createRoleMachine();
-    const given = { ...vars, source: await source() };
-    await applyRole(host, containerd(given));
+    const roleVars = { ...vars, source: await source() };
+    await applyRole(host, containerd(roleVars));
     const good = await host.get('/etc/containerd/config.toml');
-    const broken = containerd({ ...given, extra: '[debug]\n  level = 5' });
+    const broken = containerd({ ...roleVars, extra: '[debug]\n  level = 5' });
     await expect(applyRole(host, broken)).rejects.toMatchObject({ code: 'CommandFailed' });
     expect(await host.get('/etc/containerd/config.toml')).toBe(good);
   });
 
-  it('what another file makes of the settings is seen by asking containerd', async () => {
+  it('rejects a setting that an imported file overrides', async () => {
     const host = await createRoleMachine();
-    const given = { ...vars, source: await source() };
+    const roleVars = { ...vars, source: await source() };
     const cri = '[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]\n  SystemdCgroup = false\n';
-    await applyRole(host, containerd(given));
+    await applyRole(host, containerd(roleVars));
     const asRendered = await host.get('/etc/containerd/config.toml');
     const config = file('/etc/containerd/config.toml', {
       content: `imports = ["/etc/containerd/more.toml"]\n${asRendered}`,
     });
     const check = effective('/usr/local/bin/containerd', config, requiredSettings(2, vars.sandboxImage));
     await host.put('/etc/containerd/more.toml', 'version = 2\n');
-    const asked = defineRole({
-      name: 'asked',
+    const checkRole = defineRole({
+      name: 'check-config',
       vars: z.strictObject({}),
       run: async ({ ensure }) => void (await ensure(config, check)),
     });
-    await applyRole(host, asked({}));
+    await applyRole(host, checkRole({}));
     await host.put('/etc/containerd/more.toml', `version = 2\n${cri}`);
-    await expect(applyRole(host, asked({}))).rejects.toMatchObject({ code: 'Refused' });
+    await expect(applyRole(host, checkRole({}))).rejects.toMatchObject({ code: 'Refused' });
   });
 });
 
-describe('extra is refused before anything is contacted', () => {
+describe('extra is rejected before connecting', () => {
   it.each([
-    ['plugins turned off', 'disabled_plugins = [\n  "io.containerd.grpc.v1.cri",\n]', 'turns plugins off'],
-    ['a key without a table', '# mine\noom_score = -5', "extra: 'oom_score = -5' would belong to the table before it"],
+    ['with disabled plugins', 'disabled_plugins = [\n  "io.containerd.grpc.v1.cri",\n]', 'sets disabled_plugins'],
+    ['with a key outside any table', '# mine\noom_score = -5', "'oom_score = -5' has no table header"],
     [
-      'a table that is there already',
+      'with a table that config.toml defines',
       "[plugins . 'io.containerd.grpc.v1.cri']\n  max_container_log_line_size = 5",
-      'extra and config.toml have a table in common',
+      'extra repeats a table',
     ],
-    ['a table given twice', '[debug]\n[debug] # again', 'extra is no TOML: trying to redefine'],
+    ['with a duplicate table', '[debug]\n[debug] # again', 'extra is not valid TOML: trying to redefine'],
   ])('%s', async (_, extra, message) => {
     await expect(planRole(containerd({ ...vars, extra }))).rejects.toMatchObject({
       code: 'BadInput',
@@ -176,13 +176,13 @@ describe('extra is refused before anything is contacted', () => {
     });
   });
 
-  it.each([2, 3])('every table of the layout %i that is there already', async (layout) => {
+  it.each([2, 3])('with any table of config version %i', async (layout) => {
     const version = layout === 2 ? '1.7.20' : '2.0.1';
-    const text = await configOf({ version });
+    const text = await renderConfig({ version });
     const tables = text.split('\n').filter((line) => line.startsWith('['));
     expect(tables.length).toBeGreaterThan(4);
     for (const table of tables) {
-      await expect(planRole(containerd({ ...vars, version, extra: table }))).rejects.toThrow('have a table in common');
+      await expect(planRole(containerd({ ...vars, version, extra: table }))).rejects.toThrow('extra repeats a table');
     }
   });
 });

@@ -11,8 +11,10 @@ import { type Sandbox, sandbox } from '../../support/sandbox.ts';
 const files = { certFile: '/etc/etcd/pki/member.crt', keyFile: '/etc/etcd/pki/member.key', owner: 'root' };
 const sans = ['mn01', '10.0.0.1', 'localhost', '127.0.0.1'];
 
-describe.each(shells)('with openssl, by %s', (shell) => {
-  test('made once; made anew when names, CA, key or time ask for it', { timeout: 120_000 }, async () => {
+describe.each(shells)('with openssl, in %s', (shell) => {
+  test('issues a certificate once, and reissues it if its names, CA, key or validity require it', {
+    timeout: 120_000,
+  }, async () => {
     const host = await sandbox();
     const run = async (text: string): Promise<string> => {
       const { code, stdout, stderr } = await runOn('dash', { ...etcdCaProbe.script, text }, host.environment);
@@ -20,65 +22,67 @@ describe.each(shells)('with openssl, by %s', (shell) => {
       return stdout.toString().trim();
     };
     await run('mkdir -p /etc/etcd/pki');
-    expect((await ask(shell, host, etcdCaProbe)).pem).toBeUndefined();
-    expect(await on(shell, host, generatedCa())).toEqual([{ path: 'CA', to: 'made here, for ten years' }]);
-    expect(await on(shell, host, generatedCa())).toEqual([]);
-    const { pem: authority = '', signs } = await ask(shell, host, etcdCaProbe);
+    expect((await runProbe(shell, host, etcdCaProbe)).pem).toBeUndefined();
+    expect(await convergeIn(shell, host, generatedCa())).toEqual([{ path: 'generate a CA, valid for 10 years' }]);
+    expect(await convergeIn(shell, host, generatedCa())).toEqual([]);
+    const { pem: authority = '', signs } = await runProbe(shell, host, etcdCaProbe);
     expect(signs).toBe(true);
     expect(new X509Certificate(authority).ca).toBe(true);
-    expect(isSecret(await ask(shell, host, caKeyProbe))).toBe(true);
+    expect(isSecret(await runProbe(shell, host, caKeyProbe))).toBe(true);
 
-    const wish = (names = sans, days = 365, pem = authority, renewBelow = 90) =>
+    const desired = (names = sans, days = 365, pem = authority, renewBelow = 90) =>
       signedCertificate(files, { name: 'mn01', sans: names, authority: pem, renewBelow }, (request) =>
-        ask(shell, host, signingProbe({ request, sans: names, usage: 'serverAuth,clientAuth', days })),
+        runProbe(shell, host, signingProbe({ request, sans: names, usage: 'serverAuth,clientAuth', days })),
       );
-    expect(await on(shell, host, wish())).toEqual([
-      { path: 'certificate', to: 'for mn01, 10.0.0.1, localhost, 127.0.0.1' },
+    expect(await convergeIn(shell, host, desired())).toEqual([
+      { path: 'issue a certificate for mn01, 10.0.0.1, localhost, 127.0.0.1' },
     ]);
-    expect(await on(shell, host, wish())).toEqual([]);
-    const made = new X509Certificate(await run(`cat ${files.certFile}`));
-    expect(made.keyUsage).toEqual(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
-    expect(made.verify(new X509Certificate(authority).publicKey)).toBe(true);
+    expect(await convergeIn(shell, host, desired())).toEqual([]);
+    const issued = new X509Certificate(await run(`cat ${files.certFile}`));
+    expect(issued.keyUsage).toEqual(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
+    expect(issued.verify(new X509Certificate(authority).publicKey)).toBe(true);
     expect(await run(`head -n 1 ${files.keyFile}`)).toBe('-----BEGIN EC PRIVATE KEY-----');
     expect(await run(`stat -c %a ${files.keyFile}; ls /etc/etcd/pki`)).toBe(
       '600\nca.crt\nca.key\nmember.crt\nmember.key',
     );
 
-    const why = async (wished: Resource<unknown>) => (await on(shell, host, wished))[0]?.from;
+    const firstChange = async (resource: Resource<unknown>) => (await convergeIn(shell, host, resource))[0]?.path;
     await run(`rm ${files.certFile}`);
-    await on(shell, host, wish(sans, 200));
-    expect(await why(wish())).toBeUndefined();
-    expect(await why(wish(sans, 365, authority, 364))).toMatch(/^(199|200) days left$/);
-    expect(await why(wish(sans, 365, authority, 364))).toBeUndefined();
-    expect(await why(wish(['mn01', '10.0.0.9']))).toBe('for mn01, 10.0.0.1, localhost, 127.0.0.1');
+    await convergeIn(shell, host, desired(sans, 200));
+    expect(await firstChange(desired())).toBeUndefined();
+    expect(await firstChange(desired(sans, 365, authority, 364))).toMatch(/\((199|200) days left\)$/);
+    expect(await firstChange(desired(sans, 365, authority, 364))).toBeUndefined();
+    expect(await firstChange(desired(['mn01', '10.0.0.9']))).toContain(
+      '(currently valid for mn01, 10.0.0.1, localhost, 127.0.0.1)',
+    );
     await run(`rm ${files.keyFile}`);
-    expect(await why(wish())).toBe('its private key is missing or another one');
+    expect(await firstChange(desired())).toContain('private key is missing');
     await run(`chmod 0644 ${files.keyFile}`);
-    expect(await on(shell, host, wish())).toEqual([{ path: 'key mode', from: '644 root', to: '600 root' }]);
-    // One that lasts too short a time is made anew at once, so that it never converges.
+    expect(await convergeIn(shell, host, desired())).toEqual([{ path: 'key mode', from: '644 root', to: '600 root' }]);
+    // A lifetime below the renewal threshold never converges.
     await run(`rm ${files.certFile}`);
-    await expect(on(shell, host, wish(sans, 80))).rejects.toThrow(/(79|80) days left/);
-    expect(await why(wish())).toMatch(/^(79|80) days left$/);
+    await expect(convergeIn(shell, host, desired(sans, 80))).rejects.toThrow(/(79|80) days left/);
+    expect(await firstChange(desired())).toMatch(/\((79|80) days left\)$/);
     await run('rm /etc/etcd/pki/ca.crt');
-    await on(shell, host, generatedCa());
-    const { pem: other = '' } = await ask(shell, host, etcdCaProbe);
-    expect(await why(wish(sans, 365, other))).toBe('of another CA');
-    expect(await on(shell, host, wish(sans, 365, other))).toEqual([]);
+    await convergeIn(shell, host, generatedCa());
+    const { pem: other = '' } = await runProbe(shell, host, etcdCaProbe);
+    expect(await firstChange(desired(sans, 365, other))).toContain('issued by another CA');
+    expect(await convergeIn(shell, host, desired(sans, 365, other))).toEqual([]);
   });
 });
 
-async function ask<T>(
+async function runProbe<T>(
   shell: Shell,
-  { environment: surroundings }: Sandbox,
+  { environment }: Sandbox,
   probe: { readonly script: Resource<unknown>['probe']['script']; parse(out: Buffer): T },
 ): Promise<T> {
-  const { code, stdout, stderr } = await runOn(shell, probe.script, surroundings);
+  const { code, stdout, stderr } = await runOn(shell, probe.script, environment);
   if (code !== 0) throw new Error(stderr.toString());
   return probe.parse(stdout);
 }
 
-const on = (shell: Shell, { environment: surroundings }: Sandbox, resource: Resource<unknown>) =>
-  converge(shell, resource, surroundings);
+const convergeIn = (shell: Shell, { environment }: Sandbox, resource: Resource<unknown>) =>
+  converge(shell, resource, environment);
 
 const selfSigned = (): string =>
   execFileSync(
@@ -87,44 +91,56 @@ const selfSigned = (): string =>
     { stdio: ['ignore', 'pipe', 'ignore'] },
   ).toString();
 
-describe('where the CA comes from', () => {
+describe('decideCa', () => {
   const pems: Readonly<Record<string, string>> = { a: selfSigned(), b: selfSigned() };
-  const whose = (name: string, signs = true) => ({ pem: pems[name], signs });
-  const scene = (
-    own: { pem: string | undefined; signs: boolean },
+  const caState = (name: string, signs = true) => ({ pem: pems[name], signs });
+  const situation = (
+    local: { pem: string | undefined; signs: boolean },
     mn02?: { pem: string | undefined; signs: boolean },
   ) => ({
     name: 'mn01',
-    own,
+    local,
     others: [{ name: 'mn02', state: mn02 }],
-    data: false,
+    hasData: false,
     assumeNoCluster: [],
   });
   const none = { pem: undefined, signs: false };
   test.each([
-    ['nobody has one', scene(none, none), { act: 'make' }],
+    ['generates a CA if no host has one', situation(none, none), { action: 'generate' }],
     [
-      'nobody has one, the silent host is known to be empty',
-      { ...scene(none), assumeNoCluster: ['mn02'] },
-      { act: 'make' },
+      'generates a CA if the unreachable host is in assumeNoCluster',
+      { ...situation(none), assumeNoCluster: ['mn02'] },
+      { action: 'generate' },
     ],
-    ['it has it', scene(whose('a'), none), { act: 'keep' }],
-    ['it has it, the other is away', scene(whose('a')), { act: 'keep' }],
-    ['the other has it', scene(none, whose('a')), { act: 'copy', from: 'mn02' }],
-    ['it has it without the key', scene(whose('a', false), whose('a')), { act: 'copy', from: 'mn02' }],
-    ['the other may have it', scene(none), { act: 'refuse', why: expect.stringContaining('mn02 cannot be reached') }],
+    ['keeps the local CA', situation(caState('a'), none), { action: 'keep' }],
+    ['keeps the local CA while another host is unreachable', situation(caState('a')), { action: 'keep' }],
+    ['copies the CA from another host', situation(none, caState('a')), { action: 'copy', from: 'mn02' }],
     [
-      'two of them',
-      scene(whose('a'), whose('b')),
-      { act: 'refuse', why: expect.stringContaining('two different CAs') },
+      'copies the CA if the local key is missing',
+      situation(caState('a', false), caState('a')),
+      { action: 'copy', from: 'mn02' },
     ],
     [
-      'nobody has the key',
-      scene(whose('a', false), none),
-      { act: 'refuse', why: expect.stringContaining('private key') },
+      'refuses if an unreachable host may have the CA',
+      situation(none),
+      { action: 'refuse', reason: expect.stringContaining('mn02 is unreachable') },
     ],
-    ['there is data', { ...scene(none, none), data: true }, { act: 'refuse', why: 'there is etcd data, but no CA' }],
-  ])('%s', (_, given, wished) => {
-    expect(decideCa(given)).toMatchObject(wished);
+    [
+      'refuses two different CAs',
+      situation(caState('a'), caState('b')),
+      { action: 'refuse', reason: expect.stringContaining('mn01 and mn02 have different') },
+    ],
+    [
+      'refuses if no host has the key',
+      situation(caState('a', false), none),
+      { action: 'refuse', reason: expect.stringContaining('private key') },
+    ],
+    [
+      'refuses if there is data but no CA',
+      { ...situation(none, none), hasData: true },
+      { action: 'refuse', reason: expect.stringContaining('etcd data exists') },
+    ],
+  ])('%s', (_, input, expected) => {
+    expect(decideCa(input)).toMatchObject(expected);
   });
 });

@@ -4,24 +4,24 @@ import { canReachQuorum, decideMember, type MemberSituation } from '../../../rol
 import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
 import type { MemberState } from '../../../roles/etcd/member-state.ts';
 
-const member = (n: number, more: Partial<EtcdMember> = {}): EtcdMember => ({
+const member = (n: number, overrides: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,
   name: `mn0${n}`,
   peerUrls: [`https://10.0.0.${n}:2380`],
   clientUrls: [`https://10.0.0.${n}:2379`],
   learner: false,
   healthy: true,
-  ...more,
+  ...overrides,
 });
-const bare: MemberState = {
-  data: false,
-  ours: false,
+const empty: MemberState = {
+  hasData: false,
+
   running: false,
   healthy: false,
   cluster: undefined,
   members: [],
 };
-const stopped: MemberState = { ...bare, data: true, ours: true };
+const stopped: MemberState = { ...empty, hasData: true };
 const running: MemberState = { ...stopped, running: true };
 const healthy = (...members: readonly EtcdMember[]): MemberState => ({
   ...running,
@@ -31,13 +31,13 @@ const healthy = (...members: readonly EtcdMember[]): MemberState => ({
 });
 
 const [m1, m2, m3] = [member(1), member(2), member(3)];
-const scene = (own: MemberState, mn02?: MemberState, mn03?: MemberState): MemberSituation => ({
+const situation = (local: MemberState, mn02?: MemberState, mn03?: MemberState): MemberSituation => ({
   name: 'mn01',
   address: '10.0.0.1',
-  own,
+  local,
   others: [
-    { name: 'mn02', witness: mn02 },
-    { name: 'mn03', witness: mn03 },
+    { name: 'mn02', state: mn02 },
+    { name: 'mn03', state: mn03 },
   ],
   assumeNoCluster: [],
 });
@@ -45,60 +45,96 @@ const unstarted = member(1, { name: '', clientUrls: [], healthy: false });
 const dead = member(1, { healthy: false });
 const two = healthy(m2, m3);
 
-describe('an etcd host', () => {
+describe('decideMember', () => {
   test.each<[string, MemberSituation, readonly string[], boolean]>([
-    ['all bare', scene(bare, bare, bare), ['found', 'start'], true],
-    ['a beginning that died before the start', scene({ ...bare, ours: true }, bare, bare), ['found', 'start'], true],
-    ['a beginning that died after it', scene(stopped, bare, bare), ['start'], true],
-    ['another one has begun', scene(bare, healthy(m2), bare), ['add', 'start', 'vote'], true],
-    ['announced, and the run died', scene(bare, healthy(m2, { ...unstarted, learner: true })), ['start', 'vote'], true],
-    ['announced as one that votes', scene(bare, healthy(m2, unstarted)), ['start'], true],
-    ['started, and the run died', scene(running, healthy(m2, member(1, { learner: true }))), ['start', 'vote'], true],
-    ['a member', scene(healthy(m1, m2, m3), two, two), [], true],
-    ['a member, the others cannot be reached', scene(healthy(m1, m2, m3)), [], true],
-    ['a member that was stopped', scene(stopped, healthy(dead, m2, m3), running), ['start'], true],
-    ['built anew', scene(bare, healthy(dead, m2, m3), two), ['remove', 'add', 'start', 'vote'], true],
     [
-      'built anew while it learned',
-      scene(bare, healthy(member(1, { learner: true, healthy: false }), m2)),
-      ['remove', 'add', 'start', 'vote'],
+      'no host has data, even after an interrupted bootstrap',
+      situation(empty, empty, empty),
+      ['bootstrap', 'start'],
       true,
     ],
-    ['all stopped: nobody to wait for', scene(stopped, stopped, stopped), ['start'], false],
-    ['the second of three that were stopped', scene(stopped, running, stopped), ['start'], true],
-    ['stopped, the others cannot be reached', scene(stopped), ['start'], false],
-  ])('%s', (_, given, steps, settles) => {
-    const decision = decideMember(given);
+    ['bootstrap was interrupted after the start', situation(stopped, empty, empty), ['start'], true],
+    [
+      'another host has bootstrapped the cluster',
+      situation(empty, healthy(m2), empty),
+      ['add', 'start', 'promote'],
+      true,
+    ],
+    [
+      'the host was added as a learner but not started',
+      situation(empty, healthy(m2, { ...unstarted, learner: true })),
+      ['start', 'promote'],
+      true,
+    ],
+    ['the host was added as a voter but not started', situation(empty, healthy(m2, unstarted)), ['start'], true],
+    [
+      'the learner was started but not promoted',
+      situation(running, healthy(m2, member(1, { learner: true }))),
+      ['start', 'promote'],
+      true,
+    ],
+    ['the host is a healthy member', situation(healthy(m1, m2, m3), two, two), [], true],
+    ['the host is healthy and the others are unreachable', situation(healthy(m1, m2, m3)), [], true],
+    ['the member is stopped', situation(stopped, healthy(dead, m2, m3), running), ['start'], true],
+    [
+      'the host was reinstalled',
+      situation(empty, healthy(dead, m2, m3), two),
+      ['remove', 'add', 'start', 'promote'],
+      true,
+    ],
+    [
+      'the host was reinstalled while it was a learner',
+      situation(empty, healthy(member(1, { learner: true, healthy: false }), m2)),
+      ['remove', 'add', 'start', 'promote'],
+      true,
+    ],
+    ['all members are stopped', situation(stopped, stopped, stopped), ['start'], false],
+    ['one of three stopped members has started', situation(stopped, running, stopped), ['start'], true],
+    ['the member is stopped and the others are unreachable', situation(stopped), ['start'], false],
+  ])('returns the remaining steps if %s', (_, input, steps, hasQuorum) => {
+    const decision = decideMember(input);
     expect(decision).toMatchObject({ steps });
-    expect(canReachQuorum(given, decision)).toBe(settles);
+    expect(canReachQuorum(input, decision)).toBe(hasQuorum);
   });
 
-  test('of which the silent ones are known to be empty', () => {
-    expect(decideMember({ ...scene(bare, bare), assumeNoCluster: ['mn03'] })).toMatchObject({
-      steps: ['found', 'start'],
+  test('bootstraps if the unreachable hosts are in assumeNoCluster', () => {
+    expect(decideMember({ ...situation(empty, empty), assumeNoCluster: ['mn03'] })).toMatchObject({
+      steps: ['bootstrap', 'start'],
     });
   });
 
   test.each<[string, MemberSituation, RegExp]>([
-    ['one cannot be reached', scene(bare, bare), /mn03 cannot be reached and may hold it/],
-    ['another one has data and is down', scene(bare, stopped, bare), /mn02 holds etcd data, but no member answers/],
-    ['two clusters', scene(healthy(m1), { ...two, cluster: 'c2' }), /mn01 and mn02 are members of two different/],
-    ['data of a member that was removed', scene(running, two), /does not list/],
+    ['a host is unreachable', situation(empty, empty), /mn03 is unreachable/],
     [
-      'known under another address',
-      { ...scene(bare, healthy(dead, m2)), address: '10.9.9.9' },
+      'another host has data and is down',
+      situation(empty, stopped, empty),
+      /mn02 has etcd data, but no member responds/,
+    ],
+    [
+      'there are two clusters',
+      situation(healthy(m1), { ...two, cluster: 'c2' }),
+      /mn01 and mn02 are members of two different/,
+    ],
+    ['the host has the data of a removed member', situation(running, two), /mn01 .* not in the cluster's member list/],
+    [
+      'the member has another address',
+      { ...situation(empty, healthy(dead, m2)), address: '10.9.9.9' },
       /10\.0\.0\.1.*10\.9\.9\.9/,
     ],
-    ['another one still learns', scene(bare, healthy(m2, member(3, { learner: true }))), /mn03 still learns/],
-  ])('refuses: %s', (_, given, why) => {
-    const decision = decideMember(given);
-    expect(decision.refuse).toMatch(why);
+    [
+      'another member is a learner',
+      situation(empty, healthy(m2, member(3, { learner: true }))),
+      /mn03 is still a learner/,
+    ],
+  ])('refuses if %s', (_, input, message) => {
+    const decision = decideMember(input);
+    expect(decision.refuse).toMatch(message);
     expect(decision).toHaveProperty('fix');
-    expect(canReachQuorum(given, decision)).toBe(false);
+    expect(canReachQuorum(input, decision)).toBe(false);
   });
 });
 
-test('its flags, and those of its beginning apart', () => {
+test('renders the member flags separately from the initial cluster settings', () => {
   const settings = {
     name: 'mn01',
     address: '10.0.0.1',

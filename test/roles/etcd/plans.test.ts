@@ -16,7 +16,7 @@ const planOn = (on: string, step: Step, family: OsFamily = 'rhel', facts: Partia
   planRole(step, { hosts: inventory, on, family, facts });
 
 describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
-  it('etcd', async () => {
+  it('etcd plans its installation', async () => {
     expect(resourceTitles(await planOn('store01', etcd(vars), family))).toEqual([
       'conflicts etcd etcd-server',
       'etcd-data /var/lib/etcd',
@@ -25,7 +25,7 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
       'archive etcd',
       'directory /etc/etcd/pki',
       'directory /var/lib/etcd',
-      'command the kubelet is not kept to itself',
+      'command no standalone-kubelet drop-in',
       'unit etcd.service',
     ]);
   });
@@ -37,16 +37,16 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
     certFile: `${folder}/client.crt`,
     keyFile: `${folder}/client.key`,
   });
-  it('etcd-client, beside etcd and elsewhere', async () => {
-    const all = ['pkg openssl', 'archive etcdctl', `directory ${folder}`, 'command the kubelet is not kept to itself'];
+  it('etcd-client installs etcdctl only on hosts without etcd', async () => {
+    const all = ['pkg openssl', 'archive etcdctl', `directory ${folder}`, 'command no standalone-kubelet drop-in'];
     expect(resourceTitles(await planOn('k8s-mn01', client, family))).toEqual(all);
     expect(resourceTitles(await planOn('store01', client, family))).toEqual(
-      all.filter((each) => each !== 'archive etcdctl'),
+      all.filter((title) => title !== 'archive etcdctl'),
     );
   });
 });
 
-it('the unit', async () => {
+it('renders a unit that systemd accepts', async () => {
   const text = plannedContent(
     await planOn('store02', etcd({ ...vars, quota: 8192, extraArgs: { 'auto-compaction-retention': '1' } })),
     'etcd.service',
@@ -55,27 +55,31 @@ it('the unit', async () => {
   expect(await verifyUnits({ 'etcd.service': text }, ['usr/local/bin/etcd'])).toBe('');
 });
 
-it('etcd 3.4 on arm64 is told that this is meant; no other needs to be', async () => {
+it('sets ETCD_UNSUPPORTED_ARCH only for etcd 3.4 on arm64', async () => {
   const arm = { arch: 'arm64' as const };
-  const of = async (version: string, facts: Partial<Facts>): Promise<string> =>
+  const renderUnit = async (version: string, facts: Partial<Facts>): Promise<string> =>
     plannedContent(await planOn('store01', etcd({ ...vars, version }), 'debian', facts), 'etcd.service');
-  expect(await of('3.4.23', arm)).toContain('\nEnvironment=ETCD_UNSUPPORTED_ARCH=arm64\n');
-  expect(await of('3.5.12', arm)).not.toContain('UNSUPPORTED');
-  expect(await of('3.4.23', {})).not.toContain('UNSUPPORTED');
+  expect(await renderUnit('3.4.23', arm)).toContain('\nEnvironment=ETCD_UNSUPPORTED_ARCH=arm64\n');
+  expect(await renderUnit('3.5.12', arm)).not.toContain('UNSUPPORTED');
+  expect(await renderUnit('3.4.23', {})).not.toContain('UNSUPPORTED');
 });
 
 it.each([
-  ['an etcd that cannot let a member learn', etcd({ ...vars, version: '3.3.27' }), 'has no member that learns first'],
-  ['an election before the heartbeat', etcd({ ...vars, heartbeatInterval: 500 }), 'less than five heartbeats'],
-  ['a flag of its own', etcd({ ...vars, extraArgs: { 'data-dir': '/x' } }), 'is set by the role'],
-  ['a value that a unit would read otherwise', etcd({ ...vars, extraArgs: { x: 'a b' } }), 'holds more than'],
-  ['an etcd host that is none', etcd({ ...vars, assumeNoCluster: ['store09'] }), 'no etcd host store09'],
+  ['a version without learners', etcd({ ...vars, version: '3.3.27' }), 'etcd 3.3.27 is not supported'],
+  ['a too short election timeout', etcd({ ...vars, heartbeatInterval: 500 }), 'electionTimeout is less than five'],
+  ['a flag that the role sets', etcd({ ...vars, extraArgs: { 'data-dir': '/x' } }), 'data-dir is set by the role'],
+  ['a flag value that contains a space', etcd({ ...vars, extraArgs: { x: 'a b' } }), /extraArgs.*x/s],
+  [
+    'an unknown host in assumeNoCluster',
+    etcd({ ...vars, assumeNoCluster: ['store09'] }),
+    'store09 is not an etcd host',
+  ],
 ])('refuses %s', async (_, step, message) => {
   await expect(planOn('store01', step)).rejects.toThrow(message);
 });
 
-it('refuses a host that is in no group of etcd, and files in two folders', async () => {
-  await expect(planOn('k8s-mn01', etcd(vars))).rejects.toThrow('k8s-mn01 is not in the group etcd');
-  const apart = etcdClient({ source, caFile: '/etc/a/ca.crt', certFile: '/etc/b/x.crt', keyFile: '/etc/b/x.key' });
-  await expect(planOn('k8s-mn01', apart)).rejects.toThrow('are not in one folder');
+it('refuses a host outside the etcd group, and client files in two directories', async () => {
+  await expect(planOn('k8s-mn01', etcd(vars))).rejects.toThrow(/k8s-mn01 is not in .*group.* etcd/);
+  const splitFiles = etcdClient({ source, caFile: '/etc/a/ca.crt', certFile: '/etc/b/x.crt', keyFile: '/etc/b/x.key' });
+  await expect(planOn('k8s-mn01', splitFiles)).rejects.toThrow('must be in one directory');
 });

@@ -1,65 +1,71 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Script, sh } from '../../../lib/index.ts';
 import { definePort } from '../../../lib/kubernetes/internal.ts';
-import { anyonesService, hostsService, opened, openToAnyone, policies } from '../../../roles/firewalld/rules.ts';
+import {
+  hostsService,
+  policies,
+  publicService,
+  publicServiceEnabled,
+  serviceFile,
+} from '../../../roles/firewalld/rules.ts';
 import { converge, runOn, shells } from '../../support/resource-harness.ts';
 import { type Firewall, from, startFirewall, to } from './real-firewalld.ts';
 
-/** A real firewalld, in this order: each test begins where the one before ended. */
+/** The tests share one real firewalld and depend on their order. */
 
-const tried = '22/tcp 6443/tcp 2379/tcp 4789/udp 9100/tcp 323/udp';
+const testedPorts = '22/tcp 6443/tcp 2379/tcp 4789/udp 9100/tcp 323/udp';
 
-let wall: Firewall;
+let firewall: Firewall;
 const run = async (script: Script): Promise<void> =>
-  expect(await runOn('dash', script, wall.surroundings)).toMatchObject({ code: 0 });
-const letIn = (ports = tried, target?: string): readonly string[] =>
-  [from.stranger, from.host, from.pod].map((source) => wall.letIn(source, ports, target));
+  expect(await runOn('dash', script, firewall.environment)).toMatchObject({ code: 0 });
+const allowedPorts = (ports = testedPorts, target?: string): readonly string[] =>
+  [from.external, from.host, from.pod].map((source) => firewall.allowedPorts(source, ports, target));
 
 beforeAll(async () => {
-  wall = await startFirewall();
+  firewall = await startFirewall();
   const files = [
-    opened(anyonesService, [definePort('6443/tcp', 'x')]),
-    opened(hostsService, [definePort('2379/tcp', 'x'), definePort('4789/udp', 'x')]),
+    serviceFile(publicService, [definePort('6443/tcp', 'x')]),
+    serviceFile(hostsService, [definePort('2379/tcp', 'x'), definePort('4789/udp', 'x')]),
     ...policies({ nodeNetwork: '10.77.0.0/24', podSubnet: '10.244.0.0/16' }),
   ];
-  for (const each of files) await converge('dash', each, wall.surroundings);
+  for (const file of files) await converge('dash', file, firewall.environment);
   await run(sh`firewall-cmd --reload`);
 }, 60_000);
-afterAll(() => wall.end());
+afterAll(() => firewall.end());
 
-test('each is let in to what he may ask, now and after a reload', async () => {
-  expect(letIn()[0]).toBe('22/tcp');
-  expect(await converge('dash', openToAnyone(), wall.surroundings)).toHaveLength(1);
-  const wished = ['22/tcp 6443/tcp', '22/tcp 6443/tcp 2379/tcp 4789/udp', tried];
-  expect(letIn()).toEqual(wished);
+test('allows each source its ports, at runtime and after a reload', async () => {
+  expect(allowedPorts()[0]).toBe('22/tcp');
+  expect(await converge('dash', publicServiceEnabled(), firewall.environment)).toHaveLength(1);
+  const expected = ['22/tcp 6443/tcp', '22/tcp 6443/tcp 2379/tcp 4789/udp', testedPorts];
+  expect(allowedPorts()).toEqual(expected);
   await run(sh`firewall-cmd --reload`);
-  expect(letIn()).toEqual(wished);
-  for (const shell of shells) expect(await converge(shell, openToAnyone(), wall.surroundings)).toEqual([]);
+  expect(allowedPorts()).toEqual(expected);
+  for (const shell of shells) expect(await converge(shell, publicServiceEnabled(), firewall.environment)).toEqual([]);
 });
 
-test('hosts and pods reach the pods of this host, nobody else does', () => {
+test('forwards traffic to pods only from hosts and pods', () => {
   const all = '8080/tcp 53/udp';
-  expect(letIn(all, to.pod)).toEqual(['', all, all]);
+  expect(allowedPorts(all, to.pod)).toEqual(['', all, all]);
 });
 
-test('what is sent on to a pod, as a NodePort is, was never the firewall’s to keep out', async () => {
+test('does not block traffic that is DNATed to a pod, as for a NodePort', async () => {
   await run(sh`iptables -t nat -A PREROUTING -p tcp --dport 30080 -j DNAT --to ${`${to.pod}:8080`}`);
-  expect(letIn('30080/tcp 30081/tcp')[0]).toBe('30080/tcp');
+  expect(allowedPorts('30080/tcp 30081/tcp')[0]).toBe('30080/tcp');
 });
 
 test.each([
-  ['of what is in force', sh`firewall-cmd --remove-service=konverge`],
-  ['of what is kept', sh`firewall-cmd --permanent --remove-service=konverge`],
-  ['by another default zone', sh`firewall-cmd --set-default-zone=work`],
-])('a loss %s is mended', async (_, harm) => {
-  await run(harm);
-  expect(await converge('busybox sh', openToAnyone(), wall.surroundings)).toHaveLength(1);
-  expect(await converge('dash', openToAnyone(), wall.surroundings)).toEqual([]);
+  ['the runtime configuration', sh`firewall-cmd --remove-service=konverge`],
+  ['the permanent configuration', sh`firewall-cmd --permanent --remove-service=konverge`],
+  ['a new default zone', sh`firewall-cmd --set-default-zone=work`],
+])('adds the service again if it is missing from %s', async (_, breakConfig) => {
+  await run(breakConfig);
+  expect(await converge('busybox sh', publicServiceEnabled(), firewall.environment)).toHaveLength(1);
+  expect(await converge('dash', publicServiceEnabled(), firewall.environment)).toEqual([]);
 });
 
-test('while firewalld does not run, what is kept is enough', async () => {
+test('checks only the permanent configuration while firewalld is stopped', async () => {
   await run(sh`kill $(cat /run/firewalld.pid); while firewall-cmd --state; do sleep 0.1; done`);
-  expect(await converge('dash', openToAnyone(), wall.surroundings)).toEqual([]);
+  expect(await converge('dash', publicServiceEnabled(), firewall.environment)).toEqual([]);
   await run(sh`rm /etc/firewalld/zones/work.xml`);
-  await expect(converge('dash', openToAnyone(), wall.surroundings)).rejects.toThrow('exit 252');
+  await expect(converge('dash', publicServiceEnabled(), firewall.environment)).rejects.toThrow('exit 252');
 });

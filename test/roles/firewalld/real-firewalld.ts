@@ -2,33 +2,33 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { RunEnvironment } from '../../support/resource-harness.ts';
 
-/** A real firewalld on a host with a pod. Beside it there is one machine, which speaks from any of three addresses. */
+/** A real firewalld on a host with one pod. A second machine connects to it from any of three source addresses. */
 export interface Firewall {
-  /** scripts run beside firewalld: with its settings, its bus and its network */
-  readonly surroundings: RunEnvironment;
-  /** of `22/tcp 53/udp`, those that the firewall lets in from this address, to the host or to its pod */
-  letIn(source: string, ports: string, target?: string): string;
+  /** Runs scripts in firewalld's mount and network namespaces. */
+  readonly environment: RunEnvironment;
+  /** Returns those of `ports`, such as `22/tcp 53/udp`, that `source` can reach on the host or its pod. */
+  allowedPorts(source: string, ports: string, target?: string): string;
   readonly end: () => Promise<void>;
 }
 
-export const from = { host: '10.77.0.5', stranger: '198.51.100.7', pod: '10.244.1.9' } as const;
+export const from = { host: '10.77.0.5', external: '198.51.100.7', pod: '10.244.1.9' } as const;
 export const to = { host: '10.77.0.11', pod: '10.244.2.2' } as const;
 
-// /etc is a layer in memory, for these processes alone. They end with whoever started them: his end closes their stdin.
+// /etc is a private in-memory overlay. The processes exit when the test process closes their stdin.
 const start = `
 set -eu
 mount -t tmpfs none /run && mkdir -p /run/dbus /run/upper /run/work
 mount -t overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work overlay /etc
-apart() { unshare --net sh -c 'echo >/run/$0 && exec sleep infinity' $1 & until [ -e /run/$1 ]; do sleep 0.02; done; }
-apart outside; outside=$!
-apart pod; pod=$!
+new_netns() { unshare --net sh -c 'echo >/run/$0 && exec sleep infinity' $1 & until [ -e /run/$1 ]; do sleep 0.02; done; }
+new_netns outside; outside=$!
+new_netns pod; pod=$!
 ip link set lo up && echo 1 >/proc/sys/net/ipv4/ip_forward
 ip link add eth0 type veth peer name eth0 netns $outside && ip address add ${to.host}/24 dev eth0 && ip link set eth0 up
 ip link add cni0 type veth peer name eth0 netns $pod && ip address add 10.244.2.1/24 dev cni0 && ip link set cni0 up
 ip route add default via ${from.host}
 nsenter --net=/proc/$outside/ns/net sh -c '
   ip link set lo up && ip address add ${from.host}/24 dev eth0 && ip link set eth0 up
-  ip address add ${from.stranger}/32 dev lo && ip address add ${from.pod}/32 dev lo && ip route add 10.244.2.0/24 via ${to.host}'
+  ip address add ${from.external}/32 dev lo && ip address add ${from.pod}/32 dev lo && ip route add 10.244.2.0/24 via ${to.host}'
 nsenter --net=/proc/$pod/ns/net sh -c '
   ip link set lo up && ip address add ${to.pod}/24 dev eth0 && ip link set eth0 up && ip route add default via 10.244.2.1'
 dbus-daemon --system --nofork --nopidfile 2>/run/bus.log &
@@ -38,8 +38,8 @@ until firewall-cmd --state >/dev/null 2>&1; do sleep 0.1; done
 echo $outside
 cat >/dev/null; kill -KILL 0`;
 
-/** Nobody listens: where one is let in the host refuses, else the firewall says that it is prohibited. */
-const knock = `
+/** No port has a listener, so an allowed port refuses the connection and a blocked port reports it as prohibited. */
+const connectScript = `
 import socket, sys
 source, target, *ports = sys.argv[1:]
 for each in ports:
@@ -70,10 +70,10 @@ export async function startFirewall(): Promise<Firewall> {
       holder.stdin.end();
       await once(holder, 'exit');
     },
-    surroundings: { wrap: ['nsenter', `--mount=/proc/${pid}/ns/mnt`, `--net=/proc/${pid}/ns/net`] },
-    letIn(source, ports, target = to.host) {
-      const words = [`--net=/proc/${String(outside).trim()}/ns/net`, 'python3', '-c', knock, source, target];
-      const { stdout, stderr } = spawnSync('nsenter', [...words, ...ports.split(' ')], { encoding: 'utf8' });
+    environment: { wrap: ['nsenter', `--mount=/proc/${pid}/ns/mnt`, `--net=/proc/${pid}/ns/net`] },
+    allowedPorts(source, ports, target = to.host) {
+      const args = [`--net=/proc/${String(outside).trim()}/ns/net`, 'python3', '-c', connectScript, source, target];
+      const { stdout, stderr } = spawnSync('nsenter', [...args, ...ports.split(' ')], { encoding: 'utf8' });
       if (stderr !== '') throw new Error(stderr);
       return stdout.trim().replaceAll('\n', ' ');
     },

@@ -22,10 +22,10 @@ import { workerRoles } from '../../support/node-roles.ts';
 import { inventory } from '../../support/two-hosts.ts';
 
 const rhel = { family: 'rhel' } as const;
-const nothingSeen = { changed: () => false };
-const plan = (step: Step, more: PlanOptions = {}): Promise<Plan> => planRole(step, { hosts: inventory, ...more });
-const wishes = async (step: Step, more: PlanOptions = {}): Promise<readonly string[]> =>
-  resourceTitles(await plan(step, more));
+const noChanges = { changed: () => false };
+const plan = (step: Step, options: PlanOptions = {}): Promise<Plan> => planRole(step, { hosts: inventory, ...options });
+const plannedTitles = async (step: Step, options: PlanOptions = {}): Promise<readonly string[]> =>
+  resourceTitles(await plan(step, options));
 
 describe('chrony', () => {
   const step = chrony({ pools: ['pool.example'], servers: ['10.0.0.1'], timezone: 'Asia/Shanghai', waitForSync: 60 });
@@ -33,20 +33,20 @@ describe('chrony', () => {
     ['rhel' as const, '/etc/chrony.conf', 'chronyd.service'],
     ['debian' as const, '/etc/chrony/chrony.conf', 'chrony.service'],
   ])('on %s', async (family, conf, unit) => {
-    expect(await wishes(step, { family })).toEqual([
+    expect(await plannedTitles(step, { family })).toEqual([
       'service systemd-timesyncd.service',
       'pkg chrony tzdata',
       'timezone Asia/Shanghai',
       `file ${conf}`,
       `service ${unit}`,
-      'gate the clock is synchronised',
+      'gate the clock is synchronized',
     ]);
     expect(plannedContent(await plan(step, { family }), conf)).toMatchSnapshot();
   });
-  test('in a container the clock is never set; served when asked', async () => {
+  test('does not set the clock in a container, and serves the networks in allow', async () => {
     const container = { facts: { container: 'podman' } };
     const serving = chrony({ servers: ['10.0.0.1'], allow: ['10.0.0.0/24'] });
-    expect(await wishes(serving, container)).toEqual([
+    expect(await plannedTitles(serving, container)).toEqual([
       'service systemd-timesyncd.service',
       'pkg chrony tzdata',
       'file /etc/chrony/chrony.conf',
@@ -57,14 +57,14 @@ describe('chrony', () => {
     expect(content).toContain('\nlocal stratum 10 orphan\nallow 10.0.0.0/24\n');
     expect(content).not.toContain('rtcsync');
   });
-  test('no server is refused', async () => {
-    await expect(plan(chrony({}))).rejects.toThrow('names no time server');
+  test('rejects vars without a server or pool', async () => {
+    await expect(plan(chrony({}))).rejects.toThrow('has no NTP server or pool');
   });
 });
 
 describe('firewalld', () => {
-  test('off', async () => {
-    expect(await wishes(firewalld({}), rhel)).toEqual(['service firewalld.service', 'service ufw.service']);
+  test('mode off stops firewalld and ufw', async () => {
+    expect(await plannedTitles(firewalld({}), rhel)).toEqual(['service firewalld.service', 'service ufw.service']);
   });
   const networks = { nodeNetwork: '10.0.0.0/24', podSubnet: '10.244.0.0/16' };
   const ports = [
@@ -72,22 +72,22 @@ describe('firewalld', () => {
     { what: '8472/udp', askedBy: 'hosts' as const },
   ];
   const rules = { mode: 'rules' as const, ...networks, ports, extra: ['9100/tcp'] };
-  test('rules', async () => {
-    expect(await wishes(firewalld(rules), rhel)).toEqual([
+  test('mode rules writes the services and policies', async () => {
+    expect(await plannedTitles(firewalld(rules), rhel)).toEqual([
       'pkg firewalld',
       'file /etc/firewalld/services/konverge.xml',
       'file /etc/firewalld/services/konverge-hosts.xml',
       'file /etc/firewalld/policies/konverge-host.xml',
       'file /etc/firewalld/policies/konverge-pods.xml',
       'service firewalld.service',
-      'command firewalld lets the cluster’s clients in',
+      'command firewalld default zone',
     ]);
   });
-  test.each(['nodeNetwork', 'podSubnet'])('rules need %s', async (name) => {
+  test.each(['nodeNetwork', 'podSubnet'])('mode rules requires %s', async (name) => {
     const step = firewalld({ ...rules, [name]: undefined });
-    await expect(plan(step)).rejects.toThrow('mode rules would keep hosts and pods from each other');
+    await expect(plan(step)).rejects.toThrow('mode rules needs nodeNetwork and podSubnet');
   });
-  test('opens to anyone and to other hosts what they ask, and nothing that only the host itself does', async () => {
+  test('opens public ports to all sources, cluster ports to hosts, and no local-only ports', async () => {
     const planned = await plan(firewalld(rules));
     expect(plannedContent(planned, '/etc/firewalld/services/konverge.xml')).toContain(`changes are lost.</description>
   <port port="10256" protocol="tcp"/> <!-- kube-proxy -->
@@ -109,7 +109,14 @@ describe('firewalld', () => {
 </service>
 `);
   });
-  test('a port that is none does not parse', () => {
+  test('mode rules notes that no cluster port is opened if there are no ports', async () => {
+    expect((await plan(firewalld({ mode: 'rules', ...networks }))).notes).toEqual([
+      expect.stringContaining('no cluster port is opened'),
+    ]);
+    expect((await plan(firewalld(rules))).notes).toEqual([]);
+  });
+
+  test('rejects an invalid port', () => {
     expect(firewalldVars.safeParse({ extra: ['ssh'] }).success).toBe(false);
   });
 });
@@ -120,30 +127,30 @@ describe('selinux', () => {
     ['permissive', ['line /etc/selinux/config: SELINUX=permissive', 'command setenforce 0']],
     ['disabled', []],
     ['absent', []],
-  ] as const)('%s', async (is, expected) => {
-    expect(await wishes(selinux({}), { ...rhel, facts: { selinux: is } })).toEqual(expected);
+  ] as const)('plans permissive mode as needed if SELinux is %s', async (current, expected) => {
+    expect(await plannedTitles(selinux({}), { ...rhel, facts: { selinux: current } })).toEqual(expected);
   });
-  test('enforcing is left as it is, and a surprise is said', async () => {
+  test('mode enforcing changes nothing, and notes a host that is not enforcing', async () => {
     const step = selinux({ mode: 'enforcing' });
     expect(await plan(step, rhel)).toEqual({ resources: [], notes: [] });
     const off = await plan(step, { ...rhel, facts: { selinux: 'disabled' } });
-    expect(off.notes).toEqual(['SELinux is disabled here, although enforcing is expected']);
+    expect(off.notes).toEqual(['SELinux is disabled on this host, but mode is enforcing']);
   });
 });
 
-test('swap', async () => {
-  expect(await wishes(swap({}))).toEqual(['swapOff swap']);
+test('swap disables swap', async () => {
+  expect(await plannedTitles(swap({}))).toEqual(['swapOff swap']);
 });
 
 describe('hostname', () => {
-  test('the name, the block', async () => {
+  test('sets the hostname and the block in /etc/hosts', async () => {
     const step = hostname({ endpoint: { name: 'api.example', vip: '10.0.0.240' } });
-    expect(await wishes(step)).toEqual([
+    expect(await plannedTitles(step)).toEqual([
       'conflicts /etc/hosts: api.example',
       'hostname mn01',
-      'edit /etc/hosts: mn01 is on no loopback address',
+      'edit /etc/hosts: mn01 does not resolve to loopback',
       'block /etc/hosts: cluster',
-      'command cloud-init keeps name and hosts',
+      'command cloud-init preserves the hostname and /etc/hosts',
     ]);
     expect(plannedContent(await plan(step), '/etc/hosts: cluster')).toBe(`# BEGIN cluster (konverge)
 10.0.0.11 mn01
@@ -161,10 +168,10 @@ describe('hostname', () => {
     ['127.0.1.1 mn01\n', false],
     ['# 10.9.9.9 wn01\n', false],
     ['10.9.9.9 wn011 xwn01 wn01.lan\n', false],
-  ])('a line that gives another address comes below the block: %j', async (text, isBelow) => {
+  ])('places the block above a line only if it conflicts: %j', async (text, isBelow) => {
     const block = findResource(await plan(hostname({})), 'block /etc/hosts: cluster');
     const state = block.probe.parse(Buffer.from(`81a4 0 0 root:root\n${text}`));
-    const after = block.diff(state, nothingSeen)[0]?.text?.after ?? '';
+    const after = block.diff(state, noChanges)[0]?.text?.after ?? '';
     expect(after).toContain('10.0.0.21 wn01');
     expect(after.endsWith(text)).toBe(isBelow);
     expect(after.startsWith(text)).toBe(!isBelow);
@@ -177,14 +184,14 @@ describe('hostname', () => {
     'ip6-loopback',
     'x.localhost',
     'localdomain',
-  ])('no host, and not the API, is called %s', async (name) => {
+  ])('rejects the loopback name %s for the endpoint', async (name) => {
     const step = hostname({ endpoint: { name, vip: '10.0.0.240' } });
     await expect(plan(step)).rejects.toMatchObject({ code: 'BadInput' });
   });
-  test.each(['localhost-1', 'mylocalhost', 'ip6', 'local.host'])('%s may be', async (name) => {
-    expect(await wishes(hostname({ endpoint: { name, vip: '10.0.0.240' } }))).not.toHaveLength(0);
+  test.each(['localhost-1', 'mylocalhost', 'ip6', 'local.host'])('accepts the endpoint name %s', async (name) => {
+    expect(await plannedTitles(hostname({ endpoint: { name, vip: '10.0.0.240' } }))).not.toHaveLength(0);
   });
-  test('without a name for the API', async () => {
+  test('omits the endpoint if none is set', async () => {
     expect(plannedContent(await plan(hostname({})), '/etc/hosts: cluster')).not.toContain('10.0.0.240');
   });
 });
@@ -192,42 +199,45 @@ describe('hostname', () => {
 describe('sysctl', () => {
   const step = sysctl({ modules: ['overlay'], settings: { 'vm.swappiness': 0, 'net/ipv4/ip_forward': 1 } });
   const first = ['mn01: kernelModule overlay', 'mn01: sysctls 99-zz-konverge.conf'];
-  /** The role on a host that has nothing yet, may not set vm.swappiness and says this of its surroundings. */
-  const on = (around: string, role = step): Promise<RunResult> => {
-    const nothing = '--- file\nabsent\n';
+  /**
+   * Runs the role on a new host where vm.swappiness is read-only. `probeOutput` is the output of the environment probe.
+   */
+  const runSysctl = (probeOutput: string, role = step): Promise<RunResult> => {
+    const absentFile = '--- file\nabsent\n';
     const answer = (_: string, script: string): string => {
-      if (script.includes('/etc/NetworkManager/conf.d ]')) return around;
+      if (script.includes('/etc/NetworkManager/conf.d ]')) return probeOutput;
       if (script.includes('systemctl show')) return 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\n';
       if (script.includes('/etc/NetworkManager')) return 'absent\n';
-      if (script.includes('/proc/sys || exit')) return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${nothing}`;
-      return nothing;
+      if (script.includes('/proc/sys || exit'))
+        return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${absentFile}`;
+      return absentFile;
     };
     return fakeHosts({ hosts: inventory, answer }).run(role, 'mn01');
   };
 
-  test('without NetworkManager; what cannot be set is said', async () => {
-    const done = await on('none\n');
-    expect(done.said()).toEqual(first);
-    expect(done.notes).toEqual(['not settable here: vm.swappiness: read-only here']);
+  test('notes a sysctl that cannot be set, and skips NetworkManager if it is absent', async () => {
+    const result = await runSysctl('none\n');
+    expect(result.said()).toEqual(first);
+    expect(result.notes).toEqual([expect.stringMatching(/^cannot be set on this host: vm\.swappiness.*read-only/)]);
   });
-  test('with NetworkManager', async () => {
-    expect((await on('networkmanager\n')).said()).toEqual([
+  test('makes NetworkManager ignore pod interfaces, unless networkManager is leave', async () => {
+    expect((await runSysctl('networkmanager\n')).said()).toEqual([
       ...first,
       'mn01: file /etc/NetworkManager/conf.d/90-konverge.conf',
       'mn01: service nm-cloud-setup.timer',
       'mn01: service nm-cloud-setup.service',
       'mn01: service NetworkManager',
     ]);
-    const [, , file] = (await on('networkmanager\n')).appliedChanges;
+    const [, , file] = (await runSysctl('networkmanager\n')).appliedChanges;
     expect(file?.changes[0]?.text?.after).toContain('unmanaged-devices+=interface-name:cali*;');
-    const left = sysctl({ settings: {}, networkManager: 'leave' });
-    expect((await on('networkmanager\n', left)).said()).toEqual([
+    const leaveAlone = sysctl({ settings: {}, networkManager: 'leave' });
+    expect((await runSysctl('networkmanager\n', leaveAlone)).said()).toEqual([
       'mn01: kernelModule overlay br_netfilter nf_conntrack',
       'mn01: sysctls 99-zz-konverge.conf',
     ]);
   });
-  test('a file that has the last word at boot', async () => {
-    // /etc/sysctl.conf, as the distributions link it, comes before ours.
+  test('notes files that override a sysctl at boot', async () => {
+    // The distributions' link to /etc/sysctl.conf sorts before the managed file.
     const answer = `none
 /etc/sysctl.d/99-sysctl.conf:vm.swappiness = 60
 /etc/sysctl.d/99-zzz.conf:# vm.swappiness = 1
@@ -236,13 +246,13 @@ describe('sysctl', () => {
 /etc/sysctl.d/zz.conf:-net/ipv4/ip_forward = 0
 /etc/sysctl.d/zz.conf:vm.other = 0
 `;
-    expect((await on(answer)).notes.slice(1)).toEqual([
-      '/etc/sysctl.d/99-zzz.conf sets vm.swappiness = 60 after us at boot (wished 0): remove that line',
-      '/etc/sysctl.d/zz.conf sets net.ipv4.ip_forward = 0 after us at boot (wished 1): remove that line',
+    expect((await runSysctl(answer)).notes.slice(1)).toEqual([
+      '/etc/sysctl.d/99-zzz.conf overrides vm.swappiness with 60 at boot (expected 0): remove that line',
+      '/etc/sysctl.d/zz.conf overrides net.ipv4.ip_forward with 0 at boot (expected 1): remove that line',
     ]);
   });
-  test('a value that the kernel would cut short stops the run', async () => {
-    await expect(wishes(sysctl({ settings: { 'vm.swappiness': '1 x' } }))).rejects.toMatchObject({
+  test('rejects a value that the kernel would truncate', async () => {
+    await expect(plannedTitles(sysctl({ settings: { 'vm.swappiness': '1 x' } }))).rejects.toMatchObject({
       code: 'BadInput',
     });
   });

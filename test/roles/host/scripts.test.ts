@@ -12,68 +12,68 @@ describe.each(shells)('in %s', (shell) => {
     ['127.0.1.1 MN01 Mn01.Lan\n::1 localhost ip6-localhost MN01\r\n', '::1 localhost ip6-localhost\r\n'],
     ['  127.0.0.1 mn01 localhost\nfd00::1 mn01', ' 127.0.0.1 localhost\nfd00::1 mn01'],
     ['127.0.0.1 localhost\n127.0.1.1 mn01', '127.0.0.1 localhost\n'],
-  ])('the own name leaves the loopback lines: %j', async (before, after) => {
-    const it = await sandbox({ mounted: { '/etc/hosts': before } });
-    expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toHaveLength(1);
-    expect((await it.get('/etc/hosts'))?.replaceAll(/ +/g, ' ')).toBe(after);
-    expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toEqual([]);
+  ])("removes the host's name from loopback lines: %j", async (before, after) => {
+    const box = await sandbox({ mounted: { '/etc/hosts': before } });
+    expect(await converge(shell, nameNotOnLoopback('mn01'), box.environment)).toHaveLength(1);
+    expect((await box.get('/etc/hosts'))?.replaceAll(/ +/g, ' ')).toBe(after);
+    expect(await converge(shell, nameNotOnLoopback('mn01'), box.environment)).toEqual([]);
   });
 
   test.each(['127.0.0.1 localhost\n', '127.0.1.1 mn01x # mn01\n10.0.0.1 mn01\n', '127.0.1.1 mnx01\n'])(
-    'nothing to do: %j',
+    'leaves other lines unchanged: %j',
     async (content) => {
-      const it = await sandbox({ mounted: { '/etc/hosts': content } });
-      expect(await converge(shell, nameNotOnLoopback('mn01'), it.environment)).toEqual([]);
-      const dotted = await sandbox({ mounted: { '/etc/hosts': content.replace('mnx01', 'mnx01') } });
+      const box = await sandbox({ mounted: { '/etc/hosts': content } });
+      expect(await converge(shell, nameNotOnLoopback('mn01'), box.environment)).toEqual([]);
+      const dotted = await sandbox({ mounted: { '/etc/hosts': content } });
       expect(await converge(shell, nameNotOnLoopback('mn.01'), dotted.environment)).toEqual([]);
     },
   );
 
-  const uncontradicted = noEndpointConflict({ name: 'api.example', address: '10.0.0.240' });
+  const noConflict = noEndpointConflict({ name: 'api.example', address: '10.0.0.240' });
 
   test.each([
     ['10.9.9.9 api.example # old\n', '10.9.9.9'],
     ['10.0.0.240 api.example\n10.0.0.1\tmn01 API.example\n', '10.0.0.1'],
-  ])('a line that sends the API’s name elsewhere is refused: %j', async (content, elsewhere) => {
-    const it = await sandbox({ mounted: { '/etc/hosts': content } });
-    const looked = converge(shell, uncontradicted, it.environment);
-    await expect(looked).rejects.toThrow(`/etc/hosts says ${elsewhere} for api.example`);
+  ])('rejects a line that maps the endpoint to another address: %j', async (content, address) => {
+    const box = await sandbox({ mounted: { '/etc/hosts': content } });
+    const result = converge(shell, noConflict, box.environment);
+    await expect(result).rejects.toThrow(`maps the API endpoint api.example to ${address}`);
   });
 
   test.each([
     '# 10.9.9.9 api.example\n# BEGIN cluster (konverge)\n10.0.0.9 api.example\n# END cluster (konverge)\n',
     '10.0.0.240 api.example\n10.9.9.9 api.example.org xapi.example\n',
-  ])('others, and those of our block, are not: %j', async (content) => {
-    const it = await sandbox({ mounted: { '/etc/hosts': content } });
-    expect(await converge(shell, uncontradicted, it.environment)).toEqual([]);
+  ])('accepts unrelated lines and those in the managed block: %j', async (content) => {
+    const box = await sandbox({ mounted: { '/etc/hosts': content } });
+    expect(await converge(shell, noConflict, box.environment)).toEqual([]);
   });
 
-  test('cloud-init is told only where it is', async () => {
-    const it = await sandbox();
-    expect(await converge(shell, cloudInitOverride, it.environment)).toEqual([]);
-    await it.put('/etc/cloud/cloud.cfg.d/05.cfg', '');
-    expect(await converge(shell, cloudInitOverride, it.environment)).toHaveLength(1);
-    expect(await it.get('/etc/cloud/cloud.cfg.d/99-konverge.cfg')).toBe(
+  test('configures cloud-init only if it is installed', async () => {
+    const box = await sandbox();
+    expect(await converge(shell, cloudInitOverride, box.environment)).toEqual([]);
+    await box.put('/etc/cloud/cloud.cfg.d/05.cfg', '');
+    expect(await converge(shell, cloudInitOverride, box.environment)).toHaveLength(1);
+    expect(await box.get('/etc/cloud/cloud.cfg.d/99-konverge.cfg')).toBe(
       'preserve_hostname: true\nmanage_etc_hosts: false\n',
     );
   });
 
-  test('files that sysctl.d(5) reads after ours', async () => {
-    const it = await sandbox();
-    await it.put('/etc/sysctl.d/98-x.conf', 'a.b = 1\n');
-    await it.put('/etc/sysctl.d/99-konverge.conf', 'a.b = 2\n');
-    await it.put('/etc/sysctl.d/99-z.conf', '# c\n a.b = 3 4 \n-c/d=5\nodd\n');
+  test('reads the sysctl.d(5) files that sort after the managed one', async () => {
+    const box = await sandbox();
+    await box.put('/etc/sysctl.d/98-x.conf', 'a.b = 1\n');
+    await box.put('/etc/sysctl.d/99-konverge.conf', 'a.b = 2\n');
+    await box.put('/etc/sysctl.d/99-z.conf', '# c\n a.b = 3 4 \n-c/d=5\nodd\n');
     const probe = sysctlEnvironmentProbe('99-konverge.conf');
-    const seen = probe.parse((await runOn(shell, probe.script, it.environment)).stdout);
-    expect(seen.hasNetworkManager).toBe(false);
+    const state = probe.parse((await runOn(shell, probe.script, box.environment)).stdout);
+    expect(state.hasNetworkManager).toBe(false);
     expect(
-      seen.later.filter(({ file }) => file.startsWith('/etc/sysctl.d/99-') && !file.includes('sysctl.conf')),
+      state.later.filter(({ file }) => file.startsWith('/etc/sysctl.d/99-') && !file.includes('sysctl.conf')),
     ).toEqual([
       { file: '/etc/sysctl.d/99-z.conf', key: 'a.b', value: '3 4' },
       { file: '/etc/sysctl.d/99-z.conf', key: 'c.d', value: '5' },
     ]);
-    await it.put('/etc/NetworkManager/conf.d/x.conf', '');
-    const again = probe.parse((await runOn(shell, probe.script, it.environment)).stdout);
+    await box.put('/etc/NetworkManager/conf.d/x.conf', '');
+    const again = probe.parse((await runOn(shell, probe.script, box.environment)).stdout);
     expect(again.hasNetworkManager).toBe(true);
   });
 });

@@ -16,11 +16,11 @@ const vars = restoreVars.parse({
   external: true,
 });
 
-test.each(shells)('an external etcd is stopped wherever it runs, or tries to (%s)', async (shell) => {
+test.each(shells)('stops etcd.service if it is active or restarting, in %s', async (shell) => {
   for (const [state, calls] of [
     ['active', 'stop etcd.service\n'],
     ['activating', 'stop etcd.service\n'],
-    // No such unit: `stop` would fail.
+    // The unit does not exist, so `systemctl stop` would fail.
     ['inactive', ''],
   ]) {
     const root = await createFileTree({
@@ -35,12 +35,16 @@ esac`;
     const path = [await stubCommands({ systemctl })];
     const resource = controlPlaneStopped(vars);
     const { probe } = resource;
-    const isSo = async () => probe.parse((await runOn(shell, rebaseScript(root, probe.script), { path })).stdout);
-    const before = await isSo();
+    const readState = async () => probe.parse((await runOn(shell, rebaseScript(root, probe.script), { path })).stdout);
+    const before = await readState();
     expect(before).toEqual({ yes: false });
     const writer = localWriter(shell, { path });
     const host = { ...writer, run: (script: typeof probe.script) => writer.run(rebaseScript(root, script)) };
     await resource.apply(host, before, noPriorChanges);
-    expect([state, await readFile(join(root, 'calls'), 'utf8'), await isSo()]).toEqual([state, calls, { yes: true }]);
+    expect([state, await readFile(join(root, 'calls'), 'utf8'), await readState()]).toEqual([
+      state,
+      calls,
+      { yes: true },
+    ]);
   }
 });

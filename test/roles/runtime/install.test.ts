@@ -12,12 +12,12 @@ import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
 import { verifyUnits } from '../../support/systemd-analyze.ts';
 import { parseToml } from '../../support/toml.ts';
 
-// Each script mounts its machine anew: seconds, and more where others work on the same processors.
+// Each script remounts its sandbox, which takes seconds on a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
-// The tools of the runtime, really downloaded, unpacked and put in place from archives such as upstream's.
+// These tests download and install stub archives that have the layout of the upstream releases.
 
-it('runc: exactly the released bytes, executable; put back when they were altered', async () => {
+it('runc installs the executable release binary, and restores it if it was modified', async () => {
   const host = await createRoleMachine();
   const bytes = shellStub('echo runc version 1.1.12');
   const role = runc({ source: await serveArtifact(Buffer.from(bytes)) });
@@ -33,18 +33,18 @@ it('runc: exactly the released bytes, executable; put back when they were altere
 });
 
 describe('cni-plugins', () => {
-  const of11 =
+  const basePlugins =
     'bandwidth bridge dhcp firewall host-device host-local ipvlan loopback macvlan portmap ptp sbr static tuning vlan vrf';
 
-  // What the trees of upstream's tags hold.
+  // The plugin lists come from the upstream tags.
   it.each([
-    ['0.9.1', of11],
-    ['1.1.1', of11],
-    ['1.2.0', `${of11} dummy`],
-    ['1.3.0', `${of11} dummy tap`],
-    ['1.10.0', `${of11} dummy tap`],
-    ['2.0.0', `${of11} dummy tap`],
-  ])('of %s: all there are, and none is asked for that the release lacks', async (version, names) => {
+    ['0.9.1', basePlugins],
+    ['1.1.1', basePlugins],
+    ['1.2.0', `${basePlugins} dummy`],
+    ['1.3.0', `${basePlugins} dummy tap`],
+    ['1.10.0', `${basePlugins} dummy tap`],
+    ['2.0.0', `${basePlugins} dummy tap`],
+  ])('installs exactly the plugins of release %s', async (version, names) => {
     const host = await createRoleMachine();
     const files = Object.fromEntries(
       [...names.split(' '), 'LICENSE'].map((name) => [`./${name}`, shellStub(`: ${name}`)]),
@@ -56,14 +56,14 @@ describe('cni-plugins', () => {
     expect(await applyRole(host, role)).toEqual([]);
   });
 
-  it('one that a package has put in the place of ours is put back', async () => {
+  it('restores a plugin that a package has overwritten', async () => {
     const host = await createRoleMachine();
-    const files = Object.fromEntries(of11.split(' ').map((name) => [name, shellStub('ours')]));
+    const files = Object.fromEntries(basePlugins.split(' ').map((name) => [name, shellStub('release')]));
     const role = cniPlugins({ version: '1.1.1', source: await serveRelease(files) });
     await applyRole(host, role);
     await host.put('/opt/cni/bin/portmap', shellStub('the package'), 0o755);
     expect(await applyRole(host, role)).toEqual(['archive cni-plugins']);
-    expect(await host.get('/opt/cni/bin/portmap')).toBe(shellStub('ours'));
+    expect(await host.get('/opt/cni/bin/portmap')).toBe(shellStub('release'));
   });
 });
 
@@ -71,9 +71,9 @@ describe('crictl', () => {
   it.each([
     [{}, 'unix:///run/containerd/containerd.sock', 10],
     [{ timeout: 2 }, 'unix:///run/containerd/containerd.sock', 2],
-  ])('with %j: the program, and one socket for both', async (more, socket, timeout) => {
+  ])('with %j, installs the binary and sets both endpoints', async (overrides, socket, timeout) => {
     const host = await createRoleMachine();
-    const role = crictl({ source: await serveRelease({ crictl: shellStub('crictl') }), ...more });
+    const role = crictl({ source: await serveRelease({ crictl: shellStub('crictl') }), ...overrides });
     expect(await applyRole(host, role)).toEqual(['archive crictl', 'file /etc/crictl.yaml']);
     expect(await host.get('/usr/local/bin/crictl')).toBe(shellStub('crictl'));
     expect(parse((await host.get('/etc/crictl.yaml')) ?? '')).toMatchObject({
@@ -85,7 +85,7 @@ describe('crictl', () => {
   });
 });
 
-it('nerdctl: the program alone; certificates of registries are checked', async () => {
+it('nerdctl installs only its binary and verifies registry certificates', async () => {
   const host = await createRoleMachine();
   const files = { nerdctl: shellStub(': nerdctl'), 'containerd-rootless.sh': shellStub(':') };
   const role = nerdctl({ source: await serveRelease(files), namespace: 'ci' });
@@ -100,12 +100,12 @@ it('nerdctl: the program alone; certificates of registries are checked', async (
 describe('buildkit', () => {
   const vars = { enabled: true, version: '0.12.5', source: sources };
 
-  it('installs and starts; new settings restart it', async () => {
+  it('installs and starts buildkitd, and restarts it when its settings change', async () => {
     const host = await createRoleMachine();
     await host.stub('buildctl', ':');
     const names = ['buildkitd', 'buildctl', 'buildkit-runc', 'buildkit-qemu-aarch64'];
     const source = await serveRelease(Object.fromEntries(names.map((name) => [`bin/${name}`, shellStub(`: ${name}`)])));
-    const run = async (more: object = {}) => applyRole(host, buildkit({ ...vars, source, ...more }));
+    const run = async (overrides: object = {}) => applyRole(host, buildkit({ ...vars, source, ...overrides }));
     const file = 'file /etc/buildkit/buildkitd.toml';
     expect(await run()).toEqual(['archive buildkit', file, 'unit buildkit.service', 'service buildkit.service']);
     expect(await host.get('/usr/local/bin/buildkit-runc')).toBeUndefined();
@@ -119,12 +119,12 @@ describe('buildkit', () => {
     });
   });
 
-  it.each(['0.12.10', '0.13.0', '1.0.0'])('%s is not one of the unsafe releases', async (version) => {
+  it.each(['0.12.10', '0.13.0', '1.0.0'])('accepts version %s', async (version) => {
     expect(resourceTitles(await planRole(buildkit({ ...vars, version })))).not.toEqual([]);
   });
 });
 
-it('systemd has nothing to say about the units of containerd and buildkit', async () => {
+it('the containerd and buildkit units pass systemd-analyze verify', async () => {
   const runtime = await planRole(
     containerd({ version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9' }),
   );
@@ -133,9 +133,9 @@ it('systemd has nothing to say about the units of containerd and buildkit', asyn
     'containerd.service': plannedContent(runtime, 'containerd.service'),
     'buildkit.service': plannedContent(builder, 'buildkit.service'),
   };
-  const programs = ['usr/local/bin/containerd', 'usr/local/bin/buildkitd'];
-  expect(await verifyUnits(units, programs)).toBe('');
-  expect(await verifyUnits(units, programs.slice(0, 1))).toContain('buildkitd is not executable');
+  const binaries = ['usr/local/bin/containerd', 'usr/local/bin/buildkitd'];
+  expect(await verifyUnits(units, binaries)).toBe('');
+  expect(await verifyUnits(units, binaries.slice(0, 1))).toContain('buildkitd is not executable');
   const mistyped = { ...units, 'containerd.service': units['containerd.service'].replace('Type=notify', 'Type=notfy') };
-  expect(await verifyUnits(mistyped, programs)).toContain('notfy');
+  expect(await verifyUnits(mistyped, binaries)).toContain('notfy');
 });

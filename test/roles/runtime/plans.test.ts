@@ -17,8 +17,8 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
     ['cni-plugins', cniPlugins({ version: '1.4.0', source }), ['archive cni-plugins']],
     ['crictl', crictl({ source }), ['archive crictl', 'file /etc/crictl.yaml']],
     ['nerdctl', nerdctl({ source }), ['archive nerdctl', 'file /etc/nerdctl/nerdctl.toml']],
-    ['nerdctl, off', nerdctl({ enabled: false }), []],
-    ['buildkit, off as by default', buildkit({ version: '0.12.5' }), []],
+    ['disabled nerdctl', nerdctl({ enabled: false }), []],
+    ['buildkit, which is disabled by default', buildkit({ version: '0.12.5' }), []],
     [
       'buildkit',
       buildkit(buildkitOn),
@@ -30,12 +30,12 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
         'gate buildkitd has a worker',
       ],
     ],
-  ])('%s', async (_, step, names) => {
+  ])('plans the resources of %s', async (_, step, names) => {
     expect(resourceTitles(await planRole(step, { family }))).toEqual(names);
   });
 });
 
-it('renders these files', async () => {
+it('renders the crictl, nerdctl and buildkit files', async () => {
   expect(plannedContent(await planRole(crictl({ source })), '/etc/crictl.yaml')).toMatchSnapshot('crictl.yaml');
   expect(plannedContent(await planRole(nerdctl({ source })), '/etc/nerdctl/nerdctl.toml')).toMatchSnapshot(
     'nerdctl.toml',
@@ -50,7 +50,7 @@ describe('cni-plugins', () => {
     ['1.1.1', 16],
     ['1.2.0', 17],
     ['1.4.0', 18],
-  ])('of %s are %i', async (version, count) => {
+  ])('release %s has %i plugins', async (version, count) => {
     const {
       resources: [plugins],
     } = await planRole(cniPlugins({ version, source }));
@@ -58,7 +58,7 @@ describe('cni-plugins', () => {
     expect(plugins?.evidence?.paths[0]).toBe('/opt/cni/bin/bandwidth');
   });
 
-  it('are those that are named', async () => {
+  it('installs only the listed plugins', async () => {
     const {
       resources: [plugins],
     } = await planRole(cniPlugins({ version: '1.4.0', source, plugins: ['loopback'] }));
@@ -68,11 +68,7 @@ describe('cni-plugins', () => {
 
 it.each([
   ['an old buildkit', buildkit({ ...buildkitOn, version: '0.11.6' }), 'CVE-2024-23651'],
-  [
-    'a buildkit just too old',
-    buildkit({ ...buildkitOn, version: '0.12.4' }),
-    'lets a build break out of its container',
-  ],
+  ['the last vulnerable buildkit', buildkit({ ...buildkitOn, version: '0.12.4' }), 'buildkit 0.12.4 is vulnerable'],
   ['buildkit without source', buildkit({ enabled: true, version: '0.12.5' }), 'has no source'],
   ['nerdctl without source', nerdctl({}), 'has no source'],
 ])('refuses %s', async (_, step, message) => {
@@ -80,8 +76,8 @@ it.each([
 });
 
 describe('conflicting packages', () => {
-  const wish = noConflictingPackages(['runc'], 'it brings its own');
-  const named = (name: string) => ({
+  const resource = noConflictingPackages(['runc'], 'it installs a second runc');
+  const installedPackage = (name: string) => ({
     version: '1.1.5',
     status: 'installed',
     held: false,
@@ -89,15 +85,15 @@ describe('conflicting packages', () => {
     provides: [name],
   });
 
-  it('are refused, with what to do', () => {
-    expect(wish.refuse?.({ manager: 'apt', packages: [named('runc')] })).toMatchObject({
+  it('are rejected with a fix', () => {
+    expect(resource.refuse?.({ manager: 'apt', packages: [installedPackage('runc')] })).toMatchObject({
       code: 'Refused',
-      message: 'installed on this host: runc 1.1.5; it brings its own',
+      message: expect.stringMatching(/runc 1\.1\.5.*it installs a second runc/),
       details: { fix: expect.stringContaining('remove the package') },
     });
   });
 
-  it('are no change when there are none', () => {
-    expect(wish.refuse?.({ manager: 'dnf', packages: [named('crun')] })).toBeUndefined();
+  it('are not reported if none is installed', () => {
+    expect(resource.refuse?.({ manager: 'dnf', packages: [installedPackage('crun')] })).toBeUndefined();
   });
 });

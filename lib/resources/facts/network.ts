@@ -69,9 +69,7 @@ function withPrefix(address: string): string {
 
 const unique = (list: readonly string[]): readonly string[] => [...new Set(list)];
 
-/**
- * /proc/net/route has hex words in host byte order: Iface Destination Gateway Flags RefCnt Use Metric Mask (proc(5)).
- */
+/** /proc/net/route has host-order hex words: Iface Destination Gateway Flags RefCnt Use Metric Mask (proc(5)). */
 function parseProcNet(section: Sections): Network {
   const table = section('proc-route').slice(1).map(parseKernelRoute);
   const direct = table.filter(({ gateway }) => gateway === 0);

@@ -41,9 +41,7 @@ export function detectOs(text: string): Facts['os'] {
   };
 }
 
-/**
- * Parses assignments as a shell would: removes quotes and backslashes, and ignores comments, including trailing ones.
- */
+/** Parses assignments as a shell would, removing quotes, backslashes and comments, including trailing ones. */
 export function parseOsRelease(text: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const line of text.split('\n')) {

@@ -18,9 +18,7 @@ export interface AbsentOptions {
 export function absent(path: string, { recursive = false }: AbsentOptions = {}): Resource<PathState> {
   const target = absolutePath('absent', path);
   if (target === '/' || (recursive && target.lastIndexOf('/') === 0)) {
-    throw badInput(`absent ${path}: refusing to remove a top-level directory`, {
-      fix: 'specify the paths inside it',
-    });
+    throw badInput(`absent ${path}: refusing to remove a top-level directory`, { fix: 'specify the paths inside it' });
   }
   return {
     kind: 'absent',
@@ -46,15 +44,7 @@ const exitCodeErrors = (path: string): ExitCodeErrors => ({
     fix: "remove the symlink in the path, or remove the directory's entries individually",
     touched: false,
   },
-  69: {
-    message: `there is a mount at or below ${path}; nothing was removed`,
-    fix: 'unmount it first',
-    touched: false,
-  },
-  70: {
-    message: `cannot remove directory ${path}`,
-    fix: 'set recursive: true to remove its contents',
-    touched: false,
-  },
+  69: { message: `there is a mount at or below ${path}; nothing was removed`, fix: 'unmount it first', touched: false },
+  70: { message: `cannot remove directory ${path}`, fix: 'set recursive: true to remove its contents', touched: false },
   71: { message: `cannot remove ${path}` },
 });

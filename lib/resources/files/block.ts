@@ -90,8 +90,7 @@ export function withBlock(text: string, name: string, content: string, above?: B
 
 /** Returns an error for an unpaired marker, because the extent of the block is then unknown. */
 function unpairedMarkerError(state: TextState, name: string): KonvergeError | undefined {
-  const content = 'content' in state ? state.content : undefined;
-  const { unpaired } = findBlocks(splitLines(content?.toString('latin1') ?? ''), toByteString(name));
+  const { unpaired } = findBlocks(splitLines(state.content?.toString('latin1') ?? ''), toByteString(name));
   if (unpaired === undefined) return undefined;
   const { begin, end } = blockMarkers(name);
   return refused(`line ${unpaired + 1} has an unpaired block marker`, {

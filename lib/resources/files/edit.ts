@@ -5,15 +5,7 @@ import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { parseOrThrow } from '../parse.ts';
 import { atomicRewrite, atomicWrite } from './atomic-write.ts';
 import { formatMode } from './ownership.ts';
-import {
-  type Absent,
-  describeType,
-  inspectPath,
-  type Link,
-  type Node,
-  parsePathState,
-  typeChange,
-} from './path-probe.ts';
+import { describeType, inspectPath, type PathState, parsePathState, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import { joinLines, mapLines, splitLines } from './text-lines.ts';
 
@@ -43,7 +35,7 @@ export function editResource(kind: string, path: string, name: string, desired: 
   };
 }
 
-export type TextState = Absent | Link | (Node & { readonly content?: Buffer });
+export type TextState = PathState & { readonly content?: Buffer };
 
 /** Reads the whole file, because the edited content is computed on the controller. */
 export const textProbe = (path: string): Probe<TextState> => ({
@@ -69,10 +61,10 @@ export interface Edit {
   readonly mode?: number | undefined;
 }
 
-const currentContent = (state: TextState): Buffer =>
-  'content' in state && state.content !== undefined ? state.content : Buffer.alloc(0);
+const currentContent = (state: TextState): Buffer => state.content ?? Buffer.alloc(0);
 
-const applyToBytes = (before: Buffer, { edit }: Edit): Buffer => Buffer.from(edit(before.toString('latin1')), 'latin1');
+const applyToBytes = (before: Buffer, spec: Edit): Buffer =>
+  Buffer.from(spec.edit(before.toString('latin1')), 'latin1');
 
 export function editChanges(state: TextState, desired: Edit): readonly Change[] {
   if (state.type !== 'file' && state.type !== 'absent') return [typeChange(state, 'file')];
@@ -93,11 +85,7 @@ export function editChanges(state: TextState, desired: Edit): readonly Change[] 
  * Decodes both sides, as UTF-8 if possible. For a file that is not world-readable, context lines are omitted because
  * they may contain secrets, such as a password in fstab.
  */
-function diffText(
-  before: Buffer,
-  after: Buffer,
-  isPrivate: boolean,
-): { readonly before: string; readonly after: string } {
+function diffText(before: Buffer, after: Buffer, isPrivate: boolean): NonNullable<Change['text']> {
   const encoding = isUtf8(before) && isUtf8(after) ? 'utf8' : 'latin1';
   const [oldText, newText] = [before.toString(encoding), after.toString(encoding)];
   return isPrivate

@@ -66,18 +66,12 @@ function parseStatLine(head: string): Node {
 export const describeType = (state: PathState): string =>
   state.type === 'symlink' ? `symlink to ${state.target}` : state.type;
 
-export const typeChange = (state: PathState, to: string): Change => ({
-  path: 'type',
-  from: describeType(state),
-  to,
-});
+export const typeChange = (state: PathState, to: string): Change => ({ path: 'type', from: describeType(state), to });
 
 /** `sha256` and `content` are set for a regular file if the probe printed them. */
 export type FileState = Absent | Link | (Node & { readonly sha256?: string; readonly content?: Buffer });
 
-/**
- * Parses the output of `inspectPath`, a sha256sum(1) line and, optionally, the line `content` followed by the content.
- */
+/** Parses the output of `inspectPath`, a sha256sum(1) line and an optional `content` line with the content. */
 export function parseFileState(out: Buffer): FileState {
   const { state, rest } = parsePathState(out);
   if (state.type !== 'file') return state;

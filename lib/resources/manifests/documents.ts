@@ -15,9 +15,7 @@ const schema = CORE_SCHEMA.withTags(
   }),
 );
 
-/**
- * Lazily parses the documents of a manifest as kubectl does, and skips empty ones. @throws BadInput for invalid YAML
- */
+/** Lazily parses a manifest as kubectl does, skipping empty documents. @throws BadInput for invalid YAML */
 export function* manifestDocuments(text: string): Generator<unknown, void> {
   let line = 1;
   // `---` at the start of a line is never content (YAML 1.2 §9.1.2).

@@ -133,9 +133,7 @@ const suffixes: ReadonlyMap<string, number> = new Map([
 
 export const isQuantity = (path: string): boolean => quantityFields.test(path);
 
-/**
- * Compares by value, because the server normalizes a resource.Quantity: `0.5` equals `500m`, and `1024Mi` equals `1Gi`.
- */
+/** Compares by value, because the server normalizes a resource.Quantity: `0.5` is `500m`, `1024Mi` is `1Gi`. */
 function sameQuantity(path: string, left: unknown, right: unknown): boolean {
   if (!isQuantity(path)) return false;
   const a = parseQuantity(left);

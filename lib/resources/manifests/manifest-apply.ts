@@ -44,9 +44,7 @@ function toCanonicalJson(value: unknown): string {
   );
 }
 
-/**
- * Normalizes for server-side apply on older API servers, which require quantities as strings and explicit merge keys.
- */
+/** Older API servers require quantities as strings and explicit merge keys in a server-side apply. */
 function normalizeFields(value: unknown, path: string): unknown {
   if (typeof value === 'number') return isQuantity(path) ? String(value) : value;
   if (Array.isArray(value)) {

@@ -38,9 +38,7 @@ function matchAny(patterns: readonly string[]): (name: string) => boolean {
   return (name) => matchers.some((matches) => matches(name));
 }
 
-/**
- * Returns a predicate for the packages that `[main]` excludes from all transactions, which is how dnf holds a package.
- */
+/** Returns a predicate for the packages that `[main]` excludes, which is how dnf holds a package. */
 export const parseDnfExcludes = (configuration: string): ((name: string) => boolean) =>
   matchAny(findExcludes(configuration.split('\n')).options.flatMap(({ patterns }) => patterns));
 

@@ -13,7 +13,7 @@ import {
 } from './key-expiry.ts';
 import { type PublicKey, readKeys, toArmored } from './openpgp.ts';
 import type { RepoLayout } from './repo-definition.ts';
-import { keyChange } from './repo-key.ts';
+import { keyChange } from './repo-definition.ts';
 
 /** What a host reports about the expiry of a repository's key. */
 export interface ExpiryState {

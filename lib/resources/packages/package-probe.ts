@@ -87,9 +87,7 @@ export const listInstalled = (names: readonly string[], state: PackageState) =>
     return installed === undefined ? [] : [{ name, version: installed.version }];
   });
 
-/**
- * Finds a package by name or, with `byProvides`, by a name it provides. Only unpinned packages may be matched that way.
- */
+/** Finds a package by name or, with `byProvides` (only for unpinned packages), by a name it provides. */
 export function findPackage(state: PackageState, name: string, byProvides: boolean): InstalledPackage | undefined {
   const exact = state.packages.find((entry) => entry.provides[0] === name);
   return exact ?? (byProvides ? state.packages.find((entry) => entry.provides.includes(name)) : undefined);

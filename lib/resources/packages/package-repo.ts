@@ -7,8 +7,7 @@ import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal,
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { configureRepository, reimportKey } from './repo-apply.ts';
 import { repoConflictError } from './repo-conflicts.ts';
-import { type RepoLayout, repoLayout } from './repo-definition.ts';
-import { checkKey, keyChange } from './repo-key.ts';
+import { checkKey, keyChange, type RepoLayout, repoLayout } from './repo-definition.ts';
 
 export interface PackageRepoState {
   readonly manager: PackageManager;
@@ -70,13 +69,9 @@ const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
-    throw badInput(`'${name}' is not a valid package repository name`, {
-      fix: 'use letters, digits and ._-',
-    });
+    throw badInput(`'${name}' is not a valid package repository name`, { fix: 'use letters, digits and ._-' });
   if (deb === undefined && rpm === undefined)
-    throw badInput(`package repository ${name}: neither deb nor rpm is set`, {
-      fix: 'set deb, rpm or both',
-    });
+    throw badInput(`package repository ${name}: neither deb nor rpm is set`, { fix: 'set deb, rpm or both' });
   for (const repository of [deb, rpm]) if (repository !== undefined) checkKey(name, repository.key);
 }
 

@@ -9,7 +9,7 @@ import { expiredKeyFix } from './key-expiry.ts';
 import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { runTools, withPackageTools } from './package-tools.ts';
 import type { RepoLayout } from './repo-definition.ts';
-import { keyText } from './repo-key.ts';
+import { keyText } from './repo-definition.ts';
 
 /**
  * Reads the repository from a staging directory first, and installs the key and the definition only if that succeeds

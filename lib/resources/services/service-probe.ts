@@ -110,9 +110,7 @@ export function parseServiceState(
   };
 }
 
-/**
- * systemd reports every /etc/init.d script as generated, enabled or not, although systemctl can enable and disable it.
- */
+/** systemd reports every /etc/init.d script as generated, although systemctl can enable and disable it. */
 function parseBootState(value: (key: string) => string): Pick<ServiceState, 'file' | 'generatedFrom'> {
   const file = value('UnitFileState');
   if (file !== 'generated') return { file, generatedFrom: undefined };

@@ -27,8 +27,8 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   checkOptions(unit, desired);
   const restart = collectDependencies(unit, desired.restartOn);
   const reload = collectDependencies(unit, desired.reloadOn);
-  const hasDependencies = restart.items.length + reload.items.length > 0;
-  const digests = hasDependencies ? { restart: restart.digest, reload: reload.digest } : undefined;
+  const dependencies = [...restart.items, ...reload.items];
+  const digests = dependencies.length > 0 ? { restart: restart.digest, reload: reload.digest } : undefined;
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => ({
     masked: planMasked(state, desired),
     enabled: planEnabled(state, desired),
@@ -41,11 +41,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     id: unit,
     probe: serviceProbe(unit, [...restart.paths, ...reload.paths]),
     diff: (state, prior) =>
-      describePlan(
-        state,
-        buildPlan(state, prior),
-        findUnitProvider(unit, state, [...restart.items, ...reload.items], prior),
-      ),
+      describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
     refuse: (state) => generatedUnitError(unit, state, desired),
     apply: (host, state, prior) =>
       applyService(host, { unit, plan: buildPlan(state, prior), state, digests, mustStayUp: desired.running === true }),
@@ -54,9 +50,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
 
 function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
-    throw badInput(`${unit} is not a valid systemd unit name`, {
-      fix: 'use a name such as containerd.service',
-    });
+    throw badInput(`${unit} is not a valid systemd unit name`, { fix: 'use a name such as containerd.service' });
   if (desired.masked === true && (desired.enabled === true || desired.running === true)) {
     throw badInput(`service ${unit}: a masked unit cannot be enabled or running`, {
       fix: 'remove masked, or remove enabled and running',

@@ -93,9 +93,7 @@ function reloadChanges(
   return [{ path: `reload systemd (${reason})` }];
 }
 
-/**
- * Loads the unit. systemd reads a new unit on first access, which avoids a daemon-reload of all units and generators.
- */
+/** Loads the unit. systemd reads a new unit on first access, which avoids reloading all units and generators. */
 async function loadUnit(host: Writer, name: string, path: string, isNew: boolean): Promise<void> {
   const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${name})" = loaded ]` : sh`false`;
   const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${name}; }`;

@@ -7,9 +7,7 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 
 export interface KernelModuleOptions {
-  /**
-   * Lists the modules in /etc/modules-load.d/PERSIST.conf (modules-load.d(5)). Without it, they are not loaded at boot.
-   */
+  /** Also loads the modules at boot, through /etc/modules-load.d/PERSIST.conf (modules-load.d(5)). */
   readonly persist?: string;
 }
 

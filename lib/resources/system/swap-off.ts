@@ -36,9 +36,7 @@ export function swapOff(): Resource<SwapState> {
 
 const zramConf = '/etc/systemd/zram-generator.conf';
 
-/**
- * The services of dphys-swapfile, zram-config and zram-tools. They create swap directly, without a systemd swap unit.
- */
+/** The services of dphys-swapfile, zram-config and zram-tools, which create swap without a systemd swap unit. */
 const swapServices = ['dphys-swapfile', 'zram-config', 'zramswap'] as const;
 
 // An empty or comment-only zram-generator.conf in /etc overrides the one in /usr/lib and creates no device.

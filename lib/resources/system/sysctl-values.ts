@@ -49,9 +49,7 @@ export function parseSysctls(values: SysctlValues): readonly SysctlSetting[] {
   const namesByKey = new Map<string, string>();
   const settings = Object.entries(values).map(([name, value]) => {
     if (!/^[a-z0-9_]+([./][A-Za-z0-9_-]+)+$/.test(name))
-      throw badInput(`${name} is not a valid kernel parameter name`, {
-        fix: 'use a name such as net.ipv4.ip_forward',
-      });
+      throw badInput(`${name} is not a valid kernel parameter name`, { fix: 'use a name such as net.ipv4.ip_forward' });
     const key = sysctlKey(name);
     const other = namesByKey.get(key);
     if (other !== undefined)

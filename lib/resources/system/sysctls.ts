@@ -1,10 +1,10 @@
-import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { badInput, commandFailed, type KonvergeError, refused } from '../../core/errors.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
+import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
-import { type SysctlOutcome, setSysctls, unsettableFile } from './sysctl-apply.ts';
 import {
   formatSysctls,
   normalizeWhitespace,
@@ -40,9 +40,7 @@ export interface SysctlState {
  */
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
-    throw badInput(`${name} is not a valid sysctl.d file name`, {
-      fix: 'use a name such as 90-custom.conf',
-    });
+    throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
   const probe = probeWithFile(confFile, liveScript(settings));
@@ -158,4 +156,85 @@ async function setLive(
     .map(([key]) => key);
   const notes = readOnlyKeys.map((key) => `${key}: read-only on this host`);
   return { notSettable: [...notes, ...(settings.length === 0 ? [] : await setSysctls(host, settings))] };
+}
+
+/** The result of `apply`: the keys that this host cannot set, each with the reason. */
+export interface SysctlOutcome {
+  readonly notSettable: readonly string[];
+}
+
+/** Records failed attempts as `KEY=VALUE REASON`, so that the next run does not report them as changes. */
+const unsettableFile = '/var/lib/konverge/sysctl-unsettable';
+
+/**
+ * Sets kernel parameters, and returns a description of each one that this host cannot set.
+ * @throws CommandFailed listing the values that the kernel rejected or altered
+ */
+export async function setSysctls(host: Writer, settings: readonly SysctlSetting[]): Promise<readonly string[]> {
+  const { stdout } = await host.run(setScript(settings), { what: `set ${settings.length} kernel parameters` });
+  const results = stdout
+    .toString()
+    .split('\n')
+    .flatMap((row): readonly SetResult[] => {
+      const [, index, status = '', detail = ''] = /^(\d+) (\w+) ?(.*?) *$/.exec(row) ?? [];
+      const setting = settings[Number(index)];
+      return setting === undefined ? [] : [{ ...setting, status, detail }];
+    });
+  const unsettable = results.filter(isDeniedOrAbsent);
+  await recordUnsettable(host, unsettable);
+  const rejected = results.filter((result) => !isDeniedOrAbsent(result)).flatMap(describeRejection);
+  if (rejected.length > 0) throw rejectedError(rejected);
+  return unsettable.map(
+    ({ key, value, status }) => `${key} = ${value}: ${unsettableReasons[status === 'absent' ? status : 'denied']}`,
+  );
+}
+
+interface SetResult extends SysctlSetting {
+  /** `absent`, `refused` (`detail` is the error) or `now` (`detail` is the new value). */
+  readonly status: string;
+  readonly detail: string;
+}
+
+const unsettableReasons = { absent: 'the kernel has no such key', denied: 'permission denied by the kernel' } as const;
+
+/** Writes each value and reads it back. Uses printf(1), because the builtin does not report the kernel's error. */
+function setScript(settings: readonly SysctlSetting[]): Script {
+  const writes = settings.map(({ path, value }, i) => sh`put ${i} ${`/proc/sys/${path}`} ${value}`);
+  return lines(
+    sh`
+put() {
+  if [ ! -e "$2" ]; then echo "$1 absent"
+  elif error=$( { env printf '%s\n' "$3" >"$2"; } 2>&1); then echo "$1 now $(tr '\n' ' ' <"$2")"
+  else echo "$1 refused \${error##*: }"; fi
+}`,
+    ...writes,
+    sh`exit 0`,
+  );
+}
+
+/** A container cannot set host-wide parameters, regardless of the file mode. */
+const isDeniedOrAbsent = ({ status, detail }: SetResult): boolean =>
+  status === 'absent' || (status === 'refused' && /permission denied|not permitted|read-only/i.test(detail));
+
+function describeRejection({ key, value, status, detail }: SetResult): readonly string[] {
+  if (status === 'refused') return [`${key} = ${value}: ${detail}`];
+  return sameSysctl(key, detail, value) ? [] : [`${key} = ${value}: reads back as ${detail}`];
+}
+
+const rejectedError = (rejected: readonly string[]): KonvergeError =>
+  commandFailed(`the kernel rejected ${rejected.join('; ')}`, {
+    fix: 'use a value that this kernel accepts; see admin-guide/sysctl and networking/ip-sysctl in its documentation',
+    touched: true,
+  });
+
+/** Replaces the recorded attempts for these keys and keeps the others, which may belong to another sysctl.d file. */
+async function recordUnsettable(host: Writer, failed: readonly SetResult[]): Promise<void> {
+  if (failed.length === 0) return;
+  const kept = (await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read unsettable sysctls' })).stdout
+    .toString()
+    .split('\n')
+    .filter((line) => line !== '' && !failed.some(({ key }) => line.startsWith(`${key}=`)));
+  const added = failed.map(({ key, value, status }) => `${key}=${value} ${status === 'absent' ? status : 'denied'}`);
+  const content = [...kept, ...added].map((line) => `${line}\n`).join('');
+  await atomicWrite(host, unsettableFile, { content, mode: 0o644, owner: 'root', group: 'root' });
 }

@@ -21,9 +21,7 @@ export interface TimezoneState {
  */
 export function timezone(name: string): Resource<TimezoneState> {
   if (!/^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/.test(name))
-    throw badInput(`${name} is not a valid time zone name`, {
-      fix: 'use a name such as Europe/Berlin',
-    });
+    throw badInput(`${name} is not a valid time zone name`, { fix: 'use a name such as Europe/Berlin' });
   const suggestion = suggestTimeZone(name);
   if (suggestion !== undefined) throw badInput(`unknown time zone ${name}`, { fix: `use ${suggestion}` });
   return {

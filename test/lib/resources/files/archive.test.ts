@@ -100,10 +100,7 @@ describe.each(shells)('archive, under %s', (shell) => {
       const resource = kitArchive(fixture, { members: { 'bin/tool': 'tool', [missing]: 'x' } });
       await expect(converge(shell, resource)).rejects.toMatchObject({
         message: expect.stringContaining('kit: a member is missing'),
-        details: {
-          said: expect.stringMatching(`^member ${missing} not found.*\n[^]*\\./bin/other`),
-          touched: false,
-        },
+        details: { said: expect.stringMatching(`^member ${missing} not found.*\n[^]*\\./bin/other`), touched: false },
       });
     }
     expect(readdirSync(fixture.dir)).toEqual([]);

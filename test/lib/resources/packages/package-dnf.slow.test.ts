@@ -100,9 +100,7 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
     });
     await expect(converge('dash', pkg('iptables-nft'), box)).rejects.toMatchObject({
       code: 'CommandFailed',
-      details: {
-        fix: expect.stringContaining('remove the exclude for iptables-nft'),
-      },
+      details: { fix: expect.stringContaining('remove the exclude for iptables-nft') },
     });
     await box.inside(sh`echo gone >/etc/yum.repos.d/ours.repo`);
     await expect(converge('dash', pkg('kubelet'), box)).rejects.toMatchObject({ code: expect.any(String) });

@@ -338,10 +338,7 @@ describe.each(shells)('service with a systemd stub, under %s', (shell) => {
       join(box.memory, 'unit'),
       'ActiveState=active\nInvocationID=a\nNeedDaemonReload=yes\nLoadState=loaded\n',
     );
-    await converge(shell, service('x', { running: 'any', reloadOn: [conf] }), {
-      ...box.environment,
-      changed: [conf],
-    });
+    await converge(shell, service('x', { running: 'any', reloadOn: [conf] }), { ...box.environment, changed: [conf] });
     expect(await log()).toBe('daemon-reload \nreload-or-restart -- x\n');
     expect(await box.get('/var/lib/konverge/units/x')).toMatch(/^a /);
   });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../../lib/resources/contract.ts';
-import { setSysctls } from '../../../../lib/resources/system/sysctl-apply.ts';
 import {
   formatSysctls,
   normalizeSysctl,
@@ -8,7 +7,7 @@ import {
   parseSysctls,
   sysctlKey,
 } from '../../../../lib/resources/system/sysctl-values.ts';
-import { type SysctlState, sysctls } from '../../../../lib/resources/system/sysctls.ts';
+import { type SysctlState, setSysctls, sysctls } from '../../../../lib/resources/system/sysctls.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../../support/sandbox.ts';
 

@@ -1,16 +1,17 @@
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { type AnyResource, type Change, type Context, manifest, type Probe, refused, sh } from '../index.ts';
-import { imageName, planned } from '../internal.ts';
+import { imageName, manifestDocuments, planned } from '../internal.ts';
 import {
   type ControlPlaneAccess,
   findHealthyControlPlane,
   findInitCandidate,
   hostApiServer,
+  noControlPlane,
 } from './control-planes.ts';
-import { parseDocumentsAsync, parseDocumentsCached } from './documents.ts';
 import { adminConf } from './paths.ts';
 import { awaitBoth } from './query-hosts.ts';
-import { waitForCrds } from './rollout.ts';
+import { waitForCrds } from './waits.ts';
 
 interface KubernetesObject {
   readonly kind: string;
@@ -18,80 +19,90 @@ interface KubernetesObject {
 }
 
 export interface ClusterManifest {
-  /** `calico`: what its objects are called in lists */
+  /** Display name, such as `calico`. */
   readonly name: string;
-  /** puts the text on a host, at `path` */
+  /** The resource that stores the manifest at `path`. */
   readonly kept: AnyResource;
-  /** the text, where it is no file to fetch */
+  /** The content, if the manifest is not downloaded. */
   readonly text?: string | undefined;
   readonly path: string;
-  /** hex, of that text */
+  /** Hex checksum of the content. */
   readonly sha256: string;
-  /** its documents as the objects that the cluster is to have */
+  /** Converts the parsed documents to the objects to apply. */
   readonly objects: (documents: readonly unknown[]) => readonly KubernetesObject[];
 }
 
 /**
- * The cluster has all objects of a manifest, definitions first. Every control plane keeps the text, so that each can act; the
- * first healthy one does. true = it was this host. @throws Refused when none is healthy
+ * Applies a manifest, CRDs first. Every control-plane node stores a copy, and the first healthy one applies it. Returns
+ * true if the current host applied it.
+ * @throws Refused if no control-plane node is healthy
  */
 export async function applyClusterManifest(
   context: Context,
   vars: ControlPlaneAccess,
-  wish: ClusterManifest,
+  desired: ClusterManifest,
 ): Promise<boolean> {
-  await context.ensure(withImages(wish));
-  // The first control plane is nearly always the one. It asks at once, so that the text is parsed while other answers are on their way.
+  await context.ensure(withImages(desired));
+  // The first control-plane node nearly always applies it, so that node reads the file during the health check.
   const isFirst = findInitCandidate(context, vars) === context.host.name;
-  const text = (): Promise<Buffer> => context.read(contentOf(wish.path));
-  const [early, speaker] = await awaitBoth(
-    isFirst ? text() : Promise.resolve(undefined),
+  const readFile = (): Promise<Buffer> => context.read(fileContentProbe(desired.path));
+  const [prefetched, controlPlane] = await awaitBoth(
+    isFirst ? readFile() : Promise.resolve(undefined),
     findHealthyControlPlane(context, vars),
   );
-  const healthy = speaker?.host.name;
-  const actor = healthy ?? (context.check ? findInitCandidate(context, vars) : undefined);
-  if (actor === undefined) {
-    throw refused('no control plane with a ready API server can be reached', {
-      fix: `${wish.name} is installed into a running cluster: look at the plays before this one`,
+  const healthy = controlPlane?.host.name;
+  const applier = healthy ?? (context.check ? findInitCandidate(context, vars) : undefined);
+  if (applier === undefined) {
+    throw refused(noControlPlane, {
+      fix: `${desired.name} needs a running cluster: check the earlier plays for errors`,
     });
   }
-  if (actor !== context.host.name) return false;
-  const kept = early ?? (await text());
-  const isThere = createHash('sha256').update(kept).digest('hex') === wish.sha256;
-  if (healthy === undefined || !isThere) {
-    await plan(context, wish.name, healthy === undefined ? {} : { dependsOn: `${wish.kept.kind} ${wish.kept.id}` });
+  if (applier !== context.host.name) return false;
+  const content = prefetched ?? (await readFile());
+  const isCurrent = createHash('sha256').update(content).digest('hex') === desired.sha256;
+  if (healthy === undefined || !isCurrent) {
+    await plan(
+      context,
+      desired.name,
+      healthy === undefined ? {} : { dependsOn: `${desired.kept.kind} ${desired.kept.id}` },
+    );
     return false;
   }
-  await apply(context, vars, wish.name, wish.objects(await parseDocumentsCached(kept)));
+  await apply(context, vars, desired.name, desired.objects(await parseDocumentsCached(content)));
   return true;
 }
 
-/** Whoever needs the manifest needs the images in it. */
+/** Declares the images of the manifest as dependencies of its resource. */
 const withImages = ({ kept, text, sha256, objects }: ClusterManifest): AnyResource => ({
   ...kept,
   needs: {
     ...kept.needs,
-    images: async (from) => collectImages(objects(await parseDocumentsAsync(text ?? (await from.text(sha256))))),
+    images: async (source) => collectImages(objects(await parseDocumentsAsync(text ?? (await source.text(sha256))))),
   },
 });
 
-/** The images of all containers, wherever in an object they are. */
-export function collectImages(value: unknown): readonly string[] {
+/** Returns all container images, at any depth of an object. */
+function collectImages(value: unknown): readonly string[] {
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, below]: [string, unknown]) =>
-    key === 'image' && typeof below === 'string' ? [imageName(below)] : collectImages(below),
+  return Object.entries(value).flatMap(([key, child]: [string, unknown]) =>
+    key === 'image' && typeof child === 'string' ? [imageName(child)] : collectImages(child),
   );
 }
 
-const contentOf = (path: string): Probe<Buffer> => ({
+const fileContentProbe = (path: string): Probe<Buffer> => ({
   script: sh`[ ! -f ${path} ] || cat ${path}`,
   parse: (out) => out,
 });
 
-/** Under `--check`, before the manifest or the cluster is there. Only in a cluster that stands may the objects be there already. */
+/**
+ * Plans the objects under `--check`, before the manifest or the cluster exists. In an existing cluster they may already
+ * be present, so the change depends on the manifest.
+ */
 async function plan(context: Context, name: string, depends: Pick<Change, 'dependsOn'>): Promise<void> {
-  context.note(`the objects of ${name} are compared one by one when its manifest is on the host and the cluster runs`);
-  const changes = [{ path: 'objects', to: `of ${name}`, ...depends }];
+  context.note(
+    `the objects of ${name} can be compared only after its manifest is on the host and the cluster is running`,
+  );
+  const changes = [{ path: 'objects', to: `apply ${name}`, ...depends }];
   await context.ensure(planned('manifest', `${name}-crds`, changes), planned('manifest', name, changes));
 }
 
@@ -113,4 +124,29 @@ async function apply(
         ]),
     manifest(name, { kubeconfig: adminConf, documents: objects.filter((object) => !isDefinition(object)) }),
   );
+}
+
+/**
+ * Parses a manifest as kubectl does, skipping empty documents.
+ * @throws BadInput if it is not valid YAML
+ */
+export const parseDocuments = (text: string): readonly unknown[] => [...manifestDocuments(text)];
+
+/** Like `parseDocuments`, but yields to the event loop after each document so that other hosts are not blocked. */
+export async function parseDocumentsAsync(text: string): Promise<readonly unknown[]> {
+  const documents: unknown[] = [];
+  for (const document of manifestDocuments(text)) {
+    documents.push(document);
+    await setImmediate();
+  }
+  return documents;
+}
+
+const cache = new WeakMap<Buffer, Promise<readonly unknown[]>>();
+
+/** Caches by buffer: a role receives the same buffer in the prefetch pass and in the real run. */
+function parseDocumentsCached(content: Buffer): Promise<readonly unknown[]> {
+  const documents = cache.get(content) ?? parseDocumentsAsync(content.toString('utf8'));
+  cache.set(content, documents);
+  return documents;
 }

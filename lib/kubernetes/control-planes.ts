@@ -1,10 +1,10 @@
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../index.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
-import type { ApiServer } from './kubectl.ts';
+import type { ApiServer, NamedApiServer } from './kubectl.ts';
 import { ifReachable, tryConnect } from './query-hosts.ts';
 
-/** The settings that say where control planes are and how they are asked. */
+/** The settings needed to find and query control-plane nodes. */
 export type ControlPlaneAccess = Pick<ClusterSettings, 'controlPlaneGroup' | 'apiPort'> & {
   readonly etcd?: ClusterSettings['etcd'];
 };
@@ -13,11 +13,11 @@ export function listControlPlanes(inventory: readonly HostView[], group: string)
   return inventory.filter((host) => host.groups.includes(group));
 }
 
-/** Of a role that a playbook gives to hosts that it is not for. */
+/** Reports a host that is outside the group a role is meant for. */
 export const checkHostInGroup = (group: string, { name, groups }: HostView): readonly Diagnostic[] =>
   groups.includes(group)
     ? []
-    : [{ message: `${name} is not in the group ${group}`, fix: `run this role on hosts of ${group} alone` }];
+    : [{ message: `${name} is not in the group ${group}`, fix: `run this role only on hosts in ${group}` }];
 
 export function hostApiServer(
   host: Pick<HostView, 'address'>,
@@ -26,31 +26,31 @@ export function hostApiServer(
   return { address: host.address, port: apiPort };
 }
 
-export function readKubeadmState(reach: HostHandle, vars: ControlPlaneAccess): Promise<KubeadmState> {
+export function readKubeadmState(handle: HostHandle, vars: ControlPlaneAccess): Promise<KubeadmState> {
   const { etcd } = vars;
-  return reach.read(
-    kubeadmStateProbe(reach.host.name, hostApiServer(reach.host, vars), etcd && stackedEtcdDataDir({ etcd })),
+  return handle.read(
+    kubeadmStateProbe(handle.host.name, hostApiServer(handle.host, vars), etcd && stackedEtcdDataDir({ etcd })),
   );
 }
 
-/** A finished control plane whose own API server is ready. */
-export const isHealthyControlPlane = (witness: Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>): boolean =>
-  witness.api === 'ready' && witness.configured && !witness.initUnfinished;
+/** Whether the node has completed its setup and its own API server is ready. */
+export const isHealthyControlPlane = (state: Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>): boolean =>
+  state.api === 'ready' && state.configured && !state.initUnfinished;
 
 /**
- * The first healthy control plane in inventory order, `avoid` only as the last resort; undefined = none.
- * No control plane is special: whichever answers is asked.
+ * Returns the first healthy control-plane node in inventory order, or undefined if there is none. The node named
+ * `avoid` is tried last.
  */
 export async function findHealthyControlPlane(
   context: Context,
   vars: ControlPlaneAccess,
   avoid?: string,
 ): Promise<HostHandle | undefined> {
-  for await (const reach of healthyControlPlanes(context, vars, avoid)) return reach;
+  for await (const handle of healthyControlPlanes(context, vars, avoid)) return handle;
   return undefined;
 }
 
-/** All of them, in the same order, for a question that one may be unable to answer; each is looked for when it is asked for. */
+/** Yields the healthy control-plane nodes in the same order, probing each one on demand. */
 export async function* healthyControlPlanes(
   context: Context,
   vars: ControlPlaneAccess,
@@ -59,14 +59,14 @@ export async function* healthyControlPlanes(
   const all = listControlPlanes(context.inventory, vars.controlPlaneGroup);
   const ordered = [...all.filter(({ name }) => name !== avoid), ...all.filter(({ name }) => name === avoid)];
   for (const { name } of ordered) {
-    const reach = await tryConnect(context, name);
-    if (reach === undefined) continue;
-    const witness = await ifReachable(() => reach.read(apiStateProbe(hostApiServer(reach.host, vars))));
-    if (witness !== undefined && isHealthyControlPlane(witness)) yield reach;
+    const handle = await tryConnect(context, name);
+    if (handle === undefined) continue;
+    const state = await ifReachable(() => handle.read(apiStateProbe(hostApiServer(handle.host, vars))));
+    if (state !== undefined && isHealthyControlPlane(state)) yield handle;
   }
 }
 
-/** Where a cluster would be started: the first control plane that this run has not lost. */
+/** Returns the node on which `kubeadm init` would run: the first control-plane node that has not failed in this run. */
 export function findInitCandidate(context: Context, { controlPlaneGroup }: ControlPlaneAccess): string | undefined {
   return listControlPlanes(context.inventory, controlPlaneGroup).find(({ name }) => !context.failedHosts.has(name))
     ?.name;
@@ -76,9 +76,9 @@ export function getHostRole(host: HostView, { controlPlaneGroup }: ControlPlaneA
   return host.groups.includes(controlPlaneGroup) ? 'control-plane' : 'worker';
 }
 
-/** How a control plane is asked, in the terms of scripts. */
-export function controlPlaneTarget(reach: HostHandle, vars: ControlPlaneAccess): { readonly name: string } & ApiServer {
-  return { name: reach.host.name, ...hostApiServer(reach.host, vars) };
+/** Returns the name and API server of a control-plane node, for use in scripts. */
+export function controlPlaneTarget(handle: HostHandle, vars: ControlPlaneAccess): NamedApiServer {
+  return { name: handle.host.name, ...hostApiServer(handle.host, vars) };
 }
 
 export const noControlPlane = 'no control-plane node with a ready API server is reachable';

@@ -2,26 +2,26 @@ import { describeMember, type EtcdMember, etcdPeerUrl } from './etcd/members.ts'
 import type { FileState, HostRole } from './kubeadm-state.ts';
 import type { NodeSummary } from './nodes.ts';
 
-/** The four witnesses of a host that is to be part of the cluster, put side by side. */
+/** The observed state of a host that should be in the cluster: its files, kubelet, Node and etcd member. */
 export interface JoinState {
   readonly role: HostRole;
   readonly name: string;
-  /** the address that the inventory gives it */
+  /** The inventory address. */
   readonly address: string;
   readonly files: FileState;
-  /** its etcd data directory is not empty */
+  /** Whether its etcd data directory holds data. */
   readonly etcdData: boolean;
-  /** a reset or an init of ours has begun there and not ended */
+  /** Whether a reset or init by konverge was interrupted on the host. */
   readonly abandoned: boolean;
-  /** whether its CA is the cluster's; undefined = it has none */
+  /** Whether its CA matches the cluster's, or undefined if it has no CA. */
   readonly sameCluster: boolean | undefined;
   readonly kubelet: 'healthy' | 'unhealthy' | 'stopped';
   readonly node: NodeSummary | undefined;
-  /** of etcd; undefined = it is external, and no member belongs to an API server */
+  /** The etcd members, or undefined with external etcd. */
   readonly members: readonly EtcdMember[] | undefined;
 }
 
-/** One step of the way from what is to a joined host, in the order in which they are made. */
+/** The steps that lead to a joined host, in execution order. */
 export type JoinStep =
   | 'wait-not-ready'
   | 'remove-member'
@@ -38,100 +38,99 @@ export type JoinDecision =
   | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }
   | { readonly refuse: string; readonly fix: string };
 
-const done: JoinDecision = { steps: [], why: 'joined' };
+const alreadyJoined: JoinDecision = { steps: [], why: 'joined' };
 
 /**
- * What is to be done about a host, from the four witnesses: its files, its kubelet, its Node, its etcd member. Pure.
- * Every state that a killed run or a rebuilt machine leaves leads back to "joined"; what might be somebody's healthy
- * cluster or data is refused, never cleared.
+ * Chooses the steps that join a host. Every state left by a killed run or a rebuilt machine converges to "joined".
+ * Anything that may be a healthy cluster or its data is refused, never deleted.
  */
-export function decideJoin(w: JoinState): JoinDecision {
-  const member = findEtcdMember(w);
-  return refusal(w, member) ?? (w.files === 'all' ? settled(w, member) : unsettled(w, member));
+export function decideJoin(state: JoinState): JoinDecision {
+  const member = findEtcdMember(state);
+  return findRefusal(state, member) ?? (state.files === 'all' ? planRepair(state, member) : planJoin(state, member));
 }
 
-/** By peer URL or by name: a member that never started has no name. */
+/** Matches by peer URL or by name, because a member that has never started has no name. */
 export function findEtcdMember({ name, address, members }: Pick<JoinState, 'name' | 'address' | 'members'>) {
-  return members?.find((each) => each.peerUrls.includes(etcdPeerUrl(address)) || each.name === name);
+  return members?.find((member) => member.peerUrls.includes(etcdPeerUrl(address)) || member.name === name);
 }
 
-function refusal(w: JoinState, member: EtcdMember | undefined): JoinDecision | undefined {
-  if (member !== undefined && member.peerUrls.length > 0 && !member.peerUrls.includes(etcdPeerUrl(w.address))) {
+function findRefusal(state: JoinState, member: EtcdMember | undefined): JoinDecision | undefined {
+  if (member !== undefined && member.peerUrls.length > 0 && !member.peerUrls.includes(etcdPeerUrl(state.address))) {
     return {
-      refuse: `etcd knows ${w.name} at ${member.peerUrls.join(', ')}, the inventory at ${w.address}`,
-      fix: 'give the host its old address in the inventory, or remove that etcd member and the host first',
+      refuse: `etcd lists ${state.name} at ${member.peerUrls.join(', ')}, but its inventory address is ${state.address}`,
+      fix: 'restore the old address in the inventory, or remove the host and its etcd member first',
     };
   }
-  if (w.abandoned) return undefined;
-  if (w.sameCluster === false) {
+  if (state.abandoned) return undefined;
+  if (state.sameCluster === false) {
     return {
-      refuse: `${w.name} belongs to another cluster: its CA is not this cluster’s`,
-      fix: 'if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      refuse: `${state.name} belongs to another cluster: its CA certificate differs`,
+      fix: 'if that cluster is no longer needed, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
-  if (w.files !== 'all' && member?.healthy === true) {
+  if (state.files !== 'all' && member?.healthy === true) {
     return {
-      refuse: `etcd on ${w.name} is a healthy member, but kubeadm’s files there are not complete`,
-      fix: 'put the missing files back (`kubeadm init phase control-plane|etcd|kubeconfig`), or run `kubeadm reset` there',
+      refuse: `${state.name} is a healthy etcd member, but some of its kubeadm files are missing`,
+      fix: 'restore the files with `kubeadm init phase control-plane|etcd|kubeconfig`, or run `kubeadm reset` on the host',
     };
   }
-  if (w.role === 'control-plane' && w.files === 'none' && w.etcdData && member === undefined) {
+  if (state.role === 'control-plane' && state.files === 'none' && state.etcdData && member === undefined) {
     return {
-      refuse: `${w.name} holds etcd data that is no member of this cluster`,
-      fix: 'save or move away what is in its etcd data directory, then run again',
+      refuse: `${state.name} has etcd data but is not a member of this cluster`,
+      fix: 'move the contents of its etcd data directory elsewhere, then run again',
     };
   }
   return undefined;
 }
 
-/** A host that is bare, or on which kubeadm died, or that was reset half-way. */
-function unsettled(w: JoinState, member: EtcdMember | undefined): JoinDecision {
-  const bare = w.files === 'none' && !w.etcdData && !w.abandoned;
+/** Plans for a host that is clean, partly joined or partly reset. */
+function planJoin(state: JoinState, member: EtcdMember | undefined): JoinDecision {
+  const isClean = state.files === 'none' && !state.etcdData && !state.abandoned;
   const steps: JoinStep[] = [];
-  // A kubelet that still reports from a bare host is either the echo of the old one, or another machine of that name.
-  if (bare && w.node?.ready === true) steps.push('wait-not-ready');
+  // A Ready Node for a clean host is either a stale status or another machine with the same name.
+  if (isClean && state.node?.ready === true) steps.push('wait-not-ready');
   if (member !== undefined) steps.push('remove-member');
-  if (!bare) steps.push('reset-host');
-  if (w.node !== undefined) steps.push('delete-node');
+  if (!isClean) steps.push('reset-host');
+  if (state.node !== undefined) steps.push('delete-node');
   steps.push('join');
-  return { steps, why: reason(w, member, bare) };
+  return { steps, why: describeJoinReason(state, member, isClean) };
 }
 
-function reason(w: JoinState, member: EtcdMember | undefined, bare: boolean): string {
-  if (!bare) return 'a join or reset broke off here';
-  if (w.node !== undefined) return 'the machine was built anew under its old name';
-  if (member !== undefined) return `etcd still lists ${describeMember(member)}, but the host is bare`;
-  return 'the host is bare';
+function describeJoinReason(state: JoinState, member: EtcdMember | undefined, isClean: boolean): string {
+  if (!isClean) return 'a previous join or reset was interrupted';
+  if (state.node !== undefined) return 'the host was rebuilt under the name of an existing Node';
+  if (member !== undefined) return `etcd still lists ${describeMember(member)}, but the host has no kubeadm files`;
+  return 'the host has not joined the cluster yet';
 }
 
-/** Every file is there. */
-function settled(w: JoinState, member: EtcdMember | undefined): JoinDecision {
-  if (w.abandoned) return unsettled(w, member);
-  const controlPlane = w.role === 'control-plane';
-  if (controlPlane && w.members !== undefined && member === undefined) {
-    const steps: JoinStep[] = ['reset-host', ...(w.node === undefined ? [] : ['delete-node' as const]), 'join'];
+/** Plans for a host that has all of kubeadm's files. */
+function planRepair(state: JoinState, member: EtcdMember | undefined): JoinDecision {
+  if (state.abandoned) return planJoin(state, member);
+  const isControlPlane = state.role === 'control-plane';
+  if (isControlPlane && state.members !== undefined && member === undefined) {
+    const steps: JoinStep[] = ['reset-host', ...(state.node === undefined ? [] : ['delete-node' as const]), 'join'];
     return { steps, why: 'its etcd member was removed from the cluster' };
   }
   const steps: JoinStep[] = [];
-  const why: string[] = [];
-  if (w.node === undefined || w.kubelet === 'stopped') {
+  const reasons: string[] = [];
+  if (state.node === undefined || state.kubelet === 'stopped') {
     steps.push('restart-kubelet');
-    why.push(w.node === undefined ? 'its Node was deleted while it ran' : 'its kubelet does not run');
+    reasons.push(state.node === undefined ? 'its Node object was deleted' : 'its kubelet is not running');
   }
   if (member?.learner === true) {
     steps.push('promote-member');
-    why.push('its etcd member still learns');
+    reasons.push('its etcd member is still a learner');
   } else if (member?.name === '') {
     steps.push('await-member');
-    why.push('its etcd member has not started yet');
+    reasons.push('its etcd member has not started yet');
   }
-  if (controlPlane && w.node?.controlPlane !== true) {
+  if (isControlPlane && state.node?.controlPlane !== true) {
     steps.push('mark');
-    why.push('its Node is not marked as a control plane');
+    reasons.push('its Node lacks the control-plane label');
   }
-  if (w.node?.lease !== undefined) {
+  if (state.node?.lease !== undefined) {
     steps.push('end-cordon');
-    why.push(`a run that did not end had cordoned it (${w.node.lease})`);
+    reasons.push(`an interrupted run left it cordoned (${state.node.lease})`);
   }
-  return steps.length === 0 ? done : { steps, why: why.join('; ') };
+  return steps.length === 0 ? alreadyJoined : { steps, why: reasons.join('; ') };
 }

@@ -3,21 +3,21 @@ import { planned } from '../internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 
-/** Where the cluster's DNS runs, and where it could. */
+/** Where the CoreDNS pods run, and where they could run. */
 export interface DnsPlacement {
-  /** Nodes that are Ready and take pods */
+  /** Nodes that are Ready and schedulable. */
   readonly nodes: readonly string[];
-  /** pods of CoreDNS that are there to stay, each with its Node */
+  /** CoreDNS pods that are not terminating. */
   readonly pods: readonly { readonly name: string; readonly node: string }[];
-  /** the Nodes that there were when it was last spread */
+  /** The Nodes that existed at the last attempt. */
   readonly tried: string;
 }
 
 const kind = 'coredns';
-const id = 'on more than one Node';
-const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'on several' }];
+const id = 'pod placement';
+const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'spread over several Nodes' }];
 
-/** For `--check` before there is a cluster. */
+/** Replaces `dnsSpread` under `--check`, before the cluster exists. */
 export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, changes);
 
 const annotation = 'konverge/dns-spread';
@@ -29,9 +29,9 @@ const template = [
 ].join('{"@@\\n"}');
 
 /**
- * The pods of CoreDNS are not all on one Node, as they are when only that one had a network when they were made. One of them is
- * deleted, and the scheduler puts the next one elsewhere (kubeadm gives them an anti-affinity); the others go on answering. Where
- * it comes back to the same Node, that is the cluster's wish: it is tried once for the Nodes that there are. `verify` tells.
+ * Spreads CoreDNS over several Nodes. All its pods land on one Node if only that Node had a network when they were
+ * created. One pod is deleted while the others keep serving, and kubeadm's anti-affinity rule moves its replacement.
+ * The scheduler may choose the same Node again, so this is tried once per set of Nodes; `verify` reports the result.
  */
 export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows: template };
@@ -44,34 +44,36 @@ export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
         sh`${readRows(listing)}
 printf '%s\n' "$rows"`,
       ),
-      parse: (out) => placesIn(out.toString('utf8')),
+      parse: (out) => parsePlacement(out.toString('utf8')),
     },
-    diff: (places) => (isTogether(places) && places.tried !== namesOf(places) ? changes : []),
-    async apply(host, places) {
-      const [pod] = places.pods;
+    diff: (placement) => (isOnOneNode(placement) && placement.tried !== joinNodeNames(placement) ? changes : []),
+    async apply(host, placement) {
+      const [pod] = placement.pods;
       if (pod === undefined) return;
       await host.run(
         sh`${defineKubectl(api)}
 k -n kube-system delete pod --wait=false ${pod.name} &&
-k -n kube-system annotate --overwrite deployment coredns ${`${annotation}=${namesOf(places)}`}`,
-        { what: `CoreDNS leaves ${pod.node} in part` },
+k -n kube-system annotate --overwrite deployment coredns ${`${annotation}=${joinNodeNames(placement)}`}`,
+        { what: `reschedule one CoreDNS pod from ${pod.node}` },
       );
     },
   };
 }
 
-const namesOf = ({ nodes }: DnsPlacement): string => nodes.toSorted().join(',');
+const joinNodeNames = ({ nodes }: DnsPlacement): string => nodes.toSorted().join(',');
 
-const isTogether = ({ nodes, pods }: DnsPlacement): boolean =>
+const isOnOneNode = ({ nodes, pods }: DnsPlacement): boolean =>
   nodes.length > 1 && pods.length > 1 && new Set(pods.map(({ node }) => node)).size === 1 && pods[0]?.node !== '';
 
-function placesIn(text: string): DnsPlacement {
+function parsePlacement(text: string): DnsPlacement {
   const [nodes = [], [tried = ''] = [], pods = []] = text
     .split(/^@@$/m)
     .map((part) => part.split('\n').filter((line) => line !== ''));
   const rows = (lines: readonly string[]): readonly (readonly string[])[] => lines.map((line) => line.split('|'));
   return {
-    nodes: rows(nodes).flatMap(([name = '', is, isCordoned]) => (is === 'True' && isCordoned !== 'true' ? [name] : [])),
+    nodes: rows(nodes).flatMap(([name = '', readyStatus, isCordoned]) =>
+      readyStatus === 'True' && isCordoned !== 'true' ? [name] : [],
+    ),
     pods: rows(pods).flatMap(([app, name = '', node = '', deleted = '']) =>
       app === 'kube-dns' && deleted === '' ? [{ name, node }] : [],
     ),

@@ -4,4 +4,4 @@ export * from '../compat/exports/kubernetes.ts';
 export { type ControlPlaneAccess, findHealthyControlPlane, hostApiServer } from './control-planes.ts';
 export { type ApiServer, defineKubectl } from './kubectl.ts';
 export { adminConf } from './paths.ts';
-export { waitForCrds, waitForNodesReady, waitForRollout } from './rollout.ts';
+export { waitForCrds, waitForNodesReady, waitForRollout } from './waits.ts';

@@ -1,9 +1,7 @@
 // What built-in roles and cluster/ use of lib/kubernetes. This module is not a package export.
 
-export { caCertHash } from './ca-hash.ts';
-export { applyClusterManifest, type ClusterManifest } from './cluster-manifest.ts';
-export { mergeConfigFields } from './component-config.ts';
-export { configMapEntry } from './config-map.ts';
+export { applyClusterManifest, type ClusterManifest, parseDocuments } from './cluster-manifest.ts';
+export { configMapEntry, mergeConfigFields } from './component-config.ts';
 export {
   type ControlPlaneAccess,
   checkHostInGroup,
@@ -21,14 +19,18 @@ export {
 } from './control-planes.ts';
 export { decideJoin, findEtcdMember, type JoinDecision, type JoinState, type JoinStep } from './decide-join.ts';
 export { dnsSpread, plannedDnsSpread } from './dns-spread.ts';
-export { parseDocuments } from './documents.ts';
 export { type Cordon, uncordonedNode } from './drain/cordon.ts';
 export { type DrainOptions, drainedNode, drainPrecondition, drainPreviewProbe } from './drain/drain.ts';
 export { type EndpointState, endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from './endpoint.ts';
-export { etcdClientOptions } from './etcd/access.ts';
-export { defineExternalEtcdctl, defineStackedEtcdctl, etcdctlPath } from './etcd/etcdctl.ts';
-export { transferLeadership } from './etcd/hand-over.ts';
-export { promoteEtcdMember, removeEtcdMember } from './etcd/member-changes.ts';
+export {
+  defineEtcdTools,
+  defineExternalEtcdctl,
+  defineStackedEtcdctl,
+  etcdClientOptions,
+  etcdctlPath,
+  installEtcdTools,
+} from './etcd/etcdctl.ts';
+export { promoteEtcdMember, removeEtcdMember, transferLeadership } from './etcd/member-changes.ts';
 export {
   checkMemberRemoval,
   describeMember,
@@ -39,12 +41,15 @@ export {
   quorumSize,
   type RemovalCheck,
 } from './etcd/members.ts';
-export { defineEtcdTools, installEtcdTools } from './etcd/programs.ts';
-export { type EtcdState, etcdStateProbe, findEtcdProblems, findLeader, raftLag } from './etcd/state.ts';
-export { type MemberStatus } from './etcd/status.ts';
-export { deleteNode } from './forget.ts';
-export { buildInitConfig, buildJoinConfig } from './kubeadm/config.ts';
-export { type Machine } from './kubeadm/config-input.ts';
+export {
+  type EtcdState,
+  etcdStateProbe,
+  findEtcdProblems,
+  findLeader,
+  type MemberStatus,
+  raftLag,
+} from './etcd/state.ts';
+export { buildInitConfig, buildJoinConfig, caCertHash, type Machine, validateKubeadmConfig } from './kubeadm/config.ts';
 export { resetHost, resetPrecondition } from './kubeadm/reset.ts';
 export {
   type ClusterSettings,
@@ -58,7 +63,6 @@ export {
   type Taint,
   type Topology,
 } from './kubeadm/settings.ts';
-export { validateKubeadmConfig } from './kubeadm/validated.ts';
 export {
   classifyKubeadmFiles,
   type HostRole,
@@ -69,7 +73,15 @@ export {
 export { type ApiServer, checkKubeletHealth, defineCurlAsKubelet, defineKubectl } from './kubectl.ts';
 export { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 export { type ClusterMembership, membershipProbe } from './membership.ts';
-export { type NodeSummary, nodeRows, nodesTemplate, nodeTemplate, parseNode } from './nodes.ts';
+export {
+  deleteNode,
+  kubeletHeartbeatProbe,
+  type NodeSummary,
+  nodeRows,
+  nodesTemplate,
+  nodeTemplate,
+  parseNode,
+} from './nodes.ts';
 export {
   adminConf,
   bootstrapConf,
@@ -87,8 +99,6 @@ export {
 } from './paths.ts';
 export { definePort, includesTcpPort, type NodeRoles, type Port, portSchema, requiredPorts } from './ports.ts';
 export { awaitBoth, type HostQueryResult, ifReachable, listOtherHosts, queryHosts, tryConnect } from './query-hosts.ts';
-export { kubeletHeartbeatProbe } from './reports.ts';
-export { waitForCrds, waitForNodesReady, waitForRollout } from './rollout.ts';
 export {
   controlPlaneComponents,
   printCrashLogs,
@@ -97,14 +107,23 @@ export {
   type StaticPod,
   staticPodManifestPath,
 } from './static-pod.ts';
-export { decideUpgradeStep, needsAddonUpgrade, type UpgradeStep } from './upgrade/decide-upgrade.ts';
-export { compareReleases, type Hindrance, skewHindrances } from './upgrade/skew.ts';
+export { checkVersionSkew } from './upgrade/skew.ts';
 export {
   type ClusterVersions,
   type ControlPlanePod,
   clusterVersionsProbe,
   configuredVersion,
+  decideUpgradeStep,
+  needsAddonUpgrade,
   parseImageVersion,
+  type UpgradeStep,
 } from './upgrade/versions.ts';
-export { atLeast, minorOf } from './version.ts';
-export { waitForApiServer, waitForEtcdMember, waitForNodeNotReady, waitForNodeRegistered } from './waits.ts';
+export {
+  waitForApiServer,
+  waitForCrds,
+  waitForEtcdMember,
+  waitForNodeNotReady,
+  waitForNodeRegistered,
+  waitForNodesReady,
+  waitForRollout,
+} from './waits.ts';

@@ -14,28 +14,28 @@ import {
   resetMarker,
 } from './paths.ts';
 
-/** What one host says of itself: the files kubeadm leaves, the kubelet, its own API server. */
+/** The local state of a host: kubeadm's files, the kubelet and its own API server. */
 export interface KubeadmState {
-  /** those of kubeadm's files that are there, in full */
+  /** Absolute paths of the kubeadm files that exist. */
   readonly files: ReadonlySet<string>;
-  /** KiB in etcd's data directory, when it holds a member */
+  /** Size of the etcd data directory in KiB, if it holds member data. */
   readonly etcdData: number | undefined;
-  /** hex sha256 of the cluster's CA certificate as this host has it */
+  /** Hex SHA-256 of this host's copy of the cluster CA certificate. */
   readonly ca: string | undefined;
-  /** the API that the kubelet talks to: `https://10.0.0.5:8443` */
+  /** The API server URL in kubelet.conf, such as `https://10.0.0.5:8443`. */
   readonly server: string | undefined;
   readonly kubelet: 'healthy' | 'unhealthy' | 'stopped';
-  /** undefined = this host runs none that admin.conf fits to */
+  /** Undefined if the host has no admin.conf. */
   readonly api: 'ready' | 'failing' | undefined;
-  /** kubeadm has stored its configuration in the cluster: init got that far */
+  /** Whether init got as far as storing the kubeadm-config ConfigMap. */
   readonly configured: boolean;
-  /** its own Node, asked with the kubelet's own credentials; undefined = none, or it could not ask */
+  /** The host's Node, read with the kubelet's credentials. Undefined if it is missing or cannot be read. */
   readonly node: NodeSummary | undefined;
   readonly initUnfinished: boolean;
   readonly resetUnfinished: boolean;
 }
 
-const known = [
+const kubeadmFiles = [
   adminConf,
   '/etc/kubernetes/super-admin.conf',
   kubeletConf,
@@ -48,15 +48,15 @@ const known = [
 ];
 
 /**
- * One script that only reads; every answer is a line of its own. Without kubectl only the files and the kubelet speak. `dataDir` undefined:
- * kubeadm runs no etcd here.
+ * Reads the state with one script that prints a line per fact. Without kubectl it reports only the files and the
+ * kubelet. `dataDir` is undefined with external etcd.
  */
 export function kubeadmStateProbe(name: string, server: ApiServer, dataDir: string | undefined): Probe<KubeadmState> {
-  return { script: lookAround(name, server, dataDir), parse: (out) => parseWitness(out.toString('utf8')) };
+  return { script: stateScript(name, server, dataDir), parse: (out) => parseState(out.toString('utf8')) };
 }
 
-function lookAround(name: string, server: ApiServer, dataDir: string | undefined): Script {
-  return sh`for f in ${known}; do [ ! -e "$f" ] || echo "file $f"; done
+function stateScript(name: string, server: ApiServer, dataDir: string | undefined): Script {
+  return sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
 find /etc/kubernetes/pki -type f -printf 'file %p\n' 2>/dev/null
 ${dataDir === undefined ? sh`:` : sh`[ ! -d ${dataDir}/member ] || echo "data $(du -sk ${dataDir} 2>/dev/null)"`}
 [ ! -f ${caFile} ] || echo "ca $(sha256sum <${caFile})"
@@ -80,23 +80,23 @@ if [ -f ${kubeletConf} ]; then
     --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
   printf 'node %s\n' "$node"
 fi
-${ownApi(server)}
+${apiStateScript(server)}
 exit 0`;
 }
 
-/** The same of its API server alone, which many want to know of many. */
+/** Reads only the API server's state. This is cheaper, and many hosts run it against each control-plane node. */
 export const apiStateProbe = (
   server: ApiServer,
 ): Probe<Pick<KubeadmState, 'api' | 'configured' | 'initUnfinished'>> => ({
   script: sh`[ ! -e ${initMarker} ] || echo unfinished init
 command -v kubectl >/dev/null 2>&1 || exit 0
-${ownApi(server)}
+${apiStateScript(server)}
 exit 0`,
-  parse: (out) => parseWitness(out.toString('utf8')),
+  parse: (out) => parseState(out.toString('utf8')),
 });
 
-/** Every kubelet may read kubeadm's configuration: it joined by it. */
-const ownApi = ({ address, port }: ApiServer): Script => sh`if [ -f ${adminConf} ]; then
+/** Every kubelet may read the kubeadm-config ConfigMap, which it needs in order to join. */
+const apiStateScript = ({ address, port }: ApiServer): Script => sh`if [ -f ${adminConf} ]; then
   ${defineKubectl({ address, port })}
   api=${`https://${address}:${port}`}
   if peek "$api/readyz" "$api/api/v1/namespaces/kube-system/configmaps/kubeadm-config" >/dev/null; then
@@ -110,25 +110,25 @@ const ownApi = ({ address, port }: ApiServer): Script => sh`if [ -f ${adminConf}
   fi
 fi`;
 
-function parseWitness(text: string): KubeadmState {
-  const said = text.split('\n').map((line) => {
-    const [word = '', ...rest] = line.split(' ');
-    return { word, rest: rest.join(' ').trim() };
+function parseState(text: string): KubeadmState {
+  const entries = text.split('\n').map((line) => {
+    const [key = '', ...rest] = line.split(' ');
+    return { key, value: rest.join(' ').trim() };
   });
-  const one = (word: string): string | undefined => said.find((line) => line.word === word)?.rest;
-  const unfinished = said.filter(({ word }) => word === 'unfinished').map(({ rest }) => rest);
-  const kubelet = one('kubelet');
-  const api = one('api');
-  const data = one('data');
+  const lookup = (key: string): string | undefined => entries.find((line) => line.key === key)?.value;
+  const unfinished = entries.filter(({ key }) => key === 'unfinished').map(({ value }) => value);
+  const kubelet = lookup('kubelet');
+  const api = lookup('api');
+  const data = lookup('data');
   return {
-    files: new Set(said.filter(({ word }) => word === 'file').map(({ rest }) => rest)),
+    files: new Set(entries.filter(({ key }) => key === 'file').map(({ value }) => value)),
     etcdData: data === undefined ? undefined : Number.parseInt(data, 10),
-    ca: one('ca')?.slice(0, 64),
-    server: one('server'),
+    ca: lookup('ca')?.slice(0, 64),
+    server: lookup('server'),
     kubelet: kubelet === 'healthy' || kubelet === 'unhealthy' ? kubelet : 'stopped',
     api: api === 'ready' || api === 'failing' ? api : undefined,
-    configured: one('configured') !== undefined,
-    node: parseNode(one('node') ?? ''),
+    configured: lookup('configured') !== undefined,
+    node: parseNode(lookup('node') ?? ''),
     initUnfinished: unfinished.includes('init'),
     resetUnfinished: unfinished.includes('reset'),
   };
@@ -142,21 +142,21 @@ const controlPlaneFiles = (topology: Topology): readonly string[] => {
   const all = [...workerFiles, adminConf, ...controlPlaneManifests];
   return topology === 'stacked' ? all : all.filter((path) => path !== etcdManifest);
 };
-const ownAuthority = /^\/etc\/kubernetes\/pki\/(etcd\/)?(ca|front-proxy-ca|sa)\.(crt|key|pub)$/;
+const caFilePattern = /^\/etc\/kubernetes\/pki\/(etcd\/)?(ca|front-proxy-ca|sa)\.(crt|key|pub)$/;
 
-/** `none`; `some`: it never had a kubelet.conf; `kubelet`: it has one, but something is missing; `all`: complete. */
+/** Returns `none`, `some` (no kubelet.conf), `kubelet` (kubelet.conf exists but other files are missing) or `all`. */
 export function classifyKubeadmFiles(
   files: ReadonlySet<string>,
   role: HostRole,
   topology: Topology = 'stacked',
 ): FileState {
-  const wanted = role === 'worker' ? workerFiles : controlPlaneFiles(topology);
-  if (wanted.every((path) => files.has(path))) return 'all';
+  const required = role === 'worker' ? workerFiles : controlPlaneFiles(topology);
+  if (required.every((path) => files.has(path))) return 'all';
   if (files.has(kubeletConf)) return 'kubelet';
   return files.size === 0 ? 'none' : 'some';
 }
 
-/** Nothing but a CA, which the operator may have put there for the first init to use. */
+/** Whether there are only CA files, which an operator may supply for the first `kubeadm init`. */
 export function hasOnlyCaFiles(files: ReadonlySet<string>): boolean {
-  return [...files].every((path) => ownAuthority.test(path));
+  return [...files].every((path) => caFilePattern.test(path));
 }

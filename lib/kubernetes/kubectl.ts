@@ -1,16 +1,21 @@
 import { type Script, scaledTimeout, sh } from '../index.ts';
 import { adminConf, caFile, kubeletClientFile } from './paths.ts';
 
-/** The API server of one control plane itself, not the load balancer: what is asked is what that host answers. */
+/** The API server of one control-plane node, addressed directly rather than through the load balancer. */
 export interface ApiServer {
   readonly address: string;
   readonly port: number;
 }
 
+/** An API server with the name of its node. */
+export type NamedApiServer = { readonly name: string } & ApiServer;
+
 /**
- * Defines the shell function `peek URL…`, which prints what a server says there: as the host's kubelet, whom every API server
- * lets read /readyz and /version. curl starts in a tenth of kubectl's time. It fails where there is no curl, no such certificate
- * or no good answer: then kubectl is asked, and says why.
+ * Defines the shell function `peek URL...`, which runs curl with the kubelet's client certificate. Every API server
+ * lets kubelets read /readyz and /version, and curl starts ten times faster than kubectl. It fails silently without
+ * curl, the certificate or a successful response; callers then fall back to kubectl, which reports the reason.
+ * The scheduled backup script embeds this text and that of `defineKubectl`: any edit rewrites that file on users'
+ * hosts.
  */
 export const defineCurlAsKubelet = sh`peek() {
   [ -r ${kubeletClientFile} ] && command -v curl >/dev/null || return
@@ -18,8 +23,8 @@ export const defineCurlAsKubelet = sh`peek() {
 }`;
 
 /**
- * Defines the shell function `k`: kubectl as cluster admin against one API server, given up after `seconds`.
- * The caller runs on a control plane.
+ * Defines the shell function `k`, which runs kubectl as cluster admin against one API server and times out after
+ * `seconds`. The script must run on a control-plane node.
  */
 export function defineKubectl({ address, port }: ApiServer, seconds = 30): Script {
   const server = `https://${address}:${port}`;
@@ -30,10 +35,10 @@ k() {
 }`;
 }
 
-/** Exits 0 when the host's kubelet says that it is well. */
+/** Exits 0 if the host's kubelet is healthy. */
 export const checkKubeletHealth: Script = sh`[ "$(curl -s --noproxy '*' --max-time ${scaledTimeout(3)} http://127.0.0.1:10248/healthz)" = ok ]`;
 
-/** Exits 0 when this API server, asked directly, says that it is ready; says what it answered when not. */
+/** Exits 0 if the API server is ready, and prints its error otherwise. */
 export function checkApiReady(server: ApiServer): Script {
   return sh`${defineKubectl(server)}
 k get --raw /readyz >/dev/null`;

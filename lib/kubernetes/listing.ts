@@ -3,71 +3,74 @@ import { lines, type Resource, type Script, sh } from '../index.ts';
 import { batchable, type ProbeBatch, splitOutput } from '../internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
-/** What a question wants to know of all objects of some kinds. */
+/** The fields that a probe needs from all objects of some kinds. */
 export interface Listing {
   readonly api: ApiServer;
   readonly namespace: string;
-  /** `nodes`, `pods` */
+  /** For example `nodes` or `pods`. */
   readonly kinds: readonly string[];
-  /** kubectl's jsonpath over a List in which other kinds may be too */
+  /** JSONPath template over a List that may also contain other kinds. */
   readonly rows: string;
 }
 
-/** A line for each object of this kind. */
+/** Returns a template that prints one line per object of this kind. */
 export const jsonpathRows = (kind: string, fields: string): string =>
   `{range .items[?(@.kind=="${kind}")]}${fields}{"\\n"}{end}`;
 
-/** Afterwards `$rows` holds them, or the script has ended with 1. */
+/** Sets `$rows` to the listing, or exits with 1. */
 export const readRows = (listing: Listing): Script => sh`${defineKubectl(listing.api)}
-case \${rows_are-} in
-  known) ;;
-  denied) exit 1 ;;
-  *) rows=$(${get(listing)}) || exit 1 ;;
+case \${listing_status-} in
+  ok) ;;
+  failed) exit 1 ;;
+  *) rows=$(${listCommand(listing)}) || exit 1 ;;
 esac`;
 
-const get = ({ namespace, kinds, rows }: Listing): Script =>
+const listCommand = ({ namespace, kinds, rows }: Listing): Script =>
   sh`k -n ${namespace} get ${kinds.join(',')} -o ${`jsonpath=${rows}`}`;
 
-interface Asked {
+interface ListingQuery {
   readonly listing: Listing;
-  readonly question: Script;
+  readonly script: Script;
 }
 
-const byPlace = new Map<string, (asked: Asked) => Script>();
+const batchers = new Map<string, (query: ListingQuery) => Script>();
 
 /**
- * A question that begins with `readRows(listing)`. For all such of one trip one kubectl is started, which is most of what they cost in a
- * small cluster, and each kind is listed once, which is most of it in a large one.
+ * Wraps a probe script that starts with `readRows(listing)`. All such scripts in one round trip share one kubectl
+ * process, the main cost in a small cluster, and list each kind once, the main cost in a large one.
  */
-export function withSharedListing(listing: Listing, question: Script): Script {
+export function withSharedListing(listing: Listing, script: Script): Script {
   const { api, namespace } = listing;
-  const place = `${api.address} ${api.port} ${namespace}`;
-  const ask =
-    byPlace.get(place) ??
-    batchable<Asked>(
-      (asked) => asked.question,
-      (all) => together(listing, all),
+  const key = `${api.address} ${api.port} ${namespace}`;
+  const batcher =
+    batchers.get(key) ??
+    batchable<ListingQuery>(
+      (query) => query.script,
+      (queries) => buildBatch(listing, queries),
     );
-  byPlace.set(place, ask);
-  return ask({ listing, question });
+  batchers.set(key, batcher);
+  return batcher({ listing, script });
 }
 
-/** The same for the probe of a resource, as a gate. */
+/** Applies `withSharedListing` to the probe of a resource. */
 export const withSharedListingProbe = <State>(listing: Listing, resource: Resource<State>): Resource<State> => ({
   ...resource,
   probe: { ...resource.probe, script: withSharedListing(listing, resource.probe.script) },
 });
 
-function together({ api, namespace }: Listing, all: readonly Asked[]): ProbeBatch {
-  const mark = randomBytes(16).toString('hex');
-  const kinds = [...new Set(all.flatMap(({ listing }) => listing.kinds))];
-  const rows = all.map(({ listing }, i) => `{"${mark} ${i}\\n"}${listing.rows}{"\\n"}`).join('');
-  const each = all.map(
-    ({ question }, i) => sh`rows=$(printf '%s\n' "$all_rows" | sed -n ${`/^${mark} ${i}$/,/^${mark}/{/^${mark}/!p;}`})
-( ${question}
-); printf %s ${mark}"$?;"`,
+function buildBatch({ api, namespace }: Listing, queries: readonly ListingQuery[]): ProbeBatch {
+  const separator = randomBytes(16).toString('hex');
+  const kinds = [...new Set(queries.flatMap(({ listing }) => listing.kinds))];
+  const rows = queries.map(({ listing }, i) => `{"${separator} ${i}\\n"}${listing.rows}{"\\n"}`).join('');
+  const scripts = queries.map(
+    (
+      { script },
+      i,
+    ) => sh`rows=$(printf '%s\n' "$all_rows" | sed -n ${`/^${separator} ${i}$/,/^${separator}/{/^${separator}/!p;}`})
+( ${script}
+); printf %s ${separator}"$?;"`,
   );
-  const first = sh`${defineKubectl(api)}
-if all_rows=$(${get({ api, namespace, kinds, rows })} 2>/dev/null); then rows_are=known; else rows_are=denied; fi`;
-  return { script: lines(first, ...each), answers: (out) => splitOutput(out, mark, all.length) };
+  const listAll = sh`${defineKubectl(api)}
+if all_rows=$(${listCommand({ api, namespace, kinds, rows })} 2>/dev/null); then listing_status=ok; else listing_status=failed; fi`;
+  return { script: lines(listAll, ...scripts), answers: (out) => splitOutput(out, separator, queries.length) };
 }

@@ -1,33 +1,34 @@
 import { type Probe, scaledTimeout, sh } from '../index.ts';
 import { defineStackedEtcdctl } from './etcd/etcdctl.ts';
 import { type EtcdMember, parseMembers } from './etcd/members.ts';
-import type { ApiServer } from './kubectl.ts';
+import type { NamedApiServer } from './kubectl.ts';
 import { type NodeSummary, nodesTemplate, parseNode } from './nodes.ts';
 import { caFile } from './paths.ts';
 
-/** What the cluster says of one host, asked on a healthy control plane. */
+/** The cluster's view of one host, read on a healthy control-plane node. */
 export interface ClusterMembership {
   readonly node: NodeSummary | undefined;
-  /** every member; undefined when etcd was not asked */
+  /** All etcd members, or undefined if etcd was not queried. */
   readonly members: readonly EtcdMember[] | undefined;
-  /** hex sha256 of the CA certificate */
+  /** Hex SHA-256 of the CA certificate. */
   readonly ca: string;
-  /** the CA certificate itself */
   readonly caPem: string;
 }
 
 export interface MembershipQuery {
-  /** name of the Node that is asked about */
+  /** Name of the Node to look up. */
   readonly about: string;
-  /** the control plane that is asked */
-  readonly via: { readonly name: string } & ApiServer;
+  /** The control-plane node to query. */
+  readonly via: NamedApiServer;
   readonly etcd: boolean;
 }
 
-/** Read-only; fails (ProbeFailed) when the API or etcd does not answer, since silence must not pass for "no". */
+/**
+ * Fails with ProbeFailed if the API server or etcd does not respond, so that an outage never reads as "not a member".
+ */
 export function membershipProbe({ about, via, etcd }: MembershipQuery): Probe<ClusterMembership> {
-  // The same words for every host, so that a run asks once for all of them. Variables and not files: a probe leaves no trace.
-  // Right after init (or a restart) the API is ready before the kubelet has shown it etcd's pod.
+  // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
+  // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
   const members = sh`n=0
 until members=$(e member list -w json 2>/dev/null); do
   n=$((n + 1)); [ $n -lt ${scaledTimeout(20)} ] || { e member list -w json; exit 1; }
@@ -44,11 +45,11 @@ $nodes" "members
 $members" "health
 $health" "ca $(sha256sum <${caFile} | cut -c1-64)"
 cat ${caFile}`,
-    parse: (out) => parseCluster(out.toString('utf8'), about, etcd),
+    parse: (out) => parseMembership(out.toString('utf8'), about, etcd),
   };
 }
 
-function parseCluster(text: string, about: string, etcd: boolean): ClusterMembership {
+function parseMembership(text: string, about: string, etcd: boolean): ClusterMembership {
   const parts = new Map<string, string>();
   for (const part of text.split(/^@@ /m).slice(1)) {
     const end = part.indexOf('\n');
@@ -56,14 +57,14 @@ function parseCluster(text: string, about: string, etcd: boolean): ClusterMember
     if (value !== undefined) parts.set(`${name} hash`, value);
     parts.set(name, part.slice(end + 1).trim());
   }
-  const of = (name: string): string => parts.get(name) ?? '';
+  const section = (name: string): string => parts.get(name) ?? '';
   return {
-    node: of('nodes')
+    node: section('nodes')
       .split('\n')
       .map(parseNode)
       .find((node) => node?.name === about),
-    members: etcd ? parseMembers(of('members'), of('health')) : undefined,
-    ca: of('ca hash'),
-    caPem: of('ca'),
+    members: etcd ? parseMembers(section('members'), section('health')) : undefined,
+    ca: section('ca hash'),
+    caPem: section('ca'),
   };
 }

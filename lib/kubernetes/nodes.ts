@@ -1,78 +1,118 @@
 import { z } from 'zod';
+import { command, type Probe, type Resource, sh } from '../index.ts';
 import { cordonAnnotation } from './drain/cordon.ts';
+import { type ApiServer, defineKubectl, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows } from './listing.ts';
 
-/** What a Node object says, as far as joining and verifying need it. */
+/** The fields of a Node that joining and verification need. */
 export interface NodeSummary {
   readonly name: string;
   readonly ready: boolean;
   readonly internalIP: string | undefined;
-  /** kubelet's version, without the `v` */
+  /** Kubelet version, without the `v`. */
   readonly version: string;
-  /** it carries the label of a control plane */
+  /** Whether it has the control-plane label. */
   readonly controlPlane: boolean;
-  /** hard no: the network is not there; false or unknown otherwise */
+  /** True only if the NetworkUnavailable condition is True. */
   readonly networkUnavailable: boolean;
-  /** for what konverge has cordoned it; undefined = it has not */
+  /** The value of the cordon annotation, or undefined if konverge has not cordoned the Node. */
   readonly lease: string | undefined;
 }
 
-const statusOf = (type: string): string => `{.status.conditions[?(@.type=="${type}")].status}`;
+const conditionField = (type: string): string => `{.status.conditions[?(@.type=="${type}")].status}`;
 const fields = [
   '{.metadata.name}',
-  statusOf('Ready'),
+  conditionField('Ready'),
   '{.status.addresses[?(@.type=="InternalIP")].address}',
   '{.status.nodeInfo.kubeletVersion}',
   '{.metadata.labels}',
-  statusOf('NetworkUnavailable'),
+  conditionField('NetworkUnavailable'),
   `{.metadata.annotations.${cordonAnnotation}}`,
 ];
 
-/** kubectl -o value for one Node: one line, fields parted by `|`. jsonpath, since a whole Node is 15 KiB of JSON. */
+/** kubectl output format that prints a Node as one `|`-separated line. The full JSON is about 15 KiB. */
 export const nodeTemplate = `jsonpath=${fields.join('|')}`;
-/** The same for each Node in a list, within a template: other kinds may be in it too. */
+/** The same fields for each Node of a List that may also contain other kinds. */
 export const nodeRows = jsonpathRows('Node', fields.join('|'));
 export const nodesTemplate = `jsonpath=${nodeRows}`;
 
-const condition = z.object({ type: z.string(), status: z.string() });
-const words = z.record(z.string(), z.string()).default({});
-const node = z.object({
-  metadata: z.object({ name: z.string(), labels: words, annotations: words }),
+const conditionSchema = z.object({ type: z.string(), status: z.string() });
+const stringMap = z.record(z.string(), z.string()).default({});
+const nodeSchema = z.object({
+  metadata: z.object({ name: z.string(), labels: stringMap, annotations: stringMap }),
   status: z.object({
-    conditions: z.array(condition).default([]),
+    conditions: z.array(conditionSchema).default([]),
     addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]),
     nodeInfo: z.object({ kubeletVersion: z.string() }),
   }),
 });
 
-/** A Node as the API gives it to who asks without kubectl, as a line of `nodeTemplate`. */
-function asLine(json: string): string {
-  const { metadata, status } = node.parse(JSON.parse(json));
-  const is = (type: string): string => status.conditions.find((each) => each.type === type)?.status ?? '';
+/** Converts a Node in JSON, as curl receives it, to a line of `nodeTemplate`. */
+function jsonToLine(json: string): string {
+  const { metadata, status } = nodeSchema.parse(JSON.parse(json));
+  const conditionStatus = (type: string): string =>
+    status.conditions.find((condition) => condition.type === type)?.status ?? '';
   return [
     metadata.name,
-    is('Ready'),
+    conditionStatus('Ready'),
     status.addresses.find(({ type }) => type === 'InternalIP')?.address ?? '',
     status.nodeInfo.kubeletVersion,
     Object.keys(metadata.labels).join(' '),
-    is('NetworkUnavailable'),
+    conditionStatus('NetworkUnavailable'),
     metadata.annotations[cordonAnnotation] ?? '',
   ].join('|');
 }
 
-/** One line of `nodeTemplate`, or a Node in JSON; undefined when it holds no Node. */
+/** Parses a line of `nodeTemplate` or a Node in JSON. Returns undefined for empty input. */
 export function parseNode(text: string): NodeSummary | undefined {
-  const line = text.startsWith('{') ? asLine(text) : text;
-  const [name = '', ready, address = '', version = '', labels = '', network, lease = ''] = line.trim().split('|');
+  const line = text.startsWith('{') ? jsonToLine(text) : text;
+  const [name = '', ready, address = '', version = '', labels = '', network, annotation = ''] = line.trim().split('|');
   if (name === '') return undefined;
   return {
     name,
     ready: ready === 'True',
-    // Dual stack has two; the first is the one that --node-ip names first.
+    // A dual-stack Node has two addresses, in the order of --node-ip.
     internalIP: address.split(' ')[0] || undefined,
     version: version.replace(/^v/, ''),
     controlPlane: /node-role\.kubernetes\.io\/(control-plane|master)\b/.test(labels),
     networkUnavailable: network === 'True',
-    lease: lease === '' ? undefined : lease,
+    lease: annotation === '' ? undefined : annotation,
   };
 }
+
+/**
+ * Deletes a Node and its pods, none of which may still be running. Garbage collection would be too late: a rejoining
+ * host would adopt the pods, and kubeadm reads the etcd endpoints from mirror pods.
+ */
+export function deleteNode(name: string, via: NamedApiServer): Resource<unknown> {
+  const pods = sh`--all-namespaces --field-selector spec.nodeName=${name}`;
+  return command(`delete Node ${name} and its pods`, {
+    unless: sh`${defineKubectl(via)}
+node=$(k get node ${name} --ignore-not-found -o name) && [ -z "$node" ] || exit 1
+pods=$(k get pods ${pods} -o name) && [ -z "$pods" ]`,
+    run: sh`${defineKubectl(via)}
+k delete node ${name} --ignore-not-found || exit 1
+k delete pods ${pods} --force --grace-period=0`,
+  });
+}
+
+/**
+ * Detects whether a kubelet is sending heartbeats for this Node. A kubelet renews its Lease four times per lease
+ * duration, and a negative result takes one duration. The Node's status lags by a minute, or more after a restore.
+ * @see https://kubernetes.io/docs/concepts/architecture/leases/#node-heart-beats
+ */
+export const kubeletHeartbeatProbe = (name: string, via: ApiServer): Probe<boolean> => ({
+  script: sh`${defineKubectl(via)}
+lease() {
+  k -n kube-node-lease get lease ${name} --ignore-not-found -o 'jsonpath={.spec.renewTime} {.spec.leaseDurationSeconds}'
+}
+first=$(lease) || exit 1
+left=\${first##* }
+while [ "\${left:-0}" -gt 0 ]; do
+  sleep 5
+  left=$((left - 5))
+  now=$(lease) || exit 1
+  [ "$now" = "$first" ] || { echo yes; exit 0; }
+done`,
+  parse: (out) => out.toString('utf8').trim() === 'yes',
+});

@@ -1,31 +1,31 @@
 import { z } from 'zod';
 import { fields } from '../index.ts';
 
-/** Something of the cluster that a host listens on. */
+/** A port or IP protocol on which a cluster component listens. */
 export const portSchema = z.strictObject({
   /** `6443/tcp`, `30000-32767/udp`, or an IP protocol by its name in protocols(5) */
   what: fields.pattern(/^(\d{1,5}(-\d{1,5})?\/(tcp|udp|sctp)|[a-z]+)$/, 'is neither a port nor a protocol', '9100/tcp'),
-  /** the program that has it, as the kernel calls the process; absent = not known */
+  /** The name of the listening process, if known. */
   owner: z.string().optional(),
-  /** who speaks to it, and has to be let through by a firewall: the host alone, the hosts of the cluster, or clients from anywhere too */
+  /** The clients that a firewall must allow: the host itself, all cluster hosts, or any address. */
   askedBy: z.enum(['itself', 'hosts', 'anyone']),
 });
 
 export type Port = z.output<typeof portSchema>;
 
-/** What a host is in the cluster, as far as its ports depend on it. */
+/** The roles and settings that determine the ports of a host. */
 export interface NodeRoles {
   readonly controlPlane: boolean;
-  /** a Node of the cluster: more than a host of an external etcd */
+  /** False for a host that runs only external etcd. */
   readonly node: boolean;
-  /** a member of etcd runs here */
+  /** Whether the host runs an etcd member. */
   readonly etcd: boolean;
   readonly apiPort: number;
-  /** haproxy's; undefined = there is none */
+  /** The haproxy ports, or undefined without haproxy. */
   readonly balancer: { readonly port: number; readonly livenessPort: number } | undefined;
-  /** `30000-32767` */
+  /** For example `30000-32767`. */
   readonly nodePorts: string;
-  /** what the network plugin needs on every Node */
+  /** The ports that the network plugin needs on every Node. */
   readonly network: readonly Port[];
 }
 
@@ -35,27 +35,27 @@ export const definePort = (what: string, owner: string, askedBy: Port['askedBy']
   askedBy,
 });
 
-/** All that Kubernetes listens on: https://kubernetes.io/docs/reference/networking/ports-and-protocols/ */
-export function requiredPorts(duties: NodeRoles): readonly Port[] {
+/** Lists the ports of a host: https://kubernetes.io/docs/reference/networking/ports-and-protocols/ */
+export function requiredPorts(roles: NodeRoles): readonly Port[] {
   return [
-    ...(duties.node ? [...onNodes, ...duties.network] : []),
-    ...(duties.node
-      ? ['tcp', 'udp'].map((protocol) => definePort(`${duties.nodePorts}/${protocol}`, 'NodePorts', 'anyone'))
+    ...(roles.node ? [...commonPorts, ...roles.network] : []),
+    ...(roles.node
+      ? ['tcp', 'udp'].map((protocol) => definePort(`${roles.nodePorts}/${protocol}`, 'NodePorts', 'anyone'))
       : []),
-    ...(duties.controlPlane ? onControlPlanes(duties) : []),
-    ...(duties.etcd ? onMembers : []),
+    ...(roles.controlPlane ? controlPlanePorts(roles) : []),
+    ...(roles.etcd ? etcdPorts : []),
   ];
 }
 
-const onNodes: readonly Port[] = [
+const commonPorts: readonly Port[] = [
   definePort('10250/tcp', 'kubelet', 'hosts'),
   definePort('10248/tcp', 'kubelet'),
   definePort('10249/tcp', 'kube-proxy'),
-  // Its health, which load balancers ask.
+  // The health endpoint that load balancers poll.
   definePort('10256/tcp', 'kube-proxy', 'anyone'),
 ];
 
-function onControlPlanes({ apiPort, balancer }: NodeRoles): readonly Port[] {
+function controlPlanePorts({ apiPort, balancer }: NodeRoles): readonly Port[] {
   return [
     definePort(`${apiPort}/tcp`, 'kube-apiserver', 'anyone'),
     definePort('10257/tcp', 'kube-controller-manager', 'hosts'),
@@ -70,13 +70,13 @@ function onControlPlanes({ apiPort, balancer }: NodeRoles): readonly Port[] {
   ];
 }
 
-const onMembers: readonly Port[] = [
+const etcdPorts: readonly Port[] = [
   definePort('2379/tcp', 'etcd', 'hosts'),
   definePort('2380/tcp', 'etcd', 'hosts'),
   definePort('2381/tcp', 'etcd'),
 ];
 
-/** Whether a TCP port is the one, or in the range, that is meant. */
+/** Whether a TCP port or port range includes `number`. */
 export function includesTcpPort({ what }: Port, number: number): boolean {
   const [, low, high] = /^(\d+)(?:-(\d+))?\/tcp$/.exec(what) ?? [];
   return low !== undefined && number >= Number(low) && number <= Number(high ?? low);

@@ -1,61 +1,161 @@
+import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
 import { etcdPeerUrl } from './etcd/members.ts';
-import { type ApiServer, checkApiReady, defineKubectl } from './kubectl.ts';
-import type { MembershipQuery } from './membership.ts';
+import { type ApiServer, checkApiReady, defineKubectl, type NamedApiServer } from './kubectl.ts';
+import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
 import { kubeletConf } from './paths.ts';
 
-type Via = MembershipQuery['via'];
-
-/** Waits until the API server of this control plane itself, not the load balancer, says that it is ready. */
+/** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
   return waitFor(`the API server of ${name} is ready`, {
     until: checkApiReady(server),
     seconds: 180,
-    fix: `look at \`crictl ps -a\` and \`crictl logs\` of kube-apiserver and etcd on ${name}, and at \`journalctl -u kubelet\`. If etcd says that it has no leader, see “What it cannot mend” in node_modules/konverge/roles/kubeadm-join/README.md`,
+    fix: `on ${name}, check \`crictl ps -a\`, \`crictl logs\` for kube-apiserver and etcd, and \`journalctl -u kubelet\`. If etcd has no leader, see "Manual recovery" in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
 }
 
 /**
- * Waits until the member of `host` votes, every member is healthy (or full), and all agree on one leader. `etcdctl` defines the shell
- * function `e` where it is asked; `log` is the command that shows what the member says.
+ * Waits until `host` is a voting etcd member, all members are healthy (a NOSPACE alarm is tolerated) and they agree on
+ * a leader. `etcdctl` defines the shell function `e`; `log` is the command that shows the member's log.
  */
 export function waitForEtcdMember(host: HostView, etcdctl: Script, log: string): Resource<unknown> {
-  return waitFor(`etcd is whole with ${host.name}`, {
+  return waitFor(`etcd is healthy with member ${host.name}`, {
     until: sh`${etcdctl}
-list=$(e member list) || { echo "etcd does not list its members"; exit 1; }
+list=$(e member list) || { echo "cannot list the etcd members"; exit 1; }
 case $list in *${etcdPeerUrl(host.address)}*) ;; *) echo "no member at ${etcdPeerUrl(host.address)}"; exit 1 ;; esac
 waiting=$(printf '%s\n' "$list" | grep -v ', started, .*, false$') && { echo "not a voting member yet: $waiting"; exit 1; }
-if ! said=$(e endpoint health --cluster 2>&1); then
-  # A full etcd takes no writes, and is whole for all that.
-  sick=$(printf '%s\n' "$said" | grep -v -e ' is healthy' -e 'Active Alarm(s): \(NOSPACE *\)*$' -e '^Error: unhealthy cluster$')
-  [ -n "$said" ] && [ -z "$sick" ] || { printf '%s\n' "$said"; exit 1; }
+if ! health=$(e endpoint health --cluster 2>&1); then
+  # etcd rejects writes under a NOSPACE alarm, but its members are otherwise healthy.
+  errors=$(printf '%s\n' "$health" | grep -v -e ' is healthy' -e 'Active Alarm(s): \(NOSPACE *\)*$' -e '^Error: unhealthy cluster$')
+  [ -n "$health" ] && [ -z "$errors" ] || { printf '%s\n' "$health"; exit 1; }
 fi
 leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort -u)
 [ "$(printf '%s\n' "$leaders" | grep -c .)" -eq 1 ] || { echo "no agreement on a leader: $leaders"; exit 1; }`,
     seconds: 180,
-    fix: `look at \`${log}\`; a run that is started again goes on from here`,
+    fix: `check \`${log}\`, then run again to resume`,
   });
 }
 
-/** Waits until the host’s Node is registered with the address of the inventory. Ready comes with the network. */
+/** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
   return waitFor(`Node ${host.name} is registered as ${host.address}`, {
     until: sh`node=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${host.name} \
   -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
     seconds: 120,
-    fix: `look at \`journalctl -u kubelet\` on ${host.name}, and at --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
+    fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
   });
 }
 
-/** Waits until the API has noticed that the kubelet of a machine that was built anew is gone. Asked on `via`. */
-export function waitForNodeNotReady(name: string, via: Via): Resource<unknown> {
+/** Waits until the API server notices that the old kubelet of a rebuilt host is gone. Runs on `via`. */
+export function waitForNodeNotReady(name: string, via: NamedApiServer): Resource<unknown> {
   return waitFor(`the old Node ${name} is no longer Ready`, {
     until: sh`${defineKubectl(via)}
 node=$(k get node ${name} --ignore-not-found -o ${nodeTemplate}) || exit 1
-case $node in *'|True|'*) echo "it still reports as Ready: $node"; exit 1 ;; esac`,
+case $node in *'|True|'*) echo "the Node is still Ready: $node"; exit 1 ;; esac`,
     seconds: 120,
-    fix: `the host is bare, yet a kubelet reports as ${name}: find the other machine of that name, or delete the Node`,
+    fix: `find the other machine whose kubelet reports as ${name}, or delete the Node`,
   });
+}
+
+const establishedTemplate = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Established")].status} {end}`;
+
+/**
+ * Waits until the API serves these CustomResourceDefinitions. They are passed as a List on stdin, because kubectl
+ * throttles itself for seconds when given names as arguments, as does `kubectl wait`.
+ */
+export function waitForCrds(names: readonly string[], api: ApiServer): Resource<unknown> {
+  const crdList = {
+    apiVersion: 'v1',
+    kind: 'List',
+    items: names.map((name) => ({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name },
+    })),
+  };
+  return waitFor('the CRDs are established', {
+    until: sh`${defineKubectl(api)}
+if ( ${checkDiscovery(names, api)}
+); then exit 0; fi
+states=$(printf %s ${JSON.stringify(crdList)} | k get --ignore-not-found -o ${establishedTemplate} -f -) || exit 1
+pending=
+for name in ${names}; do
+  case " $states" in *" $name=True "*) ;; *) pending="$pending $name" ;; esac
+done
+[ -z "$pending" ] || { echo "not established yet:$pending"; exit 1; }`,
+    seconds: 60,
+    fix: 'run `kubectl describe crd` on the CRDs listed in the output',
+  });
+}
+
+/**
+ * Exits 0 if API discovery lists each `plural.group` in the preferred version of its group, as it does for established
+ * CRDs. This transfers a few lines, whereas kubectl fetches every CRD with its full schema.
+ */
+const checkDiscovery = (names: readonly string[], { address, port }: ApiServer): Script => sh`group=
+for name in ${names}; do
+  if [ "\${name#*.}" != "$group" ]; then
+    group=\${name#*.} apis=${`https://${address}:${port}/apis`}
+    served=$(peek "$apis/$group?pretty=false") || exit 1
+    served=\${served#*'"preferredVersion":{"groupVersion":"'}
+    served=$(peek "$apis/\${served%%'"'*}?pretty=false") || exit 1
+  fi
+  case $served in *'"name":"'"\${name%%.*}"'"'*) ;; *) exit 1 ;; esac
+done`;
+
+type Rollout = RequiredFix & {
+  readonly namespace: string;
+  /** At least one workload, such as `daemonset/calico-node`. */
+  readonly workloads: readonly string[];
+  readonly seconds: number;
+};
+
+/** DaemonSets and Deployments use different field names; only one of each pair is set. */
+const replicaFields = [
+  '{.kind}/{.metadata.name}',
+  '{.metadata.generation}',
+  '{.status.observedGeneration}',
+  '{.spec.replicas}{.status.desiredNumberScheduled}',
+  '{.status.updatedReplicas}{.status.updatedNumberScheduled}',
+  '{.status.availableReplicas}{.status.numberAvailable}',
+].join(',');
+
+/** Waits until the latest generation of each workload is observed and all its pods are updated and available. */
+export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
+  const { namespace, workloads, seconds } = rollout;
+  const fix = readFix(rollout);
+  const qualifiedNames = workloads.map((workload) =>
+    workload.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
+  );
+  const rows = jsonpathRows('DaemonSet', replicaFields) + jsonpathRows('Deployment', replicaFields);
+  const listing = { api, namespace, kinds: ['daemonsets', 'deployments'], rows };
+  const until = sh`${readRows(listing)}
+is_rolled_out() {
+  while IFS=, read -r workload generation observed desired updated available; do
+    [ "$workload" = "$1" ] || continue
+    [ "$generation" = "$observed" ] && [ "\${desired:-0}" -gt 0 ] && [ "$desired" = "$updated" ] && [ "$desired" = "$available" ] && return
+    echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}"
+    return 1
+  done
+  echo "$1 not found in namespace" ${namespace}
+  return 1
+}
+code=0
+for name in ${qualifiedNames}; do printf '%s\n' "$rows" | is_rolled_out "$name" || code=1; done
+exit $code`;
+  const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
+  return withSharedListingProbe(listing, waitFor(id, { until, seconds, fix }));
+}
+
+/** Waits until every registered Node is Ready, which requires the network plugin. */
+export function waitForNodesReady(seconds: number, api: ApiServer): Resource<unknown> {
+  const ready = '.status.conditions[?(@.type=="Ready")]';
+  const rows = jsonpathRows('Node', `{.metadata.name}: Ready={${ready}.status} {${ready}.reason}`);
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
+  const until = sh`${readRows(listing)}
+! printf '%s\n' "$rows" | grep -v ': Ready=True '`;
+  const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';
+  return withSharedListingProbe(listing, waitFor('every Node is Ready', { until, seconds, fix }));
 }

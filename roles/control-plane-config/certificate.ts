@@ -5,32 +5,36 @@ import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 
 const pki = '/etc/kubernetes/pki';
 
-/** Of these names and addresses, those that the certificate is not for; all where there is none. */
+/** Returns the names and addresses that the certificate does not cover, or all of them if there is no certificate. */
 export function missingNames(pem: string, names: readonly string[]): readonly string[] {
   if (!pem.includes('BEGIN CERTIFICATE')) return names;
   const certificate = new X509Certificate(pem);
-  const written = (certificate.subjectAltName ?? '').split(', ').map((name) => name.toLowerCase());
-  const has = (name: string): boolean =>
+  const sans = (certificate.subjectAltName ?? '').split(', ').map((name) => name.toLowerCase());
+  const covers = (name: string): boolean =>
     isIP(name) === 0
-      ? written.includes(`dns:${name.toLowerCase()}`) || certificate.checkHost(name) !== undefined
+      ? sans.includes(`dns:${name.toLowerCase()}`) || certificate.checkHost(name) !== undefined
       : certificate.checkIP(name) !== undefined;
-  return names.filter((name) => !has(name));
+  return names.filter((name) => !covers(name));
 }
 
 /**
- * The API server shows a certificate that is for all of these names. It takes a new one up by itself, within a minute. kubeadm makes
- * it beside the old one; key and certificate then take their places at once.
+ * Reissues the API server certificate if it lacks any of these names. kubeadm writes the new pair to a temporary
+ * directory, and both files are then moved into place together. The API server reloads them within a minute.
  */
-export function certificateFor(names: readonly string[], config: string, api: ApiServer): Resource<readonly string[]> {
+export function apiServerCertificate(
+  names: readonly string[],
+  config: string,
+  api: ApiServer,
+): Resource<readonly string[]> {
   const [address, port] = [api.address, api.port];
   return {
     kind: 'certificate',
-    id: 'of the API server',
+    id: 'kube-apiserver',
     probe: {
       script: sh`cat ${pki}/apiserver.crt 2>/dev/null || :`,
       parse: (out) => missingNames(out.toString('utf8'), names),
     },
-    diff: (missing) => missing.map((name) => ({ path: 'name', to: name })),
+    diff: (missing) => missing.map((name) => ({ path: 'SAN', to: name })),
     async apply(host) {
       await host.run(
         sh`umask 077
@@ -42,13 +46,13 @@ kubeadm init phase certs apiserver --config "$d/config" >"$d/log" 2>&1 </dev/nul
 chmod 0644 "$d/apiserver.crt"
 mv -f "$d/apiserver.key" "$d/apiserver.crt" ${pki}/ || exit 1
 serial() { openssl x509 -noout -serial; }
-wished=$(serial <${pki}/apiserver.crt)
+expected=$(serial <${pki}/apiserver.crt)
 n=0
-until [ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$wished" ]; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the API server still shows the old one' >&2; exit 1; }
+until [ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$expected" ]; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo 'the API server still serves the old certificate' >&2; exit 1; }
   sleep 1
 done`,
-        { stdin: config, what: 'a new certificate for the API server' },
+        { stdin: config, what: 'reissue the API server certificate' },
       );
     },
   };

@@ -1,8 +1,13 @@
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import type { Change } from '../../lib/index.ts';
+import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
-import { parseDocuments } from '../../lib/kubernetes/internal.ts';
+import {
+  parseDocuments,
+  replaceStaticPod,
+  type StaticPod,
+  staticPodManifestPath,
+} from '../../lib/kubernetes/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
 const container = z.looseObject({
@@ -17,58 +22,84 @@ const manifest = z.object({
   }),
 });
 
-/** kubeadm mounts those of them that it finds on the host: @see caCertsExtraVolumePaths in kubernetes/cmd/kubeadm */
-const authorities =
+/** kubeadm mounts whichever of these exist on the host: see caCertsExtraVolumePaths in kubernetes/cmd/kubeadm. */
+const caDirPattern =
   /^\/(?:etc\/pki\/(?:ca-trust|tls\/certs)|etc\/ca-certificates|usr\/(?:local\/)?share\/ca-certificates)$/;
-/** How a member of etcd began. It reads these once, and each member has others. */
-const ofTheBeginning = /^--initial-cluster(?:-state)?$/;
+/** etcd's bootstrap flags. They are read only at the first start and differ between members. */
+const bootstrapFlagPattern = /^--initial-cluster(?:-state)?$/;
 
 /**
- * All that a manifest says of its pod, one word to each: `--profiling` → `false`, `volume audit` → `/var/log/audit at /audit, read-only`. But for
- * how long it may take to start: that is how long the kubeadm that wrote it was told to wait.
+ * Flattens a pod manifest to named settings, such as `--profiling` → `false` or `volume audit` → `/var/log/audit at
+ * /audit, read-only`. Skips the startup probe, which only reflects the timeout of the kubeadm run that wrote the
+ * manifest.
  */
-export function traits(text: string): ReadonlyMap<string, string> {
+function parseSettings(text: string): ReadonlyMap<string, string> {
   const { containers, volumes, ...pod } = manifest.parse(parseDocuments(text)[0]).spec;
-  const [{ command, volumeMounts, startupProbe: _patience, ...rest }] = containers;
-  const found = new Map<string, string>();
-  const say = (name: string, value: string): unknown =>
-    found.set(name, [found.get(name) ?? [], value].flat().join(' and '));
-  for (const word of command.slice(1)) {
-    const [flag = '', ...value] = word.split('=');
-    if (!ofTheBeginning.test(flag)) say(flag, value.length === 0 ? 'true' : value.join('='));
+  const [{ command, volumeMounts, startupProbe: _startupProbe, ...rest }] = containers;
+  const settings = new Map<string, string>();
+  const add = (name: string, value: string): unknown =>
+    settings.set(name, [settings.get(name) ?? [], value].flat().join(' and '));
+  for (const arg of command.slice(1)) {
+    const [flag = '', ...value] = arg.split('=');
+    if (!bootstrapFlagPattern.test(flag)) add(flag, value.length === 0 ? 'true' : value.join('='));
   }
   for (const { name, mountPath, readOnly } of volumeMounts) {
     const path = volumes.find((volume) => volume.name === name)?.hostPath.path ?? 'nothing';
-    if (!authorities.test(path)) say(`volume ${name}`, `${path} at ${mountPath}${readOnly ? ', read-only' : ''}`);
+    if (!caDirPattern.test(path)) add(`volume ${name}`, `${path} at ${mountPath}${readOnly ? ', read-only' : ''}`);
   }
   for (const [name, value] of Object.entries({ ...pod, ...rest })) {
-    say(name, typeof value === 'string' ? value : JSON.stringify(value));
+    add(name, typeof value === 'string' ? value : JSON.stringify(value));
   }
-  return found;
+  return settings;
 }
 
-const traitsOf = memoize(traits);
+const parseSettingsCached = memoize(parseSettings);
 
-/** What differs, in words. Pure. */
-export function podChanges(have: string, wished: string): readonly Change[] {
-  // As it mostly is. YAML takes its time: four pods, on each control plane.
-  if (have === wished) return [];
-  const [old, fresh] = [have === '' ? new Map<string, string>() : traitsOf(have), traitsOf(wished)];
-  return [...new Set([...old.keys(), ...fresh.keys()])]
-    .filter((name) => old.get(name) !== fresh.get(name))
-    .map((name) => ({ path: name, from: old.get(name), to: fresh.get(name) }));
+/** Lists the settings that differ between two manifests. */
+export function podChanges(current: string, desired: string): readonly Change[] {
+  // The common case. It saves parsing four manifests on each control-plane node.
+  if (current === desired) return [];
+  const [before, after] = [
+    current === '' ? new Map<string, string>() : parseSettingsCached(current),
+    parseSettingsCached(desired),
+  ];
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter((name) => before.get(name) !== after.get(name))
+    .map((name) => ({ path: name, from: before.get(name), to: after.get(name) }));
 }
 
-/** `wished`, with what `have` says of how the member of etcd began. */
-export function asItBegan(wished: string, have: string): string {
-  const begun = manifest
-    .parse(parseDocuments(have)[0])
-    .spec.containers[0].command.filter((word) => ofTheBeginning.test(flagOf(word)));
-  const document = parseDocument(wished, { version: '1.1' });
+/** Returns the desired etcd manifest with the bootstrap flags of the current one. */
+export function keepBootstrapFlags(desired: string, current: string): string {
+  const bootstrapFlags = manifest
+    .parse(parseDocuments(current)[0])
+    .spec.containers[0].command.filter((arg) => bootstrapFlagPattern.test(flagName(arg)));
+  const document = parseDocument(desired, { version: '1.1' });
   const path = ['spec', 'containers', 0, 'command'];
-  const words = manifest.parse(document.toJS()).spec.containers[0].command;
-  document.setIn(path, document.createNode([...words.filter((word) => !ofTheBeginning.test(flagOf(word))), ...begun]));
+  const args = manifest.parse(document.toJS()).spec.containers[0].command;
+  document.setIn(
+    path,
+    document.createNode([...args.filter((arg) => !bootstrapFlagPattern.test(flagName(arg))), ...bootstrapFlags]),
+  );
   return document.toString({ lineWidth: 0 });
 }
 
-const flagOf = (word: string): string => word.split('=', 1)[0] ?? word;
+const flagName = (arg: string): string => arg.split('=', 1)[0] ?? arg;
+
+/**
+ * Updates a static pod manifest. If `healthCheck` does not pass afterwards, rolls back and fails with the pod's log.
+ */
+export function staticPod(pod: StaticPod, desired: string, healthCheck: Script): Resource<string> {
+  return {
+    kind: 'static-pod',
+    id: pod,
+    probe: {
+      script: sh`cat ${staticPodManifestPath(pod)} 2>/dev/null || :`,
+      parse: (out) => out.toString('utf8'),
+    },
+    diff: (current) => podChanges(current, desired),
+    async apply(host, current) {
+      const stdin = pod === 'etcd' && current !== '' ? keepBootstrapFlags(desired, current) : desired;
+      await host.run(replaceStaticPod(pod, healthCheck), { stdin, what: `restart ${pod}`, timeout: 400 });
+    },
+  };
+}

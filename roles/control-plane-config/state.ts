@@ -4,26 +4,30 @@ import { type ApiServer, defineKubectl, type StaticPod, staticPodManifestPath } 
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 
-/** A manifest as it lies on the host, and as kubeadm would write it there today. */
+/** The manifest on the host, and the one that kubeadm would generate now. */
 export interface Manifests {
-  readonly have: string;
-  /** '' = kubeadm is not there to be asked */
-  readonly wished: string;
+  readonly current: string;
+  /** Empty if kubeadm is not installed. */
+  readonly desired: string;
 }
 
-export interface Look {
+export interface ControlPlaneState {
   readonly pods: ReadonlyMap<StaticPod, Manifests>;
-  /** of the API server, as PEM */
+  /** The API server certificate in PEM format. */
   readonly certificate: string;
-  /** the ClusterConfiguration that the cluster keeps for hosts that join and for upgrades */
-  readonly recorded: string;
+  /** The ClusterConfiguration in the kubeadm-config ConfigMap. */
+  readonly stored: string;
 }
 
 /**
- * What a control plane runs by, and what kubeadm makes of `config`; undefined = this host is none. `--dry-run` writes to the folder
- * of this script alone.
+ * Reads the current configuration and the manifests that kubeadm generates from `config`. The result is undefined if
+ * the host is not a control-plane node yet. `--dry-run` writes only to the script's temporary directory.
  */
-export function lookAt(pods: readonly StaticPod[], config: string, api: ApiServer): Probe<Look | undefined> {
+export function controlPlaneStateProbe(
+  pods: readonly StaticPod[],
+  config: string,
+  api: ApiServer,
+): Probe<ControlPlaneState | undefined> {
   const phases = pods.includes('etcd') ? ['etcd local', 'control-plane all'] : ['control-plane all'];
   return {
     script: sh`[ -f ${staticPodManifestPath('kube-apiserver')} ] || exit 0
@@ -37,22 +41,24 @@ if command -v kubeadm >/dev/null; then
   done
 fi
 for pod in ${pods}; do
-  printf '\n@@ have %s\n' "$pod"; cat "/etc/kubernetes/manifests/$pod.yaml" 2>/dev/null
-  printf '\n@@ wished %s\n' "$pod"; find "$d" -name "$pod.yaml" -exec cat {} +
+  printf '\n@@ current %s\n' "$pod"; cat "/etc/kubernetes/manifests/$pod.yaml" 2>/dev/null
+  printf '\n@@ desired %s\n' "$pod"; find "$d" -name "$pod.yaml" -exec cat {} +
 done
 printf '\n@@ certificate\n'; cat /etc/kubernetes/pki/apiserver.crt 2>/dev/null
-printf '\n@@ recorded\n'
+printf '\n@@ stored\n'
 ${defineKubectl(api)}
 k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
     parse(out) {
       const text = out.toString('utf8');
       if (text === '') return undefined;
       const parts = new Map(text.split(/^@@ /m).map((part) => [part.split('\n', 1)[0], part.replace(/^.*\n/, '')]));
-      const of = (name: string): string => parts.get(name) ?? '';
+      const section = (name: string): string => parts.get(name) ?? '';
       return {
-        pods: new Map(pods.map((pod) => [pod, { have: of(`have ${pod}`), wished: of(`wished ${pod}`) }])),
-        certificate: of('certificate'),
-        recorded: configMap.parse(JSON.parse(of('recorded'))).data.ClusterConfiguration,
+        pods: new Map(
+          pods.map((pod) => [pod, { current: section(`current ${pod}`), desired: section(`desired ${pod}`) }]),
+        ),
+        certificate: section('certificate'),
+        stored: configMap.parse(JSON.parse(section('stored'))).data.ClusterConfiguration,
       };
     },
   };

@@ -6,106 +6,122 @@ import {
   type KubeadmState,
 } from '../../lib/kubernetes/internal.ts';
 
-/** All that is known before a cluster may be started. */
-export interface Scene {
+/** The observed state on which the decision to run `kubeadm init` is based. */
+export interface InitState {
   readonly name: string;
-  readonly own: KubeadmState;
-  /** the other control planes; no witness = it cannot be reached */
-  readonly others: readonly { readonly name: string; readonly witness: KubeadmState | undefined }[];
+  readonly local: KubeadmState;
+  /** The other control-plane nodes. An unreachable node has no state. */
+  readonly others: readonly { readonly name: string; readonly state: KubeadmState | undefined }[];
   readonly assumeNoCluster: readonly string[];
   readonly endpoint: string;
   readonly endpointState: EndpointState;
-  /** an external etcd holds keys of a cluster; undefined = it is stacked, and each control plane holds its own data */
-  readonly registry: boolean | undefined;
+  /** Whether external etcd contains the keys of a cluster. Undefined with stacked etcd. */
+  readonly externalEtcdHasCluster: boolean | undefined;
 }
 
 export type InitDecision =
-  | { readonly act: 'nothing' | 'init' | 'reset-and-init' | 'resume' | 'wait'; readonly why: string }
-  | { readonly act: 'refuse'; readonly why: string; readonly fix: string };
+  | { readonly action: 'nothing' | 'init' | 'reset-and-init' | 'resume' | 'wait'; readonly reason: string }
+  | { readonly action: 'refuse'; readonly reason: string; readonly fix: string };
 
 /**
- * Whether a cluster is started here. Pure. Only while etcd has never held a cluster (the host’s own member, or the external
- * one) is a host ever reset; afterwards init is taken up where kubeadm died, which deletes nothing.
+ * Decides whether to initialize a cluster on this host. The host is reset only if etcd has never held a cluster.
+ * Otherwise an interrupted init is resumed, which deletes nothing.
  */
-export function decideInit(scene: Scene): InitDecision {
-  return elsewhere(scene) ?? here(scene);
+export function decideInit(observed: InitState): InitDecision {
+  return decideFromPeers(observed) ?? decideFromHost(observed);
 }
 
-function elsewhere({ name, own, others, assumeNoCluster, endpoint, registry }: Scene): InitDecision | undefined {
-  const all = [{ name, witness: own }, ...others];
-  const holder = all.find(({ witness }) => witness !== undefined && isHealthyControlPlane(witness));
-  if (holder !== undefined) return { act: 'nothing', why: `${holder.name} has the cluster` };
-  const begun = others.find(({ witness }) => witness?.initUnfinished === true);
-  if (begun !== undefined && !own.initUnfinished) {
-    return { act: 'nothing', why: `an init that broke off on ${begun.name} is taken up there` };
+function decideFromPeers({
+  name,
+  local,
+  others,
+  assumeNoCluster,
+  endpoint,
+  externalEtcdHasCluster,
+}: InitState): InitDecision | undefined {
+  const all = [{ name, state: local }, ...others];
+  const healthy = all.find(({ state }) => state !== undefined && isHealthyControlPlane(state));
+  if (healthy !== undefined) return { action: 'nothing', reason: `the cluster is already running on ${healthy.name}` };
+  const interrupted = others.find(({ state }) => state?.initUnfinished === true);
+  if (interrupted !== undefined && !local.initUnfinished) {
+    return { action: 'nothing', reason: `the interrupted init on ${interrupted.name} resumes there` };
   }
-  const silent = others.filter((other) => other.witness === undefined && !assumeNoCluster.includes(other.name));
-  if (silent.length > 0) {
-    const names = silent.map((other) => other.name).join(', ');
+  const unreachable = others.filter((other) => other.state === undefined && !assumeNoCluster.includes(other.name));
+  if (unreachable.length > 0) {
+    const names = unreachable.map((other) => other.name).join(', ');
     return {
-      act: 'refuse',
-      why: `no reachable control plane has a cluster, but ${names} cannot be reached and may hold it`,
-      fix: `bring ${names} back; if you know that there is no cluster on it, say so: kubeadm.assumeNoCluster: [${names}]`,
+      action: 'refuse',
+      reason: `no reachable control-plane node has a cluster, but one may exist on unreachable ${names}`,
+      fix: `make ${names} reachable; if you are sure that no cluster exists there, set kubeadm.assumeNoCluster: [${names}]`,
     };
   }
-  const stacked = registry === undefined;
-  const broken = others.find(({ witness }) => witness && !witness.initUnfinished && heldCluster(witness, stacked));
-  if (broken === undefined) return undefined;
+  const stacked = externalEtcdHasCluster === undefined;
+  const down = others.find(({ state }) => state && !state.initUnfinished && hadCluster(state, stacked));
+  if (down === undefined) return undefined;
   return {
-    act: 'refuse',
-    why: `${broken.name} ${stacked ? 'holds etcd data' : 'is a control plane'}, but no API server answers: a cluster was there and is down`,
-    fix: `bring the control plane of ${endpoint} back (kubelet and etcd on ${broken.name}), or reset the hosts yourself`,
+    action: 'refuse',
+    reason: `${down.name} ${stacked ? 'has etcd data' : 'is a control-plane node'}, but no API server responds: an existing cluster is down`,
+    fix: `recover the control plane of ${endpoint} (check the kubelet and etcd on ${down.name}), or reset the hosts`,
   };
 }
 
-const heldCluster = ({ etcdData, files }: KubeadmState, stacked: boolean): boolean =>
+const hadCluster = ({ etcdData, files }: KubeadmState, stacked: boolean): boolean =>
   stacked ? etcdData !== undefined : isComplete(files, stacked);
 
 const isComplete = (files: ReadonlySet<string>, stacked: boolean): boolean =>
   classifyKubeadmFiles(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
 
-const died = 'an init broke off here';
+const initInterrupted = 'a previous kubeadm init was interrupted';
 
-function here(scene: Scene): InitDecision {
-  const { name, own, endpoint, endpointState, registry } = scene;
-  if (own.api === 'ready') return { act: 'resume', why: died };
-  if (registry ?? own.etcdData !== undefined) return overData(scene);
-  if (registry === false && !own.initUnfinished && !own.resetUnfinished && isComplete(own.files, false)) {
+function decideFromHost(observed: InitState): InitDecision {
+  const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
+  if (local.api === 'ready') return { action: 'resume', reason: initInterrupted };
+  if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
+  if (
+    externalEtcdHasCluster === false &&
+    !local.initUnfinished &&
+    !local.resetUnfinished &&
+    isComplete(local.files, false)
+  ) {
     return {
-      act: 'refuse',
-      why: `${name} is a control plane, but etcd holds no cluster`,
-      fix: 'restore the data of etcd; if that cluster is given up, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
+      action: 'refuse',
+      reason: `${name} is a control-plane node, but etcd is empty`,
+      fix: 'restore the etcd data; if that cluster is no longer needed, run `kubeadm reset` on the host and remove /etc/kubernetes/pki',
     };
   }
-  if (!own.resetUnfinished && hasOnlyCaFiles(own.files)) {
-    if (endpointState !== 'api') return { act: 'init', why: 'no control plane has a cluster' };
+  if (!local.resetUnfinished && hasOnlyCaFiles(local.files)) {
+    if (endpointState !== 'api') return { action: 'init', reason: 'no cluster exists yet' };
     return {
-      act: 'refuse',
-      why: `an API server answers at ${endpoint}, but no control plane of the inventory runs one`,
-      fix: 'is the virtual address already used by another cluster? give this one its own, or add the missing hosts',
-    };
-  }
-  return { act: 'reset-and-init', why: own.resetUnfinished ? 'a reset broke off here' : died };
-}
-
-/** etcd holds a cluster, and no API server shows it. */
-function overData({ name, own, registry }: Scene): InitDecision {
-  const stacked = registry === undefined;
-  if (own.initUnfinished) return { act: 'resume', why: died };
-  if (own.resetUnfinished && stacked) return { act: 'reset-and-init', why: 'a reset broke off here' };
-  if (isComplete(own.files, stacked) && !own.resetUnfinished) {
-    return { act: 'wait', why: `${name} is a control plane whose API server does not answer` };
-  }
-  if (stacked) {
-    return {
-      act: 'refuse',
-      why: `${name} holds etcd data of a cluster that is not running`,
-      fix: 'restore that cluster, or save and remove its etcd data directory, then run again',
+      action: 'refuse',
+      reason: `an API server responds at ${endpoint}, but no control-plane node in the inventory runs one`,
+      fix: 'choose another VIP if a different cluster uses this one, or add the missing hosts to the inventory',
     };
   }
   return {
-    act: 'refuse',
-    why: 'etcd already holds a cluster (keys below /registry), but no control plane of the inventory has it',
-    fix: 'bring a control plane of that cluster back, with its /etc/kubernetes/pki; if the cluster is given up, take a snapshot and delete its keys on an etcd host (`etcdctl del --prefix /registry`, see node_modules/konverge/roles/etcd/README.md)',
+    action: 'reset-and-init',
+    reason: local.resetUnfinished ? 'a previous reset was interrupted' : initInterrupted,
+  };
+}
+
+/** Decides for a host whose etcd holds a cluster while no API server is ready. */
+function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState): InitDecision {
+  const stacked = externalEtcdHasCluster === undefined;
+  if (local.initUnfinished) return { action: 'resume', reason: initInterrupted };
+  if (local.resetUnfinished && stacked) return { action: 'reset-and-init', reason: 'a previous reset was interrupted' };
+  if (isComplete(local.files, stacked) && !local.resetUnfinished) {
+    return { action: 'wait', reason: `the API server on ${name} is not responding` };
+  }
+  if (stacked) {
+    return {
+      action: 'refuse',
+      reason: `${name} has etcd data from a cluster that is not running`,
+      fix: 'restore that cluster, or back up and remove its etcd data directory, then run again',
+    };
+  }
+  return {
+    action: 'refuse',
+    reason:
+      'etcd already holds a cluster (keys under /registry), but no control-plane node in the inventory belongs to it',
+    fix: 'restore a control-plane node of that cluster with its /etc/kubernetes/pki; if the cluster is no longer needed, take a snapshot and run `etcdctl del --prefix /registry` on an etcd host (see node_modules/konverge/roles/etcd/README.md)',
   };
 }

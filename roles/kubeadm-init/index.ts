@@ -1,11 +1,40 @@
-import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup, listControlPlanes } from '../../lib/kubernetes/internal.ts';
-import { startCluster } from './start-cluster.ts';
-import { kubeadmInitVars } from './vars.ts';
+import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { type Context, defineRole, type HostView, refused, reveal, secret } from '../../lib/index.ts';
+import {
+  buildInitConfig,
+  checkHostInGroup,
+  clusterShape,
+  endpointStateProbe,
+  findInitCandidate,
+  formatEndpoint,
+  hostApiServer,
+  isHealthyControlPlane,
+  type KubeadmState,
+  kubeadmSettings,
+  listControlPlanes,
+  listOtherHosts,
+  queryHosts,
+  readKubeadmState,
+  resetHost,
+  waitForApiServer,
+  waitForEndpointOpen,
+  waitForEndpointReady,
+} from '../../lib/kubernetes/internal.ts';
+import { decideInit, type InitDecision } from './decide-init.ts';
+import { checkExternalEtcd } from './external-etcd.ts';
+import { initializedCluster } from './init-resource.ts';
+
+export const kubeadmInitVars = z.strictObject({
+  ...clusterShape,
+  assumeNoCluster: kubeadmSettings.shape.assumeNoCluster,
+});
+
+type KubeadmInitVars = z.output<typeof kubeadmInitVars>;
 
 /**
- * Afterwards the cluster exists: one control plane of the inventory runs it. Meant for every control plane, one at a time;
- * only the first that this run has not lost starts anything, and only when none has a cluster.
+ * Initializes the cluster if none exists. Run it on all control-plane nodes with `serial: 1`; only the first one that
+ * has not failed in this run executes `kubeadm init`.
  */
 export const kubeadmInit = defineRole({
   name: 'kubeadm-init',
@@ -17,12 +46,70 @@ export const kubeadmInit = defineRole({
       ...assumeNoCluster
         .filter((name) => !names.includes(name))
         .map((name) => ({
-          message: `assumeNoCluster: no control plane ${name}`,
-          fix: `name hosts of ${controlPlaneGroup} alone`,
+          message: `assumeNoCluster: ${name} is not a control-plane node`,
+          fix: `list only hosts in ${controlPlaneGroup}`,
         })),
     ];
   },
   run: startCluster,
 });
 
-export { kubeadmInitVars } from './vars.ts';
+/** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
+async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {
+  const local = await readKubeadmState(context, vars);
+  const mayStart = local.initUnfinished || context.host.name === findInitCandidate(context, vars);
+  if (!mayStart || isHealthyControlPlane(local)) return;
+  const decision = await observeAndDecide(context, vars, local);
+  switch (decision.action) {
+    case 'nothing':
+      return;
+    case 'refuse':
+      throw refused(decision.reason, { fix: decision.fix });
+    case 'wait':
+      return waitAndRetry(context, vars, decision.reason);
+    default:
+      context.note(`${decision.action.replaceAll('-', ' ')}: ${decision.reason}`);
+      return runInit(context, vars, decision.action);
+  }
+}
+
+async function observeAndDecide(context: Context, vars: KubeadmInitVars, local: KubeadmState): Promise<InitDecision> {
+  const others = listOtherHosts(context, listControlPlanes(context.inventory, vars.controlPlaneGroup));
+  const results = await queryHosts(context, others, (handle) => readKubeadmState(handle, vars));
+  return decideInit({
+    name: context.host.name,
+    local,
+    others: results.map(({ host: { name }, answer }) => ({ name, state: answer })),
+    assumeNoCluster: vars.assumeNoCluster,
+    endpoint: formatEndpoint(vars),
+    externalEtcdHasCluster: await checkExternalEtcd(context, vars),
+    endpointState: usesLoadBalancer(context.host, vars) ? await context.read(endpointStateProbe(vars)) : 'silent',
+  });
+}
+
+/** False if the endpoint is this host's own API server, which does not exist before init. */
+function usesLoadBalancer({ name, address }: HostView, { endpoint, endpointPort, apiPort }: KubeadmInitVars): boolean {
+  return endpointPort !== apiPort || (endpoint !== address && endpoint !== name);
+}
+
+async function waitAndRetry(context: Context, vars: KubeadmInitVars, reason: string): Promise<void> {
+  context.note(`${reason}; waiting for it to start`);
+  await context.ensure(waitForApiServer(context.host.name, hostApiServer(context.host, vars)));
+  // The API server is ready now, so the recursion ends: the node is either healthy or has an unfinished init.
+  if (!context.check) await startCluster(context, vars);
+}
+
+type InitAction = 'init' | 'reset-and-init' | 'resume';
+
+async function runInit(context: Context, vars: KubeadmInitVars, action: InitAction): Promise<void> {
+  const { name, address } = context.host;
+  const api = hostApiServer(context.host, vars);
+  const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
+  // kubeadm init always creates a token. This one is short-lived and never shown; each join creates its own.
+  const token = secret(`${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`);
+  const text = buildInitConfig({ settings: vars, machine: context.host, controlPlanes, token: reveal(token) });
+  if (usesLoadBalancer(context.host, vars)) await context.ensure(waitForEndpointOpen(vars));
+  if (action === 'reset-and-init') await context.ensure(resetHost({ name, api }, vars, true));
+  await context.ensure(initializedCluster({ name, address }, vars, secret({ text }), action === 'resume'));
+  await context.ensure(waitForApiServer(name, api), waitForEndpointReady(vars));
+}

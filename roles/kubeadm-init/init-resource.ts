@@ -15,10 +15,10 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 
 /**
- * A cluster runs on this host: its API server is ready and kubeadm has stored its configuration there. `resume` goes
- * through all phases but preflight: each keeps what it finds, so an init that died anywhere is finished, not repeated.
+ * Runs `kubeadm init` unless the local API server is ready and kubeadm-config exists. `resume` runs every phase except
+ * preflight; each phase keeps existing files, so it completes an interrupted init.
  */
-export function kubeadmInit(
+export function initializedCluster(
   machine: Machine,
   settings: ClusterSettings,
   config: Secret<{ readonly text: string }>,
@@ -28,8 +28,8 @@ export function kubeadmInit(
     kind: 'kubeadm-init',
     id: machine.name,
     probe: kubeadmStateProbe(machine.name, hostApiServer(machine, settings), stackedEtcdDataDir(settings)),
-    diff: (witness) =>
-      isHealthyControlPlane(witness) ? [] : [{ path: 'cluster', to: `${formatEndpoint(settings)}, started here` }],
+    diff: (state) =>
+      isHealthyControlPlane(state) ? [] : [{ path: 'cluster', to: `initialize at ${formatEndpoint(settings)}` }],
     async apply(host) {
       const script = initScript(machine, settings, resume);
       await host.run(script, {
@@ -41,8 +41,8 @@ export function kubeadmInit(
   };
 }
 
-// The mark says to the next run that init has begun. What kubeadm prints goes to a file: if the connection dies, it must
-// not be killed by writing to a closed pipe.
+// The marker file lets the next run detect an interrupted init. kubeadm's output goes to a file so that a lost
+// connection cannot kill it with SIGPIPE.
 function initScript(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
   return sh`rm -rf /run/konverge-init.*
 d=$(mktemp -d /run/konverge-init.XXXXXX) || exit 1
@@ -56,7 +56,7 @@ kubeadm init --config "$d/config.yaml" --skip-token-print ${resume ? sh`--skip-p
 ${defineKubectl(hostApiServer(machine, settings))}
 n=0
 until k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(30)} ] || { echo "kubeadm init is done, but the API server is not ready" >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(30)} ] || { echo "kubeadm init finished, but the API server is not ready" >&2; exit 1; }
   sleep 2
 done
 rm -f ${initMarker}`;

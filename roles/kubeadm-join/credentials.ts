@@ -10,12 +10,14 @@ import {
   type Machine,
 } from '../../lib/kubernetes/internal.ts';
 
-/** A text with secrets in it, opened only on its way to a host’s stdin. */
-export type HiddenText = Secret<{ readonly text: string }>;
+/** Text that contains secrets. It is revealed only when written to a host's stdin. */
+export type SecretText = Secret<{ readonly text: string }>;
 
 const tokenPattern = /^([a-z0-9]{6})\.[a-z0-9]{16}$/m;
 
-/** A bootstrap token for one join, minted on a control plane; its out is a Secret. kubeadm lets it die after 15 minutes. */
+/**
+ * Creates a bootstrap token for one join on a control-plane node. The output is a Secret and expires after 15 minutes.
+ */
 export function bootstrapToken(joining: string): Resource<unknown, Secret<string>> {
   return output(`bootstrap token for ${joining}`, {
     run: sh`kubeadm token create --kubeconfig ${adminConf} --ttl 15m --description ${`konverge: join of ${joining}`}`,
@@ -28,8 +30,8 @@ export function bootstrapToken(joining: string): Resource<unknown, Secret<string
   });
 }
 
-/** 32 random bytes that only the joining host and the control plane that encrypts will know. */
-export const certificateKey = (): Secret<string> => secret(randomBytes(32).toString('hex'));
+/** Generates the 32-byte key that the joining host shares with the node that uploads the certificates. */
+export const generateCertificateKey = (): Secret<string> => secret(randomBytes(32).toString('hex'));
 
 interface Upload {
   readonly joining: string;
@@ -39,10 +41,10 @@ interface Upload {
   readonly key: Secret<string>;
 }
 
-/** The cluster’s keys lie in the API, encrypted with `key`, for the joining control plane to fetch. */
-export function certificatesUploaded({ joining, via, controlPlanes, settings, key }: Upload): Resource<undefined> {
+/** Uploads the cluster's certificates, encrypted with `key`, for the joining control-plane node to download. */
+export function uploadCertificates({ joining, via, controlPlanes, settings, key }: Upload): Resource<undefined> {
   const text = buildInitConfig({ settings, machine: via, controlPlanes, certificateKey: reveal(key) });
-  // The key in the file is honoured only with --upload-certs, and kubeadm would print it.
+  // kubeadm uses the key in the file only with --upload-certs, and prints it by default.
   const run = sh`rm -rf /run/konverge-certs.*
 d=$(mktemp -d /run/konverge-certs.XXXXXX) || exit 1
 trap 'rm -rf "$d"' EXIT
@@ -50,47 +52,48 @@ trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
 cat >"$d/config.yaml" || exit 1
 kubeadm init phase upload-certs --upload-certs --skip-certificate-key-print --config "$d/config.yaml" >/dev/null </dev/null`;
   const changes = [{ path: 'certificates', to: 'uploaded, encrypted' }];
-  // Encrypted with a key made for this join, so whatever lies there is of no use.
-  return doneOnce('kubeadm-certs', `certificates for ${joining}`, changes, (host) =>
+  // The key is specific to this join, so an earlier upload cannot be reused.
+  return oneShot('kubeadm-certs', `certificates for ${joining}`, changes, (host) =>
     host.run(run, { stdin: Buffer.from(text), what: 'kubeadm init phase upload-certs', timeout: 120 }),
   );
 }
 
-/** The token of a join, and the uploaded certificates, are of no use to anybody any more. `token` undefined: not made yet. */
+/** Deletes the bootstrap token and the uploaded certificates. `token` is undefined under `--check`. */
 export function revokeJoinCredentials(
   joining: string,
   token: Secret<string> | undefined,
   via: ApiServer,
   withCertificates: boolean,
 ): Resource<unknown> {
-  const id = `join data of ${joining} revoked`;
-  const changes = [{ path: 'join data', to: 'revoked' }];
+  const id = `revoke the join credentials of ${joining}`;
+  const changes = [{ path: 'join credentials', to: 'revoked' }];
   if (token === undefined) return planned('command', id, changes);
-  // The id is the public half of a token.
+  // The token ID is the public half of the token.
   const secrets = [`bootstrap-token-${reveal(token).slice(0, 6)}`, ...(withCertificates ? ['kubeadm-certs'] : [])];
-  // kubeadm-certs is owned by a token of two hours that exists only to be its clock.
-  const clock = sh`$(k -n kube-system get secret kubeadm-certs --ignore-not-found -o 'jsonpath={.metadata.ownerReferences[*].name}')`;
+  // kubeadm-certs is owned by a two-hour token whose only purpose is to expire it.
+  const ownerToken = sh`$(k -n kube-system get secret kubeadm-certs --ignore-not-found -o 'jsonpath={.metadata.ownerReferences[*].name}')`;
   const run = sh`${defineKubectl(via)}
-k -n kube-system delete secret ${secrets} ${withCertificates ? clock : sh``} --ignore-not-found`;
-  // Nobody asks before or after: this run has made them, and kubectl waits until they are gone. All who join queue up at this host.
-  return doneOnce('command', id, changes, (host) => host.run(run, { what: id }));
+k -n kube-system delete secret ${secrets} ${withCertificates ? ownerToken : sh``} --ignore-not-found`;
+  // No probe is needed: this run created the secrets, and kubectl waits for their deletion. Probes would also delay the
+  // other joining hosts, which queue on this node.
+  return oneShot('command', id, changes, (host) => host.run(run, { what: id }));
 }
 
-/** What has no state to ask for: it is done each time, once. */
-function doneOnce(
+/** Returns a resource without observable state, which is applied once in every run. */
+function oneShot(
   kind: string,
   id: string,
   changes: readonly Change[],
-  work: (host: Writer) => Promise<unknown>,
+  action: (host: Writer) => Promise<unknown>,
 ): Resource<undefined> {
-  const self: Resource<undefined> = {
+  const resource: Resource<undefined> = {
     kind,
     id,
     probe: { script: sh`:`, parse: () => undefined },
-    diff: (_state, seen) => (seen.changed(self) ? [] : changes),
+    diff: (_state, prior) => (prior.changed(resource) ? [] : changes),
     async apply(host) {
-      await work(host);
+      await action(host);
     },
   };
-  return self;
+  return resource;
 }

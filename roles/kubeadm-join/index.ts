@@ -1,10 +1,36 @@
-import { defineRole } from '../../lib/index.ts';
-import { joinCluster } from './join-cluster.ts';
-import { kubeadmJoinVars } from './vars.ts';
+import { z } from 'zod';
+import { type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
+import {
+  type ClusterSettings,
+  classifyKubeadmFiles,
+  clusterShape,
+  controlPlaneTarget,
+  decideJoin,
+  defineStackedEtcdctl,
+  etcdTopology,
+  findInitCandidate,
+  formatEndpoint,
+  getHostRole,
+  type HostRole,
+  healthyControlPlanes,
+  hostApiServer,
+  type JoinDecision,
+  type KubeadmState,
+  membershipProbe,
+  noControlPlane,
+  readKubeadmState,
+  tryConnect,
+  waitForApiServer,
+  waitForEtcdMember,
+  waitForNodeRegistered,
+} from '../../lib/kubernetes/internal.ts';
+import { type ClusterAccess, etcdLogCommand, type JoinContext, runStep } from './steps.ts';
+
+export const kubeadmJoinVars = z.strictObject(clusterShape);
 
 /**
- * Afterwards the host is a member of the cluster that the inventory’s control planes run: a control plane when it is in
- * their group, else a worker. Control planes one at a time (`oneByOne`), workers beside them.
+ * Joins the host to the cluster: as a control-plane node if it is in that group, otherwise as a worker. Control-plane
+ * nodes must join one at a time (`oneByOne`); workers can join in parallel.
  */
 export const kubeadmJoin = defineRole({
   name: 'kubeadm-join',
@@ -19,4 +45,99 @@ export {
   /** @deprecated Internal. */
   revokeJoinCredentials as joinDataRevoked,
 } from './credentials.ts';
-export { kubeadmJoinVars } from './vars.ts';
+
+/** Joins the host from any state. A healthy worker takes one round trip. */
+async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {
+  const role = getHostRole(context.host, vars);
+  const local = await readKubeadmState(context, vars);
+  if (role === 'worker' && isJoinedWorker(local, vars)) return noteAddressMismatch(context, local);
+  const cluster = await queryCluster(context, vars, role);
+  if (cluster === undefined) return;
+  const decision = decideJoin({
+    role,
+    name: context.host.name,
+    address: context.host.address,
+    files: classifyKubeadmFiles(local.files, role, etcdTopology(vars)),
+    etcdData: local.etcdData !== undefined,
+    abandoned: local.resetUnfinished || local.initUnfinished,
+    sameCluster:
+      local.ca === undefined || cluster.membership === undefined ? undefined : local.ca === cluster.membership.ca,
+    kubelet: local.kubelet,
+    node: cluster.membership?.node,
+    members: etcdTopology(vars) === 'external' ? undefined : (cluster.membership?.members ?? []),
+  });
+  await applyDecision({ context, vars, role, cluster }, decision, local);
+}
+
+async function applyDecision(join: JoinContext, decision: JoinDecision, local: KubeadmState): Promise<void> {
+  const { context, vars, role, cluster } = join;
+  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
+  if (decision.steps.length > 0) context.note(decision.why);
+  for (const step of decision.steps) await runStep(step, join);
+  if (role === 'worker') {
+    await context.ensure(waitForNodeRegistered(context.host));
+  } else if (decision.steps.length > 0 || local.api !== 'ready') {
+    await context.ensure(
+      waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
+      waitForNodeRegistered(context.host),
+    );
+    if (etcdTopology(vars) === 'external') return;
+    const etcdctl = defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars));
+    await cluster.via.ensure(waitForEtcdMember(context.host, etcdctl, etcdLogCommand(context.host)));
+  }
+}
+
+/** A worker whose kubelet can read its Node through this cluster's endpoint needs no query on a control-plane node. */
+function isJoinedWorker(local: KubeadmState, vars: ClusterSettings): boolean {
+  const hasJoined =
+    classifyKubeadmFiles(local.files, 'worker') === 'all' && !local.resetUnfinished && !local.initUnfinished;
+  return (
+    hasJoined &&
+    local.kubelet !== 'stopped' &&
+    local.node !== undefined &&
+    local.node.lease === undefined &&
+    local.server === `https://${formatEndpoint(vars)}`
+  );
+}
+
+function noteAddressMismatch({ host, note }: Context, { node }: KubeadmState): void {
+  if (node?.internalIP === host.address) return;
+  note(`the Node address is ${node?.internalIP ?? 'unset'}, but the inventory address is ${host.address}`);
+}
+
+/**
+ * Reads this host's membership from a healthy control-plane node. Returns undefined under `--check` if the run would
+ * initialize the cluster on this host.
+ * @throws Refused if no control-plane node responds in a real run
+ */
+async function queryCluster(
+  context: Context,
+  vars: ClusterSettings,
+  role: HostRole,
+): Promise<ClusterAccess | undefined> {
+  const { name } = context.host;
+  const etcd = role === 'control-plane' && etcdTopology(vars) === 'stacked';
+  let firstError: KonvergeError | undefined;
+  // The host itself is tried last, because only another node can confirm that both are in the same cluster.
+  for await (const via of healthyControlPlanes(context, vars, name)) {
+    try {
+      return {
+        via,
+        membership: await via.read(membershipProbe({ about: name, via: controlPlaneTarget(via, vars), etcd })),
+      };
+    } catch (error) {
+      // The API server responds but its etcd pod cannot be queried: containerd or the kubelet is down on that node.
+      if (!(error instanceof KonvergeError) || error.code !== 'ProbeFailed') throw error;
+      firstError ??= error;
+    }
+  }
+  if (firstError !== undefined) throw firstError;
+  const candidate = findInitCandidate(context, vars);
+  if (!context.check || candidate === undefined) {
+    throw refused(noControlPlane, {
+      fix: 'joining needs a healthy control-plane node: check the kubeadm-init play for errors',
+    });
+  }
+  const initNode = candidate === name ? undefined : await tryConnect(context, candidate);
+  return initNode === undefined ? undefined : { via: initNode, membership: undefined };
+}

@@ -1,78 +1,250 @@
-import { refused } from '../../lib/index.ts';
 import {
+  asKonvergeError,
+  type Change,
+  type Context,
+  command,
+  type HostHandle,
+  type Resource,
+  refused,
+  reveal,
+  type Script,
+  type Secret,
+  scaledTimeout,
+  secret,
+  sh,
+} from '../../lib/index.ts';
+import { planned } from '../../lib/internal.ts';
+import {
+  type ApiServer,
+  buildJoinConfig,
+  type ClusterMembership,
+  type ClusterSettings,
+  caCertHash,
   checkMemberRemoval,
+  classifyKubeadmFiles,
   controlPlaneTarget,
+  defineKubectl,
   defineStackedEtcdctl,
   deleteNode,
+  etcdTopology,
   findEtcdMember,
+  formatEndpoint,
+  type HostRole,
   hostApiServer,
   type JoinStep,
+  type KubeadmState,
+  kubeadmStateProbe,
+  kubeletConf,
+  listControlPlanes,
+  type Machine,
   promoteEtcdMember,
   removeEtcdMember,
   resetHost,
+  stackedEtcdDataDir,
   uncordonedNode,
+  validateKubeadmConfig,
   waitForEtcdMember,
   waitForNodeNotReady,
 } from '../../lib/kubernetes/internal.ts';
-import { join } from './join-step.ts';
-import type { Journey } from './journey.ts';
-import { kubeletRestarted, nodeMarked } from './repairs.ts';
+import {
+  bootstrapToken,
+  generateCertificateKey,
+  revokeJoinCredentials,
+  type SecretText,
+  uploadCertificates,
+} from './credentials.ts';
 
-/** Makes one step of the decision so. Each can be made again after a run that died in it. */
-export async function takeStep(step: JoinStep, journey: Journey): Promise<void> {
-  const { context, vars, side } = journey;
+/** The control-plane node through which a host joins, and that node's view of the host. */
+export interface ClusterAccess {
+  readonly via: HostHandle;
+  /** Undefined under `--check` if the cluster does not exist yet. */
+  readonly membership: ClusterMembership | undefined;
+}
+
+export interface JoinContext {
+  readonly context: Context;
+  readonly vars: ClusterSettings;
+  readonly role: HostRole;
+  readonly cluster: ClusterAccess;
+}
+
+/** Runs one step. Every step can be repeated after an interrupted run. */
+export async function runStep(step: JoinStep, join: JoinContext): Promise<void> {
+  const { context, vars, cluster } = join;
   const { host } = context;
-  const via = controlPlaneTarget(side.via, vars);
+  const via = controlPlaneTarget(cluster.via, vars);
   switch (step) {
     case 'wait-not-ready':
-      await side.via.ensure(waitForNodeNotReady(host.name, via));
+      await cluster.via.ensure(waitForNodeNotReady(host.name, via));
       return;
     case 'remove-member':
-      return removeMember(journey);
+      return removeMember(join);
     case 'reset-host':
       await context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars));
       return;
     case 'delete-node':
-      await side.via.ensure(deleteNode(host.name, via));
+      await cluster.via.ensure(deleteNode(host.name, via));
       return;
     case 'join':
-      return join(journey);
+      return joinWithCredentials(join);
     case 'restart-kubelet':
-      await context.ensure(kubeletRestarted(host.name));
+      await context.ensure(registeredKubelet(host.name));
       return;
     case 'promote-member':
-      return promote(journey);
+      return promote(join);
     case 'await-member':
-      await side.via.ensure(waitForEtcdMember(host, defineStackedEtcdctl(via), etcdLogOf(host)));
+      await cluster.via.ensure(waitForEtcdMember(host, defineStackedEtcdctl(via), etcdLogCommand(host)));
       return;
     case 'end-cordon':
-      await side.via.ensure(uncordonedNode(host.name, via));
+      await cluster.via.ensure(uncordonedNode(host.name, via));
       return;
     case 'mark':
-      await context.ensure(nodeMarked(host.name, hostApiServer(host, vars), vars));
+      await context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars));
   }
 }
 
-/** What shows what the member beside an API server says. */
-export const etcdLogOf = ({ name }: { readonly name: string }): string => `kubectl -n kube-system logs etcd-${name}`;
+/** Returns the command that shows the log of a stacked etcd member. */
+export const etcdLogCommand = ({ name }: { readonly name: string }): string =>
+  `kubectl -n kube-system logs etcd-${name}`;
 
-/** Shows the arithmetic first, and refuses what would cost the quorum. */
-async function removeMember({ context, vars, side }: Journey): Promise<void> {
-  const members = side.witness?.members ?? [];
+/** Reports the quorum calculation, and refuses a removal that would lose quorum. */
+async function removeMember({ context, vars, cluster }: JoinContext): Promise<void> {
+  const members = cluster.membership?.members ?? [];
   const member = findEtcdMember({ ...context.host, members });
   if (member === undefined) return;
   const { allowed, sum } = checkMemberRemoval(members, member);
   if (!allowed) {
     throw refused(`etcd would lose its quorum: ${sum}`, {
-      fix: 'bring the other control planes’ etcd members back first (`crictl ps -a`, `crictl logs` on them)',
+      fix: 'recover the other etcd members first (check `crictl ps -a` and `crictl logs` on their nodes)',
     });
   }
   context.note(`etcd: ${sum}`);
-  await side.via.ensure(removeEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(side.via, vars))));
+  await cluster.via.ensure(removeEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
 }
 
-async function promote({ context, vars, side }: Journey): Promise<void> {
-  const member = findEtcdMember({ ...context.host, members: side.witness?.members ?? [] });
+async function promote({ context, vars, cluster }: JoinContext): Promise<void> {
+  const member = findEtcdMember({ ...context.host, members: cluster.membership?.members ?? [] });
   if (member !== undefined)
-    await side.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(side.via, vars))));
+    await cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
+}
+
+/** Creates credentials on a control-plane node, joins, and revokes them whether or not the join succeeded. */
+async function joinWithCredentials(join: JoinContext): Promise<void> {
+  const { context, vars, role, cluster } = join;
+  const { name, address } = context.host;
+  const machine = { name, address };
+  if (context.check) context.note('join credentials (token, CA hash, certificate key) are created only in a real run');
+  const [created] = await cluster.via.ensure(bootstrapToken(name));
+  const token = created.out;
+  try {
+    const key = role === 'control-plane' ? generateCertificateKey() : undefined;
+    if (key !== undefined) {
+      const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
+      const via = cluster.via.host;
+      await cluster.via.ensure(uploadCertificates({ joining: name, via, controlPlanes, settings: vars, key }));
+    }
+    const config = token === undefined ? undefined : buildSecretConfig(join, token, key);
+    await context.ensure(joinedNode(machine, role, vars, config));
+  } finally {
+    await revoke(join, token);
+  }
+}
+
+function buildSecretConfig(
+  { context, vars, cluster }: JoinContext,
+  token: Secret<string>,
+  key: Secret<string> | undefined,
+): SecretText {
+  const text = buildJoinConfig({
+    settings: vars,
+    machine: context.host,
+    token: reveal(token),
+    caCertHash: caCertHash(cluster.membership?.caPem ?? ''),
+    ...(key === undefined ? {} : { certificateKey: reveal(key) }),
+  });
+  return secret({ text });
+}
+
+/** A failure only produces a note, because the token expires within 15 minutes. */
+async function revoke({ context, vars, role, cluster }: JoinContext, token: Secret<string> | undefined): Promise<void> {
+  const { name } = context.host;
+  try {
+    await cluster.via.ensure(
+      revokeJoinCredentials(name, token, controlPlaneTarget(cluster.via, vars), role === 'control-plane'),
+    );
+  } catch (error) {
+    const { message } = asKonvergeError(error);
+    context.note(
+      `the join credentials of ${name} could not be revoked (the token expires within 15 minutes): ${message}`,
+    );
+  }
+}
+
+/** Runs `kubeadm join` unless the host has all files for its role. `config` is undefined under `--check`. */
+function joinedNode(
+  machine: Machine,
+  role: HostRole,
+  settings: ClusterSettings,
+  config: SecretText | undefined,
+): Resource<KubeadmState | undefined> {
+  const { timeout } = settings;
+  const changes: readonly Change[] = [{ path: 'cluster', to: `join ${formatEndpoint(settings)} as ${role}` }];
+  if (config === undefined) return planned('kubeadm-join', machine.name, changes);
+  return {
+    kind: 'kubeadm-join',
+    id: machine.name,
+    probe: kubeadmStateProbe(machine.name, hostApiServer(machine, settings), stackedEtcdDataDir(settings)),
+    diff: (state) =>
+      state !== undefined && classifyKubeadmFiles(state.files, role, etcdTopology(settings)) === 'all' ? [] : changes,
+    async apply(host) {
+      const stdin = Buffer.from(reveal(config).text);
+      await host.run(joinScript, { stdin, what: 'kubeadm join', timeout: timeout * 2 + 60 });
+    },
+  };
+}
+
+// The file with the token is on tmpfs (/run) and is removed when kubeadm exits. kubeadm's output goes to a file so that
+// a lost connection cannot kill it with SIGPIPE between adding an etcd member and starting it.
+const joinScript: Script = sh`rm -rf /run/konverge-join.*
+d=$(mktemp -d /run/konverge-join.XXXXXX) || exit 1
+trap 'rm -rf "$d"' EXIT
+trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
+cat >"$d/config.yaml" || exit 1
+${validateKubeadmConfig}
+kubeadm join --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }`;
+
+/** Restarts the kubelet if it is stopped or its Node is missing. A kubelet registers its Node at startup. */
+function registeredKubelet(name: string): Resource<unknown> {
+  const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
+  [ -n "$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o name)" ]`;
+  return command(`restart the kubelet to register Node ${name}`, {
+    changes: [{ path: 'kubelet', to: 'restart and register the Node' }],
+    unless: registered,
+    run: sh`systemctl restart kubelet || exit 1
+n=0
+until ${registered}; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(45)} ] || { echo "the kubelet is running but has not registered Node ${name}" >&2; exit 1; }
+  sleep 2
+done`,
+    timeout: 180,
+  });
+}
+
+/** Applies the control-plane label and taints, like kubeadm's mark-control-plane phase. */
+function markControlPlane(name: string, api: ApiServer, settings: ClusterSettings): Resource<unknown> {
+  const label = 'node-role.kubernetes.io/control-plane';
+  const taints = formatTaints(settings);
+  return command(`mark Node ${name} as control plane`, {
+    unless: sh`${defineKubectl(api)}
+labels=$(k get node ${name} -o 'jsonpath={.metadata.labels}') || exit 1
+case $labels in *${label}*) ;; *) exit 1 ;; esac`,
+    run: sh`${defineKubectl(api)}
+${taints.length === 0 ? sh`` : sh`k taint node ${name} ${taints} --overwrite || exit 1`}
+k label node ${name} ${`${label}=`} --overwrite`,
+  });
+}
+
+function formatTaints({ taints }: ClusterSettings): readonly string[] {
+  if (taints !== undefined) return taints.map(({ key, value, effect }) => `${key}=${value ?? ''}:${effect}`);
+  return ['node-role.kubernetes.io/control-plane:NoSchedule'];
 }

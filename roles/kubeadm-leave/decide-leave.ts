@@ -7,80 +7,80 @@ import {
   type RemovalCheck,
 } from '../../lib/kubernetes/internal.ts';
 
-/** What is known of a host that leaves. */
-export interface LeaveWitnesses {
+/** The observed state of a host that is being removed. */
+export interface LeaveState {
   readonly name: string;
   readonly address: string;
-  /** undefined = it cannot be reached */
-  readonly own:
+  /** Undefined if the host is unreachable. */
+  readonly local:
     | {
-        /** undefined = it has no CA */
+        /** Undefined if the host has no CA. */
         readonly sameCluster: boolean | undefined;
-        readonly kubeletRuns: boolean;
+        readonly isKubeletRunning: boolean;
       }
     | undefined;
   readonly node: NodeSummary | undefined;
-  /** undefined = etcd is external */
+  /** Undefined with external etcd. */
   readonly members: readonly EtcdMember[] | undefined;
 }
 
-/** In the order in which they are made. Each can be made again. */
-export type LeaveStep = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'forget';
+/** The steps in execution order. Each can be repeated. */
+export type LeaveStep = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'delete-node';
 
 export type LeaveDecision =
   | { readonly steps: readonly LeaveStep[]; readonly notes: readonly string[]; readonly refuse?: undefined }
   | { readonly refuse: string; readonly fix: string };
 
 /**
- * From what host, Node and etcd say to the steps that take a host out. Pure. What a run that died has done already does not
- * count again: the sum of a quorum is taken of the members that are there.
+ * Chooses the steps that remove a host. The quorum is calculated from the current members, so a member removed by an
+ * interrupted run is not counted twice.
  */
-export function decideLeave(w: LeaveWitnesses): LeaveDecision {
-  const { name, own, node, members } = w;
-  const member = findEtcdMember(w);
-  if (own?.sameCluster === false) {
+export function decideLeave(state: LeaveState): LeaveDecision {
+  const { name, local, node, members } = state;
+  const member = findEtcdMember(state);
+  if (local?.sameCluster === false) {
     return {
-      refuse: `${name} belongs to another cluster: its CA is not this cluster’s`,
-      fix: 'it is not this cluster’s to reset: take it out of hosts.ts, and delete its Node by hand if there still is one',
+      refuse: `${name} belongs to another cluster: its CA certificate differs`,
+      fix: 'remove it from hosts.ts without a reset, and delete its Node manually if it still exists',
     };
   }
-  if (own === undefined && (node?.ready === true || member?.healthy === true)) {
+  if (local === undefined && (node?.ready === true || member?.healthy === true)) {
     return {
-      refuse: `${name} cannot be reached, yet ${node?.ready === true ? 'its kubelet reports' : 'its etcd member is healthy'}: it runs`,
-      fix: 'restore SSH access to it (test with `npx konverge exec`), or switch it off; a machine that is off is removed without being asked',
+      refuse: `${name} is unreachable but still running: ${node?.ready === true ? 'its kubelet sends heartbeats' : 'its etcd member is healthy'}`,
+      fix: 'restore SSH access (test it with `npx konverge exec`) or power the host off; a powered-off host is removed without a reset',
     };
   }
   const quorum = member === undefined ? undefined : checkMemberRemoval(members ?? [], member);
   if (quorum?.allowed === false) {
     return {
       refuse: `etcd would lose its quorum without ${name}: ${quorum.sum}`,
-      fix: 'bring the other control planes’ etcd members back first, or remove those that are dead',
+      fix: 'recover the other etcd members first, or remove the failed ones',
     };
   }
-  const notes = member === undefined || quorum === undefined ? [] : ofQuorum(describeMember(member), quorum);
-  if (own === undefined) {
-    const steps: readonly LeaveStep[] = member === undefined ? ['forget'] : ['remove-member', 'forget'];
-    return { steps, notes: [...notes, fenced(name)] };
+  const notes = member === undefined || quorum === undefined ? [] : quorumNotes(describeMember(member), quorum);
+  if (local === undefined) {
+    const steps: readonly LeaveStep[] = member === undefined ? ['delete-node'] : ['remove-member', 'delete-node'];
+    return { steps, notes: [...notes, deadHostNote(name)] };
   }
   return {
     steps: [
       'release-vip',
-      // A kubelet that is silent would never say that a pod has ended; for a while its Node still counts as Ready.
-      ...(node?.ready === true && own.kubeletRuns ? ['drain' as const] : []),
+      // A stopped kubelet never confirms that a pod has terminated, although its Node stays Ready for a while.
+      ...(node?.ready === true && local.isKubeletRunning ? ['drain' as const] : []),
       ...(member === undefined ? [] : ['remove-member' as const]),
       'reset-host',
-      'forget',
+      'delete-node',
     ],
     notes,
   };
 }
 
-/** The sum; and what nobody should learn by the next failure. */
-function ofQuorum(member: string, { sum, left }: RemovalCheck): readonly string[] {
-  const few = left === 1 ? 'one member' : 'two members';
-  const thin = `etcd will have ${few}: if one fails, the cluster has no API until it is back`;
-  return [`etcd without ${member}: ${sum}`, ...(left > 2 ? [] : [thin])];
+/** Reports the quorum calculation, and warns if etcd will no longer tolerate a failure. */
+function quorumNotes(member: string, { sum, left }: RemovalCheck): readonly string[] {
+  const size = left === 1 ? 'one member' : 'two members';
+  const warning = `etcd will have only ${size}: if one fails, the API is unavailable until it recovers`;
+  return [`etcd without ${member}: ${sum}`, ...(left > 2 ? [] : [warning])];
 }
 
-const fenced = (name: string): string =>
-  `${name} cannot be reached and counts as dead: keep it off. If it is ever switched on again, run this once more: until then it would claim the API’s address and its place as a Node`;
+const deadHostNote = (name: string): string =>
+  `${name} is unreachable and is treated as failed: keep it powered off. If it starts again, repeat this command; until then it may claim the VIP and register its Node again`;

@@ -1,28 +1,79 @@
-import { defineRole } from '../../lib/index.ts';
-import { leaveCluster } from './leave-cluster.ts';
-import { kubeadmLeaveVars } from './vars.ts';
+import { z } from 'zod';
+import {
+  asKonvergeError,
+  type Context,
+  defineRole,
+  type HostHandle,
+  type HostView,
+  type Resource,
+  refused,
+  service,
+  sh,
+  waitFor,
+} from '../../lib/index.ts';
+import {
+  clusterShape,
+  controlPlaneTarget,
+  defineKubectl,
+  defineStackedEtcdctl,
+  deleteNode,
+  drainedNode,
+  drainPrecondition,
+  type EtcdState,
+  etcdStateProbe,
+  etcdTopology,
+  findEtcdMember,
+  findLeader,
+  hostApiServer,
+  kubeletHeartbeatProbe,
+  membershipProbe,
+  readKubeadmState,
+  removeEtcdMember,
+  requireControlPlane,
+  resetPrecondition,
+  transferLeadership,
+  waitForEndpointReady,
+  waitForEtcdMember,
+} from '../../lib/kubernetes/internal.ts';
+import { resetNode } from '../kubeadm-reset/reset-node.ts';
+import { decideLeave, type LeaveStep } from './decide-leave.ts';
+
+export const kubeadmLeaveVars = z.strictObject({
+  ...clusterShape,
+  leaving: z
+    .array(z.strictObject({ name: z.string(), address: z.string(), groups: z.array(z.string()) }))
+    .describe('hosts to remove, including those that no longer exist'),
+  drainSeconds: z.int().positive().default(300).describe('drain timeout for each host, in seconds'),
+  deleteAlone: z
+    .boolean()
+    .default(false)
+    .describe('also delete pods that have no controller; otherwise they block the removal'),
+});
+
+type KubeadmLeaveVars = z.output<typeof kubeadmLeaveVars>;
+type LeavingHost = KubeadmLeaveVars['leaving'][number];
 
 /**
- * Afterwards these hosts are no part of the cluster: no Node, no member of etcd, and those that can be reached are as before
- * Kubernetes. Meant for the control planes that stay; the first healthy one acts.
+ * Removes hosts from the cluster: deletes their Nodes and etcd members, and resets the reachable ones. Run it on the
+ * remaining control-plane nodes; the first healthy one does the work.
  */
 export const kubeadmLeave = defineRole({
   name: 'kubeadm-leave',
   vars: kubeadmLeaveVars,
   refuse({ leaving, etcd, taints }, _host, inventory) {
-    const outside = leaving.filter(({ groups }) => etcd.external !== undefined && groups.includes('etcd'));
+    const etcdHosts = leaving.filter(({ groups }) => etcd.external !== undefined && groups.includes('etcd'));
     const schedulable = inventory.some(({ groups }) => groups.includes('workers')) || taints?.length === 0;
     return [
-      ...outside.map(({ name }) => ({
-        message: `${name} is a member of the external etcd, which is not taken apart here`,
-        fix: 'replace it there first (node_modules/konverge/roles/etcd/README.md)',
+      ...etcdHosts.map(({ name }) => ({
+        message: `${name} is a member of external etcd, which this role does not modify`,
+        fix: 'replace the etcd member first (see node_modules/konverge/roles/etcd/README.md)',
       })),
       ...(schedulable || !leaving.some(({ groups }) => groups.includes('workers'))
         ? []
         : [
             {
-              message: 'no worker would stay, and pods would have nowhere to go',
-              fix: 'to give up the cluster: npx konverge reset',
+              message: 'no worker would remain to run pods',
+              fix: 'keep at least one worker, or destroy the cluster with npx konverge reset',
             },
           ]),
     ];
@@ -30,4 +81,125 @@ export const kubeadmLeave = defineRole({
   run: leaveCluster,
 });
 
-export { kubeadmLeaveVars } from './vars.ts';
+/** Removes the hosts one at a time, on the first healthy control-plane node only. */
+async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<void> {
+  if (vars.leaving.length === 0) return;
+  const fix = 'repair the cluster with npx konverge site first, or destroy it with npx konverge reset';
+  const via = await requireControlPlane(context, vars, fix);
+  if (via.host.name !== context.host.name) return;
+  for (const host of vars.leaving) await removeHost(context, via, host, vars);
+}
+
+async function removeHost(context: Context, via: HostHandle, host: LeavingHost, vars: KubeadmLeaveVars): Promise<void> {
+  const handle = await connectIfAlive(() => context.on(host.name));
+  const api = controlPlaneTarget(via, vars);
+  const stacked = etcdTopology(vars) === 'stacked';
+  const membership = await via.read(membershipProbe({ about: host.name, via: api, etcd: false }));
+  const etcd = stacked ? await via.read(etcdStateProbe(defineStackedEtcdctl(api))) : undefined;
+  const state = handle && (await readKubeadmState(handle, vars));
+  const { node } = membership;
+  // A Node stays Ready for a while after its machine is powered off.
+  const isStaleReady =
+    handle === undefined && node?.ready === true && !(await via.read(kubeletHeartbeatProbe(host.name, api)));
+  const decision = decideLeave({
+    name: host.name,
+    address: host.address,
+    local: state && {
+      sameCluster: state.ca === undefined ? undefined : state.ca === membership.ca,
+      isKubeletRunning: state.kubelet !== 'stopped',
+    },
+    node: isStaleReady ? { ...node, ready: false } : node,
+    members: etcd?.members,
+  });
+  if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
+  // Check the preconditions now, rather than fail with the host partly removed.
+  if (decision.steps.includes('drain')) {
+    await via.ensure(drainPrecondition(host.name, api, { evenAlone: vars.deleteAlone }));
+  }
+  await handle?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
+  for (const note of decision.notes) context.note(note);
+  const leaveContext: LeaveContext = { host, handle, via, etcd, vars };
+  for (const step of decision.steps) await runStep(step, leaveContext);
+}
+
+/** Returns undefined only if the host is unreachable. A failed login or a lock does not mean that it is down. */
+async function connectIfAlive(connect: () => Promise<HostHandle>): Promise<HostHandle | undefined> {
+  try {
+    return await connect();
+  } catch (error) {
+    if (asKonvergeError(error).code === 'Unreachable') return undefined;
+    throw error;
+  }
+}
+
+interface LeaveContext {
+  readonly host: Omit<HostView, 'vars'>;
+  /** The host being removed, or undefined if it is unreachable. */
+  readonly handle: HostHandle | undefined;
+  /** A healthy control-plane node that remains in the cluster. */
+  readonly via: HostHandle;
+  readonly etcd: EtcdState | undefined;
+  readonly vars: KubeadmLeaveVars;
+}
+
+async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<void> {
+  const { host, handle, via, vars } = leaveContext;
+  const api = controlPlaneTarget(via, vars);
+  switch (step) {
+    case 'release-vip':
+      if (!host.groups.includes(vars.controlPlaneGroup)) return;
+      await handle?.ensure(service('keepalived.service', { enabled: false, running: false }));
+      await via.ensure(waitForEndpointReady(vars));
+      return;
+    case 'drain':
+      await via.ensure(
+        drainedNode(host.name, api, {
+          why: 'leaves the cluster',
+          seconds: vars.drainSeconds,
+          evenAlone: vars.deleteAlone,
+        }),
+        waitForVolumeDetach(host.name, leaveContext),
+      );
+      return;
+    case 'remove-member':
+      return removeMember(leaveContext);
+    case 'reset-host':
+      if (handle !== undefined) await resetNode(handle, vars);
+      return;
+    case 'delete-node':
+      await via.ensure(deleteNode(host.name, api));
+  }
+}
+
+/** The volumes of evicted pods can attach to another Node only after they are detached from this one. */
+function waitForVolumeDetach(node: string, { via, vars }: LeaveContext): Resource<unknown> {
+  return waitFor(`no volume is attached to ${node}`, {
+    until: sh`${defineKubectl(hostApiServer(via.host, vars))}
+all=$(k get volumeattachments -o 'jsonpath={range .items[*]}{.spec.nodeName} {.metadata.name}{"\n"}{end}') || exit 1
+attached=$(printf '%s\n' "$all" | grep ${`^${node} `}) || exit 0
+echo "$attached"; exit 1`,
+    seconds: vars.drainSeconds,
+    fix: `check \`kubectl get volumeattachments\` and the logs of the CSI driver on ${node}`,
+  });
+}
+
+async function removeMember({ host, handle, via, etcd, vars }: LeaveContext): Promise<void> {
+  const members = etcd?.members ?? [];
+  const member = findEtcdMember({ ...host, members });
+  const viaMember = findEtcdMember({ ...via.host, members });
+  if (etcd === undefined || member === undefined || viaMember === undefined) {
+    throw refused(`cannot remove ${host.name} through ${via.host.name}, which is not an etcd member`, {
+      fix: 'run npx konverge site first, which joins all remaining control-plane nodes to etcd',
+    });
+  }
+  const etcdctl = defineStackedEtcdctl(controlPlaneTarget(via, vars));
+  if (handle !== undefined && findLeader(etcd) === member.name) {
+    // Only the leader can transfer leadership, so etcdctl runs in the leader's pod.
+    const leaderEtcdctl = defineStackedEtcdctl({ ...controlPlaneTarget(via, vars), name: host.name });
+    await via.ensure(transferLeadership(host.name, leaderEtcdctl));
+  }
+  await via.ensure(removeEtcdMember(member, etcdctl));
+  const othersAreHealthy = members.every(({ id, healthy }) => healthy || id === member.id);
+  if (othersAreHealthy)
+    await via.ensure(waitForEtcdMember(via.host, etcdctl, `kubectl -n kube-system logs etcd-${via.host.name}`));
+}

@@ -1,9 +1,11 @@
 import { defineRole, packageRepo, pkg } from '../../lib/index.ts';
-import { kubeadmPackageVars } from './vars.ts';
+import { kubePackagesVars } from '../kube-packages/index.ts';
+
+export const kubeadmPackageVars = kubePackagesVars.omit({ upgrade: true });
 
 /**
- * Afterwards kubeadm, and it alone, is at the version: of no consequence for what runs, and needed before anything can be
- * upgraded. The repository is that of the version’s minor.
+ * Upgrades only the kubeadm package, from the repository of the target minor version. This is the first step of an
+ * upgrade and affects nothing that is running.
  */
 export const kubeadmPackage = defineRole({
   name: 'kubeadm-package',
@@ -12,5 +14,3 @@ export const kubeadmPackage = defineRole({
     await ensure(packageRepo('kubernetes', { deb, rpm }), pkg(['kubeadm'], { version, hold: true }));
   },
 });
-
-export { kubeadmPackageVars } from './vars.ts';

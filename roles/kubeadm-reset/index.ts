@@ -1,9 +1,17 @@
+import { z } from 'zod';
 import { defineRole, refused } from '../../lib/index.ts';
-import { readKubeadmState } from '../../lib/kubernetes/internal.ts';
-import { resetNode } from './put-back.ts';
-import { kubeadmResetVars } from './vars.ts';
+import { clusterShape, readKubeadmState } from '../../lib/kubernetes/internal.ts';
+import { resetNode } from './reset-node.ts';
 
-/** Afterwards the host is as before Kubernetes. One that belongs to a cluster is refused, unless that is given up as a whole. */
+export const kubeadmResetVars = z.strictObject({
+  ...clusterShape,
+  givenUp: z
+    .boolean()
+    .default(false)
+    .describe('destroy the whole cluster; otherwise a member of a running cluster is refused'),
+});
+
+/** Removes Kubernetes from the host. Refuses a member of a running cluster unless `givenUp` is set. */
 export const kubeadmReset = defineRole({
   name: 'kubeadm-reset',
   vars: kubeadmResetVars,
@@ -12,8 +20,8 @@ export const kubeadmReset = defineRole({
     if (!givenUp) {
       const { node, api } = await readKubeadmState(context, settings);
       if (node !== undefined || api === 'ready') {
-        throw refused(`${name} belongs to a cluster that lives`, {
-          fix: "to remove it, set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; to give up the whole cluster: --whole-cluster",
+        throw refused(`${name} is a member of a running cluster`, {
+          fix: "to remove the host, set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; to destroy the cluster, add --whole-cluster",
         });
       }
     }
@@ -25,5 +33,4 @@ export const kubeadmReset = defineRole({
 export {
   /** @deprecated Internal. */
   resetNode as putBack,
-} from './put-back.ts';
-export { kubeadmResetVars } from './vars.ts';
+} from './reset-node.ts';

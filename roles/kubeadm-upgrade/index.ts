@@ -1,12 +1,31 @@
-import { defineRole } from '../../lib/index.ts';
-import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
-import { resumeControlPlane, upgradeControlPlane } from './upgrade-control-plane.ts';
-import { kubeadmUpgradeVars } from './vars.ts';
+import { z } from 'zod';
+import { type Context, defineRole } from '../../lib/index.ts';
+import {
+  checkHostInGroup,
+  clusterShape,
+  clusterVersionsProbe,
+  controlPlaneTarget,
+  decideUpgradeStep,
+  defineStackedEtcdctl,
+  etcdTopology,
+  hostApiServer,
+  waitForApiServer,
+  waitForEtcdMember,
+} from '../../lib/kubernetes/internal.ts';
+import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
+import { restoreMissingManifests, upgradedAddons, upgradedControlPlane } from './resources.ts';
+
+export const kubeadmUpgradeVars = z.strictObject({
+  step: z.enum(['resume', 'upgrade']).describe('the step to run; use one play for each, in this order'),
+  ...clusterShape,
+});
+
+type KubeadmUpgradeVars = z.output<typeof kubeadmUpgradeVars>;
 
 /**
- * Two steps. `resume`: what an upgrade that broke off has stopped on this control plane runs again. `upgrade`: everything that kubeadm runs
- * here is at the version, by the word of what runs. One at a time (`serial: 1`); kubeadm of that version and its images are there already.
- * The kubelet is left for later.
+ * Upgrades a control-plane node, except for its kubelet. The `resume` step restarts what an interrupted upgrade left
+ * stopped; the `upgrade` step runs kubeadm. Run with `serial: 1`, after installing the new kubeadm and pulling its
+ * images.
  */
 export const kubeadmUpgrade = defineRole({
   name: 'kubeadm-upgrade',
@@ -15,4 +34,34 @@ export const kubeadmUpgrade = defineRole({
   run: (context, vars) => (vars.step === 'resume' ? resumeControlPlane : upgradeControlPlane)(context, vars),
 });
 
-export { kubeadmUpgradeVars } from './vars.ts';
+/**
+ * Recovers from an interrupted run, which may have left a manifest missing or a component starting. Without this, the
+ * preflight checks would report a broken cluster.
+ */
+async function resumeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
+  const { host, ensure } = context;
+  // A ready API server implies that its etcd member is ready.
+  await ensure(restoreMissingManifests(vars), waitForApiServer(host.name, hostApiServer(host, vars)));
+}
+
+/** Takes the node out of the load balancers, upgrades it, waits until it is healthy and puts it back. */
+async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
+  const { host, ensure, read } = context;
+  const api = hostApiServer(host, vars);
+  await ensure(waitForApiServer(host.name, api));
+  const step = decideUpgradeStep(host.name, vars.version, await read(clusterVersionsProbe(api)));
+  if (step !== undefined) {
+    await takeOutOfService(context, vars);
+    await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
+    await ensure(...waitForStackedEtcd(context, vars));
+  }
+  // Unconditional, because an earlier run may have been interrupted before this point.
+  await returnToService(context, vars.controlPlaneGroup);
+  await ensure(upgradedAddons(host.name, vars, api));
+}
+
+function waitForStackedEtcd(context: Context, vars: KubeadmUpgradeVars) {
+  if (etcdTopology(vars) === 'external') return [];
+  const log = `kubectl -n kube-system logs etcd-${context.host.name}`;
+  return [waitForEtcdMember(context.host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), log)];
+}

@@ -1,24 +1,27 @@
-import { type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { command, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
   type ClusterSettings,
   type ClusterVersions,
   clusterVersionsProbe,
   configuredVersion,
+  controlPlaneManifests,
   decideUpgradeStep,
   defineKubectl,
+  etcdManifest,
+  etcdTopology,
+  markerDir,
   needsAddonUpgrade,
   printCrashLogs,
   type UpgradeStep,
   upgradeMarker,
 } from '../../lib/kubernetes/internal.ts';
-import { attemptBegins } from './attempt.ts';
 
-/** kubeadm’s own waits for etcd and four pods add up to twenty minutes; to end it earlier would cut a way back in half. */
-const longest = 1800;
+/** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */
+const upgradeTimeout = 1800;
 
-/** What runs on this control plane is at the version. kubeadm’s word is not asked for: it says yes to less. */
-export function controlPlaneUpgraded(
+/** Upgrades the control-plane pods. Compares the running versions, because kubeadm can exit 0 on a partial upgrade. */
+export function upgradedControlPlane(
   name: string,
   settings: ClusterSettings,
   api: ApiServer,
@@ -31,16 +34,19 @@ export function controlPlaneUpgraded(
     diff: (running) =>
       decideUpgradeStep(name, version, running) === undefined
         ? []
-        : [{ path: 'control plane', from: ranHere(name, running), to: version }],
+        : [{ path: 'control plane', from: describeCurrentVersion(name, running), to: version }],
     async apply(host, running) {
       const step = decideUpgradeStep(name, version, running);
-      await host.run(upgradeScript(step, name, settings, api), { what: `kubeadm upgrade ${step}`, timeout: longest });
+      await host.run(upgradeScript(step, name, settings, api), {
+        what: `kubeadm upgrade ${step}`,
+        timeout: upgradeTimeout,
+      });
     },
   };
 }
 
-/** kube-proxy and CoreDNS are at the version, once every control plane is. */
-export function addonsUpgraded(name: string, settings: ClusterSettings, api: ApiServer): Resource<ClusterVersions> {
+/** Upgrades kube-proxy and CoreDNS once every control-plane node is upgraded. */
+export function upgradedAddons(name: string, settings: ClusterSettings, api: ApiServer): Resource<ClusterVersions> {
   const { version } = settings;
   return {
     kind: 'kubeadm-addons',
@@ -49,32 +55,35 @@ export function addonsUpgraded(name: string, settings: ClusterSettings, api: Api
     diff: (running) =>
       needsAddonUpgrade(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
     async apply(host) {
-      await host.run(upgradeScript('addons', name, settings, api), { what: 'kubeadm upgrade apply', timeout: longest });
+      await host.run(upgradeScript('addons', name, settings, api), {
+        what: 'kubeadm upgrade apply',
+        timeout: upgradeTimeout,
+      });
     },
   };
 }
 
-function ranHere(name: string, running: ClusterVersions): string {
-  const own = running.components.filter((component) => component.host === name).map((component) => component.version);
-  const versions = [...new Set([running.api, ...own])];
-  if (versions.every((each) => each === running.unfinished)) return `${running.api}, broken off`;
-  const recorded = configuredVersion(running);
-  return versions.length === 1 && versions[0] !== recorded && recorded !== undefined
-    ? `${versions[0]}, noted as ${recorded}`
+function describeCurrentVersion(name: string, running: ClusterVersions): string {
+  const local = running.components.filter((component) => component.host === name).map((component) => component.version);
+  const versions = [...new Set([running.api, ...local])];
+  if (versions.every((version) => version === running.unfinished)) return `${running.api} (upgrade interrupted)`;
+  const configured = configuredVersion(running);
+  return versions.length === 1 && versions[0] !== configured && configured !== undefined
+    ? `${versions[0]} (kubeadm-config has ${configured})`
     : versions.join(' and ');
 }
 
 /**
- * What kubeadm prints goes to a file: if the connection dies, it must not be killed by a closed pipe. Before it begins it runs a
- * Job and gives it 15 s; where images or the network are slow that is too short, and says nothing of the cluster.
+ * kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE. Its CreateJob preflight check
+ * allows 15 s, which slow image pulls can exceed in a healthy cluster, so that check is retried and finally ignored.
  */
 function upgradeScript(step: UpgradeStep | 'addons', name: string, settings: ClusterSettings, api: ApiServer): Script {
   const { version, ignorePreflightErrors } = settings;
-  const words = step === 'node' ? ['node'] : ['apply', `v${version}`, '--yes'];
-  return sh`${oldCopiesRemoved}
-${step === 'addons' ? sh`with_etcd=false` : attemptBegins(version)}
+  const args = step === 'node' ? ['node'] : ['apply', `v${version}`, '--yes'];
+  return sh`${pruneBackups}
+${step === 'addons' ? sh`with_etcd=false` : beginAttempt(version)}
 log=/run/konverge-upgrade.log
-upgrade() { kubeadm upgrade ${words} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" >"$log" 2>&1 </dev/null; }
+upgrade() { kubeadm upgrade ${args} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" >"$log" 2>&1 </dev/null; }
 ignored=${ignorePreflightErrors.join(',')}
 n=0
 until upgrade "$ignored"; do
@@ -90,15 +99,52 @@ ${defineKubectl(api)}
 pods() { k -n kube-system get pods -l tier=control-plane --field-selector spec.nodeName=${name} -o ${imagesTemplate} 2>/dev/null; }
 n=0
 until [ "$(pods | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo 'kubeadm is done, but not every part of the control plane is there' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo 'kubeadm finished, but not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
   sleep 2
 done`;
 }
 
 const imagesTemplate = 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\\n"}{end}';
 
-/** At each attempt kubeadm copies all data of etcd to /etc/kubernetes/tmp, and never removes one. The newest stays. */
-const oldCopiesRemoved: Script = sh`${removal}
+/**
+ * Keeps only the newest backup. kubeadm copies the etcd data to /etc/kubernetes/tmp on every attempt and never prunes
+ * it.
+ */
+const pruneBackups: Script = sh`${removal}
 for kind in etcd manifests; do
   ls -1dt /etc/kubernetes/tmp/kubeadm-backup-$kind-* 2>/dev/null | tail -n +2 | while read -r old; do remove_tree "$old"; done
 done`;
+
+/**
+ * Writes the upgrade marker and sets `$with_etcd` for kubeadm's --etcd-upgrade. It is false if an earlier attempt at
+ * this version already installed the new etcd manifest, and so renewed etcd's certificates. Otherwise kubeadm would
+ * restart etcd on every attempt; the kubelet treats that as a crash and doubles its back-off until kubeadm times out. A
+ * manifest that was rolled back keeps its old modification time.
+ */
+export const beginAttempt = (version: string): Script => sh`
+[ "$(cat ${upgradeMarker} 2>/dev/null)" = ${version} ] || { mkdir -p ${markerDir} && echo ${version} >${upgradeMarker} && sync ${upgradeMarker}; } || exit 1
+with_etcd=true
+if [ ${etcdManifest} -nt ${upgradeMarker} ]; then
+  tag=$(kubeadm config images list --kubernetes-version ${`v${version}`} 2>/dev/null | sed -n 's|.*/etcd:||p')
+  [ -z "$tag" ] || [ "$tag" != "$(sed -n 's|^ *image: .*/etcd:||p' ${etcdManifest})" ] || with_etcd=false
+fi`;
+
+/**
+ * Restores missing static pod manifests from kubeadm's backup. kubeadm moves the old manifest away before it installs
+ * the new one. If it is killed in between, the pod stops and the next kubeadm run treats the host as a worker.
+ */
+export function restoreMissingManifests(settings: ClusterSettings): Resource<unknown> {
+  const required = controlPlaneManifests.filter(
+    (path) => etcdTopology(settings) === 'stacked' || path !== etcdManifest,
+  );
+  return command('restore missing control-plane manifests', {
+    changes: [{ path: 'manifest', from: 'missing after an interrupted upgrade', to: 'restored' }],
+    unless: sh`for f in ${required}; do [ -f "$f" ] || exit 1; done`,
+    run: sh`for f in ${required}; do
+  [ ! -f "$f" ] || continue
+  old=$(ls -1dt /etc/kubernetes/tmp/kubeadm-backup-manifests-*/"\${f##*/}" 2>/dev/null | head -n 1)
+  [ -n "$old" ] || { echo "$f is missing, and kubeadm has no backup of it" >&2; exit 1; }
+  cp -p "$old" "/etc/kubernetes/\${f##*/}.konverge" && mv -f "/etc/kubernetes/\${f##*/}.konverge" "$f" || exit 1
+done`,
+  });
+}

@@ -1,29 +1,35 @@
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
-import { type ApiServer, checkKubeletHealth, defineKubectl, nodeTemplate } from '../../lib/kubernetes/internal.ts';
-import type { KubeletUpgradeVars } from './vars.ts';
+import {
+  type ApiServer,
+  type ClusterSettings,
+  checkKubeletHealth,
+  defineKubectl,
+  nodeTemplate,
+} from '../../lib/kubernetes/internal.ts';
 
-type Settings = Pick<KubeletUpgradeVars, 'version' | 'ignorePreflightErrors'>;
-
-/**
- * Exits 0 when the kubelet that runs is of this version. Its own program is asked, also when the package has put another in its place:
- * the API may be silent for a moment just then, as this kubelet may start an API server and a member of etcd anew.
- */
-const runs = (version: string) => sh`pid=$(systemctl show --value -p MainPID kubelet)
-[ "\${pid:-0}" -gt 0 ] || { echo 'no kubelet runs'; exit 1; }
-said=$("/proc/$pid/exe" --version 2>&1)
-[ "$said" = ${`Kubernetes v${version}`} ] || { echo "what runs is $said"; exit 1; }`;
+type Settings = Pick<ClusterSettings, 'version' | 'ignorePreflightErrors'>;
 
 /**
- * The kubelet has the configuration that the cluster keeps for this version. Before its package: flags and fields that the
- * new one no longer knows are gone when it starts.
+ * Exits 0 if the running kubelet has this version. It executes the binary of the running process, which the package may
+ * have replaced on disk. The API may be briefly down, because the kubelet can restart an API server and etcd.
  */
-export function kubeletConfigured(name: string, { version, ignorePreflightErrors }: Settings): Resource<unknown> {
-  const self: Resource<unknown> = {
+const checkRunningVersion = (version: string) => sh`pid=$(systemctl show --value -p MainPID kubelet)
+[ "\${pid:-0}" -gt 0 ] || { echo 'the kubelet is not running'; exit 1; }
+output=$("/proc/$pid/exe" --version 2>&1)
+[ "$output" = ${`Kubernetes v${version}`} ] || { echo "running version: $output"; exit 1; }`;
+
+/**
+ * Writes the kubelet configuration that the cluster stores for this version. Run it before the package upgrade, so that
+ * flags and fields that the new kubelet rejects are gone when it starts.
+ */
+export function upgradedKubeletConfig(name: string, { version, ignorePreflightErrors }: Settings): Resource<unknown> {
+  const resource: Resource<unknown> = {
     kind: 'kubelet-config',
     id: name,
     probe: { script: sh`:`, parse: () => undefined },
-    // Asked for only while an older kubelet runs; which version wrote the file cannot be seen in it.
-    diff: (_state, seen) => (seen.changed(self) ? [] : [{ path: 'kubelet configuration', to: `of ${version}` }]),
+    // The file does not show which version wrote it, so callers use this only while an older kubelet is running.
+    diff: (_state, prior) =>
+      prior.changed(resource) ? [] : [{ path: 'kubelet configuration', to: `update for ${version}` }],
     async apply(host) {
       const ignored = ignorePreflightErrors.join(',');
       await host.run(sh`kubeadm upgrade node --ignore-preflight-errors ${ignored} </dev/null`, {
@@ -31,18 +37,18 @@ export function kubeletConfigured(name: string, { version, ignorePreflightErrors
       });
     },
   };
-  return self;
+  return resource;
 }
 
-/** The kubelet that runs is the one of the package; installing it restarts nothing. */
-export function kubeletRuns(name: string, version: string): Resource<unknown> {
-  return command(`the kubelet of ${name} runs at ${version}`, {
-    changes: [{ path: 'kubelet', to: `restarted, ${version}` }],
-    unless: runs(version),
+/** Restarts the kubelet if it runs another version. Installing the package does not restart it. */
+export function restartedKubelet(name: string, version: string): Resource<unknown> {
+  return command(`restart the kubelet of ${name} at ${version}`, {
+    changes: [{ path: 'kubelet', to: `restart at ${version}` }],
+    unless: checkRunningVersion(version),
     run: sh`systemctl daemon-reload && systemctl restart kubelet || exit 1
 n=0
-until said=$( ( ${runs(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$said" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
+until output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
   sleep 2
 done`,
     timeout: 300,
@@ -50,22 +56,25 @@ done`,
 }
 
 /**
- * Waits until the kubelet has run for half a minute. One of another minor version may start every container anew, and does so seconds after
- * its own start; until then the old ones, an API server among them, still pass for ready.
+ * Waits until the kubelet has run for 30 s. After a minor upgrade it may restart every container a few seconds after it
+ * starts; until then the old containers, including the API server, still appear ready.
  */
-export const kubeletTookOver = (name: string): Resource<unknown> =>
-  waitFor(`the kubelet of ${name} has taken over its pods`, {
+export const waitForStableKubelet = (name: string): Resource<unknown> =>
+  waitFor(`the kubelet of ${name} has been running for 30 s`, {
     until: sh`since=$(systemctl show --value -p ActiveEnterTimestampMonotonic kubelet)
 read -r up _ </proc/uptime
-[ $((\${up%%.*} - since / 1000000)) -ge 30 ] || { echo 'it has just started'; exit 1; }`,
+[ $((\${up%%.*} - since / 1000000)) -ge 30 ] || { echo 'the kubelet started less than 30 s ago'; exit 1; }`,
     seconds: 120,
-    fix: `look at \`journalctl -u kubelet\` on ${name}: it starts again and again`,
+    fix: `check \`journalctl -u kubelet\` on ${name}: the kubelet keeps restarting`,
   });
 
-/** Waits until the Node is Ready with a kubelet of this version, and the pods of kube-system that belong to it are. Asked on a control plane. */
-export function nodeCarriesItsPods(name: string, version: string, api: ApiServer): Resource<unknown> {
+/**
+ * Waits until the Node is Ready with this kubelet version and its kube-system pods are Ready. Runs on a control-plane
+ * node.
+ */
+export function waitForNodeAndSystemPods(name: string, version: string, api: ApiServer): Resource<unknown> {
   const template = `jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}={.status.phase}{"\\n"}{end}`;
-  return waitFor(`Node ${name} is Ready, and so are its own pods`, {
+  return waitFor(`Node ${name} and its kube-system pods are Ready`, {
     until: sh`${defineKubectl(api)}
 node=$(k get node ${name} -o ${nodeTemplate}) || exit 1
 case $node in *'|True|'*'|v${version}|'*) ;; *) echo "name, ready, address, version: $node"; exit 1 ;; esac
@@ -73,6 +82,6 @@ pods=$(k -n kube-system get pods --field-selector spec.nodeName=${name} -o ${tem
 waiting=$(printf '%s\n' "$pods" | grep -v -e '=True=' -e '=Succeeded$' -e '^$') && { echo "not Ready: $waiting"; exit 1; }
 exit 0`,
     seconds: 300,
-    fix: `look at \`journalctl -u kubelet\` on ${name}, and at \`kubectl -n kube-system describe pod\` of those that are named`,
+    fix: `check \`journalctl -u kubelet\` on ${name}, and run \`kubectl -n kube-system describe pod\` on the listed pods`,
   });
 }

@@ -1,26 +1,41 @@
-import { type Context, defineRole, refused } from '../../lib/index.ts';
-import { drainedNode, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { nodePrograms, reasonsToDrain } from './reasons.ts';
-import { type NodeDrainedVars, nodeDrainedVars } from './vars.ts';
+import { z } from 'zod';
+import { type Context, defineRole, fields } from '../../lib/index.ts';
+import { clusterShape, drainedNode, hostApiServer, requireControlPlane } from '../../lib/kubernetes/internal.ts';
+import { listDrainReasons, nodeVersionsProbe } from './reasons.ts';
+
+export const drainSettings = z.strictObject({
+  seconds: fields.seconds
+    .default(600)
+    .describe('how long to wait for PodDisruptionBudgets and terminating pods, in seconds'),
+  evenAlone: z
+    .boolean()
+    .default(false)
+    .describe('also delete pods that have no controller; otherwise they block the drain'),
+});
+
+export const nodeDrainedVars = drainSettings.extend({
+  version: clusterShape.version.describe('target kubelet version'),
+  containerd: fields.version('1.7.2').describe('target containerd version'),
+  runc: fields.version('1.1.12').describe('target runc version'),
+  controlPlaneGroup: clusterShape.controlPlaneGroup,
+  apiPort: clusterShape.apiPort,
+});
+
+type NodeDrainedVars = z.output<typeof nodeDrainedVars>;
 
 /**
- * Afterwards the node’s pods have gone elsewhere, if what carries them is about to be upgraded; else nothing is touched. The cordon
- * is a lease: `kubelet-upgrade` gives it back, in this run or in the next.
+ * Drains the node if its kubelet, containerd or runc is about to be upgraded. `kubelet-upgrade` uncordons it, in this
+ * run or a later one.
  */
-export const nodeDrained = defineRole({ name: 'node-drained', vars: nodeDrainedVars, run: sendPodsAway });
+export const nodeDrained = defineRole({ name: 'node-drained', vars: nodeDrainedVars, run: drainIfNeeded });
 
-async function sendPodsAway(context: Context, vars: NodeDrainedVars): Promise<void> {
+async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<void> {
   const { host, read, note } = context;
-  const wished = { kubelet: vars.version, containerd: vars.containerd, runc: vars.runc };
-  const reasons = reasonsToDrain(await read(nodePrograms(host.name)), wished);
+  const desired = { kubelet: vars.version, containerd: vars.containerd, runc: vars.runc };
+  const reasons = listDrainReasons(await read(nodeVersionsProbe(host.name)), desired);
   if (reasons.length === 0) return;
   note(reasons.join(', '));
-  const via = await findHealthyControlPlane(context, vars);
-  if (via === undefined) {
-    throw refused('no control plane with a ready API server can be reached', {
-      fix: 'a node is drained through any of them: bring one back first',
-    });
-  }
+  const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');
   const { seconds, evenAlone } = vars;
   await via.ensure(
     drainedNode(host.name, hostApiServer(via.host, vars), {
@@ -30,5 +45,3 @@ async function sendPodsAway(context: Context, vars: NodeDrainedVars): Promise<vo
     }),
   );
 }
-
-export { drainSettings, nodeDrainedVars } from './vars.ts';

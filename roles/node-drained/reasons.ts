@@ -2,15 +2,15 @@ import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
 import { kubeletConf, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
 import { runcPath } from '../runc/index.ts';
 
-/** What a node runs, and has to run; '' = not there. */
-export interface NodePrograms {
+/** The versions of a node's components. A missing component has an empty version. */
+export interface NodeVersions {
   readonly kubelet: string;
   readonly containerd: string;
   readonly runc: string;
 }
 
-/** The kubelet’s version is that of the one which runs, by its Node. */
-export function nodePrograms(name: string): Probe<NodePrograms> {
+/** Reads the kubelet version from the Node, which reflects the running process rather than the package. */
+export function nodeVersionsProbe(name: string): Probe<NodeVersions> {
   return {
     script: sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
 ${runcPath} --version 2>/dev/null | head -n 1
@@ -27,8 +27,8 @@ exit 0`,
   };
 }
 
-/** What will restart, or change under running pods, in words; [] = there is no reason to send pods away. Pure. */
-export const reasonsToDrain = (runs: NodePrograms, wished: NodePrograms): readonly string[] =>
+/** Lists the version changes that affect running pods. The list is empty if no drain is needed. */
+export const listDrainReasons = (current: NodeVersions, desired: NodeVersions): readonly string[] =>
   (['containerd', 'runc', 'kubelet'] as const)
-    .filter((program) => runs[program] !== wished[program])
-    .map((program) => `${program} ${runs[program] || 'missing'} → ${wished[program]}`);
+    .filter((component) => current[component] !== desired[component])
+    .map((component) => `${component} ${current[component] || 'missing'} → ${desired[component]}`);

@@ -1,29 +1,28 @@
-import { type Probe, sh } from '../../lib/index.ts';
-import { atLeast, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
-import type { Complaint } from '../preflight/complaint.ts';
-import { droppedFlags } from './removed-flags.ts';
+import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
+import { isAtLeast } from '../../lib/internal.ts';
+import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
+import { findRemovedFlags } from './removed-flags.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
-export interface HostSide {
-  /** MiB free where kubeadm copies the data of etcd to */
+export interface HostUpgradeState {
+  /** Free MiB under /etc/kubernetes, where kubeadm backs up the etcd data. */
   readonly free: number;
-  /** MiB of the data of etcd; 0 = none here */
+  /** Size of the etcd data in MiB, or 0 if the host has none. */
   readonly etcd: number;
   readonly cgroup2: boolean;
-  /** flags that files of this host give to the kubelet */
+  /** The kubelet flags set in files on the host. */
   readonly kubeletFlags: readonly string[];
-  /** certificates that have expired */
+  /** Paths of expired certificates. */
   readonly expired: readonly string[];
 }
 
-/** Reads what only the host itself knows. */
-export function hostSide(dataDir: string): Probe<HostSide> {
+export function hostUpgradeProbe(dataDir: string): Probe<HostUpgradeState> {
   return {
     script: sh`echo "free $(df -Pm /etc/kubernetes 2>/dev/null | awk 'NR == 2 { print $4 }')"
 echo "etcd $(du -sm ${dataDir}/member 2>/dev/null | cut -f 1)"
 echo "cgroup $(stat -fc %T /sys/fs/cgroup)"
 {
-  # Its own file: these two kubeadm takes out itself when their time has come.
+  # kubeadm removes these two flags from its own file when they become obsolete.
   sed 's/--container-runtime=[^ ]*//; s/--pod-infra-container-image=[^ ]*//' /var/lib/kubelet/kubeadm-flags.env
   cat /etc/default/kubelet /etc/sysconfig/kubelet
 } 2>/dev/null | grep -o -e '--[a-z][a-z-]*' | sed 's/^--/flag /'
@@ -33,60 +32,57 @@ for f in /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/etcd/*.crt ${kubeletClien
 done
 exit 0`,
     parse(out) {
-      const said = out
+      const entries = out
         .toString('utf8')
         .split('\n')
         .map((line) => line.split(' '));
-      const all = (word: string): readonly string[] =>
-        said.filter(([first]) => first === word).map(([, rest = '']) => rest);
+      const values = (key: string): readonly string[] =>
+        entries.filter(([first]) => first === key).map(([, rest = '']) => rest);
       return {
-        free: Number(all('free')[0]),
-        etcd: Number(all('etcd')[0]),
-        cgroup2: all('cgroup')[0] === 'cgroup2fs',
-        kubeletFlags: all('flag'),
-        expired: all('expired'),
+        free: Number(values('free')[0]),
+        etcd: Number(values('etcd')[0]),
+        cgroup2: values('cgroup')[0] === 'cgroup2fs',
+        kubeletFlags: values('flag'),
+        expired: values('expired'),
       };
     },
   };
 }
 
-/** MiB that must be left when etcd’s data has been copied: images and logs go on growing. */
-const spare = 1024;
+/** MiB that must remain free after the etcd backup, because images and logs keep growing. */
+const reservedMiB = 1024;
 
-export function hostComplaints(seen: HostSide, vars: UpgradePreflightVars): readonly Complaint[] {
+export function checkHost(state: HostUpgradeState, vars: UpgradePreflightVars): readonly Diagnostic[] {
   const { version, containerd } = vars;
-  const flags = droppedFlags('kubelet', [...seen.kubeletFlags, ...Object.keys(vars.kubeletExtraArgs)], version);
-  return [
-    ...(seen.etcd === 0 || seen.free >= seen.etcd + spare
-      ? []
-      : [
-          {
-            what: `${seen.free} MiB are free below /etc/kubernetes, where kubeadm copies the ${seen.etcd} MiB of etcd to`,
-            fix: `free ${seen.etcd + spare - seen.free} MiB: copies of earlier upgrades are in /etc/kubernetes/tmp`,
-          },
-        ]),
-    ...(flags.length === 0
-      ? []
-      : [
-          {
-            what: `the kubelet of ${version} would not start with ${flags.join(', ')}`,
-            fix: 'take them out of kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
-          },
-        ]),
-    ...(seen.cgroup2 || !atLeast(version, '1.35')
-      ? []
-      : [
-          {
-            what: `the kubelet of ${version} refuses hosts with cgroup v1`,
-            fix: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
-          },
-        ]),
-    ...(containerd.startsWith('1.') && atLeast(version, '1.36')
-      ? [{ what: `Kubernetes ${version} needs containerd 2`, fix: 'set versions.containerd to a release of 2.x' }]
-      : []),
-    ...seen.expired.map((path) => ({
-      what: `${path} has expired`,
-      fix: 'renew the certificates first: npx konverge renew',
-    })),
-  ];
+  const problems: Diagnostic[] = [];
+  const hasSpace = state.etcd === 0 || state.free >= state.etcd + reservedMiB;
+  if (!hasSpace) {
+    problems.push({
+      message: `only ${state.free} MiB are free under /etc/kubernetes, where kubeadm backs up ${state.etcd} MiB of etcd data`,
+      fix: `free ${state.etcd + reservedMiB - state.free} MiB; backups from earlier upgrades are in /etc/kubernetes/tmp`,
+    });
+  }
+  const flags = findRemovedFlags('kubelet', [...state.kubeletFlags, ...Object.keys(vars.kubeletExtraArgs)], version);
+  if (flags.length > 0) {
+    problems.push({
+      message: `kubelet ${version} would not start with ${flags.join(', ')}`,
+      fix: 'remove the flags from kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
+    });
+  }
+  if (!state.cgroup2 && isAtLeast(version, '1.35')) {
+    problems.push({
+      message: `kubelet ${version} does not start on hosts with cgroup v1`,
+      fix: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
+    });
+  }
+  if (containerd.startsWith('1.') && isAtLeast(version, '1.36')) {
+    problems.push({
+      message: `Kubernetes ${version} needs containerd 2`,
+      fix: 'set versions.containerd to a 2.x release',
+    });
+  }
+  for (const path of state.expired) {
+    problems.push({ message: `${path} has expired`, fix: 'renew the certificates first: npx konverge renew' });
+  }
+  return problems;
 }

@@ -1,4 +1,4 @@
-import { type Context, defineRole, type HostHandle } from '../../lib/index.ts';
+import { type Context, type Diagnostic, defineRole, type HostHandle } from '../../lib/index.ts';
 import {
   type ClusterVersions,
   clusterVersionsProbe,
@@ -12,77 +12,83 @@ import {
   findHealthyControlPlane,
   hostApiServer,
   listControlPlanes,
+  noControlPlane,
   stackedEtcdDataDir,
 } from '../../lib/kubernetes/internal.ts';
-import { type Complaint, refuse } from '../preflight/complaint.ts';
-import { apiComplaints, clusterComplaints, deprecatedApis, storeComplaints } from './cluster-checks.ts';
-import { hostComplaints, hostSide } from './host-checks.ts';
+import { assertNoProblems } from '../preflight/diagnostics.ts';
+import { checkCluster, checkEtcdVersion, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
+import { checkHost, hostUpgradeProbe } from './host-checks.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 
-/** Changes nothing. Refuses an upgrade that would fail half-way or cannot be, with everything that is wrong at once. */
-export const upgradePreflight = defineRole({ name: 'upgrade-preflight', vars: upgradePreflightVars, run: look });
+/** Refuses an upgrade that is unsupported or would fail partway, and reports all problems at once. Changes nothing. */
+export const upgradePreflight = defineRole({ name: 'upgrade-preflight', vars: upgradePreflightVars, run: runChecks });
 
-async function look(context: Context, vars: UpgradePreflightVars): Promise<void> {
-  const own = hostComplaints(await context.read(hostSide(stackedEtcdDataDir(vars) ?? defaultEtcdDataDir)), vars);
-  refuse([...own, ...(await ofCluster(context, vars))]);
+async function runChecks(context: Context, vars: UpgradePreflightVars): Promise<void> {
+  const hostProblems = checkHost(
+    await context.read(hostUpgradeProbe(stackedEtcdDataDir(vars) ?? defaultEtcdDataDir)),
+    vars,
+  );
+  assertNoProblems([...hostProblems, ...(await checkThroughApi(context, vars))]);
 }
 
-/** Each host answers for its Node, each control plane for its own API server, the first healthy one for the cluster. */
-async function ofCluster(context: Context, vars: UpgradePreflightVars): Promise<readonly Complaint[]> {
+/** Each host checks its Node, each control-plane node its API server, and the first healthy one the whole cluster. */
+async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {
   const { host, inventory, read } = context;
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
-  const speaker = await findHealthyControlPlane(context, vars);
-  if (speaker === undefined) {
+  const via = await findHealthyControlPlane(context, vars);
+  if (via === undefined) {
     return [
       {
-        what: 'no control plane with a ready API server can be reached',
-        fix: 'an upgrade begins with a healthy cluster: npx konverge verify says what is wrong with it',
+        message: noControlPlane,
+        fix: 'repair the cluster first; npx konverge verify lists its problems',
       },
     ];
   }
-  const running = await speaker.read(clusterVersionsProbe(hostApiServer(speaker.host, vars)));
-  const ofPods = await ofNode(context, speaker, running, vars);
-  if (!controlPlanes.some(({ name }) => name === host.name)) return ofPods;
-  const isSpeaker = speaker.host.name === host.name;
+  const running = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
+  const drainProblems = await checkDrain(context, via, running, vars);
+  if (!controlPlanes.some(({ name }) => name === host.name)) return drainProblems;
+  const isVia = via.host.name === host.name;
   return [
-    ...ofPods,
-    ...(isSpeaker ? clusterComplaints(running, controlPlanes, vars) : []),
-    ...(isSpeaker && etcdTopology(vars) === 'stacked' ? await ofEtcd(context, vars) : []),
-    ...apiComplaints(await read(deprecatedApis(hostApiServer(host, vars))), running, vars.version),
+    ...drainProblems,
+    ...(isVia ? checkCluster(running, controlPlanes, vars) : []),
+    ...(isVia && etcdTopology(vars) === 'stacked' ? await checkEtcd(context, vars) : []),
+    ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
   ];
 }
 
-/** A Node whose kubelet will be upgraded is drained before: nobody wants to learn half-way what that would end. */
-async function ofNode(
+/** A Node is drained before its kubelet is upgraded. Reports up front what that drain would delete or wait for. */
+async function checkDrain(
   { host, note }: Context,
-  speaker: HostHandle,
+  via: HostHandle,
   { nodes }: ClusterVersions,
   vars: UpgradePreflightVars,
-): Promise<readonly Complaint[]> {
+): Promise<readonly Diagnostic[]> {
   const version = nodes.find(({ name }) => name === host.name)?.version;
   if (version === undefined || version === vars.version) return [];
-  const { alone, closed } = await speaker.read(drainPreviewProbe(host.name, hostApiServer(speaker.host, vars)));
-  // No reason to refuse: some storage drivers open theirs when the Node is cordoned.
-  if (closed.length > 0) {
+  const { alone: unmanaged, closed: blocking } = await via.read(
+    drainPreviewProbe(host.name, hostApiServer(via.host, vars)),
+  );
+  // Only a note: some storage drivers relax their budget when the Node is cordoned.
+  if (blocking.length > 0) {
     note(
-      `${closed.join(', ')}: no pod of ${host.name} may go now by this PodDisruptionBudget. Its drain will wait for that`,
+      `PodDisruptionBudget ${blocking.join(', ')} currently allows no disruption: the drain of ${host.name} will wait for it`,
     );
   }
-  if (vars.evenAlone || alone.length === 0) return [];
+  if (vars.evenAlone || unmanaged.length === 0) return [];
   return [
     {
-      what: `the upgrade would end pods of ${host.name} that nothing makes anew: ${alone.join(', ')}`,
-      fix: 'delete them, or give them a Deployment; or set drain.evenAlone: true',
+      message: `the upgrade would delete pods without a controller on ${host.name}: ${unmanaged.join(', ')}`,
+      fix: 'delete the pods, move them to a Deployment, or set drain.evenAlone: true',
     },
   ];
 }
 
-/** One member at a time stops: the others must be whole. */
-async function ofEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Complaint[]> {
-  const view = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars))));
-  const findings = findEtcdProblems(view, listControlPlanes(context.inventory, vars.controlPlaneGroup));
-  const fix = 'an upgrade stops one member after the other: etcd must be whole before';
-  return [...findings.map((what) => ({ what, fix })), ...storeComplaints(view, vars)];
+/** An upgrade stops one member at a time, so all others must be healthy. */
+async function checkEtcd(context: Context, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {
+  const state = await context.read(etcdStateProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars))));
+  const problems = findEtcdProblems(state, listControlPlanes(context.inventory, vars.controlPlaneGroup));
+  const fix = 'repair etcd first: an upgrade restarts its members one at a time';
+  return [...problems.map((message) => ({ message, fix })), ...checkEtcdVersion(state, vars)];
 }
 
 export { upgradePreflightVars } from './vars.ts';

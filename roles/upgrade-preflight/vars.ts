@@ -6,7 +6,7 @@ import { drainSettings } from '../node-drained/index.ts';
 export const upgradePreflightVars = z.strictObject({
   ...clusterShape,
   evenAlone: drainSettings.shape.evenAlone,
-  containerd: fields.version('1.7.2').describe('version that containerd is to have'),
+  containerd: fields.version('1.7.2').describe('target containerd version'),
 });
 
 export type UpgradePreflightVars = z.output<typeof upgradePreflightVars>;

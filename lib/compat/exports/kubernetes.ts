@@ -2,27 +2,27 @@
 
 export {
   /** @deprecated Internal. */
-  caCertHash,
-} from '../../kubernetes/ca-hash.ts';
+  compareVersions as compareReleases,
+  /** @deprecated Internal. */
+  minorVersion as minorOf,
+} from '../../core/version.ts';
 export {
   /** @deprecated Internal. */
   applyClusterManifest as applyFromOne,
   /** @deprecated Internal. */
   type ClusterManifest,
+  /** @deprecated Internal. */
+  parseDocuments as documentsOf,
 } from '../../kubernetes/cluster-manifest.ts';
 export {
+  /** @deprecated Internal. */
+  configMapEntry as configMapHas,
   /** @deprecated Internal. */
   mergeConfigFields as withFields,
 } from '../../kubernetes/component-config.ts';
 export {
-  /** @deprecated Internal. */
-  configMapEntry as configMapHas,
-} from '../../kubernetes/config-map.ts';
-export {
   /** @deprecated Use `ControlPlaneAccess`. */
   type ControlPlaneAccess as Whereabouts,
-  /** @deprecated Internal. */
-  checkHostInGroup as onlyIn,
   /** @deprecated Internal. */
   controlPlaneTarget as viaOf,
   /** @deprecated Use `findHealthyControlPlane`. */
@@ -44,11 +44,7 @@ export {
 } from '../../kubernetes/control-planes.ts';
 export {
   /** @deprecated Internal. */
-  decideJoin as decide,
-  /** @deprecated Internal. */
   findEtcdMember as memberOf,
-  /** @deprecated Internal. */
-  type JoinDecision as Decision,
   /** @deprecated Internal. */
   type JoinState as Witnesses,
   /** @deprecated Internal. */
@@ -60,10 +56,6 @@ export {
   /** @deprecated Internal. */
   plannedDnsSpread as dnsSpreadLater,
 } from '../../kubernetes/dns-spread.ts';
-export {
-  /** @deprecated Internal. */
-  parseDocuments as documentsOf,
-} from '../../kubernetes/documents.ts';
 export {
   /** @deprecated Internal. */
   type Cordon,
@@ -92,25 +84,25 @@ export {
 } from '../../kubernetes/endpoint.ts';
 export {
   /** @deprecated Internal. */
-  etcdClientOptions as etcdAccess,
-} from '../../kubernetes/etcd/access.ts';
-export {
+  defineEtcdTools as etcdPrograms,
   /** @deprecated Internal. */
   defineExternalEtcdctl as clientEtcdctl,
   /** @deprecated Internal. */
   defineStackedEtcdctl as podEtcdctl,
   /** @deprecated Internal. */
-  etcdctlPath,
-} from '../../kubernetes/etcd/etcdctl.ts';
-export {
+  etcdClientOptions as etcdAccess,
   /** @deprecated Internal. */
-  transferLeadership as ledByAnother,
-} from '../../kubernetes/etcd/hand-over.ts';
+  etcdctlPath,
+  /** @deprecated Internal. */
+  installEtcdTools as withEtcdPrograms,
+} from '../../kubernetes/etcd/etcdctl.ts';
 export {
   /** @deprecated Internal. */
   promoteEtcdMember as memberPromoted,
   /** @deprecated Internal. */
   removeEtcdMember as memberRemoved,
+  /** @deprecated Internal. */
+  transferLeadership as ledByAnother,
 } from '../../kubernetes/etcd/member-changes.ts';
 export {
   /** @deprecated Internal. */
@@ -132,12 +124,6 @@ export {
 } from '../../kubernetes/etcd/members.ts';
 export {
   /** @deprecated Internal. */
-  defineEtcdTools as etcdPrograms,
-  /** @deprecated Internal. */
-  installEtcdTools as withEtcdPrograms,
-} from '../../kubernetes/etcd/programs.ts';
-export {
-  /** @deprecated Internal. */
   type EtcdState as EtcdView,
   /** @deprecated Internal. */
   etcdStateProbe as etcdView,
@@ -146,26 +132,22 @@ export {
   /** @deprecated Internal. */
   findLeader as leaderOf,
   /** @deprecated Internal. */
+  type MemberStatus,
+  /** @deprecated Internal. */
   raftLag as lagOf,
 } from '../../kubernetes/etcd/state.ts';
-export {
-  /** @deprecated Internal. */
-  type MemberStatus,
-} from '../../kubernetes/etcd/status.ts';
-export {
-  /** @deprecated Internal. */
-  deleteNode as nodeForgotten,
-} from '../../kubernetes/forget.ts';
 export {
   /** @deprecated Internal. */
   buildInitConfig as initConfig,
   /** @deprecated Internal. */
   buildJoinConfig as joinConfig,
-} from '../../kubernetes/kubeadm/config.ts';
-export {
+  /** @deprecated Internal. */
+  caCertHash,
   /** @deprecated Internal. */
   type Machine,
-} from '../../kubernetes/kubeadm/config-input.ts';
+  /** @deprecated Internal. */
+  validateKubeadmConfig as validated,
+} from '../../kubernetes/kubeadm/config.ts';
 export {
   /** @deprecated Internal. */
   resetHost,
@@ -194,10 +176,6 @@ export {
   /** @deprecated Internal. */
   type Topology,
 } from '../../kubernetes/kubeadm/settings.ts';
-export {
-  /** @deprecated Internal. */
-  validateKubeadmConfig as validated,
-} from '../../kubernetes/kubeadm/validated.ts';
 export {
   /** @deprecated Internal. */
   classifyKubeadmFiles as fileState,
@@ -231,6 +209,10 @@ export {
   membershipProbe as clusterWitness,
 } from '../../kubernetes/membership.ts';
 export {
+  /** @deprecated Internal. */
+  deleteNode as nodeForgotten,
+  /** @deprecated Internal. */
+  kubeletHeartbeatProbe as kubeletReports,
   /** @deprecated Internal. */
   type NodeSummary as NodeView,
   /** @deprecated Internal. */
@@ -298,18 +280,6 @@ export {
 } from '../../kubernetes/query-hosts.ts';
 export {
   /** @deprecated Internal. */
-  kubeletHeartbeatProbe as kubeletReports,
-} from '../../kubernetes/reports.ts';
-export {
-  /** @deprecated Use `waitForCrds`. */
-  waitForCrds as definitionsServed,
-  /** @deprecated Use `waitForNodesReady`. */
-  waitForNodesReady as nodesReady,
-  /** @deprecated Use `waitForRollout`. */
-  waitForRollout as rolledOut,
-} from '../../kubernetes/rollout.ts';
-export {
-  /** @deprecated Internal. */
   controlPlaneComponents as controlPlaneParts,
   /** @deprecated Internal. */
   printCrashLogs as lastWords,
@@ -324,22 +294,6 @@ export {
 } from '../../kubernetes/static-pod.ts';
 export {
   /** @deprecated Internal. */
-  decideUpgradeStep as upgradeStep,
-  /** @deprecated Internal. */
-  needsAddonUpgrade as addonsLag,
-  /** @deprecated Internal. */
-  type UpgradeStep,
-} from '../../kubernetes/upgrade/decide-upgrade.ts';
-export {
-  /** @deprecated Internal. */
-  compareReleases,
-  /** @deprecated Internal. */
-  type Hindrance,
-  /** @deprecated Internal. */
-  skewHindrances,
-} from '../../kubernetes/upgrade/skew.ts';
-export {
-  /** @deprecated Internal. */
   type ClusterVersions as RunningCluster,
   /** @deprecated Internal. */
   type ControlPlanePod as Component,
@@ -348,21 +302,41 @@ export {
   /** @deprecated Internal. */
   configuredVersion as recordedVersion,
   /** @deprecated Internal. */
+  decideUpgradeStep as upgradeStep,
+  /** @deprecated Internal. */
+  needsAddonUpgrade as addonsLag,
+  /** @deprecated Internal. */
   parseImageVersion as imageVersion,
+  /** @deprecated Internal. */
+  type UpgradeStep,
 } from '../../kubernetes/upgrade/versions.ts';
 export {
   /** @deprecated Internal. */
-  atLeast,
-  /** @deprecated Internal. */
-  minorOf,
-} from '../../kubernetes/version.ts';
-export {
-  /** @deprecated Internal. */
   waitForApiServer as apiReady,
+  /** @deprecated Use `waitForCrds`. */
+  waitForCrds as definitionsServed,
   /** @deprecated Internal. */
   waitForEtcdMember as etcdSettled,
   /** @deprecated Internal. */
   waitForNodeNotReady as nodeNotReady,
   /** @deprecated Internal. */
   waitForNodeRegistered as nodeRegistered,
+  /** @deprecated Use `waitForNodesReady`. */
+  waitForNodesReady as nodesReady,
+  /** @deprecated Use `waitForRollout`. */
+  waitForRollout as rolledOut,
 } from '../../kubernetes/waits.ts';
+export {
+  /** @deprecated Internal. */
+  atLeast,
+  /** @deprecated Internal. */
+  type Decision,
+  /** @deprecated Internal. */
+  decide,
+  /** @deprecated Internal. */
+  type Hindrance,
+  /** @deprecated Internal. */
+  onlyIn,
+  /** @deprecated Internal. */
+  skewHindrances,
+} from '../kubernetes.ts';

@@ -1,52 +1,52 @@
 import { z } from 'zod';
 
-/** What a PodDisruptionBudget says. */
+/** A PodDisruptionBudget. */
 export interface Budget {
   readonly namespace: string;
   readonly name: string;
-  /** how many of its pods may go at this moment */
+  /** The number of disruptions currently allowed. */
   readonly allowed: number;
   readonly selector: Selector | undefined;
 }
 
-const selector = z.object({
+const selectorSchema = z.object({
   matchLabels: z.record(z.string(), z.string()).default({}),
   matchExpressions: z
     .array(z.object({ key: z.string(), operator: z.string(), values: z.array(z.string()).default([]) }))
     .default([]),
 });
-type Selector = z.output<typeof selector>;
+type Selector = z.output<typeof selectorSchema>;
 
-interface Labelled {
+interface LabeledPod {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** kubectl's jsonpath for a list of them: one line each, parted by tabs. */
+/** JSONPath template that prints one tab-separated line per budget. */
 export const budgetsTemplate =
   'jsonpath={range .items[*]}{.metadata.namespace}{"\\t"}{.metadata.name}{"\\t"}{.status.disruptionsAllowed}{"\\t"}{.spec.selector}{"\\n"}{end}';
 
 export function parseBudget(line: string): Budget {
-  const [namespace = '', name = '', allowed = '', chosen = ''] = line.split('\t');
+  const [namespace = '', name = '', allowed = '', selector = ''] = line.split('\t');
   return {
     namespace,
     name,
     allowed: Number(allowed),
-    selector: chosen === '' ? undefined : selector.parse(JSON.parse(chosen)),
+    selector: selector === '' ? undefined : selectorSchema.parse(JSON.parse(selector)),
   };
 }
 
-/** The budgets that hold a pod where it is at this moment. */
-export const findBlockingBudgets = (pod: Labelled, budgets: readonly Budget[]): readonly Budget[] =>
+/** Returns the budgets that currently block the eviction of a pod. */
+export const findBlockingBudgets = (pod: LabeledPod, budgets: readonly Budget[]): readonly Budget[] =>
   budgets.filter(
-    ({ namespace, allowed, selector: chosen }) =>
-      allowed === 0 && namespace === pod.namespace && chosen !== undefined && matchesSelector(chosen, pod.labels),
+    ({ namespace, allowed, selector }) =>
+      allowed === 0 && namespace === pod.namespace && selector !== undefined && matchesSelector(selector, pod.labels),
   );
 
-/** As a label selector of the API (LabelSelector, meta/v1) does: all that it asks must hold. */
-export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: Labelled['labels']): boolean {
-  const asked = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
-  return [...asked, ...matchExpressions].every(({ key, operator, values }) => {
+/** Evaluates a LabelSelector (meta/v1): all of its requirements must hold. */
+export function matchesSelector({ matchLabels, matchExpressions }: Selector, labels: LabeledPod['labels']): boolean {
+  const requirements = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] }));
+  return [...requirements, ...matchExpressions].every(({ key, operator, values }) => {
     const value = labels[key];
     switch (operator) {
       case 'In':

@@ -14,79 +14,81 @@ import { type Cordon, cordonFields, cordonNode, parseCordon, uncordonNode } from
 import { isUnmanaged, needsEviction, type PodSummary, parsePod, podsTemplate } from './pods.ts';
 
 export interface DrainOptions {
-  /** for people, written on the Node: `upgrade to 1.32.13` */
+  /** The reason recorded in the cordon annotation, such as `upgrade to 1.32.13`. */
   readonly why: string;
-  /** how long budgets and slow pods are waited for */
+  /** How long to wait for PodDisruptionBudgets and terminating pods. */
   readonly seconds: number;
-  /** also pods that nothing would make anew; else they are a reason to refuse */
+  /** Also delete pods that have no controller. Otherwise they block the drain. */
   readonly evenAlone: boolean;
 }
 
-/** What a Node carries; undefined = there is no such Node. */
+/** The cordon state and pods of a Node, or undefined if the Node does not exist. */
 export type DrainState =
   | (Cordon & {
-      /** those that a drained Node is without */
+      /** The pods that a drain must evict. */
       readonly pods: readonly PodSummary[];
       readonly budgets: readonly Budget[];
     })
   | undefined;
 
 /**
- * Afterwards the Node is cordoned, by a lease that says why, and its pods have gone elsewhere as their PodDisruptionBudgets
- * allowed it. `via` is the control plane that this is ensured on. `cordonReturned` ends it; a run that died in between left
- * the lease, and the next one goes on from it.
- * @throws Refused when it does not come to that in time, with the pods and the budgets that held them; the Node then takes pods again
+ * Cordons a Node and evicts its pods, honoring PodDisruptionBudgets. Runs on the control-plane node `via`. The cordon
+ * annotation lets a later run resume; `uncordonedNode` removes it.
+ * @throws Refused on timeout, naming the remaining pods and their budgets, after uncordoning the Node
  */
 export function drainedNode(node: string, via: ApiServer, options: DrainOptions): Resource<DrainState> {
   return {
     kind: 'drain',
     id: node,
-    ...lossless(node, via, options),
-    diff: (load) => toDo(load, options.why),
-    async apply(host, load) {
-      if (load === undefined) return;
-      if (!load.unschedulable) await cordonNode(host, node, options.why, via);
-      const left = await evict(host, node, via, options);
-      if (left === undefined) return;
-      if (!load.unschedulable || load.lease !== undefined) await uncordonNode(host, node, via);
-      throw left;
+    ...guardUnmanagedPods(node, via, options),
+    diff: (state) => planChanges(state, options.why),
+    async apply(host, state) {
+      if (state === undefined) return;
+      if (!state.unschedulable) await cordonNode(host, node, options.why, via);
+      const failure = await evict(host, node, via, options);
+      if (failure === undefined) return;
+      if (!state.unschedulable || state.lease !== undefined) await uncordonNode(host, node, via);
+      throw failure;
     },
   };
 }
 
-/** Asks before anything else is done to a Node whether its pods would come again elsewhere. @throws Refused when not */
+/**
+ * Checks up front that a drain would lose no pods.
+ * @throws Refused if the Node has pods without a controller
+ */
 export const drainPrecondition = (
   node: string,
   via: ApiServer,
   options: Pick<DrainOptions, 'evenAlone'>,
-): Resource<DrainState> => precondition('drainable', node, lossless(node, via, options));
+): Resource<DrainState> => precondition('drainable', node, guardUnmanagedPods(node, via, options));
 
 export interface DrainPreview {
-  /** pods that a drain would end for good: `default/debug` */
+  /** Pods without a controller, such as `default/debug`. */
   readonly alone: readonly string[];
-  /** PodDisruptionBudgets that let none of their pods go at this moment */
+  /** PodDisruptionBudgets that currently allow no disruption. */
   readonly closed: readonly string[];
 }
 
-/** What a drain of the Node would meet with. Asked on a control plane. */
+/** Reports what would block a drain of the Node. Runs on a control-plane node. */
 export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPreview> => ({
-  script: lookAt(node, via),
+  script: drainStateScript(node, via),
   parse(out) {
-    const { pods, budgets } = parseLoad(out.toString('utf8')) ?? { pods: [], budgets: [] };
-    const closed = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(nameOf));
-    return { alone: pods.filter(isUnmanaged).map(nameOf), closed: [...closed] };
+    const { pods, budgets } = parseDrainState(out.toString('utf8')) ?? { pods: [], budgets: [] };
+    const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
+    return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
   },
 });
 
-const lossless = (node: string, via: ApiServer, { evenAlone }: Pick<DrainOptions, 'evenAlone'>) => ({
-  probe: { script: lookAt(node, via), parse: (out: Buffer) => parseLoad(out.toString('utf8')) },
-  refuse(load: DrainState) {
-    const alone = evenAlone ? [] : (load?.pods.filter(isUnmanaged) ?? []);
-    return alone.length === 0 ? undefined : wouldBeLost(node, alone);
+const guardUnmanagedPods = (node: string, via: ApiServer, { evenAlone }: Pick<DrainOptions, 'evenAlone'>) => ({
+  probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
+  refuse(state: DrainState) {
+    const unmanaged = evenAlone ? [] : (state?.pods.filter(isUnmanaged) ?? []);
+    return unmanaged.length === 0 ? undefined : unmanagedPodsError(node, unmanaged);
   },
 });
 
-function lookAt(node: string, via: ApiServer): Script {
+function drainStateScript(node: string, via: ApiServer): Script {
   return sh`${defineKubectl(via)}
 node=$(k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}) || exit 1
 [ -n "$node" ] || exit 0
@@ -95,32 +97,35 @@ budgets=$(k get poddisruptionbudgets --all-namespaces -o ${budgetsTemplate}) || 
 printf '%s\n@@\n' "$node" "$pods" "$budgets"`;
 }
 
-function parseLoad(text: string): DrainState {
+function parseDrainState(text: string): DrainState {
   if (text === '') return undefined;
   const [node = '', pods = '', budgets = ''] = text.split(/\n?@@\n/);
-  const linesOf = (part: string): readonly string[] => part.split('\n').filter((line) => line !== '');
+  const splitLines = (part: string): readonly string[] => part.split('\n').filter((line) => line !== '');
   return {
     ...parseCordon(node),
-    pods: linesOf(pods).map(parsePod).filter(needsEviction),
-    budgets: linesOf(budgets).map(parseBudget),
+    pods: splitLines(pods).map(parsePod).filter(needsEviction),
+    budgets: splitLines(budgets).map(parseBudget),
   };
 }
 
-function toDo(load: DrainState, why: string): readonly Change[] {
-  if (load === undefined) return [];
-  const cordon = load.unschedulable ? [] : [{ path: 'cordon', to: why }];
-  return [...cordon, ...load.pods.map((pod) => ({ path: 'pod', from: nameOf(pod), to: fateOf(pod, load.budgets) }))];
+function planChanges(state: DrainState, why: string): readonly Change[] {
+  if (state === undefined) return [];
+  const cordon = state.unschedulable ? [] : [{ path: 'cordon', to: why }];
+  return [
+    ...cordon,
+    ...state.pods.map((pod) => ({ path: 'pod', from: qualifiedName(pod), to: describeEviction(pod, state.budgets) })),
+  ];
 }
 
-function fateOf(pod: PodSummary, budgets: readonly Budget[]): string {
-  if (isUnmanaged(pod)) return 'deleted for good: nothing makes it anew';
-  const held = findBlockingBudgets(pod, budgets);
-  return held.length === 0 ? 'evicted' : `evicted once ${held.map(nameOf).join(', ')} allows it`;
+function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
+  if (isUnmanaged(pod)) return 'deleted permanently (no controller)';
+  const blocking = findBlockingBudgets(pod, budgets);
+  return blocking.length === 0 ? 'evicted' : `evicted once ${blocking.map(qualifiedName).join(', ')} allows it`;
 }
 
-/** undefined = they are gone; else why not. */
+/** Returns the error to throw if pods remain, or undefined if the Node is drained. */
 async function evict(host: Writer, node: string, via: ApiServer, { seconds, evenAlone }: DrainOptions) {
-  // kubectl asks again every 5 s while a budget forbids it, and ends by itself.
+  // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout.
   const drain = sh`${defineKubectl(via, seconds + 30)}
 k drain ${node} --ignore-daemonsets --delete-emptydir-data ${evenAlone ? ['--force'] : []} --timeout=${`${seconds}s`}`;
   const { code, stderr } = await host.run(drain, {
@@ -129,28 +134,30 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${evenAlone ? ['--for
     okCodes: [0, 1, 124],
   });
   if (code === 0) return undefined;
-  const { stdout } = await host.run(lookAt(node, via), { what: `look at the pods of ${node}` });
-  const load = parseLoad(stdout.toString('utf8'));
-  // What kubectl waited for in vain may have been pods that are back, as they tolerate the cordon.
-  return load === undefined || load.pods.length === 0 ? undefined : notDrained(node, load, stderr.toString('utf8'));
+  const { stdout } = await host.run(drainStateScript(node, via), { what: `list the pods of ${node}` });
+  const state = parseDrainState(stdout.toString('utf8'));
+  // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
+  return state === undefined || state.pods.length === 0
+    ? undefined
+    : drainFailedError(node, state, stderr.toString('utf8'));
 }
 
-function notDrained(node: string, { pods, budgets }: NonNullable<DrainState>, said: string) {
-  const left = pods.map((pod) => {
-    const held = findBlockingBudgets(pod, budgets).map((budget) => `PodDisruptionBudget ${nameOf(budget)}`);
-    return held.length === 0 ? nameOf(pod) : `${nameOf(pod)} (held by ${held.join(', ')})`;
+function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainState>, stderr: string) {
+  const remaining = pods.map((pod) => {
+    const blocking = findBlockingBudgets(pod, budgets).map((budget) => `PodDisruptionBudget ${qualifiedName(budget)}`);
+    return blocking.length === 0 ? qualifiedName(pod) : `${qualifiedName(pod)} (blocked by ${blocking.join(', ')})`;
   });
-  return refused(`${node} could not be drained: ${left.join(', ')} did not go`, {
+  return refused(`${node} could not be drained; remaining pods: ${remaining.join(', ')}`, {
     touched: true,
-    said: said.trim().split('\n').slice(-20).join('\n'),
-    fix: 'a budget that allows no disruption needs more replicas, or ones that are Ready; a pod that does not end says why in its log. The Node takes new pods again, unless somebody else had cordoned it',
+    said: stderr.trim().split('\n').slice(-20).join('\n'),
+    fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. The Node is schedulable again, unless it had been cordoned outside konverge',
   });
 }
 
-const wouldBeLost = (node: string, alone: readonly PodSummary[]) =>
-  refused(`${node} has pods that nothing would make anew elsewhere: ${alone.map(nameOf).join(', ')}`, {
-    fix: 'delete them, or give them a Deployment; or allow the drain to delete such pods',
+const unmanagedPodsError = (node: string, unmanaged: readonly PodSummary[]) =>
+  refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
+    fix: 'delete the pods, move them to a Deployment, or allow the drain to delete unmanaged pods',
   });
 
-const nameOf = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
+const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
   `${namespace}/${name}`;

@@ -5,10 +5,10 @@ export interface PodSummary {
   readonly namespace: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** kinds of what made it: `ReplicaSet`, `DaemonSet`; of a static pod `Node` */
+  /** Owner kinds, such as `ReplicaSet` or `DaemonSet`. The owner of a static pod is its `Node`. */
   readonly owners: readonly string[];
   readonly finished: boolean;
-  /** it may be scheduled on a cordoned Node */
+  /** Whether it can be scheduled on a cordoned Node. */
   readonly toleratesCordon: boolean;
 }
 
@@ -26,32 +26,32 @@ const fields = [
   '{.metadata.labels}',
 ];
 
-/** kubectl's jsonpath for a list of pods: one line each, parted by tabs. */
+/** JSONPath template that prints one tab-separated line per pod. */
 export const podsTemplate = `jsonpath={range .items[*]}${fields.join('{"\\t"}')}{"\\n"}{end}`;
 
 export function parsePod(line: string): PodSummary {
-  const [namespace = '', name = '', phase = '', owners = '', tolerated = '', labelled = ''] = line.split('\t');
+  const [namespace = '', name = '', phase = '', owners = '', tolerationsJson = '', labelsJson = ''] = line.split('\t');
   return {
     namespace,
     name,
-    labels: labelled === '' ? {} : labels.parse(JSON.parse(labelled)),
+    labels: labelsJson === '' ? {} : labels.parse(JSON.parse(labelsJson)),
     owners: owners.split(' ').filter((kind) => kind !== ''),
     finished: phase === 'Succeeded' || phase === 'Failed',
-    toleratesCordon: tolerated !== '' && tolerations.parse(JSON.parse(tolerated)).some(isOfCordon),
+    toleratesCordon: tolerationsJson !== '' && tolerations.parse(JSON.parse(tolerationsJson)).some(matchesCordonTaint),
   };
 }
 
-// The taint of a cordon is node.kubernetes.io/unschedulable:NoSchedule, without a value.
-const isOfCordon = ({ key, effect }: z.output<typeof tolerations>[number]): boolean =>
+// A cordon adds the taint node.kubernetes.io/unschedulable:NoSchedule, which has no value.
+const matchesCordonTaint = ({ key, effect }: z.output<typeof tolerations>[number]): boolean =>
   (key === undefined || key === 'node.kubernetes.io/unschedulable') &&
   (effect === undefined || effect === 'NoSchedule');
 
 /**
- * Whether a drained Node must be without it. The pods of a DaemonSet and static ones (their owner is the Node) belong to
- * the Node; one that tolerates the cordon may be back on it at once.
+ * Whether a drain must evict the pod. DaemonSet pods and static pods belong to the Node, and a pod that tolerates the
+ * cordon may be scheduled there again immediately.
  */
 export const needsEviction = ({ owners, finished, toleratesCordon }: PodSummary): boolean =>
   !finished && !toleratesCordon && !owners.includes('DaemonSet') && !owners.includes('Node');
 
-/** Nothing would make it anew elsewhere. */
+/** Whether the pod has no controller that would recreate it. */
 export const isUnmanaged = ({ owners }: PodSummary): boolean => owners.length === 0;

@@ -1,39 +1,84 @@
+import { dirname } from 'node:path';
 import { type Script, sh } from '../../index.ts';
-import type { ExternalEtcd } from '../kubeadm/settings.ts';
-import { type ApiServer, defineKubectl } from '../kubectl.ts';
-import { etcdClientOptions } from './access.ts';
+import { type ExternalEtcd } from '../kubeadm/settings.ts';
+import { defineKubectl, type NamedApiServer } from '../kubectl.ts';
+import { etcdManifest } from '../paths.ts';
 
-/** Where etcdctl is put on hosts that have no etcd pod. */
+/** Returns the etcdctl endpoints and TLS flags for the local stacked member, or for all members of an external etcd. */
+export function etcdClientOptions(external: ExternalEtcd | undefined): {
+  readonly endpoints: readonly string[];
+  readonly flags: readonly string[];
+} {
+  const pki = '/etc/kubernetes/pki/etcd';
+  const { endpoints, caFile, certFile, keyFile } = external ?? {
+    endpoints: ['https://127.0.0.1:2379'],
+    caFile: `${pki}/ca.crt`,
+    certFile: `${pki}/healthcheck-client.crt`,
+    keyFile: `${pki}/healthcheck-client.key`,
+  };
+  return { endpoints, flags: [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`] };
+}
+
+/** Where etcdctl is installed on hosts that have no etcd pod. */
 export const etcdctlPath = '/usr/local/bin/etcdctl';
 
 /**
- * Defines the shell functions `k` (kubectl) and `e`: etcdctl of the etcd pod of the control plane `via`, given up after `$seconds`, or 30.
- * On that host itself it is started as it lies in the pod's files, which takes a tenth of the time; elsewhere, or where it does not
- * start, by kubectl in the pod.
+ * Defines the shell functions `k` (kubectl) and `e` (etcdctl in the etcd pod of `via`). `e` times out after `$seconds`,
+ * default 30. On that node it runs the binary straight from the pod's root file system, which is ten times faster. On
+ * other hosts, or if the binary cannot be executed, it uses `kubectl exec`.
  */
-export function defineStackedEtcdctl(via: { readonly name: string } & ApiServer): Script {
-  const flags = flagsOf(undefined);
+export function defineStackedEtcdctl(via: NamedApiServer): Script {
+  const flags = connectionFlags(undefined);
   return sh`${defineKubectl(via)}
 etcd=$(pidof etcd 2>/dev/null) && etcd=/proc/\${etcd%% *} &&
   tr '\0' '\n' <"$etcd/cmdline" | grep -qxF -e ${`--name=${via.name}`} || etcd=/nowhere
 e() {
   if [ -x "$etcd/root/usr/local/bin/etcdctl" ]; then
     ETCDCTL_API=3 timeout "\${seconds:-30}" "$etcd/root/usr/local/bin/etcdctl" ${flags} "$@"
-    etcd_said=$?
-    [ $etcd_said -eq 126 ] || [ $etcd_said -eq 127 ] || return $etcd_said
+    etcd_status=$?
+    [ $etcd_status -eq 126 ] || [ $etcd_status -eq 127 ] || return $etcd_status
   fi
   k -n kube-system exec etcd-${via.name} -c etcd -- etcdctl ${flags} "$@"
 }`;
 }
 
-/** Defines the shell function `e`: etcdctl of the host itself, given up after `$seconds`, or 30. */
+/** Defines the shell function `e`, which runs the host's etcdctl. It times out after `$seconds`, default 30. */
 export function defineExternalEtcdctl(etcd: ExternalEtcd): Script {
   return sh`e() {
-  timeout "\${seconds:-30}" ${etcdctlPath} ${flagsOf(etcd)} --dial-timeout=5s --command-timeout=10s "$@"
+  timeout "\${seconds:-30}" ${etcdctlPath} ${connectionFlags(etcd)} --dial-timeout=5s --command-timeout=10s "$@"
 }`;
 }
 
-function flagsOf(external: ExternalEtcd | undefined): readonly string[] {
+function connectionFlags(external: ExternalEtcd | undefined): readonly string[] {
   const { endpoints, flags } = etcdClientOptions(external);
   return [`--endpoints=${endpoints.join(',')}`, ...flags];
 }
+
+const toolsDir = '/var/lib/konverge/etcd-programs';
+
+/**
+ * Installs the tools that match this host's etcd and runs `defineEtcdTools`. For stacked etcd they are copied from the
+ * image named in `manifest`, so they work while the API server and etcd are down. Writes to the host.
+ * The scheduled backup script embeds this text: any edit rewrites that file on users' hosts.
+ */
+export const installEtcdTools = (external: boolean, manifest: string | Script = etcdManifest): Script => sh`
+${external ? sh`:` : copyToolsFromImage(manifest)}
+${defineEtcdTools(external)}`;
+
+/** Defines the shell functions `ctl` (etcdctl) and `utl` (etcdutl, or etcdctl in releases that have no etcdutl). */
+export const defineEtcdTools = (external: boolean): Script => sh`programs=${external ? dirname(etcdctlPath) : toolsDir}
+ctl() { ETCDCTL_API=3 "$programs/etcdctl" "$@"; }
+utl() { if [ -x "$programs/etcdutl" ]; then "$programs/etcdutl" "$@"; else ctl "$@"; fi; }`;
+
+const copyToolsFromImage = (manifest: string | Script): Script => sh`programs=${toolsDir}
+image=$(sed -n 's/^ *image: *//p' ${manifest} | head -n 1)
+[ -n "$image" ] || { echo 'the manifest of etcd names no image' >&2; exit 1; }
+if [ "$(cat "$programs/image" 2>/dev/null)" != "$image" ]; then
+  mkdir -p "$programs/root" || exit 1
+  ctr -n k8s.io images unmount --rm "$programs/root" >/dev/null 2>&1
+  mkdir -p "$programs/root" && ctr -n k8s.io images mount "$image" "$programs/root" >/dev/null || exit 1
+  cp "$programs"/root/usr/local/bin/etcd?tl "$programs/"; copied=$?
+  ctr -n k8s.io images unmount --rm "$programs/root" >/dev/null
+  [ $copied -eq 0 ] || exit 1
+  echo "$image" >"$programs/image"
+fi`;

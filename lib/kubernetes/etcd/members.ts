@@ -1,10 +1,10 @@
 import { z } from 'zod';
 
-/** One line of etcd's member list, with what `endpoint health` says of it. */
+/** An entry of etcd's member list, with its result from `endpoint health`. */
 export interface EtcdMember {
-  /** hex, as etcdctl wants it */
+  /** Hex, as etcdctl expects it. */
   readonly id: string;
-  /** '' = announced, but it has never started */
+  /** Empty if the member was added but has never started. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -12,7 +12,7 @@ export interface EtcdMember {
   readonly healthy: boolean;
 }
 
-const list = z.object({
+const memberListSchema = z.object({
   members: z.array(
     z.object({
       ID: z.string(),
@@ -23,59 +23,58 @@ const list = z.object({
     }),
   ),
 });
-const health = z.array(z.object({ endpoint: z.string(), health: z.boolean() }));
+const healthSchema = z.array(z.object({ endpoint: z.string(), health: z.boolean() }));
 
 /**
- * The members from `etcdctl member list -w json` and `etcdctl endpoint health --cluster -w json` ('' = nothing known).
- * @throws ZodError or SyntaxError when etcdctl said something else
+ * Parses `etcdctl member list -w json` and `etcdctl endpoint health --cluster -w json`; the latter may be empty.
+ * @throws ZodError or SyntaxError on any other output
  */
 export function parseMembers(members: string, endpoints: string): readonly EtcdMember[] {
-  const well = new Set(
-    (endpoints.trim() === '' ? [] : health.parse(JSON.parse(endpoints)))
-      .filter((each) => each.health)
-      .map((each) => each.endpoint),
+  const healthyUrls = new Set(
+    (endpoints.trim() === '' ? [] : healthSchema.parse(JSON.parse(endpoints)))
+      .filter((result) => result.health)
+      .map((result) => result.endpoint),
   );
-  return list.parse(parseEtcdJson(members)).members.map((member) => ({
+  return memberListSchema.parse(parseEtcdJson(members)).members.map((member) => ({
     id: BigInt(member.ID).toString(16),
     name: member.name,
     peerUrls: member.peerURLs,
     clientUrls: member.clientURLs,
     learner: member.isLearner,
-    healthy: member.clientURLs.some((url) => well.has(url)),
+    healthy: member.clientURLs.some((url) => healthyUrls.has(url)),
   }));
 }
 
-/** Ids are 64-bit numbers, which JSON.parse would round: they become strings. */
+/** Parses IDs as strings, because JSON.parse would round these 64-bit numbers. */
 export function parseEtcdJson(text: string): unknown {
   return JSON.parse(text.replaceAll(/("(?:[a-z_]*id|leader)"\s*:\s*)(\d+)/gi, '$1"$2"'));
 }
 
-/** How many members must agree, of so many that vote. */
 export const quorumSize = (voters: number): number => Math.floor(voters / 2) + 1;
 
 export interface RemovalCheck {
   readonly allowed: boolean;
-  /** how many vote afterwards */
+  /** The number of voting members after the removal. */
   readonly left: number;
-  /** the arithmetic, in words */
+  /** The quorum calculation, for messages. */
   readonly sum: string;
 }
 
 /**
- * May `member` go? A quorum must agree on it, for which it has a vote itself while it lives; and the healthy ones among the
- * others must be a quorum afterwards.
+ * Checks whether a member can be removed. The removal needs a quorum, in which a healthy member still votes, and the
+ * remaining healthy members must form a quorum afterwards.
  */
 export function checkMemberRemoval(members: readonly EtcdMember[], member: EtcdMember): RemovalCheck {
-  const others = members.filter((each) => each.id !== member.id && !each.learner);
-  const voters = members.filter((each) => !each.learner).length;
-  const healthy = others.filter((each) => each.healthy).length;
+  const others = members.filter((other) => other.id !== member.id && !other.learner);
+  const voters = members.filter((other) => !other.learner).length;
+  const healthy = others.filter((other) => other.healthy).length;
   const before = member.learner ? quorumSize(others.length) : quorumSize(voters);
   const after = quorumSize(others.length);
-  const agreeing = healthy + (member.healthy && !member.learner ? 1 : 0);
-  const sum =
+  const votes = healthy + (member.healthy && !member.learner ? 1 : 0);
+  const summary =
     `${voters} voting ${voters === 1 ? 'member' : 'members'}, ${healthy} healthy without ${describeMember(member)}; ` +
-    `quorum is ${before} now and ${after} of ${others.length} afterwards`;
-  return { allowed: others.length > 0 && agreeing >= before && healthy >= after, left: others.length, sum };
+    `quorum is ${before} now and ${after} of ${others.length} after the removal`;
+  return { allowed: others.length > 0 && votes >= before && healthy >= after, left: others.length, sum: summary };
 }
 
 export const describeMember = (member: EtcdMember): string =>

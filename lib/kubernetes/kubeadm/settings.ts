@@ -15,7 +15,7 @@ const volumes = z
     }),
   )
   .default([])
-  .describe('files and folders of the host that the component sees');
+  .describe('host files and directories to mount into the component');
 const component = z.strictObject({ extraArgs: flags(), extraVolumes: volumes });
 const image = z
   .strictObject({ imageRepository: fields.imagePrefix.optional(), imageTag: z.string().optional() })
@@ -23,77 +23,75 @@ const image = z
 const kubeletFields = z
   .record(z.string(), z.json())
   .default({})
-  .describe('fields of KubeletConfiguration, over our own');
+  .describe('KubeletConfiguration fields that override the defaults');
 const kubeProxyFields = z
   .record(z.string(), z.json())
   .default({})
-  .describe('fields of KubeProxyConfiguration, over our own');
+  .describe('KubeProxyConfiguration fields that override the defaults');
 const ignorePreflightErrors = z
   .array(z.string())
   .default([])
   .refine((names) => !names.some((name) => name.toLowerCase() === 'all'), {
-    error: "'all' would hide what breaks the cluster later",
-    params: { fix: 'name the checks one by one, as kubeadm prints them: [ERROR NumCPU]' },
+    error: "'all' would hide errors that break the cluster later",
+    params: { fix: 'list each check by the name that kubeadm prints, such as NumCPU for [ERROR NumCPU]' },
   })
-  .describe('kubeadm preflight checks that are known to be wrong here');
-const timeout = fields.seconds.default(300).describe('seconds that one kubeadm run may take, image pulls included');
+  .describe('kubeadm preflight checks to ignore');
+const timeout = fields.seconds.default(300).describe('timeout of one kubeadm run in seconds, including image pulls');
 const assumeNoCluster = z
   .array(z.string())
   .default([])
-  .describe('control planes that cannot be reached but are known to hold no cluster: they no longer forbid an init');
+  .describe('unreachable control-plane nodes that are known to have no cluster, so that kubeadm init may proceed');
 
-/** What an operator may say of kubeadm and of what it sets up. */
+/** The user-facing settings for kubeadm and the components that it deploys. */
 export const kubeadmSettings = z.strictObject({
   ignorePreflightErrors,
-  taintControlPlanes: z.boolean().default(true).describe('false: control planes take pods too'),
+  taintControlPlanes: z.boolean().default(true).describe('set to false to schedule workloads on control-plane nodes'),
   kubelet: kubeletFields,
   kubeProxy: kubeProxyFields,
   apiServerExtraArgs: flags(),
   controllerManagerExtraArgs: flags(),
   schedulerExtraArgs: flags(),
-  kubeletExtraArgs: flags().describe('flags of the kubelet beyond node-ip'),
-  etcdExtraArgs: flags().describe('of a stacked etcd'),
+  kubeletExtraArgs: flags().describe('kubelet flags in addition to node-ip'),
+  etcdExtraArgs: flags().describe('extra flags for stacked etcd'),
   apiServerExtraVolumes: volumes,
   controllerManagerExtraVolumes: volumes,
   schedulerExtraVolumes: volumes,
-  coreDnsImage: image.describe('where CoreDNS comes from, when not from where all images do'),
-  etcdImage: image.describe('the same for a stacked etcd'),
+  coreDnsImage: image.describe('overrides the CoreDNS image'),
+  etcdImage: image.describe('overrides the image of stacked etcd'),
   timeout,
   assumeNoCluster,
 });
 
-/** How the API servers reach an etcd that runs by itself. */
+/** How the API servers connect to external etcd. */
 export const externalEtcdSchema = z.strictObject({
   endpoints: z
-    .array(fields.pattern(/^https:\/\/[\w.:-]+$/, 'is no https URL of a host and port', 'https://10.0.0.11:2379'))
+    .array(fields.pattern(/^https:\/\/[\w.:-]+$/, 'is not an https URL with a host and port', 'https://10.0.0.11:2379'))
     .min(1)
-    .describe('of every member: https://10.0.0.11:2379'),
-  caFile: fields.absolutePath.describe('the CA of the members’ certificates, on every control plane'),
-  certFile: fields.absolutePath.describe('what the API server shows to them'),
-  keyFile: fields.absolutePath.describe('its private key'),
+    .describe('client URL of every member, such as https://10.0.0.11:2379'),
+  caFile: fields.absolutePath.describe('path of the etcd CA certificate on the control-plane nodes'),
+  certFile: fields.absolutePath.describe('path of the client certificate of the API server'),
+  keyFile: fields.absolutePath.describe('path of the client key'),
 });
 
-export const taintSchema = z.strictObject({
+const taintSchema = z.strictObject({
   key: z.string(),
   value: z.string().optional(),
   effect: z.enum(['NoSchedule', 'PreferNoSchedule', 'NoExecute']),
 });
 
-/** The vars that describe the cluster; kubeadm-init and kubeadm-join take the same ones. */
+/** The cluster vars that the kubeadm roles share. */
 export const clusterShape = {
   version: fields.version('1.29.6').describe('Kubernetes version, without the v'),
-  endpoint: fields.addressOrName.describe(
-    'name or address that every client reaches the API at: a DNS name, or the VIP',
-  ),
+  endpoint: fields.addressOrName.describe('DNS name or VIP at which clients reach the API'),
   endpointPort: port.default(8443).describe('port of the load balancer in front of the API'),
-  vip: fields.address.optional().describe('the virtual address, when endpoint is a name; goes into the certificates'),
-  apiPort: port.default(6443).describe('port of each control plane’s own API server'),
-  podSubnet: fields.network.describe('addresses of the pods'),
-  serviceSubnet: fields.network.describe('addresses of the services'),
-  dnsDomain: fields.dnsName.default('cluster.local').describe('domain of the services'),
+  vip: fields.address.optional().describe('virtual IP to add to the certificates if endpoint is a DNS name'),
+  apiPort: port.default(6443).describe('port of the API server on each control-plane node'),
+  podSubnet: fields.network.describe('pod CIDR'),
+  serviceSubnet: fields.network.describe('service CIDR'),
+  dnsDomain: fields.dnsName.default('cluster.local').describe('cluster DNS domain'),
   clusterName: fields.dnsName.default('kubernetes').describe('name of the cluster in kubeconfigs'),
-  imageRepository: fields.imagePrefix.default('registry.k8s.io').describe('where the images of Kubernetes come from'),
-  certSANs: z.array(fields.certificateName).default([]).describe('more names and addresses for the API’s certificate'),
+  imageRepository: fields.imagePrefix.default('registry.k8s.io').describe('registry of the Kubernetes images'),
+  certSANs: z.array(fields.certificateName).default([]).describe('extra SANs for the API server certificate'),
   apiServer: component.prefault({}).describe('flags and volumes of kube-apiserver'),
   controllerManager: component.prefault({}).describe('flags and volumes of kube-controller-manager'),
   scheduler: component.prefault({}).describe('flags and volumes of kube-scheduler'),
@@ -102,24 +100,19 @@ export const clusterShape = {
       dataDir: fields.ownFolder.default(defaultEtcdDataDir),
       extraArgs: flags(),
       image,
-      external: externalEtcdSchema
-        .optional()
-        .describe('an etcd that runs by itself; the other fields then mean nothing'),
+      external: externalEtcdSchema.optional().describe('external etcd; if set, the other etcd fields are ignored'),
       ...legacyEtcdVars,
     })
     .overwrite(withEtcdImage)
     .prefault({})
-    .describe('the etcd member that runs beside each API server, or where else etcd is'),
-  dns: image.describe('where CoreDNS comes from, when not from imageRepository'),
+    .describe('settings of stacked or external etcd'),
+  dns: image.describe('overrides the CoreDNS image'),
   kubelet: kubeletFields,
   kubeProxy: kubeProxyFields,
-  kubeletExtraArgs: flags().describe('flags of the kubelet beyond node-ip'),
-  taints: z.array(taintSchema).optional().describe('taints of the Node; absent = kubeadm’s own, [] = none'),
+  kubeletExtraArgs: flags().describe('kubelet flags in addition to node-ip'),
+  taints: z.array(taintSchema).optional().describe('Node taints; omit for the kubeadm defaults, or [] for none'),
   ignorePreflightErrors,
-  controlPlaneGroup: z
-    .string()
-    .default('controlPlane')
-    .describe('group of the inventory that holds the control planes'),
+  controlPlaneGroup: z.string().default('controlPlane').describe('inventory group of the control-plane nodes'),
   timeout,
   ...legacyKubeadmVars,
 };
@@ -130,17 +123,17 @@ export type ClusterSettings = z.output<typeof clusterSchema>;
 export type ComponentSettings = z.output<typeof component>;
 export type Taint = z.output<typeof taintSchema>;
 
-/** stacked: a member of etcd beside each API server, made by kubeadm. external: etcd is not kubeadm’s affair. */
+/** `stacked`: kubeadm runs an etcd member on each control-plane node. `external`: kubeadm does not manage etcd. */
 export type Topology = 'stacked' | 'external';
 
 export const etcdTopology = ({ etcd }: Pick<ClusterSettings, 'etcd'>): Topology =>
   etcd.external === undefined ? 'stacked' : 'external';
 
-/** Where kubeadm’s own member keeps its data; undefined = there is none, and what lies there is not kubeadm’s. */
+/** Returns undefined with external etcd, whose data kubeadm must not touch. */
 export const stackedEtcdDataDir = ({ etcd }: Pick<ClusterSettings, 'etcd'>): string | undefined =>
   etcd.external === undefined ? etcd.dataDir : undefined;
 
-/** `host:port` that every kubeconfig of the cluster names. */
+/** Returns the `host:port` used in every kubeconfig of the cluster. */
 export function formatEndpoint({ endpoint, endpointPort }: Pick<ClusterSettings, 'endpoint' | 'endpointPort'>): string {
   return `${endpoint}:${endpointPort}`;
 }

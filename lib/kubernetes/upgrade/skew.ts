@@ -1,96 +1,69 @@
-import { minorOf } from '../version.ts';
+import type { Diagnostic } from '../../index.ts';
+import { compareVersions, minorVersion, parseVersion } from '../../internal.ts';
 import { type ClusterVersions, configuredVersion } from './versions.ts';
 
-/** What is wrong, and what the operator can do about it. */
-export interface Hindrance {
-  readonly what: string;
-  readonly fix: string;
-}
-
-type Numbers = readonly [major: number, minor: number, patch: number];
-
-const numbersOf = (version: string): Numbers => {
-  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
-  return [major, minor, patch];
-};
-
-/** Negative, 0 or positive, as numbers and not as text. */
-export function compareReleases(left: string, right: string): number {
-  const [a, b] = [numbersOf(left), numbersOf(right)];
-  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
-}
-
-const minorsBetween = (older: string, newer: string): number => numbersOf(newer)[1] - numbersOf(older)[1];
+const minorsBetween = (older: string, newer: string): number => parseVersion(newer).minor - parseVersion(older).minor;
 
 /**
- * Why a cluster that runs this cannot become `version` in one go; [] = it can, or is. Pure.
+ * Lists the reasons why the cluster cannot be upgraded directly to `version`.
  * @see https://kubernetes.io/releases/version-skew-policy/
  */
-export function skewHindrances(running: ClusterVersions, version: string): readonly Hindrance[] {
-  const servers = running.components.filter(({ name }) => name === 'kube-apiserver').map((each) => each.version);
-  const recorded = configuredVersion(running);
-  if (recorded === undefined) {
+export function checkVersionSkew(running: ClusterVersions, version: string): readonly Diagnostic[] {
+  const servers = running.components.filter(({ name }) => name === 'kube-apiserver').map((pod) => pod.version);
+  const configured = configuredVersion(running);
+  if (configured === undefined) {
     return [
       {
-        what: 'the cluster has no ConfigMap kube-system/kubeadm-config, without which kubeadm upgrades nothing',
-        fix: 'store it again on a control plane: kubeadm init phase upload-config kubeadm --config FILE',
+        message: 'the cluster has no ConfigMap kube-system/kubeadm-config, which kubeadm needs for an upgrade',
+        fix: 'recreate it on a control-plane node: kubeadm init phase upload-config kubeadm --config FILE',
       },
     ];
   }
-  const all = [...servers, recorded].filter((each) => each !== '').toSorted(compareReleases);
-  const [oldest = version, newest = version] = [all[0], all.at(-1)];
-  return [...wayHindrances(oldest, newest, version), ...kubeletHindrances(running, oldest, version)];
+  const versions = [...servers, configured].filter((candidate) => candidate !== '').toSorted(compareVersions);
+  const [oldest = version, newest = version] = [versions[0], versions.at(-1)];
+  const pathProblem = checkUpgradePath(oldest, newest, version);
+  return [...(pathProblem === undefined ? [] : [pathProblem]), ...checkKubeletSkew(running, oldest, version)];
 }
 
-function wayHindrances(oldest: string, newest: string, version: string): readonly Hindrance[] {
-  if (compareReleases(newest, version) > 0 && oldest === newest) {
-    return [
-      {
-        what: `the cluster runs ${newest}, which is newer than ${version}: there is no way back`,
-        fix: `set versions.kubernetes to "${newest}"; what a version before knew is in a backup`,
-      },
-    ];
+function checkUpgradePath(oldest: string, newest: string, version: string): Diagnostic | undefined {
+  if (compareVersions(newest, version) > 0 && oldest === newest) {
+    return {
+      message: `the cluster runs ${newest}, which is newer than ${version}: downgrades are not supported`,
+      fix: `set versions.kubernetes to "${newest}"; only a backup can restore the state of an earlier version`,
+    };
   }
   if (oldest !== newest && newest !== version) {
-    return [
-      {
-        what: `an upgrade from ${oldest} to ${newest} is half done`,
-        fix: `finish it first: set versions.kubernetes to "${newest}" and run this again`,
-      },
-    ];
+    return {
+      message: `an upgrade from ${oldest} to ${newest} is incomplete`,
+      fix: `finish it first: set versions.kubernetes to "${newest}" and run again`,
+    };
   }
-  if (minorsBetween(oldest, version) <= 1) return [];
-  const [major, minor] = numbersOf(oldest);
-  return [
-    {
-      what: `the cluster runs ${oldest}: a minor version cannot be left out on the way to ${version}`,
-      fix: `upgrade to the newest ${major}.${minor + 1} first, then go on from there`,
-    },
-  ];
+  if (minorsBetween(oldest, version) <= 1) return undefined;
+  const { major, minor } = parseVersion(oldest);
+  return {
+    message: `the cluster runs ${oldest}: an upgrade to ${version} would skip a minor version`,
+    fix: `upgrade to the latest ${major}.${minor + 1} release first`,
+  };
 }
 
-function kubeletHindrances({ nodes }: ClusterVersions, oldest: string, version: string): readonly Hindrance[] {
+function checkKubeletSkew({ nodes }: ClusterVersions, oldest: string, version: string): readonly Diagnostic[] {
   // Since 1.28 a kubelet may be three minor versions behind.
-  const behind = numbersOf(version)[1] >= 28 ? 3 : 2;
-  const late = nodes.filter((node) => minorsBetween(node.version, version) > behind);
-  const ahead = nodes.filter((node) => minorsBetween(oldest, node.version) > 0 && node.version !== version);
-  const named = (all: typeof nodes): string => all.map((node) => `${node.name} (${node.version})`).join(', ');
-  return [
-    ...(late.length === 0
-      ? []
-      : [
-          {
-            what: `kubelets too old for an API server of ${minorOf(version)}: ${named(late)}`,
-            fix: `upgrade the kubelets to ${oldest} first: versions.kubernetes "${oldest}", and run this again`,
-          },
-        ]),
-    ...(ahead.length === 0
-      ? []
-      : [
-          {
-            what: `kubelets newer than the oldest API server (${oldest}): ${named(ahead)}`,
-            fix: `a kubelet must not be newer than any API server: install kubelet ${oldest} there first`,
-          },
-        ]),
-  ];
+  const maxSkew = parseVersion(version).minor >= 28 ? 3 : 2;
+  const tooOld = nodes.filter((node) => minorsBetween(node.version, version) > maxSkew);
+  const tooNew = nodes.filter((node) => minorsBetween(oldest, node.version) > 0 && node.version !== version);
+  const describe = (list: typeof nodes): string => list.map((node) => `${node.name} (${node.version})`).join(', ');
+  const problems: Diagnostic[] = [];
+  if (tooOld.length > 0) {
+    problems.push({
+      message: `kubelets too old for API server ${minorVersion(version)}: ${describe(tooOld)}`,
+      fix: `upgrade the kubelets first: set versions.kubernetes to "${oldest}" and run again`,
+    });
+  }
+  if (tooNew.length > 0) {
+    problems.push({
+      message: `kubelets newer than the oldest API server (${oldest}): ${describe(tooNew)}`,
+      fix: `install kubelet ${oldest} on these nodes first: a kubelet must not be newer than any API server`,
+    });
+  }
+  return problems;
 }

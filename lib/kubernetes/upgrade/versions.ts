@@ -4,32 +4,32 @@ import { type NodeSummary, nodesTemplate, parseNode } from '../nodes.ts';
 import { upgradeMarker } from '../paths.ts';
 import { controlPlaneComponents } from '../static-pod.ts';
 
-/** A part of a control plane that a static pod runs. */
+/** The static pod of a control-plane component. */
 export interface ControlPlanePod {
-  /** `kube-apiserver` */
+  /** For example `kube-apiserver`. */
   readonly name: string;
   readonly host: string;
-  /** of the image that runs, without the `v`; '' = it has none that is a version */
+  /** Version of the running image without the `v`, or empty if its tag is not a version. */
   readonly version: string;
   readonly ready: boolean;
 }
 
-/** Which versions a cluster runs, whatever its files and its packages say. */
+/** The versions that a cluster is running, regardless of its files and packages. */
 export interface ClusterVersions {
-  /** the API server that was asked, by its own word */
+  /** The version reported by the queried API server. */
   readonly api: string;
-  /** kubeadm’s ClusterConfiguration, YAML; '' = there is none */
+  /** kubeadm's ClusterConfiguration as YAML, or empty if it is missing. */
   readonly configuration: string;
-  /** apiserver, controller-manager and scheduler of every control plane */
+  /** The API server, controller manager and scheduler of every control-plane node. */
   readonly components: readonly ControlPlanePod[];
-  /** of the image of kube-proxy’s DaemonSet; '' = there is none */
+  /** Image version of the kube-proxy DaemonSet, or empty if there is none. */
   readonly kubeProxy: string;
   readonly nodes: readonly NodeSummary[];
-  /** the version to which kubeadm began to upgrade the host that was asked, and did not come to its end */
+  /** The target version of an interrupted `kubeadm upgrade` on the queried host. */
   readonly unfinished?: string;
 }
 
-const names: readonly string[] = controlPlaneComponents;
+const componentNames: readonly string[] = controlPlaneComponents;
 
 const fields = [
   '{.metadata.labels.component}',
@@ -41,7 +41,7 @@ const fields = [
 const podsTemplate = `jsonpath={range .items[*]}${fields.join('|')}{"\\n"}{end}`;
 const proxyTemplate = 'jsonpath={.spec.template.spec.containers[0].image}';
 
-/** Asked on a control plane. Fails (ProbeFailed) when that API server does not answer. */
+/** Runs on a control-plane node. Fails with ProbeFailed if the API server does not respond. */
 export function clusterVersionsProbe(api: ApiServer): Probe<ClusterVersions> {
   return {
     script: sh`${defineKubectl(api)}
@@ -52,32 +52,58 @@ proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o ${proxyT
 nodes=$(k get nodes -o ${nodesTemplate}) || exit 1
 printf '%s\n@@\n' "$version" "$configuration" "$pods" "$proxy" "$nodes"
 [ ! -f ${upgradeMarker} ] || cat ${upgradeMarker}`,
-    parse: (out) => parseRunning(out.toString('utf8')),
+    parse: (out) => parseVersions(out.toString('utf8')),
   };
 }
 
-function parseRunning(text: string): ClusterVersions {
-  const [version = '', configuration = '', pods = '', proxy = '', nodes = '', mark = ''] = text.split(/\n@@\n/);
+function parseVersions(text: string): ClusterVersions {
+  const [version = '', configuration = '', pods = '', proxy = '', nodes = '', marker = ''] = text.split(/\n@@\n/);
   return {
     api: /"gitVersion": *"v([^"]+)"/.exec(version)?.[1] ?? '',
     configuration,
     components: pods.split('\n').flatMap(parseComponent),
     kubeProxy: parseImageVersion(proxy),
     nodes: nodes.split('\n').flatMap((line) => parseNode(line) ?? []),
-    ...(mark !== '' && { unfinished: mark.trim() }),
+    ...(marker !== '' && { unfinished: marker.trim() }),
   };
 }
 
 function parseComponent(line: string): readonly ControlPlanePod[] {
-  const [name = '', host = '', runs = '', wished = '', ready = ''] = line.split('|');
-  if (!names.includes(name)) return [];
-  // containerd may name an image by its id alone; the pod then still says which it was made from.
-  return [{ name, host, version: parseImageVersion(runs) || parseImageVersion(wished), ready: ready === 'true' }];
+  const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = line.split('|');
+  if (!componentNames.includes(name)) return [];
+  // containerd may report only an image ID; the pod spec still has the tag.
+  return [
+    { name, host, version: parseImageVersion(statusImage) || parseImageVersion(specImage), ready: ready === 'true' },
+  ];
 }
 
-/** `registry.k8s.io/kube-proxy:v1.31.4` → `1.31.4`; '' = its tag is none of Kubernetes’ versions */
+/** Returns `1.31.4` for `registry.k8s.io/kube-proxy:v1.31.4`, or '' if the tag is not a Kubernetes version. */
 export const parseImageVersion = (image: string): string => /:v(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1] ?? '';
 
-/** The version that kubeadm takes the cluster for; undefined = it has stored none. */
+/** Returns the version stored in kubeadm-config, or undefined if there is none. */
 export const configuredVersion = ({ configuration }: Pick<ClusterVersions, 'configuration'>): string | undefined =>
   /^kubernetesVersion: *"?v?(\d+\.\d+\.\d+)/m.exec(configuration)?.[1];
+
+/** The `kubeadm upgrade` subcommand that a control-plane node needs, or undefined if it is up to date. */
+export type UpgradeStep = 'apply' | 'node' | undefined;
+
+/**
+ * The first node to be upgraded runs `apply`. An interrupted `apply` is detected by the version in kubeadm-config,
+ * which kubeadm writes after upgrading the components. `running` must have been read on `host`.
+ */
+export function decideUpgradeStep(host: string, version: string, running: ClusterVersions): UpgradeStep {
+  if (configuredVersion(running) !== version) return 'apply';
+  const local = running.components.filter((component) => component.host === host);
+  const isUpgraded =
+    running.api === version && local.length >= 3 && local.every((component) => component.version === version);
+  if (!isUpgraded) return 'node';
+  // After the last pod, kubeadm renews admin.conf and configures the kubelet. `apply` completes both.
+  return running.unfinished === version ? 'apply' : undefined;
+}
+
+/**
+ * Whether kube-proxy is behind a fully upgraded control plane. kubeadm upgrades it and CoreDNS with the last
+ * control-plane node, so an interruption there leaves them behind.
+ */
+export const needsAddonUpgrade = ({ components, kubeProxy }: ClusterVersions, version: string): boolean =>
+  kubeProxy !== '' && kubeProxy !== version && components.every((component) => component.version === version);

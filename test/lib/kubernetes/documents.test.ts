@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { parseDocuments, parseDocumentsAsync } from '../../../lib/kubernetes/documents.ts';
+import { parseDocuments, parseDocumentsAsync } from '../../../lib/kubernetes/cluster-manifest.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 

@@ -4,7 +4,7 @@ import {
   clusterVersionsProbe,
   decideUpgradeStep,
   needsAddonUpgrade,
-  skewHindrances,
+  checkVersionSkew,
 } from '../../../lib/kubernetes/internal.ts';
 
 interface Runs {
@@ -116,7 +116,7 @@ describe('what stands in the way', () => {
     ],
     ['kubeadm’s notes are gone', { planes: ['1.31.4', '1.31.4', '1.31.4'] }, '1.31.9', [/no ConfigMap/]],
   ])('%s', (_, runs, version, wished) => {
-    const found = skewHindrances(running(runs), version).map(({ what }) => what);
+    const found = checkVersionSkew(running(runs), version).map(({ message }) => message);
     expect(found).toEqual(wished.map((each) => expect.stringMatching(each)));
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { otherIdentity, withSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
+import { findImmutableChanges, mergeSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
 
 const component = (args: unknown, more: object = {}) => ({ extraArgs: args, ...more });
 const wished = (changed: object = {}) => ({
@@ -57,7 +57,7 @@ ${network}`;
 test.each([
   ['lists', lists],
   ['maps', maps],
-])('what is the same in %s stays to the byte', (_, text) => expect(withSettings(text, wished())).toBe(text));
+])('what is the same in %s stays to the byte', (_, text) => expect(mergeSettings(text, wished())).toBe(text));
 
 test.each<[string, object]>([
   ['another value', { apiServer: component([{ name: 'profiling', value: 'true' }], { certSANs: [] }) }],
@@ -66,9 +66,9 @@ test.each<[string, object]>([
   ['a volume', { scheduler: { extraVolumes: [{ name: 'a', hostPath: '/a', mountPath: '/a', readOnly: false }] } }],
   ['an image', { dns: { imageTag: 'v1.12.0' } }],
 ])('%s is written, and all else stays', (_, changed) => {
-  const text = withSettings(lists, wished(changed));
+  const text = mergeSettings(lists, wished(changed));
   expect(parse(text)).toMatchObject({ featureGates: { EtcdLearnerMode: true }, ...changed });
-  expect(withSettings(text, wished(changed))).toBe(text);
+  expect(mergeSettings(text, wished(changed))).toBe(text);
 });
 
 describe('another cluster', () => {
@@ -83,12 +83,12 @@ describe('another cluster', () => {
     ['endpoint', { controlPlaneEndpoint: 'api:8443' }, /^cluster\.endpoint/],
     ['data', { etcd: { local: { dataDir: '/data' } } }, /^etcd\.dataDir/],
   ])('%s', (_, changed, message) => {
-    const faults = otherIdentity(lists, wished({ ...changed, ...networkOf(changed) }));
+    const faults = findImmutableChanges(lists, wished({ ...changed, ...networkOf(changed) }));
     expect(faults).toHaveLength(1);
     expect(faults[0]).toMatch(message);
   });
 
-  test('the same one', () => expect(otherIdentity(lists, wished())).toEqual([]));
+  test('the same one', () => expect(findImmutableChanges(lists, wished())).toEqual([]));
 });
 
 const networkOf = (changed: { networking?: object }): object =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { asItBegan, podChanges } from '../../../roles/control-plane-config/pods.ts';
+import { keepBootstrapFlags, podChanges } from '../../../roles/control-plane-config/pods.ts';
 
 // As kubeadm 1.32 writes it, without its probes.
 const manifest = (flags: readonly string[], { image = 'kube-apiserver:v1.32.3', volumes = '', mounts = '' } = {}) => `
@@ -96,7 +96,7 @@ test('a member of etcd keeps how it began', () => {
   const have = manifest(['--initial-cluster=a=https://1:2380,b=https://2:2380', '--initial-cluster-state=existing']);
   const wished = manifest(['--initial-cluster=b=https://2:2380', '--quota-backend-bytes=8589934592']);
   expect(podChanges(have, wished)).toEqual([{ path: '--quota-backend-bytes', to: '8589934592' }]);
-  const written = asItBegan(wished, have);
+  const written = keepBootstrapFlags(wished, have);
   expect(written).toContain('--initial-cluster=a=https://1:2380,b=https://2:2380');
   expect(written).toContain('--initial-cluster-state=existing');
   expect(written).not.toContain('--initial-cluster=b=');

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { secret, type Writer } from '../../../lib/index.ts';
 import type { KubeadmState } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
-import { decideInit, type Scene } from '../../../roles/kubeadm-init/decide-init.ts';
+import { decideInit, type InitState } from '../../../roles/kubeadm-init/decide-init.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
-import { kubeadmInit as initResource } from '../../../roles/kubeadm-init/init-resource.ts';
+import { initializedCluster } from '../../../roles/kubeadm-init/init-resource.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
@@ -31,31 +31,31 @@ const complete = new Set(
 );
 const certs = new Set(['/etc/kubernetes/pki/apiserver.crt', '/etc/kubernetes/pki/ca.crt']);
 
-const scene: Scene = {
+const scene: InitState = {
   name: 'mn01',
-  own: bare,
+  local: bare,
   others: [
-    { name: 'mn02', witness: bare },
-    { name: 'mn03', witness: bare },
+    { name: 'mn02', state: bare },
+    { name: 'mn03', state: bare },
   ],
   assumeNoCluster: [],
   endpoint: 'k8s-api.example:8443',
   endpointState: 'open',
-  registry: undefined,
+  externalEtcdHasCluster: undefined,
 };
-const mn02 = (witness: KubeadmState | undefined): Pick<Scene, 'others'> => ({ others: [{ name: 'mn02', witness }] });
+const mn02 = (state: KubeadmState | undefined): Pick<InitState, 'others'> => ({ others: [{ name: 'mn02', state }] });
 
-test.each<[string, Partial<Scene>, string]>([
+test.each<[string, Partial<InitState>, string]>([
   ['all bare', {}, 'init'],
-  ['a CA of the operator’s own', { own: { ...bare, files: new Set(['/etc/kubernetes/pki/ca.crt']) } }, 'init'],
-  ['it has the cluster', { own: running }, 'nothing'],
+  ['a CA of the operator’s own', { local: { ...bare, files: new Set(['/etc/kubernetes/pki/ca.crt']) } }, 'init'],
+  ['it has the cluster', { local: running }, 'nothing'],
   ['wiped, the others have the cluster', mn02(running), 'nothing'],
   [
     'wiped, and one of the others is away',
     {
       others: [
-        { name: 'mn02', witness: undefined },
-        { name: 'mn03', witness: running },
+        { name: 'mn02', state: undefined },
+        { name: 'mn03', state: running },
       ],
     },
     'nothing',
@@ -66,37 +66,37 @@ test.each<[string, Partial<Scene>, string]>([
   ['an init died on another one', mn02({ ...running, api: 'failing', initUnfinished: true }), 'nothing'],
   ['another one holds half a join', mn02({ ...bare, files: certs }), 'init'],
   ['another cluster answers at the endpoint', { endpointState: 'api' }, 'refuse'],
-  ['died in certs', { own: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
-  ['died in certs, by hand', { own: { ...bare, files: certs } }, 'reset-and-init'],
-  ['died before anything', { own: { ...bare, initUnfinished: true } }, 'init'],
+  ['died in certs', { local: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['died in certs, by hand', { local: { ...bare, files: certs } }, 'reset-and-init'],
+  ['died before anything', { local: { ...bare, initUnfinished: true } }, 'init'],
   [
     'died while etcd came up',
-    { own: { ...bare, files: complete, etcdData: 9, api: 'failing', initUnfinished: true } },
+    { local: { ...bare, files: complete, etcdData: 9, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['died before upload-config', { own: { ...running, configured: false } }, 'resume'],
-  ['died before the addons', { own: { ...running, initUnfinished: true } }, 'resume'],
+  ['died before upload-config', { local: { ...running, configured: false } }, 'resume'],
+  ['died before the addons', { local: { ...running, initUnfinished: true } }, 'resume'],
   [
     'a finished cluster that is only booting',
-    { own: { ...bare, files: complete, etcdData: 9, api: 'failing' } },
+    { local: { ...bare, files: complete, etcdData: 9, api: 'failing' } },
     'wait',
   ],
-  ['etcd data without anything else', { own: { ...bare, etcdData: 9 } }, 'refuse'],
-  ['a reset died here', { own: { ...bare, etcdData: 9, resetUnfinished: true } }, 'reset-and-init'],
-  ['a reset died here, little was left', { own: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
-])('%s → %3$s', (_, more, act) => {
-  expect(decideInit({ ...scene, ...more })).toMatchObject({ act });
+  ['etcd data without anything else', { local: { ...bare, etcdData: 9 } }, 'refuse'],
+  ['a reset died here', { local: { ...bare, etcdData: 9, resetUnfinished: true } }, 'reset-and-init'],
+  ['a reset died here, little was left', { local: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
+])('%s → %3$s', (_, more, action) => {
+  expect(decideInit({ ...scene, ...more })).toMatchObject({ action });
 });
 
 const manifest = '/etc/kubernetes/manifests/etcd.yaml';
 const withoutEtcd = new Set([...complete].filter((path) => path !== manifest));
-const empty = { registry: false };
-const held = { registry: true };
+const empty = { externalEtcdHasCluster: false };
+const held = { externalEtcdHasCluster: true };
 
-test.each<[string, Partial<Scene>, string]>([
+test.each<[string, Partial<InitState>, string]>([
   ['all bare, etcd empty', empty, 'init'],
   ['all bare, etcd holds a cluster', held, 'refuse'],
-  ['it has the cluster', { ...held, own: running }, 'nothing'],
+  ['it has the cluster', { ...held, local: running }, 'nothing'],
   ['wiped, the others have the cluster', { ...held, ...mn02(running) }, 'nothing'],
   ['another one is away', { ...empty, ...mn02(undefined) }, 'refuse'],
   [
@@ -105,29 +105,29 @@ test.each<[string, Partial<Scene>, string]>([
     'refuse',
   ],
   ['another one holds half a join', { ...empty, ...mn02({ ...bare, files: certs }) }, 'init'],
-  ['etcd data of the host says nothing', { ...empty, own: { ...bare, etcdData: 9 } }, 'init'],
-  ['died in certs', { ...empty, own: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
-  ['died before anything', { ...empty, own: { ...bare, initUnfinished: true } }, 'init'],
+  ['etcd data of the host says nothing', { ...empty, local: { ...bare, etcdData: 9 } }, 'init'],
+  ['died in certs', { ...empty, local: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['died before anything', { ...empty, local: { ...bare, initUnfinished: true } }, 'init'],
   [
     'died once etcd had keys',
-    { ...held, own: { ...bare, files: withoutEtcd, api: 'failing', initUnfinished: true } },
+    { ...held, local: { ...bare, files: withoutEtcd, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['died before the addons', { ...held, own: { ...running, initUnfinished: true } }, 'resume'],
-  ['only booting', { ...held, own: { ...bare, files: withoutEtcd, api: 'failing' } }, 'wait'],
+  ['died before the addons', { ...held, local: { ...running, initUnfinished: true } }, 'resume'],
+  ['only booting', { ...held, local: { ...bare, files: withoutEtcd, api: 'failing' } }, 'wait'],
   [
     'a control plane over an etcd that was emptied',
-    { ...empty, own: { ...bare, files: withoutEtcd, api: 'failing' } },
+    { ...empty, local: { ...bare, files: withoutEtcd, api: 'failing' } },
     'refuse',
   ],
-  ['a reset of ours died here', { ...empty, own: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
+  ['a reset of ours died here', { ...empty, local: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
   [
     'a reset died here, and etcd holds a cluster',
-    { ...held, own: { ...bare, files: withoutEtcd, resetUnfinished: true } },
+    { ...held, local: { ...bare, files: withoutEtcd, resetUnfinished: true } },
     'refuse',
   ],
-])('over an external etcd: %s → %3$s', (_, more, act) => {
-  expect(decideInit({ ...scene, ...more })).toMatchObject({ act });
+])('over an external etcd: %s → %3$s', (_, more, action) => {
+  expect(decideInit({ ...scene, ...more })).toMatchObject({ action });
 });
 
 interface Given extends RunOptions {
@@ -245,10 +245,10 @@ describe('the role', () => {
       certFile: '/etc/x/client.crt',
       keyFile: '/etc/x/client.key',
     };
-    const over = (registry: string, options: RunOptions = {}): Promise<RunResult> => {
+    const over = (externalEtcdHasCluster: string, options: RunOptions = {}): Promise<RunResult> => {
       const made = fakeHosts({
         hosts: inventory,
-        answer: (_, script) => (script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? registry : ''),
+        answer: (_, script) => (script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? externalEtcdHasCluster : ''),
       });
       return made.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };
@@ -291,7 +291,7 @@ describe.each(shells)('the script of init under %s', (shell) => {
   const apply = async (kubeadm: string) => {
     const root = await createFileTree({ 'run/konverge-init.dead/config.yaml': 'what a run that was killed has left' });
     const path = [await stubCommands({ kubeadm, kubectl: 'exit 0' })];
-    const resource = initResource(machine, clusterSettings(), secret({ text: 'the configuration\n' }), false);
+    const resource = initializedCluster(machine, clusterSettings(), secret({ text: 'the configuration\n' }), false);
     const results: Awaited<ReturnType<typeof runOn>>[] = [];
     const writer: Writer = {
       host: 'mn01',
@@ -319,7 +319,7 @@ describe.each(shells)('the script of init under %s', (shell) => {
     const seen = await runOn(
       'dash',
       rebaseScript(root, {
-        ...initResource(machine, clusterSettings(), secret({ text: '' }), false).probe.script,
+        ...initializedCluster(machine, clusterSettings(), secret({ text: '' }), false).probe.script,
         text: `cat ${root}/seen ${root}/mode`,
       }),
     );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/internal.ts';
-import { decideLeave, type LeaveWitnesses } from '../../../roles/kubeadm-leave/decide-leave.ts';
+import { decideLeave, type LeaveState } from '../../../roles/kubeadm-leave/decide-leave.ts';
 
 const node: NodeSummary = {
   name: 'mn03',
@@ -21,57 +21,57 @@ const member = (id: number, healthy = true): EtcdMember => ({
   healthy,
 });
 const three = [member(1), member(2), member(3)];
-const alive: LeaveWitnesses = {
+const alive: LeaveState = {
   name: 'mn03',
   address: '10.0.0.33',
-  own: { sameCluster: true, kubeletRuns: true },
+  local: { sameCluster: true, isKubeletRunning: true },
   node,
   members: three,
 };
-const dead: LeaveWitnesses = {
+const dead: LeaveState = {
   ...alive,
-  own: undefined,
+  local: undefined,
   node: silent,
   members: [member(1), member(2), member(3, false)],
 };
 
-const outcome = (witnesses: LeaveWitnesses): string => {
+const outcome = (witnesses: LeaveState): string => {
   const decision = decideLeave(witnesses);
   return decision.refuse ?? decision.steps.join(' ');
 };
 
-test.each<[string, LeaveWitnesses, string]>([
-  ['a control plane', alive, 'release-vip drain remove-member reset-host forget'],
-  ['a worker', { ...alive, members: [member(1), member(2)] }, 'release-vip drain reset-host forget'],
-  ['where etcd is external', { ...alive, members: undefined }, 'release-vip drain reset-host forget'],
-  ['its kubelet is silent', { ...alive, node: silent }, 'release-vip remove-member reset-host forget'],
-  ['a machine that is off', dead, 'remove-member forget'],
-  ['a run died after the member had gone', { ...dead, members: [member(1), member(2)] }, 'forget'],
+test.each<[string, LeaveState, string]>([
+  ['a control plane', alive, 'release-vip drain remove-member reset-host delete-node'],
+  ['a worker', { ...alive, members: [member(1), member(2)] }, 'release-vip drain reset-host delete-node'],
+  ['where etcd is external', { ...alive, members: undefined }, 'release-vip drain reset-host delete-node'],
+  ['its kubelet is silent', { ...alive, node: silent }, 'release-vip remove-member reset-host delete-node'],
+  ['a machine that is off', dead, 'remove-member delete-node'],
+  ['a run died after the member had gone', { ...dead, members: [member(1), member(2)] }, 'delete-node'],
   [
     'a run died after the reset',
-    { ...alive, own: { sameCluster: undefined, kubeletRuns: false }, members: three.slice(0, 2) },
-    'release-vip reset-host forget',
+    { ...alive, local: { sameCluster: undefined, isKubeletRunning: false }, members: three.slice(0, 2) },
+    'release-vip reset-host delete-node',
   ],
   [
     'a run died before its end',
-    { ...alive, own: { sameCluster: undefined, kubeletRuns: false }, node: undefined, members: [member(1), member(2)] },
-    'release-vip reset-host forget',
+    { ...alive, local: { sameCluster: undefined, isKubeletRunning: false }, node: undefined, members: [member(1), member(2)] },
+    'release-vip reset-host delete-node',
   ],
   [
     'switched on again after it was removed as dead',
     { ...alive, node: undefined, members: [member(1), member(2)] },
-    'release-vip reset-host forget',
+    'release-vip reset-host delete-node',
   ],
   [
     'the second of two that are left',
     { ...alive, members: [member(1), member(3)] },
-    'release-vip drain remove-member reset-host forget',
+    'release-vip drain remove-member reset-host delete-node',
   ],
 ])('%s', (_name, witnesses, steps) => {
   expect(outcome(witnesses)).toBe(steps);
 });
 
-test.each<[string, LeaveWitnesses, string]>([
+test.each<[string, LeaveState, string]>([
   [
     'a healthy one of three, another being dead',
     { ...alive, members: [member(1), member(2, false), member(3)] },
@@ -87,25 +87,25 @@ test.each<[string, LeaveWitnesses, string]>([
   ],
   [
     'another cluster’s',
-    { ...alive, own: { sameCluster: false, kubeletRuns: true } },
+    { ...alive, local: { sameCluster: false, isKubeletRunning: true } },
     'mn03 belongs to another cluster',
   ],
 ])('refused: %s', (_name, witnesses, why) => {
   expect(outcome(witnesses)).toContain(why);
 });
 
-type Step = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'forget';
+type Step = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'delete-node';
 
 /** The world after a step of it. */
-const after = (w: LeaveWitnesses, step: Step): LeaveWitnesses => ({
+const after = (w: LeaveState, step: Step): LeaveState => ({
   ...w,
   ...(step === 'remove-member' && { members: w.members?.filter(({ name }) => name !== w.name) }),
-  ...(step === 'reset-host' && w.own !== undefined && { own: { sameCluster: undefined, kubeletRuns: false } }),
-  ...(step === 'forget' && { node: undefined }),
+  ...(step === 'reset-host' && w.local !== undefined && { local: { sameCluster: undefined, isKubeletRunning: false } }),
+  ...(step === 'delete-node' && { node: undefined }),
 });
 
 /** What is left when each run is killed after one more of its steps than those that have an effect. */
-function killedAfterEach(start: LeaveWitnesses, order: readonly number[]): LeaveWitnesses {
+function killedAfterEach(start: LeaveState, order: readonly number[]): LeaveState {
   let now = start;
   for (const most of order) {
     const decision = decideLeave(now);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
-import { servicesOfProxy } from '../../../roles/kubeadm-reset/ipvs.ts';
+import { proxyServicesFilter } from '../../../roles/kubeadm-reset/network.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
 /** As kube-proxy 1.32.3 and keepalived 2.2.7 left it on a kernel with IPVS; and what they would of IPv6, UDP, SCTP and marks. */
@@ -30,7 +30,7 @@ add theirs 30443
 `;
 
 test('of virtual services those of kube-proxy are told from those of keepalived', async () => {
-  const { stdout } = await runOn('dash', sh`awk ${servicesOfProxy.text}`, {}, left);
+  const { stdout } = await runOn('dash', sh`awk ${proxyServicesFilter.text}`, {}, left);
   expect(stdout.toString().split('\n')).toEqual([
     '-t 172.16.0.1:443',
     '-t 172.16.7.7:80',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { podNetworkGone } from '../../../roles/kubeadm-reset/network.ts';
+import { podNetworkAbsent } from '../../../roles/kubeadm-reset/network.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 
 const rules = `*filter
@@ -44,7 +44,7 @@ ip route add 10.50.0.0/16 via 198.51.100.5
 `;
 
 test.each(shells)('what belongs to pods goes, and every other rule, route and interface stays (%s)', async (shell) => {
-  const resource = podNetworkGone('10.244.0.0/16');
+  const resource = podNetworkAbsent('10.244.0.0/16');
   const texts: string[] = [];
   const writer = {
     host: 'wn01',

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { upgradeMarker } from '../../../lib/kubernetes/internal.ts';
 import { sh } from '../../../lib/script/sh.ts';
-import { attemptBegins } from '../../../roles/kubeadm-upgrade/attempt.ts';
+import { beginAttempt } from '../../../roles/kubeadm-upgrade/resources.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 
@@ -18,7 +18,7 @@ test.each(shells)(
       const written = Date.now() / 1000 + seconds;
       await utimes(join(root, manifest), written, written);
       const script = sh`kubeadm() { echo registry.example/pause:3.10; echo registry.example/etcd:3.5.21-0; }
-${attemptBegins(version)}
+${beginAttempt(version)}
 printf %s "$with_etcd"`;
       return String((await runOn(shell, rebaseScript(root, script))).stdout);
     };

@@ -1,7 +1,7 @@
 import { readFile, rename, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { manifestsInPlace } from '../../../roles/kubeadm-upgrade/manifests.ts';
+import { restoreMissingManifests } from '../../../roles/kubeadm-upgrade/resources.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
 import { localWriter, noPriorChanges, runOn, type Shell, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
@@ -22,7 +22,7 @@ async function controlPlane(): Promise<string> {
 
 /** Whether something was to be done; it is then done. */
 async function mended(root: string, shell: Shell): Promise<boolean> {
-  const resource = manifestsInPlace(clusterSettings());
+  const resource = restoreMissingManifests(clusterSettings());
   const state = resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script))).stdout);
   if (resource.diff(state, noPriorChanges).length === 0) return false;
   const writer = localWriter(shell);

@@ -4,7 +4,7 @@ import { backup } from '../../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
-import { nodePrograms, reasonsToDrain } from '../../../roles/node-drained/reasons.ts';
+import { nodeVersionsProbe, listDrainReasons } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
@@ -107,8 +107,8 @@ test('a backup is made before an upgrade, and none once it has begun', async () 
 const wished = { kubelet: next, containerd: '1.7.2', runc: '1.1.5' };
 
 test('a node is drained for what restarts, and for nothing else', () => {
-  expect(reasonsToDrain(wished, wished)).toEqual([]);
-  expect(reasonsToDrain({ ...wished, kubelet: old, runc: '' }, wished)).toEqual([
+  expect(listDrainReasons(wished, wished)).toEqual([]);
+  expect(listDrainReasons({ ...wished, kubelet: old, runc: '' }, wished)).toEqual([
     'runc missing → 1.1.5',
     `kubelet ${old} → ${next}`,
   ]);
@@ -116,7 +116,7 @@ test('a node is drained for what restarts, and for nothing else', () => {
 
 test.each(shells)('what a node runs, %s', async (shell) => {
   const kubectl = `echo 'wn01|True|10.0.0.100|v${old}|{}|False'`;
-  const probe = nodePrograms('wn01');
+  const probe = nodeVersionsProbe('wn01');
   const parse = (out: Buffer) => probe.parse(out);
   const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl })] });
   expect(code).toBe(0);

@@ -1,0 +1,36 @@
+// Deprecated exports of 'konverge/kubernetes' whose results or errors differ from those of their replacements.
+
+import { isAtLeast } from '../core/version.ts';
+import type { HostView } from '../inventory/types.ts';
+import { checkHostInGroup } from '../kubernetes/control-planes.ts';
+import { decideJoin, type JoinState, type JoinStep } from '../kubernetes/decide-join.ts';
+import { checkVersionSkew } from '../kubernetes/upgrade/skew.ts';
+import type { ClusterVersions } from '../kubernetes/upgrade/versions.ts';
+import * as fields from '../schema/fields.ts';
+import type { Fault } from './mend.ts';
+
+export type Decision =
+  | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }
+  | { readonly refuse: string; readonly mend: string };
+
+export function decide(state: JoinState): Decision {
+  const decision = decideJoin(state);
+  return decision.refuse === undefined ? decision : { refuse: decision.refuse, mend: decision.fix };
+}
+
+export const onlyIn = (group: string, host: HostView): readonly Fault[] =>
+  checkHostInGroup(group, host).map(({ message, fix }) => ({ message, mend: fix }));
+
+export interface Hindrance {
+  readonly what: string;
+  readonly mend: string;
+}
+
+export const skewHindrances = (running: ClusterVersions, version: string): readonly Hindrance[] =>
+  checkVersionSkew(running, version).map(({ message, fix }) => ({ what: message, mend: fix }));
+
+/** @throws TypeError if `version` is not `x.y.z` */
+export function atLeast(version: string, minimum: `${number}.${number}`): boolean {
+  if (!fields.version('1.29.6').safeParse(version).success) throw new TypeError(`not a Kubernetes version: ${version}`);
+  return isAtLeast(version, minimum);
+}

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { cyclesIn, graph } from './cycles.ts';
+import { findCycles, graph } from './cycles.ts';
 
-test('no import cycle in the house', () => {
+test('the source has no import cycle', () => {
   expect(graph().size).toBeGreaterThan(10);
-  expect(cyclesIn(graph())).toEqual([]);
+  expect(findCycles(graph())).toEqual([]);
 });
 
-test('a planted cycle is found, a shared import is none', () => {
-  const planted = new Map([
+test('findCycles reports cycles, but not a shared import', () => {
+  const cyclic = new Map([
     ['a', ['b', 'c', 'zod']],
     ['b', ['c', 'd']],
     ['c', ['d']],
     ['d', ['b']],
     ['self', ['self']],
   ]);
-  expect(cyclesIn(planted)).toEqual([
+  expect(findCycles(cyclic)).toEqual([
     ['b', 'c', 'd', 'b'],
     ['self', 'self'],
   ]);
@@ -23,5 +23,5 @@ test('a planted cycle is found, a shared import is none', () => {
     ['b', ['c']],
     ['c', []],
   ]);
-  expect(cyclesIn(diamond)).toEqual([]);
+  expect(findCycles(diamond)).toEqual([]);
 });

@@ -1,41 +1,44 @@
-import { basename, dirname } from 'node:path';
-
-/** The rooms of lib, from the top floor to the ground: each may import what is below it, nothing above. */
-const floors = [
+/** The modules of lib, from the highest layer to the lowest. Each may import the ones after it. `lib` is its entry points. */
+const libLayers = [
   'lib/kubernetes',
   'lib/testing',
   'lib',
-  'lib/command',
+  'lib/cli',
   'lib/state',
   'lib/bundle',
   'lib/engine',
   'lib/play',
   'lib/connection',
   'lib/report',
+  'lib/ansible',
   'lib/inventory',
   'lib/secrets',
   'lib/select',
   'lib/resources',
+  'lib/schema',
+  'lib/script',
   'lib/core',
 ];
 
-/** What each room may import besides itself. Arrows only point down. */
-const below: Readonly<Record<string, readonly string[]>> = {
+const base = ['lib/schema', 'lib/script', 'lib/core'];
+
+/** The modules that each module may import, apart from itself. */
+const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'hosts.ts': ['lib', 'cluster'],
   playbooks: ['hosts.ts', 'cluster', 'roles', 'lib/kubernetes', 'lib'],
   cluster: ['releases', 'roles', 'lib/kubernetes', 'lib'],
-  releases: [],
+  releases: ['lib/core'],
   roles: ['lib/kubernetes', 'lib'],
-  ...Object.fromEntries(floors.map((room, i) => [room, floors.slice(i + 1)])),
-  // What is Kubernetes' own builds on the public door, as roles do.
+  ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
+  // Like the roles, lib/kubernetes uses only the entry points of lib.
   'lib/kubernetes': ['lib'],
-  'lib/connection': ['lib/inventory', 'lib/resources', 'lib/core'],
-  'lib/inventory': ['lib/secrets', 'lib/core'],
-  'lib/report': ['lib/resources', 'lib/core'],
+  'lib/connection': ['lib/inventory', 'lib/resources', ...base],
+  'lib/inventory': ['lib/secrets', ...base],
+  'lib/report': ['lib/resources', ...base],
 };
 
-/** Each of these packages has one importer, so that it can be replaced in one place. */
-const owners: Readonly<Record<string, string>> = {
+/** Each of these packages is imported by one module, so that it can be replaced in one place. */
+const packageOwners: Readonly<Record<string, string>> = {
   'node-ssh': 'lib/connection',
   ssh2: 'lib/connection',
   zx: 'lib/connection',
@@ -46,50 +49,40 @@ const owners: Readonly<Record<string, string>> = {
   'age-encryption': 'lib/secrets',
 };
 
-const pure = ['lib/resources', 'lib/select'];
-const worldly = /^node:(fs|child_process|http|https|net|dns|tls|dgram|readline|worker_threads|cluster)(\/|$)/;
-// Tells an address from a name; contacts nobody.
-const harmless = /^node:net$/;
+const pureModules = ['lib/resources', 'lib/select'];
+// node:net is absent because pure modules use it to recognise IP addresses.
+const ioPackages = /^node:(fs|child_process|http|https|dns|tls|dgram|readline|worker_threads|cluster)(\/|$)/;
 
-/** Why `file` must not import `target` (a path from the top, or a package); undefined = it may. */
-export function offence(file: string, target: string): string | undefined {
-  const from = roomOf(file);
-  if (target.startsWith('node:') || !/\.(ts|json)$/.test(target)) return packageOffence(from, target);
-  const to = roomOf(target);
-  // Deprecated forms hook into every layer; the cycle check still applies to them.
-  if (from === 'lib/compat' || to === 'lib/compat') return undefined;
-  if (from === to) return from === 'roles' ? roleOffence(file, target) : undefined;
-  if (!(below[from] ?? []).includes(to)) return `${from} never imports ${to}`;
-  if (from === 'roles' && target === 'lib/internal.ts') return undefined;
-  const isOutside = !from.startsWith('lib') || from === 'lib/kubernetes';
-  const throughDoor =
-    !isOutside || target === 'hosts.ts' || target === `${to}/index.ts` || /^roles\/[^/]+\/index\.ts$/.test(target);
-  return throughDoor ? undefined : `the door of ${to} is its index.ts`;
+/** The code that a user's project could contain. It may use only the public API. */
+const isUserCode = (module: string): boolean => module === 'playbooks' || module === 'hosts.ts';
+
+/** Returns why `file` must not import `target` (a repository path or a package), or undefined if it may. */
+export function findViolation(file: string, target: string): string | undefined {
+  const from = moduleOf(file);
+  if (target.startsWith('node:') || !/\.(ts|json)$/.test(target)) return findPackageViolation(from, target);
+  if (target.startsWith('lib/compat/exports/') && !file.endsWith('/index.ts')) {
+    return 'only entry points import the deprecated exports';
+  }
+  const to = moduleOf(target);
+  // Deprecated forms hook into every layer. The cycle check still applies to them.
+  if (from === to || from === 'lib/compat' || to === 'lib/compat') return undefined;
+  if (!(allowedImports[from] ?? []).includes(to)) return `${from} must not import ${to}`;
+  if (isUserCode(from)) return /(^hosts|\/index)\.ts$/.test(target) ? undefined : `${from} uses only the public API`;
+  const needsEntryPoint = to === 'lib/kubernetes' || to === 'releases';
+  return !needsEntryPoint || [`${to}/index.ts`, `${to}/internal.ts`].includes(target)
+    ? undefined
+    : `import ${to} through its entry point`;
 }
 
-function packageOffence(from: string, target: string): string | undefined {
-  const owner = owners[target];
+function findPackageViolation(from: string, target: string): string | undefined {
+  const owner = packageOwners[target];
   if (owner !== undefined && owner !== from) return `only ${owner} imports ${target}`;
-  const isRead = from === 'playbooks' || from === 'hosts.ts';
-  if (isRead && target === 'zod') return 'konverge has its z, and has loaded it';
-  if (pure.includes(from) && worldly.test(target) && !harmless.test(target)) return `${from} is pure`;
+  if (isUserCode(from) && target === 'zod') return "import z from 'konverge'";
+  if (pureModules.includes(from) && ioPackages.test(target)) return `${from} must not do I/O`;
   return undefined;
 }
 
-/** A role may build on another one, but only on what that one shows: its index.ts. */
-function roleOffence(file: string, target: string): string | undefined {
-  const own = file.split('/')[1];
-  const other = target.split('/')[1];
-  return own === other || target === `roles/${other}/index.ts` ? undefined : `a role's door is its index.ts`;
+function moduleOf(file: string): string {
+  const [top = '', second = ''] = file.split('/');
+  return top === 'lib' && !second.endsWith('.ts') ? `lib/${second}` : top;
 }
-
-function roomOf(file: string): string {
-  const [top = '', room = ''] = file.split('/');
-  if (top !== 'lib') return top;
-  if (file === 'lib/index.ts' || file === 'lib/internal.ts') return 'lib';
-  return dirname(file) === 'lib' ? 'lib/core' : `lib/${room}`;
-}
-
-/** Names that say nothing of what is inside. */
-export const isVague = (path: string): boolean =>
-  path.split('/').some((part) => /^(utils?|common|helpers?|misc|shared)$/.test(basename(part, '.ts')));

@@ -9,7 +9,7 @@ const manifest = z
   .object({ dependencies: names, devDependencies: names })
   .parse(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
 
-it('brings the types of what it imports: who installs it compiles our sources', () => {
+it('@types packages are runtime dependencies, because users compile konverge’s sources', () => {
   const types = Object.keys(manifest.devDependencies).filter((name) => name.startsWith('@types/'));
   expect(types).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { houses, read, sources } from '../architecture/imports.ts';
+import { sourceDirs, read, sources } from '../architecture/imports.ts';
 
 /** Their text has a bound, or is our own. */
 const bounded = new Set([
@@ -44,7 +44,7 @@ const isSlow = (expression: RegExp, text: string): boolean =>
   [1, 2, 3].every(() => milliseconds(expression, text) > 20);
 
 test('no expression takes time by the square of the length of what it reads', () => {
-  const all = sources(houses).flatMap(expressionsIn);
+  const all = sources(sourceDirs).flatMap(expressionsIn);
   const texts = starts.flatMap((start) => pumps.map((pump) => `${start}${pump.repeat(16_000 / pump.length)}\u0001!`));
   const slow = all.flatMap(([name, expression]) => {
     const found = texts.find((text) => isSlow(expression, text));

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { roleNames } from '../../scripts/generate/role-readmes.ts';
+import { roleNames } from '../../scripts/roles.ts';
 import { root } from '../architecture/imports.ts';
 import { installIn } from '../support/install-package.ts';
 

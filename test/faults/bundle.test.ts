@@ -1,12 +1,12 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
-import { bundle, cacheDir, hostNames, mirror, mirrorContainer, network } from '../lab/layout.ts';
+import { bundle, cacheDir, hostNames, mirror, network } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
-import { podman } from '../lab/podman.ts';
+import { setUpstreamReachable, trustLabRegistry } from './air-gap.ts';
 
 // A site without internet: a bundle is made, carried in, served by a worker, and a cluster comes out of it. The lab's mirror is upstream.
 
@@ -14,13 +14,6 @@ const home = mkdtempSync(join(tmpdir(), 'konverge-bundle-'));
 const folder = join(home, 'bundle');
 const bundled = labInventory('bundled');
 const well = { code: 0, failures: [] };
-
-/** The mirror goes on telling the time, and nothing else. */
-async function upstreamIs(reachable: boolean): Promise<void> {
-  const { stdout } = await podman`podman inspect --type container --format ${'{{.State.Pid}}'} ${mirrorContainer}`;
-  const rule = reachable ? ['-F', 'INPUT'] : ['-I', 'INPUT', '-s', network.subnet, '-p', 'tcp', '-j', 'REJECT'];
-  execFileSync('nsenter', ['--target', stdout.trim(), '--net', 'iptables', ...rule]);
-}
 
 /** In a home where skopeo knows that the lab's registry speaks HTTP. */
 function makeBundle(): string {
@@ -35,14 +28,12 @@ function makeBundle(): string {
 
 beforeAll(async () => {
   await installMissing(['skopeo']);
-  mkdirSync(join(home, '.config/containers'), { recursive: true });
-  const registry = `[[registry]]\nlocation = "127.0.0.1:${mirror.publishedRegistryPort}"\ninsecure = true\n`;
-  writeFileSync(join(home, '.config/containers/registries.conf'), registry);
+  trustLabRegistry(home);
   lab('reset', ...hostNames);
 });
 
 afterAll(async () => {
-  await upstreamIs(true);
+  await setUpstreamReachable(true);
   rmSync(home, { recursive: true });
 });
 
@@ -53,7 +44,7 @@ it('a bundle is made, carried to a worker, and upstream is gone', async () => {
   vi.unstubAllEnvs();
   const asked = `timeout 3 bash -c ': </dev/tcp/${network.mirror}/${mirror.port}' 2>/dev/null && echo yes || echo no`;
   expect(on('wn01', asked)).toBe('yes');
-  await upstreamIs(false);
+  await setUpstreamReachable(false);
   expect(on('wn01', asked)).toBe('no');
 });
 
@@ -87,7 +78,7 @@ it('a host serves it, and five bare hosts become a cluster out of it', () => {
 });
 
 it('the lab is as it was', async () => {
-  await upstreamIs(true);
+  await setUpstreamReachable(true);
   lab('reset', ...hostNames);
   expect(site()).toMatchObject(well);
 });

@@ -6,18 +6,14 @@ import { variant } from './variant.ts';
 const web = `http://127.0.0.1:${mirror.publishedPort}`;
 const registry = `127.0.0.1:${mirror.publishedRegistryPort}`;
 
-const fromHere = (entry: HostEntry): HostEntry => ({
-  ...entry,
-  vars: {
-    ...entry.vars,
-    mirror: {
-      kubernetesPackages: `${web}/kubernetes/core:/stable:`,
-      imageRepository: registry,
-      calicoImages: `${registry}/calico`,
-      releases: `${web}/github`,
-      calicoManifests: `${web}/calico`,
-    },
-  },
-});
+export const publishedMirror = {
+  kubernetesPackages: `${web}/kubernetes/core:/stable:`,
+  imageRepository: registry,
+  calicoImages: `${registry}/calico`,
+  releases: `${web}/github`,
+  calicoManifests: `${web}/calico`,
+};
+
+const fromHere = (entry: HostEntry): HostEntry => ({ ...entry, vars: { ...entry.vars, mirror: publishedMirror } });
 
 export const inventory = variant({ mn01: fromHere, mn02: fromHere, mn03: fromHere, wn01: fromHere, wn02: fromHere });

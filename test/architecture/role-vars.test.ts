@@ -6,14 +6,12 @@ import { roleVars } from '../../cluster/role-vars/index.ts';
 import { type ClusterVars, clusterVars } from '../../cluster/schema/index.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import type { HostView } from '../../lib/inventory/types.ts';
-import { roleNames, schemaOf } from '../../scripts/generate/role-readmes.ts';
+import { camelCase, loadRoleSchema, roleNames } from '../../scripts/roles.ts';
 import { inventories } from '../cluster/inventories.ts';
 import { loadFixture } from '../support/inventory.ts';
 
-const camelCase = (role: string): string => role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
-
-/** The names in a schema that is a map of settings, whatever is wrapped around it. */
-function namesIn(schema: ZodType): readonly string[] {
+/** Lists the keys of an object schema, apart from deprecated ones. */
+function schemaKeys(schema: ZodType): readonly string[] {
   const { properties } = z
     .looseObject({ properties: z.record(z.string(), z.looseObject({ deprecated: z.boolean().optional() })).optional() })
     .parse(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
@@ -22,44 +20,44 @@ function namesIn(schema: ZodType): readonly string[] {
 
 const vars: Readonly<Record<string, ZodType>> = clusterVars.shape;
 
-/** The host with every var that a role has in its own section, those too that nobody has written and that have no default. */
-function withAll(host: HostView<ClusterVars>, role: string): HostView<ClusterVars> {
-  const [own, section] = [vars[role], Object.entries(host.vars).find(([name]) => name === role)?.[1]];
-  const names = own === undefined ? [] : namesIn(own);
+/** Adds every key of the role's section to the host's vars, including optional keys without a default. */
+function withAllKeys(host: HostView<ClusterVars>, role: string): HostView<ClusterVars> {
+  const [schema, section] = [vars[role], Object.entries(host.vars).find(([name]) => name === role)?.[1]];
+  const names = schema === undefined ? [] : schemaKeys(schema);
   if (names.length === 0 || typeof section !== 'object' || Array.isArray(section)) return host;
   const all = { ...Object.fromEntries(names.map((name) => [name, undefined])), ...section };
   return { ...host, vars: Object.assign({}, host.vars, { [role]: all }) };
 }
 
-/** What site.ts tells each role, in any of the inventories. */
-async function told(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+/** Collects the vars that site.ts passes to key role, over all test inventories. */
+async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const names = new Map<string, Set<string>>();
-  for (const given of Object.values(inventories)) {
-    const loaded = await loadFixture(given);
+  for (const inventory of Object.values(inventories)) {
+    const loaded = await loadFixture(inventory);
     const { group } = createCluster(loaded, ['etcd']);
     const all = { ...roleVars(group), calico: buildCalicoVars, networkManifest: buildNetworkManifestVars };
     for (const [role, select] of Object.entries(all)) {
       const known = names.get(role) ?? new Set();
-      for (const host of loaded.hosts) for (const name of Object.keys(select(withAll(host, role)))) known.add(name);
+      for (const host of loaded.hosts) for (const name of Object.keys(select(withAllKeys(host, role)))) known.add(name);
       names.set(role, known);
     }
   }
   return names;
 }
 
-/** Whoever writes a playbook of his own says these: how his inventory calls its groups, and what only some playbooks do. */
-const ofPlaybooks =
-  /Group$|: (upgrade|before|renewBelow|leaving|drainSeconds|deleteAlone|givenUp|step)$|^restore: (from|sha256|id)$/;
+/** Vars that a playbook sets itself: group names, and the options of single playbooks. */
+const setByPlaybook =
+  /Group$|: (upgrade|before|renewBelow|leaving|drainSeconds|deleteAlone|passedUp|step)$|^restore: (from|sha256|id)$/;
 
-test('every setting of every role is a var, or follows from the inventory', async () => {
-  const given = await told();
-  const unreachable: string[] = [];
+test('every role var can be set in group_vars or is derived from the inventory', async () => {
+  const passed = await passedVars();
+  const unrkeyable: string[] = [];
   for (const role of roleNames()) {
     const name = camelCase(role);
-    const left = namesIn(await schemaOf(role)).filter(
-      (each) => given.get(name)?.has(each) !== true && !ofPlaybooks.test(`${role}: ${each}`),
+    const missing = schemaKeys(await loadRoleSchema(role)).filter(
+      (key) => passed.get(name)?.has(key) !== true && !setByPlaybook.test(`${role}: ${key}`),
     );
-    unreachable.push(...left.map((each) => `${role}: ${each}`));
+    unrkeyable.push(...missing.map((key) => `${role}: ${key}`));
   }
-  expect(unreachable).toEqual([]);
+  expect(unrkeyable).toEqual([]);
 });

@@ -1,0 +1,26 @@
+import { readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ZodType } from 'zod';
+
+const rolesDir = resolve(import.meta.dirname, '../roles');
+
+/** Lists the directories in roles/, sorted. */
+export const roleNames = (): readonly string[] =>
+  readdirSync(rolesDir, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+    .toSorted();
+
+export const camelCase = (role: string): string =>
+  role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+
+/** Returns the schema of a role's vars. @throws if its index.ts exports no role named after the directory */
+export async function loadRoleSchema(role: string, dir = rolesDir): Promise<ZodType> {
+  const module: Readonly<Record<string, unknown>> = await import(pathToFileURL(join(dir, role, 'index.ts')).href);
+  const exported = module[camelCase(role)];
+  if (typeof exported === 'function' && 'schema' in exported && exported.schema instanceof ZodType) {
+    return exported.schema;
+  }
+  throw new Error(`roles/${role}/index.ts does not export a role ${camelCase(role)}`);
+}

@@ -25,6 +25,7 @@ export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
+export { archiveReceipts } from './resources/files/archive.ts';
 export { pullImages } from './resources/image.ts';
 export { imageName } from './resources/index.ts';
 export { manifestDocuments } from './resources/manifests/documents.ts';

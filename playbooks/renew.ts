@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { type HostView, main, play, playbook } from 'konverge';
-import { type ClusterVars, roleVars, usesExternalEtcd } from 'konverge/cluster';
+import { type ClusterVars, keepInstalled, roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcd, etcdClient, haproxy, kubeCertificates, kubeconfig, kubeletCertificate } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -25,9 +25,14 @@ export const renew = playbook<typeof inventory, 'etcd'>(
       play('Renew control-plane kubelet certificates', group('controlPlane'), [
         kubeletCertificate.for(vars.kubeletCertificate),
       ]),
-      play('Renew external etcd certificates', group('etcd'), [etcd.for(etcdVars).when(usesExternalEtcd)], oneAtATime),
+      play(
+        'Renew external etcd certificates',
+        group('etcd'),
+        [keepInstalled(etcd.for(etcdVars)).when(usesExternalEtcd)],
+        oneAtATime,
+      ),
       play('Renew etcd client certificates', group('controlPlane'), [
-        etcdClient.for(etcdClientVars).when(usesExternalEtcd),
+        keepInstalled(etcdClient.for(etcdClientVars)).when(usesExternalEtcd),
       ]),
       // Renew on all nodes before any restart, or the first would wait for etcd peers with expired certificates.
       play('Renew control-plane certificates', group('controlPlane'), [certificates('renew')], {

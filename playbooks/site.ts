@@ -5,6 +5,7 @@ import {
   hasNetworkPlugin,
   isControlPlane,
   isWorker,
+  keepInstalled,
   kubeconfigHint,
   networkSteps,
   roleVars,
@@ -55,7 +56,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
     // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
     const kubernetes = [
       kubePackages.for(vars.kubePackages),
-      cniPlugins.for(vars.cniPlugins),
+      keepInstalled(cniPlugins.for(vars.cniPlugins)),
       kubeImages.for(vars.kubeImages),
     ];
     return [
@@ -73,17 +74,19 @@ export const site = playbook<typeof inventory, 'etcd'>(
       ]),
 
       // Selects no hosts with stacked etcd. Serial, because etcd accepts one new member at a time.
-      play('Set up external etcd', group('etcd'), [etcd.for(vars.etcd).when(usesExternalEtcd)], { serial: 1 }),
+      play('Set up external etcd', group('etcd'), [keepInstalled(etcd.for(vars.etcd)).when(usesExternalEtcd)], {
+        serial: 1,
+      }),
       play('Install etcd client certificates', group('controlPlane'), [
-        etcdClient.for(vars.etcdClient).when(usesExternalEtcd),
+        keepInstalled(etcdClient.for(vars.etcdClient)).when(usesExternalEtcd),
       ]),
 
       play('Install the container runtime', nodes, [
-        runc.for(vars.runc),
-        containerd.for(vars.containerd),
-        crictl.for(vars.crictl),
-        nerdctl.for(vars.nerdctl),
-        buildkit.for(vars.buildkit),
+        keepInstalled(runc.for(vars.runc)),
+        keepInstalled(containerd.for(vars.containerd)),
+        keepInstalled(crictl.for(vars.crictl)),
+        keepInstalled(nerdctl.for(vars.nerdctl)),
+        keepInstalled(buildkit.for(vars.buildkit)),
       ]),
 
       // The keepalived election completes during the next play.
@@ -110,7 +113,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
       // Applied before the join, so that the network starts on each node as it joins.
       play('Configure kube-proxy and the network plugin', group('controlPlane'), [
         kubeProxyConfig.for(vars.kubeProxyConfig),
-        ...networkSteps,
+        ...networkSteps.map(keepInstalled),
       ]),
       // etcd accepts one new member at a time, and each must become a voting member before the next joins.
       play('Join nodes to the cluster', nodes, [kubeadmJoin.for(vars.kubeadmJoin)], {

@@ -1,5 +1,5 @@
 export { knownMinor, knownMinors } from './catalogue.ts';
-export { knownChecksum } from './checksums/index.ts';
+export { knownChecksum, knownChecksums } from './checksums/index.ts';
 export {
   checkBuildkitVersion,
   checkCalicoVersion,

@@ -26,12 +26,22 @@ const versionFields = z.strictObject({
 
 export type Versions = Omit<ReleaseSet, 'pause'> & { readonly pause: string | undefined };
 
+/** The components whose default version can change between releases of konverge. */
+export type DefaultedVersion = Exclude<keyof ReleaseSet, 'kubernetes' | 'pause'>;
+
+/** What the operator wrote, kept beside the result so that it does not appear among the vars. */
+const inputs = new WeakMap<Versions, z.output<typeof versionFields>>();
+
+/** Whether this version is a default, as opposed to one that the operator set. */
+export const isDefaultVersion = (resolved: Versions, name: DefaultedVersion): boolean =>
+  inputs.has(resolved) && inputs.get(resolved)?.[name] === undefined;
+
 /** Component versions. Unset ones default to the catalogue's choice for the Kubernetes version. */
 export const versions = versionFields
   .transform((input, context): Versions => {
     const { kubernetes } = input;
     const set = knownMinor(kubernetes)?.set;
-    const resolve = (name: Exclude<keyof ReleaseSet, 'kubernetes' | 'pause'>): string => {
+    const resolve = (name: DefaultedVersion): string => {
       const resolved = input[name] ?? set?.[name];
       if (resolved !== undefined) return resolved;
       const message = `is required, because Kubernetes ${kubernetes} is not in the catalogue`;
@@ -39,7 +49,7 @@ export const versions = versionFields
       context.addIssue({ code: 'custom', path: [name], message, params: { fix } });
       return '';
     };
-    return {
+    const result = {
       kubernetes,
       containerd: resolve('containerd'),
       runc: resolve('runc'),
@@ -51,5 +61,7 @@ export const versions = versionFields
       etcd: resolve('etcd'),
       pause: input.pause ?? set?.pause,
     };
+    inputs.set(result, input);
+    return result;
   })
   .describe('component versions, without a leading v; quote them, because YAML reads 1.30 as the number 1.3');

@@ -5,7 +5,7 @@ import { asKonvergeError, badInput } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
-import type { AnyResource } from '../resources/contract.ts';
+import type { AnyResource, Probe } from '../resources/contract.ts';
 import type { Facts } from '../resources/facts/facts.ts';
 import { captureCaller } from './caller.ts';
 import { buildContext, createEnsure } from './context.ts';
@@ -68,7 +68,7 @@ export async function runOffline(
     host,
     facts: trackAccess(facts, accessed),
     ensure: createCollectingEnsure(resources, host.name, calls),
-    read: stop,
+    read: <State>({ assumed }: Probe<State>) => (assumed === undefined ? stop() : Promise.resolve(assumed)),
     on: stop,
     factsOfAll: stop,
     note: (text: string) => notes.push(text),

@@ -29,6 +29,8 @@ export interface Probe<State> {
    */
   readonly script: Script;
   parse(out: Buffer): State;
+  /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
+  readonly assumed?: State;
 }
 
 export interface CommandResult {

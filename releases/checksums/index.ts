@@ -21,9 +21,11 @@ export const sums: Readonly<Record<string, Sums>> = {
   runc,
 };
 
-/** Returns the built-in checksum for a key such as `containerd-1.6.33`, or undefined if there is none. */
-export function knownChecksum(key: string): Checksum | undefined {
-  const [, name = '', version = ''] = /^([a-z-]+)-(\d.*)$/.exec(key) ?? [];
-  const known = Object.hasOwn(sums, name) ? sums[name] : undefined;
-  return known !== undefined && Object.hasOwn(known, version) ? known[version] : undefined;
-}
+/** The built-in checksums, by keys such as `containerd-1.6.33`. */
+export const knownChecksums: ReadonlyMap<string, Checksum> = new Map(
+  Object.entries(sums).flatMap(([name, versions]) =>
+    Object.entries(versions).map(([version, checksum]) => [`${name}-${version}`, checksum] as const),
+  ),
+);
+
+export const knownChecksum = (key: string): Checksum | undefined => knownChecksums.get(key);

@@ -1,13 +1,7 @@
 import { waitIfLegacy, withVariant } from '../../lib/compat/calico.ts';
 import { type Context, concurrentProbe, defineRole, download, type Probe, sh } from '../../lib/index.ts';
-import {
-  type ApiServer,
-  applyClusterManifest,
-  defineKubectl,
-  hostApiServer,
-  markerDir,
-} from '../../lib/kubernetes/internal.ts';
-import { calicoWorkloads, capTyphaReplicas } from './network.ts';
+import { type ApiServer, applyClusterManifest, defineKubectl, hostApiServer } from '../../lib/kubernetes/internal.ts';
+import { calicoManifestPath, calicoWorkloads, capTyphaReplicas } from './network.ts';
 import { calicoObjects } from './objects.ts';
 import { type CalicoVars, calicoVars, defaultTyphaReplicas } from './vars.ts';
 
@@ -45,8 +39,6 @@ export const calico = defineRole({
   run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) }),
 });
 
-const manifestPath = `${markerDir}/calico-upstream.yaml`;
-
 /**
  * Downloads the manifest to every control-plane node, so that any of them can apply it.
  * @throws Refused if no control-plane node is healthy
@@ -54,8 +46,8 @@ const manifestPath = `${markerDir}/calico-upstream.yaml`;
 async function installCalico(context: Context, vars: CalicoVars): Promise<void> {
   const applied = await applyClusterManifest(context, vars, {
     name: 'calico',
-    kept: download(manifestPath, { ...vars.source }),
-    path: manifestPath,
+    kept: download(calicoManifestPath, { ...vars.source }),
+    path: calicoManifestPath,
     sha256: vars.source.sha256,
     objects: (documents) => calicoObjects(documents, vars),
   });

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { HostView } from '../../lib/index.ts';
-import { definePort, type Port } from '../../lib/kubernetes/internal.ts';
+import { definePort, markerDir, type Port } from '../../lib/kubernetes/internal.ts';
 import type { CalicoVars, calicoSettings } from './vars.ts';
 
 /** Ports that Calico uses on each node: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */
@@ -36,3 +36,6 @@ export function capTyphaReplicas(
   const nodes = inventory.filter(({ groups }) => nodeGroups?.some((name) => groups.includes(name)) ?? true);
   return Math.min(typhaReplicas, nodes.length);
 }
+
+/** Where each control-plane node keeps the upstream manifest. */
+export const calicoManifestPath = `${markerDir}/calico-upstream.yaml`;

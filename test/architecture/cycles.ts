@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { sourceDirs, importsOf, sources } from './imports.ts';
+import { importsOf, sourceDirs, sources } from './imports.ts';
 
 export type Graph = ReadonlyMap<string, readonly string[]>;
 

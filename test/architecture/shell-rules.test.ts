@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sourceDirs, read, sources } from './imports.ts';
+import { read, sourceDirs, sources } from './imports.ts';
 
 /** Temporary directories that the script itself creates, which cannot contain mounts. */
 const tempDirRemoval = /^rm -rf (?:"\$d"|"\$box"|"\$parts"|\/run\/konverge-[a-z]+\.\*)/;

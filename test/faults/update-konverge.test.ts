@@ -9,8 +9,9 @@ import { inventory } from '../lab/hosts.ts';
 import { bundle, cacheDir, hostNames, hosts, kubernetes, mirror } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
 import { overrides } from '../lab/overrides.ts';
-import { setUpstreamReachable, trustLabRegistry } from './air-gap.ts';
+import { newestVersions } from '../lab/releases.ts';
 import { publishedMirror } from '../lab/variants/upstream.ts';
+import { setUpstreamReachable, trustLabRegistry } from './air-gap.ts';
 
 // An earlier release builds a cluster, a backup and a bundle. Then the project is updated to this checkout.
 
@@ -113,13 +114,13 @@ test('after the update, site lists and makes only the announced changes', () => 
 
 test('site keeps installed versions that differ from the defaults, and upgrade would replace them', () => {
   // Every lab build has another version than the default, apart from Calico and the CNI plugins.
-  const { calico, cniPlugins } = overrides.versions;
-  writeVars({ versions: { kubernetes: kubernetes.own, calico, cniPlugins, crictl: overrides.versions.crictl } });
+  const { calico, cniPlugins, runc, containerd } = newestVersions();
+  writeVars({ versions: { kubernetes: kubernetes.own, calico, cniPlugins } });
   const run = konverge('site');
   expect(run).toMatchObject(succeeded);
   expect(changed(run)).toEqual([]);
-  expect(run.stdout).toContain(`keeping runc ${overrides.versions.runc}`);
-  expect(run.stdout).toContain(`keeping containerd ${overrides.versions.containerd}`);
+  expect(run.stdout).toContain(`keeping runc ${runc}`);
+  expect(run.stdout).toContain(`keeping containerd ${containerd}`);
   expect(changed(konverge('upgrade', '--check'))).toContain('wn01 runc download /usr/local/sbin/runc');
   writeVars();
 });
@@ -128,7 +129,9 @@ test(`the backup of ${release} is restored`, () => {
   const [file = ''] = readdirSync(join(project, 'backups')).filter((name) => name.endsWith('.tgz'));
   const run = konverge('restore', '--from', join(project, 'backups', file), '--yes', 'lab');
   expect(run).toMatchObject(succeeded);
-  expect(kubectl('get configmap before-backup after-backup --ignore-not-found -o name')).toBe('configmap/before-backup');
+  expect(kubectl('get configmap before-backup after-backup --ignore-not-found -o name')).toBe(
+    'configmap/before-backup',
+  );
 });
 
 test(`bare hosts become a cluster from the bundle of ${release}`, async () => {

@@ -27,7 +27,9 @@ export interface ArchiveDirs {
   readonly cache: string;
 }
 
-const defaultDirs: ArchiveDirs = { receipts: '/var/lib/konverge/archives', cache: '/var/cache/konverge' };
+export const archiveReceipts = '/var/lib/konverge/archives';
+
+const defaultDirs: ArchiveDirs = { receipts: archiveReceipts, cache: '/var/cache/konverge' };
 
 /**
  * Installs members of a tar archive below `dir` as regular files owned by root. The archive is not kept; drift is

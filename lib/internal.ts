@@ -3,6 +3,7 @@
 export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
+export { toRoleContext } from './compat/role-context.ts';
 export {
   addressAt,
   type Cidr,
@@ -23,6 +24,7 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
+export type { RoleContext } from './play/role.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { archiveReceipts } from './resources/files/archive.ts';

@@ -1,4 +1,5 @@
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../index.ts';
+import { toRoleContext } from '../internal.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from './kubeadm-state.ts';
 import type { ApiServer, NamedApiServer } from './kubectl.ts';
@@ -68,8 +69,9 @@ export async function* healthyControlPlanes(
 
 /** Returns the node on which `kubeadm init` would run: the first control-plane node that has not failed in this run. */
 export function findInitCandidate(context: Context, { controlPlaneGroup }: ControlPlaneAccess): string | undefined {
-  return listControlPlanes(context.inventory, controlPlaneGroup).find(({ name }) => !context.failedHosts.has(name))
-    ?.name;
+  return listControlPlanes(context.inventory, controlPlaneGroup).find(
+    ({ name }) => !toRoleContext(context).failedHosts.has(name),
+  )?.name;
 }
 
 export function getHostRole(host: HostView, { controlPlaneGroup }: ControlPlaneAccess): HostRole {

@@ -1,5 +1,6 @@
 import type { ZodType, z } from 'zod';
 import { asFault } from '../compat/faults.ts';
+import { toRoleContext } from '../compat/role-context.ts';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError } from '../core/errors.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { schemaProblems } from '../inventory/schema-problems.ts';
@@ -63,7 +64,7 @@ function prepare<S extends ZodType>(
   const vars = parsed.data;
   const diagnostics = (definition.refuse?.(vars, host, inventory) ?? []).map((refusal) => asFault(name, refusal));
   if (diagnostics.length > 0) throw invalidVars(diagnostics, { host: host.name, role: name });
-  return { vars, run: (context: Context) => definition.run(context, vars) };
+  return { vars, run: (context: Context) => definition.run(toRoleContext(context), vars) };
 }
 
 /** Combines all problems and their fixes into one error. */

@@ -27,8 +27,8 @@ export interface Context extends HostHandle {
   readonly check: boolean;
   /** All inventory hosts except leaving ones, in order, regardless of `--limit`. */
   readonly inventory: readonly HostView[];
-  /** The names of the hosts that have failed or been unreachable in this run. */
-  readonly failedHosts: ReadonlySet<string>;
+  /** Optional only so that a hand-built context can omit it. See `RoleContext`. */
+  readonly failedHosts?: ReadonlySet<string>;
   /** @deprecated Use `failedHosts`. */
   readonly lost: ReadonlySet<string>;
   /** Returns a handle to another inventory host, and connects if necessary. @throws Unreachable */
@@ -44,6 +44,12 @@ export interface Context extends HostHandle {
    * only this role succeeds without changes.
    */
   readonly note: (text: string, options?: { readonly summary?: boolean }) => void;
+}
+
+/** The context that a role's `run` receives. */
+export interface RoleContext extends Context {
+  /** The names of the hosts that have failed or been unreachable in this run. */
+  readonly failedHosts: ReadonlySet<string>;
 }
 
 export interface RoleDefinition<S extends ZodType> {
@@ -62,7 +68,7 @@ export interface RoleDefinition<S extends ZodType> {
    * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`.
    * An early pass may be abandoned at any `await`, without running `finally` blocks.
    */
-  readonly run: (context: Context, vars: Output<S>) => Promise<void>;
+  readonly run: (context: RoleContext, vars: Output<S>) => Promise<void>;
 }
 
 /** A role with its vars bound, for use in a play. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { type Context, defineRole } from '../../lib/index.ts';
+import { defineRole } from '../../lib/index.ts';
+import type { RoleContext } from '../../lib/internal.ts';
 import {
   clusterShape,
   controlPlaneTarget,
@@ -33,7 +34,7 @@ type EtcdDefragVars = z.output<typeof etcdDefragVars>;
  */
 export const etcdDefrag = defineRole({ name: 'etcd-defrag', vars: etcdDefragVars, run: defragment });
 
-async function defragment(context: Context, vars: EtcdDefragVars): Promise<void> {
+async function defragment(context: RoleContext, vars: EtcdDefragVars): Promise<void> {
   const { host, inventory, failedHosts, ensure, read } = context;
   const stacked = etcdTopology(vars) === 'stacked';
   const etcdctl = stacked ? defineStackedEtcdctl(controlPlaneTarget(context, vars)) : localEtcdctl(host.address);

@@ -1,5 +1,5 @@
-import { type Context, defineRole } from '../../lib/index.ts';
-import { parseVersion } from '../../lib/internal.ts';
+import { defineRole } from '../../lib/index.ts';
+import { parseVersion, type RoleContext } from '../../lib/internal.ts';
 import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { etcdCaProbe } from './ca.ts';
 import { reservedEtcdFlags } from './flags.ts';
@@ -45,7 +45,7 @@ export const etcd = defineRole({
   run,
 });
 
-async function run(context: Context, vars: EtcdVars): Promise<void> {
+async function run(context: RoleContext, vars: EtcdVars): Promise<void> {
   const { host, read } = context;
   const { restartOn, resources } = etcdInstallation(context, vars);
   await context.ensure(...resources);
@@ -62,7 +62,7 @@ async function run(context: Context, vars: EtcdVars): Promise<void> {
 
 /** In a dry run, returns the earlier host that would have bootstrapped the cluster. */
 function findBootstrapHost(
-  { check, host, inventory, failedHosts }: Context,
+  { check, host, inventory, failedHosts }: RoleContext,
   { etcdGroup }: EtcdVars,
 ): string | undefined {
   const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !failedHosts.has(name));

@@ -8,6 +8,7 @@ import {
   refused,
   type Script,
 } from '../../lib/index.ts';
+import type { RoleContext } from '../../lib/internal.ts';
 import {
   awaitBoth,
   controlPlaneTarget,
@@ -46,7 +47,7 @@ const retrySeconds = 2;
  * Repeats all checks until they pass or time out. Each host checks itself, and the first healthy control-plane node
  * checks the cluster. Under `--check`, findings become notes. @throws Refused with all findings
  */
-export async function verifyCluster(context: Context, vars: VerifyVars): Promise<void> {
+export async function verifyCluster(context: RoleContext, vars: VerifyVars): Promise<void> {
   const seconds = vars.seconds * (context.host.timeoutMultiplier ?? 1);
   const deadline = Date.now() + seconds * 1000;
   let result = await runChecks(context, vars);
@@ -82,7 +83,7 @@ interface CheckResult {
   readonly summary?: readonly string[];
 }
 
-async function runChecks(context: Context, vars: VerifyVars): Promise<CheckResult> {
+async function runChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
   const controlPlane = await findHealthyControlPlane(context, vars);
   // Under --check the cluster may not exist yet, so the hosts are not checked.
   if (controlPlane === undefined && context.check) return fromFindings(isFirst(context, vars) ? [noApi] : []);
@@ -110,7 +111,7 @@ const clusterSummary = ({ inventory }: Context, vars: VerifyVars): readonly stri
   `Verified: etcd is healthy${vars.vip === undefined ? '' : `, and one control-plane node holds the VIP ${vars.vip}`}`,
 ];
 
-async function testDataPlane(context: Context, vars: VerifyVars): Promise<CheckResult> {
+async function testDataPlane(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
   const { host, inventory, failedHosts } = context;
   const access = {
     controlPlane: host.name,

@@ -120,8 +120,10 @@ function listFields(events: string): string[] {
   return [...new Set(parsed.flatMap((event) => walk(event, `v${event.v} ${event.type}`)))];
 }
 
-test('events have every field that 4f2525c printed for the same run', async () => {
-  const { old, run } = await project();
+test('events have every field that 4f2525c printed for the same playbook', async () => {
+  const { old, run, write } = await project();
+  // Only a change with a previous value has `from`.
+  write('out/greeting', 'edited\n');
   const before = listFields(old('events.jsonl'));
   expect(before).toContain('v1 resource.status: string');
   const now = listFields(run('--json').output);

@@ -43,7 +43,7 @@ describe('custom playbook flags', () => {
   test('appear in --help', async () => {
     const { stdout } = await run('--help');
     expect(stdout).toContain('Options of empty\n      --folder FOLDER    directory to remove\n');
-    expect(stdout).toMatch(/--all .*\n {6}--yes NAME .*\n\nSelection/);
+    expect(stdout).toMatch(/--all .*\n {6}--yes NAME .*(\n {25}.*)?\n\nSelection/);
   });
 
   test.each([

@@ -38,7 +38,7 @@ describe.each(shells)('%s', (program, ...args) => {
   });
 
   it('passes each array element as one word', () => {
-    const result = spawnSync(program ?? '', [...args, sh`for w in ${awkward}; do printf '[%s]' "$w"; result`.text], {
+    const result = spawnSync(program ?? '', [...args, sh`for w in ${awkward}; do printf '[%s]' "$w"; done`.text], {
       encoding: 'utf8',
     });
     expect(result.stdout).toBe(awkward.map((word) => `[${word}]`).join(''));

@@ -63,8 +63,10 @@ it('editing a clone of konverge changes the fingerprint, including roles importe
   write('clone/roles/a/index.ts', '');
   write('clone/lib/state/code-fingerprint.ts', readFileSync('lib/state/code-fingerprint.ts', 'utf8'));
   write('clone/lib/core/paths.ts', readFileSync('lib/core/paths.ts', 'utf8'));
-  const clone: { codeOf: typeof fingerprintCode } = await import(inProject('clone/lib/state/code-fingerprint.ts'));
-  const cloneFingerprint = (): string => clone.codeOf(inProject('clone/playbooks/site.ts'), []);
+  const clone: { fingerprintCode: typeof fingerprintCode } = await import(
+    inProject('clone/lib/state/code-fingerprint.ts')
+  );
+  const cloneFingerprint = (): string => clone.fingerprintCode(inProject('clone/playbooks/site.ts'), []);
   for (const path of ['clone/lib/a.ts', 'clone/roles/a/index.ts']) {
     const before = cloneFingerprint();
     write(path, '// edited');

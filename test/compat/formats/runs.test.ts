@@ -24,7 +24,7 @@ async function project() {
     read: (path: string) => readFileSync(join(folder, path), 'utf8'),
     has: (path: string) => existsSync(join(folder, path)),
     old: (name: string) => readFileSync(fixture(`4f2525c/${name}`), 'utf8').replaceAll('@PROJECT@', folder),
-    run(...args: string[]) {
+    run: (...args: string[]) => {
       // A private /run, so that the lock of the local host is not shared with other tests.
       const isolated = ['-m', 'sh', '-c', 'mount -t tmpfs none /run && exec "$@"', 'sh'];
       const env = { ...process.env, NO_COLOR: '1', KONVERGE_AGE_IDENTITY: testIdentity() };

@@ -6,29 +6,31 @@ import { writeInventory } from '../ansible/kubespray/write-inventory.ts';
 import { readAnsibleInventory } from '../ansible/read-inventory.ts';
 import { badInput, KonvergeError } from '../core/errors.ts';
 import { loadInventory } from '../inventory/index.ts';
-import { type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
+import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { findInventory, importInventory } from './find-inventory.ts';
+import { formatHelp } from './help.ts';
 import { type Command, print, runAsProgram } from './program.ts';
 
-export const importHelp = `Usage: npx konverge import-kubespray DIR [--into NEWDIR]
-
-Convert a Kubespray inventory, and list the settings that cannot be converted.
-DIR is the directory with inventory.ini or hosts.yaml, or that file. No host is contacted.
-
-      --into NEWDIR      write hosts.ts and group_vars/ to NEWDIR; group_vars/ is a copy
-                         of this project's, with the converted settings applied
-  -v, --verbose          print stack traces
-  -h, --help
-
-Exit codes
-  0 success   1 unexpected error   3 bad input, or the generated inventory is invalid
-`;
-
 export const importFlags = {
-  into: { type: 'string', once: true, example: '--into inventory/prod' },
-  verbose: { type: 'boolean', short: 'v' },
-  help: { type: 'boolean', short: 'h' },
+  into: {
+    type: 'string',
+    once: true,
+    placeholder: 'NEWDIR',
+    example: '--into inventory/prod',
+    about:
+      "write hosts.ts and group_vars/ to NEWDIR; group_vars/ is a copy of this project's, with the converted settings applied",
+  },
+  ...commonFlags,
 } as const satisfies FlagSpecs;
+
+const importHelp = formatHelp({
+  usage: 'npx konverge import-kubespray DIR [--into NEWDIR]',
+  description: `Convert a Kubespray inventory, and list the settings that cannot be converted.
+DIR is the directory with inventory.ini or hosts.yaml, or that file.
+No host is contacted.`,
+  options: { Options: importFlags },
+  exitCodes: '  0 success   1 unexpected error   3 invalid input or generated inventory',
+});
 
 /** Runs `import-kubespray` and sets the exit code. `optional` lists the groups that the inventory may lack. */
 export const importKubespray = (

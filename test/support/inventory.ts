@@ -8,7 +8,7 @@ import { defineInventory, groupVars } from '../../lib/inventory/define.ts';
 import { type LoadedInventory, type LoadOptions, loadInventory } from '../../lib/inventory/load.ts';
 import type { HostEntry, InventoryDefinition } from '../../lib/inventory/types.ts';
 
-/** A cluster with nothing wrong; the line numbers of the tests are those of this text. */
+/** The vars of a valid cluster. Tests assert line numbers in this text. */
 export const baseVars = `cluster:
   nodeNetwork: 192.168.10.0/24
   podSubnet: 10.244.0.0/16
@@ -44,7 +44,7 @@ export const fiveHosts: Hosts = {
 const fiveGroups = { controlPlane: ['mn01', 'mn02', 'mn03'], workers: ['wn01', 'wn02'] };
 
 export interface InventoryFixture {
-  /** files of group_vars by name; all.yaml is `baseVars` unless given */
+  /** Files in group_vars by name. all.yaml defaults to `baseVars`. */
   readonly files?: Readonly<Record<string, string>>;
   readonly hosts?: Hosts;
   readonly groups?: Readonly<Record<string, readonly string[]>>;
@@ -52,7 +52,7 @@ export interface InventoryFixture {
   readonly overrides?: LoadOptions['overrides'];
 }
 
-/** Loads an inventory from a folder of its own; messages are relative to that folder. */
+/** Loads an inventory from a temporary folder. Paths in messages are relative to that folder. */
 export function loadFixture({
   files = {},
   hosts = fiveHosts,
@@ -75,7 +75,7 @@ export function loadFromFolder<G extends string, V>(
   return loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder, ...options });
 }
 
-/** A folder with these files in group_vars (names with a slash: beside it), gone after the test. */
+/** Creates a temporary folder with these files in group_vars. Names that start with a slash go in the folder itself. */
 export function createInventoryFolder(files: Readonly<Record<string, string>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-inventory-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
@@ -88,9 +88,9 @@ export function createInventoryFolder(files: Readonly<Record<string, string>>): 
   return folder;
 }
 
-/** The message of the error that loading throws, line by line, without its title. */
-export async function loadProblems(given: InventoryFixture): Promise<readonly string[]> {
-  return (await rejectionMessage(loadFixture(given)))
+/** Returns the lines of the load error, without its title. */
+export async function loadProblems(fixture: InventoryFixture): Promise<readonly string[]> {
+  return (await rejectionMessage(loadFixture(fixture)))
     .split('\n')
     .slice(1)
     .map((line) => line.trim());
@@ -105,7 +105,7 @@ export function thrownMessage(run: () => unknown): string {
   return '\n(no error)';
 }
 
-/** The message that `work` fails with. */
+/** Returns the message that `work` rejects with. */
 export async function rejectionMessage(work: Promise<unknown>): Promise<string> {
   try {
     await work;

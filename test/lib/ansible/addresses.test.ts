@@ -7,11 +7,11 @@ import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
 import { baseVars, createInventoryFolder, loadProblems, rejectionMessage } from '../../support/inventory.ts';
 
-// What is wrong with the addresses of hosts is told once, with the file that has them. The cluster is in 192.168.10.0/24.
+// The node network is 192.168.10.0/24.
 
 afterEach(() => vi.restoreAllMocks());
 
-async function told(lines: readonly string[]): Promise<readonly string[]> {
+async function listProblems(lines: readonly string[]): Promise<readonly string[]> {
   const inventory = `[kube_control_plane]\n${lines.join('\n')}\n[kube_node]\n`;
   const folder = createInventoryFolder({
     '/own/all.yaml': baseVars.replace('typhaReplicas: 3', 'typhaReplicas: 1'),
@@ -19,8 +19,8 @@ async function told(lines: readonly string[]): Promise<readonly string[]> {
   });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const load = async () => {
-    const own = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', clusterVars, checkCluster) };
-    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), own);
+    const project = { groups: { controlPlane: [], workers: [] }, vars: groupVars('own', clusterVars, checkCluster) };
+    const definition = detectAnsibleInventory(join(folder, 'hosts.ini'), project);
     return loadInventory(definition, { file: join(folder, 'hosts.ts'), cwd: folder });
   };
   return (await rejectionMessage(load()))
@@ -28,68 +28,72 @@ async function told(lines: readonly string[]): Promise<readonly string[]> {
     .slice(1)
     .map((line) => line.trim());
 }
-const hosts = (count: number, of: (i: number) => string): readonly string[] =>
-  Array.from({ length: count }, (_, i) => of(i + 1));
+const hosts = (count: number, line: (i: number) => string): readonly string[] =>
+  Array.from({ length: count }, (_, i) => line(i + 1));
 
-const inside =
-  'fix: write the address inside the cluster: address in hosts.ts, ip=… in an Ansible inventory; or mend cluster.nodeNetwork';
-const named =
-  "fix: name it, and say the address beside the name: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory";
+const addressFix = expect.stringMatching(/^fix: .*address in hosts\.ts, ip=….*cluster\.nodeNetwork$/);
+const nameFix =
+  "fix: give the host a name and set its address separately: address: '…' in hosts.ts, NAME ansible_host=… in an Ansible inventory";
 
-describe('one mistake, one problem', () => {
+describe('invalid host addresses', () => {
   it.each([
     [
-      'reached from outside, no ip',
+      'public addresses without ip',
       hosts(3, (i) => `n${i} ansible_host=203.0.113.${i}`),
       'hosts.ini  3 hosts have an address that is not in cluster.nodeNetwork 192.168.10.0/24: n1 203.0.113.1, n2 203.0.113.2, n3 203.0.113.3',
-      inside,
+      addressFix,
     ],
     [
-      'many of them',
+      'many addresses outside the node network',
       hosts(7, (i) => `n${i} ansible_host=203.0.113.${i}`),
       'hosts.ini  7 hosts have an address that is not in cluster.nodeNetwork 192.168.10.0/24: n1 203.0.113.1, n2 203.0.113.2, n3 203.0.113.3, n4 203.0.113.4 and 3 more',
-      inside,
+      addressFix,
     ],
     [
-      'one of them',
+      'one address outside the node network',
       ['n1 ip=192.168.10.1', 'n2 ansible_host=203.0.113.2', 'n3 ip=192.168.10.3'],
       'hosts.ini:3:1  203.0.113.2 is not in cluster.nodeNetwork 192.168.10.0/24 (n2)',
-      inside,
+      addressFix,
     ],
     [
-      'no address at all',
+      'hosts without addresses',
       hosts(3, (i) => `n${i}`),
-      'hosts.ini  3 hosts have an address that is no IPv4 address: n1 n1, n2 n2, n3 n3',
-      inside,
+      'hosts.ini  3 hosts have an address that is not a valid IPv4 address: n1 n1, n2 n2, n3 n3',
+      addressFix,
     ],
-    ['names that only DNS knows', ['n1 ansible_host=n1.lan'], 'hosts.ini:2:1  n1.lan is no IPv4 address (n1)', inside],
+    [
+      'a DNS name as the address',
+      ['n1 ansible_host=n1.lan'],
+      'hosts.ini:2:1  n1.lan is not a valid IPv4 address (n1)',
+      addressFix,
+    ],
     [
       'an address as the name',
       ['192.168.10.5'],
-      "hosts.ini:2:1  192.168.10.5 is an address, which would become the machine's host name",
-      named,
+      "hosts.ini:2:1  the address 192.168.10.5 is used as a host name, which would become the machine's hostname",
+      nameFix,
     ],
     [
       'addresses as names',
       hosts(3, (i) => `192.168.10.${i}`),
-      "hosts.ini:2:1  192.168.10.1 is an address, which would become the machine's host name, and so are 2 more names",
-      named,
+      "hosts.ini:2:1  the address 192.168.10.1 and 2 more are used as a host name, which would become the machine's hostname",
+      nameFix,
     ],
     [
-      'an address of IPv6 as the name',
+      'an IPv6 address as the name',
       ['2001:db8::1 ip=192.168.10.1'],
-      "hosts.ini:2:1  2001:db8::1 is an address, which would become the machine's host name",
-      named,
+      "hosts.ini:2:1  the address 2001:db8::1 is used as a host name, which would become the machine's hostname",
+      nameFix,
     ],
-  ])('%s', async (_, lines, problem, fix) => {
-    expect(await told(lines)).toEqual([problem, fix]);
+  ])('reports one problem for %s', async (_, lines, problem, fix) => {
+    expect(await listProblems(lines)).toEqual([problem, fix]);
   });
 });
 
-it('in hosts.ts too', async () => {
-  const own = { '192.168.10.11': { address: '192.168.10.11' } };
+it('rejects an address as a host name in hosts.ts', async () => {
+  const entries = { '192.168.10.11': { address: '192.168.10.11' } };
   const groups = { controlPlane: ['192.168.10.11'], workers: [] };
-  expect((await loadProblems({ hosts: own, groups })).join('\n')).toMatch(
-    /^hosts\.ts {2}192\.168\.10\.11 is an address/m,
+  expect((await loadProblems({ hosts: entries, groups })).join('\n')).toMatch(
+    /^hosts\.ts {2}the address 192\.168\.10\.11 is used as a host name/m,
   );
 });

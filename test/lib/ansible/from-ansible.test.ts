@@ -11,14 +11,14 @@ import { createInventoryFolder, rejectionMessage, thrownMessage } from '../../su
 const schema = z.strictObject({ level: z.string().default('none'), map: z.record(z.string(), z.number()).default({}) });
 const vars = groupVars('own', schema);
 
-/** An inventory file in a folder of its own, read with two groups that are called what they are. */
+/** Reads an inventory from a temporary folder, with an explicit group mapping. */
 function read(text: string, files: Readonly<Record<string, string>> = {}, name = 'inventory') {
   const folder = createInventoryFolder({ ...files, [`/${name}`]: text });
   vi.spyOn(process, 'cwd').mockReturnValue(folder);
   const definition = fromAnsible(join(folder, name), { groups: { one: 'one', two: ['two', 'more'] }, vars });
   return { folder, definition };
 }
-const problemOf = (text: string, files?: Readonly<Record<string, string>>, name?: string): string =>
+const readProblems = (text: string, files?: Readonly<Record<string, string>>, name?: string): string =>
   thrownMessage(() => read(text, files, name))
     .split('\n')
     .slice(1)
@@ -33,8 +33,8 @@ afterEach(() => {
 
 const groups = '[one]\na\n[two]\nb\n[more]\nc\n';
 
-describe('how a host is reached', () => {
-  const entryOf = (line: string) => read(`[one]\nx ${line}\n[two]\n[more]\n`).definition.hosts['x'];
+describe('connection vars', () => {
+  const readEntry = (line: string) => read(`[one]\nx ${line}\n[two]\n[more]\n`).definition.hosts['x'];
 
   it.each([
     ['', { address: 'x' }],
@@ -52,48 +52,48 @@ describe('how a host is reached', () => {
     ['ansible_connection=ssh', { address: 'x' }],
     [`ansible_ssh_common_args='-J u@gate:2222'`, { address: 'x', ssh: { jump: 'u@gate:2222' } }],
     ['ansible_host_key_checking=false', { address: 'x', ssh: { hostKeys: 'accept-new' } }],
-  ])('%s', (line, entry) => {
-    expect(entryOf(line)).toEqual(entry);
+  ])('converts "%s" to a host entry', (line, entry) => {
+    expect(readEntry(line)).toEqual(entry);
   });
 
   it.each(['ansible_password', 'ansible_ssh_pass', 'ansible_become_pass', 'ansible_become_password'])(
-    '%s is a secret from the first',
+    '%s becomes a Secret',
     (name) => {
-      const entry = entryOf(`${name}='a "b" c'`);
-      const hidden = name.includes('become') ? entry?.become?.password : entry?.ssh?.password;
-      expect(isSecret<string>(hidden) && reveal(hidden)).toBe('a "b" c');
+      const entry = readEntry(`${name}='a "b" c'`);
+      const password = name.includes('become') ? entry?.become?.password : entry?.ssh?.password;
+      expect(isSecret<string>(password) && reveal(password)).toBe('a "b" c');
       expect(JSON.stringify(entry)).not.toContain('"b"');
     },
   );
 
   it.each([
-    ['ansible_connection=winrm', "ansible_connection: 'winrm' is not understood here"],
-    ['ansible_become_method=su', "ansible_become_method: 'su' is no way to become root here"],
-    ['ansible_become_user=app', "ansible_become_user: 'app': every role works as root"],
-    ['ansible_port=ssh', "ansible_port: 'ssh' is no port"],
-    [`ansible_user='{{ me }}'`, 'ansible_user: holds an expression of Jinja'],
-    [`ansible_ssh_common_args='-o ProxyCommand="nc %h %p"'`, `'-o ProxyCommand=nc %h %p' is not understood here`],
-  ])('%s would change the meaning, and is refused', (line, problem) => {
-    expect(problemOf(`[one]\nx ${line}\n[two]\n[more]\n`)).toMatch(/^inventory:2:1 /);
-    expect(problemOf(`[one]\nx ${line}\n[two]\n[more]\n`)).toContain(problem);
+    ['ansible_connection=winrm', "ansible_connection: 'winrm' is not supported"],
+    ['ansible_become_method=su', "ansible_become_method: 'su' is not supported"],
+    ['ansible_become_user=app', "ansible_become_user: 'app' is not supported"],
+    ['ansible_port=ssh', "ansible_port: 'ssh' is not a valid port"],
+    [`ansible_user='{{ me }}'`, 'ansible_user: contains a Jinja expression'],
+    [`ansible_ssh_common_args='-o ProxyCommand="nc %h %p"'`, `'-o ProxyCommand=nc %h %p' is not supported`],
+  ])('rejects %s with its location', (line, problem) => {
+    expect(readProblems(`[one]\nx ${line}\n[two]\n[more]\n`)).toMatch(/^inventory:2:1 /);
+    expect(readProblems(`[one]\nx ${line}\n[two]\n[more]\n`)).toContain(problem);
   });
 });
 
 describe('vars', () => {
-  const loaded = (text: string, files: Readonly<Record<string, string>> = {}) => {
+  const load = (text: string, files: Readonly<Record<string, string>> = {}) => {
     const { folder, definition } = read(text, files);
-    const own = groupVars('.', schema);
-    return loadInventory({ ...definition, vars: own }, { file: join(folder, 'own', 'hosts.ts'), cwd: folder });
+    const localVars = groupVars('.', schema);
+    return loadInventory({ ...definition, vars: localVars }, { file: join(folder, 'own', 'hosts.ts'), cwd: folder });
   };
   const levels = '[one:vars]\nlevel=group\n[all:vars]\nlevel=all\n';
 
-  it('win by the precedence that Ansible has, maps replace each other, and each has its place', async () => {
+  it("follow Ansible's precedence, replace maps whole and keep their origins", async () => {
     const files = {
       '/own/all.yaml': 'level: ours\nmap: { z: 1 }\n',
       'all.yml': 'level: file of all\nmap: { x: 1, y: 1 }\n',
       'one.yml': 'level: file of one\nmap: { x: 2 }\n',
     };
-    const inventory = await loaded(`${groups}${levels}`, files);
+    const inventory = await load(`${groups}${levels}`, files);
     expect(inventory.hosts.map((host) => host.vars)).toEqual([
       { level: 'file of one', map: { z: 1, x: 2 } },
       { level: 'file of all', map: { z: 1, x: 1, y: 1 } },
@@ -106,9 +106,9 @@ describe('vars', () => {
     ]);
   });
 
-  it('of the host win over those of groups, host_vars over all', async () => {
+  it('of a host override group vars, and host_vars override inline vars', async () => {
     const text = `${groups.replace('a\n', 'a level=inline\n').replace('c\n', 'c level=inline\n')}${levels}`;
-    const inventory = await loaded(text, {
+    const inventory = await load(text, {
       '/own/all.yaml': '',
       '/host_vars/c.yaml': 'level: file of c\n',
       'one.yml': 'level: file\n',
@@ -116,38 +116,38 @@ describe('vars', () => {
     expect(inventory.hosts.map((host) => host.vars.level)).toEqual(['inline', 'all', 'file of c']);
   });
 
-  it('that the schema finds wrong are told with their place', async () => {
+  it('are validated, with their location in the message', async () => {
     const text = `${groups}[one:vars]\nlevel=1.30\n`;
-    expect(await rejectionMessage(loaded(text, { '/own/all.yaml': '' }))).toContain(
-      'inventory:8:1  level: is a number where text is wanted (a)',
+    expect(await rejectionMessage(load(text, { '/own/all.yaml': '' }))).toContain(
+      'inventory:8:1  level: expected a string, got a number (a)',
     );
   });
 
-  it('that nobody here knows are named once, and expressions in them do not matter', async () => {
+  it('that are unknown are noted once and may contain expressions', async () => {
     const text = `${groups}[all:vars]\nansible_python_interpreter=x\nfoo={{ bar }}\n[two:vars]\nansible_shell_type=sh\n`;
-    const inventory = await loaded(text, {
+    const inventory = await load(text, {
       '/own/all.yaml': '',
       'all.yml': 'kube_x: 1\nkube_y: !vault |\n  $ANSIBLE_VAULT\n',
     });
     expect(inventory.notes).toEqual([
-      '  inventory  no vars of konverge, ignored: foo, kube_x, kube_y',
-      '  inventory:8:1  ansible_python_interpreter: has no meaning here, ignored',
-      '  inventory:11:1  ansible_shell_type: has no meaning here, ignored',
+      '  inventory  ignored unknown vars: foo, kube_x, kube_y',
+      '  inventory:8:1  ansible_python_interpreter: is not used by konverge and is ignored',
+      '  inventory:11:1  ansible_shell_type: is not used by konverge and is ignored',
     ]);
   });
 
   it.each([
-    ['level: "{{ x }}"\n', 'group_vars/all.yml:1:1  level: holds an expression of Jinja'],
-    ['map:\n  x: !vault |\n    $ANSIBLE_VAULT\n', 'group_vars/all.yml:2:3  map: is encrypted by ansible-vault'],
-    ['$ANSIBLE_VAULT;1.1;AES256\n6162\n', 'group_vars/all.yml:1  is encrypted by ansible-vault'],
+    ['level: "{{ x }}"\n', 'group_vars/all.yml:1:1  level: contains a Jinja expression'],
+    ['map:\n  x: !vault |\n    $ANSIBLE_VAULT\n', 'group_vars/all.yml:2:3  map: is encrypted with ansible-vault'],
+    ['$ANSIBLE_VAULT;1.1;AES256\n6162\n', 'group_vars/all.yml:1  is encrypted with ansible-vault'],
     ['a: b: c\n', 'group_vars/all.yml:1'],
-  ])('%j is refused', (file, problem) => {
-    expect(problemOf(groups, { 'all.yml': file })).toContain(problem);
+  ])('rejects the vars file %j', (file, problem) => {
+    expect(readProblems(groups, { 'all.yml': file })).toContain(problem);
   });
 });
 
 describe('groups', () => {
-  const recognise = (text: string, name = 'inventory', optional: readonly string[] = []) => {
+  const detect = (text: string, name = 'inventory', optional: readonly string[] = []) => {
     const folder = createInventoryFolder({ [`/${name}`]: text });
     vi.spyOn(process, 'cwd').mockReturnValue(folder);
     return detectAnsibleInventory(join(folder, name), { groups: { controlPlane: [], workers: [] }, vars }, optional);
@@ -158,57 +158,57 @@ describe('groups', () => {
     ['[kube-master]\na\n[kube-node]\nb\n'],
     ['[control_plane]\na\n[workers]\nb\n'],
     ['[controlPlane]\na\n[Workers]\nb\n'],
-  ])('%j are recognised', (text) => {
-    expect(recognise(text).groups).toMatchObject({ controlPlane: ['a'], workers: ['b'] });
+  ])('detects the groups in %j', (text) => {
+    expect(detect(text).groups).toMatchObject({ controlPlane: ['a'], workers: ['b'] });
   });
 
-  it('others are named, with the file to write', () => {
+  it('suggests a mapping module if a group cannot be detected', () => {
     const error = (() => {
       try {
-        return recognise('[masters]\na\n[kube_node]\nb\n[etcd]\na\n');
+        return detect('[masters]\na\n[kube_node]\nb\n[etcd]\na\n');
       } catch (thrown) {
         return thrown;
       }
     })();
     expect(error).toMatchObject({
       code: 'BadInput',
-      message: 'inventory: none of its groups is known as controlPlane; it has masters, kube_node, etcd',
-      details: { fix: expect.stringContaining("groups: { controlPlane: 'ITS_NAME', workers: 'kube_node' }") },
+      message: 'inventory: no group matches controlPlane; found masters, kube_node, etcd',
+      details: { fix: expect.stringContaining("groups: { controlPlane: 'GROUP_NAME', workers: 'kube_node' }") },
     });
   });
 
-  it('a group that the playbook can do without brings its hosts when it is there, and is not missed when not', () => {
-    const planes = '[kube_control_plane]\na\n[kube_node]\nb\n';
-    const found = recognise(`${planes}[etcd]\ne\n`, 'inventory', ['etcd']);
-    expect(found.groups).toMatchObject({ etcd: ['e'] });
-    expect(Object.keys(found.hosts)).toEqual(['a', 'b', 'e']);
-    expect(recognise(planes, 'inventory', ['etcd']).groups).not.toHaveProperty('etcd');
-    expect(Object.keys(recognise(`${planes}[etcd]\ne\n`).hosts)).toEqual(['a', 'b']);
+  it('includes the hosts of an optional group if it exists', () => {
+    const text = '[kube_control_plane]\na\n[kube_node]\nb\n';
+    const definition = detect(`${text}[etcd]\ne\n`, 'inventory', ['etcd']);
+    expect(definition.groups).toMatchObject({ etcd: ['e'] });
+    expect(Object.keys(definition.hosts)).toEqual(['a', 'b', 'e']);
+    expect(detect(text, 'inventory', ['etcd']).groups).not.toHaveProperty('etcd');
+    expect(Object.keys(detect(`${text}[etcd]\ne\n`).hosts)).toEqual(['a', 'b']);
   });
 
-  it('a name that the operator got wrong', () => {
+  it('suggests the closest name for an unknown group', () => {
     const folder = createInventoryFolder({ '/inventory': groups });
     expect(() => fromAnsible(join(folder, 'inventory'), { groups: { one: 'onne' }, vars })).toThrow(
       expect.objectContaining({ details: expect.objectContaining({ fix: "did you mean 'one'?" }) }),
     );
   });
 
-  it('hosts come in the order of the groups; who is in none is left out; other groups stay for --limit', () => {
+  it('orders hosts by group, drops unassigned hosts and keeps other groups for --limit', () => {
     const { definition } = read(`[all]\nspare\nb\n${groups}[rack-1]\nc\nspare\n[odd.name]\na\n[lost]\nspare\n`);
     expect(Object.keys(definition.hosts)).toEqual(['a', 'b', 'c']);
     expect(definition.groups).toEqual({ one: ['a'], two: ['b', 'c'], more: ['c'], 'rack-1': ['c'] });
     const notes = definition.source?.notes({ folder: '', valueAt: () => undefined }) ?? [];
-    expect(notes.map(({ message }) => message)).toEqual(['in none of one, two, left out: spare']);
+    expect(notes.map(({ message }) => message)).toEqual(['ignored hosts that are in none of one, two: spare']);
   });
 });
 
-describe('files that are no inventory', () => {
+describe('unsupported files', () => {
   it.each([
-    ['hosts.toml', '', 'in TOML are not understood', 'ansible-inventory'],
-    ['script', '#!/bin/sh\n', 'is a program, which is not run here', 'ansible-inventory'],
+    ['hosts.toml', '', 'TOML inventories are not supported', 'ansible-inventory'],
+    ['script', '#!/bin/sh\n', 'inventory scripts are not supported', 'ansible-inventory'],
     ['hosts', '$ANSIBLE_VAULT;1.1\n', 'is encrypted', 'decrypt'],
     ['aws.yml', 'plugin: aws_ec2\n', 'inventory plugin', 'ansible-inventory'],
-  ])('%s', (name, text, message, fix) => {
+  ])('rejects %s and suggests a fix', (name, text, message, fix) => {
     const folder = createInventoryFolder({ [`/${name}`]: text });
     const attempt = () => fromAnsible(join(folder, name), { groups: {}, vars });
     expect(attempt).toThrow(expect.objectContaining({ code: 'BadInput', message: expect.stringContaining(message) }));
@@ -219,13 +219,13 @@ describe('files that are no inventory', () => {
     );
   });
 
-  it('a folder, and nothing', () => {
-    expect(() => fromAnsible(root, { groups: {}, vars })).toThrow(/is a folder/);
+  it('rejects a directory and a missing file', () => {
+    expect(() => fromAnsible(root, { groups: {}, vars })).toThrow(/is a directory/);
     expect(() => fromAnsible(join(root, 'nowhere.ini'), { groups: {}, vars })).toThrow(/cannot be read/);
   });
 });
 
-it('our own group_vars beside an Ansible inventory are read once, by their own rules', async () => {
+it("reads konverge's group_vars only once if they are next to the Ansible inventory", async () => {
   const folder = createInventoryFolder({
     'all.yaml': 'level: all\n',
     'one.yaml': 'level: one\n',

@@ -7,7 +7,7 @@ import { parseIniValue, splitWords } from '../../../lib/ansible/python-syntax.ts
 import { parseYamlInventory } from '../../../lib/ansible/yaml.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
 
-// The expected values are what ansible-inventory --list of ansible-core 2.14 says of the same text.
+// The expected values are the output of ansible-inventory --list (ansible-core 2.14) for the same input.
 
 describe('host ranges', () => {
   it.each([
@@ -18,7 +18,7 @@ describe('host ranges', () => {
     ['n[1:9:3]', ['n1', 'n4', 'n7']],
     ['r[1:2]n[1:2]', ['r1n1', 'r1n2', 'r2n1', 'r2n2']],
     ['n[:2]', ['n0', 'n1', 'n2']],
-  ])('%s', (pattern, names) => {
+  ])('expands %s', (pattern, names) => {
     expect(expandHosts(pattern)).toEqual({ names });
   });
 
@@ -28,19 +28,19 @@ describe('host ranges', () => {
     ['10.0.0.1:22', { names: ['10.0.0.1'], port: 22 }],
     ['[2001:db8::1]:22', { names: ['2001:db8::1'], port: 22 }],
     ['2001:db8::1', { names: ['2001:db8::1'] }],
-  ])('%s has a port of its own', (pattern, written) => {
-    expect(expandHosts(pattern)).toEqual(written);
+  ])('separates the port in %s', (pattern, expected) => {
+    expect(expandHosts(pattern)).toEqual(expected);
   });
 
   it.each(['n[3:1]', 'n[1]', 'n[a:3]', 'n[1:2:0]', 'n[01:100]', 'n[1:2', 'n[1:99999]', 'a[1:5000]b[1:5000]'])(
-    '%s is refused',
+    'rejects %s',
     (pattern) => {
       expect(expandHosts(pattern)).toEqual({ problem: expect.stringContaining(`${pattern}: `) });
     },
   );
 });
 
-describe('words and values', () => {
+describe('Python syntax', () => {
   it.each([
     ['a b=c', ['a', 'b=c']],
     [`a b="c d" e='f g'`, ['a', 'b=c d', 'e=f g']],
@@ -48,11 +48,11 @@ describe('words and values', () => {
     ['a b=c\\ d', ['a', 'b=c d']],
     [`a b="it's" c='say "x"'`, ['a', "b=it's", 'c=say "x"']],
     ['a b=""', ['a', 'b=']],
-  ])('%s', (line, words) => {
+  ])('splits %s into words', (line, words) => {
     expect(splitWords(line)).toEqual(words);
   });
 
-  it('an open quote', () => {
+  it('returns undefined for an unclosed quote', () => {
     expect(splitWords(`a b="c`)).toBeUndefined();
   });
 
@@ -76,7 +76,7 @@ describe('words and values', () => {
     ['{not: python', '{not: python'],
     ['{{ jinja }}', '{{ jinja }}'],
     ['192.168.1.1', '192.168.1.1'],
-  ])('%s', (text, value) => {
+  ])('parses the value %s', (text, value) => {
     expect(toPlainValue(parseIniValue(text, { file: 'f' }))).toEqual(value);
   });
 });
@@ -123,33 +123,33 @@ all:
 describe.each([
   ['INI', parseIniInventory(ini, 'inventory', {})],
   ['YAML', parseYamlInventory(yaml, 'inventory', {})],
-])('the same inventory as %s', (_, outline) => {
-  const membership = resolveMembership(outline);
+])('an inventory in %s', (_, inventory) => {
+  const membership = resolveMembership(inventory);
 
-  it('has the same members', () => {
-    expect(outline.problems).toEqual([]);
+  it('resolves group members', () => {
+    expect(inventory.problems).toEqual([]);
     expect(membership.hostsOf('both')).toEqual(['w1', 'w2', 'w3', 'd1']);
     expect(membership.hostsOf('all')?.toSorted()).toEqual(['d1', 'lonely', 'w1', 'w2', 'w3']);
-    expect(membership.hostsOf('nobody')).toBeUndefined();
+    expect(membership.hostsOf('missing')).toBeUndefined();
   });
 
-  it('has the same vars, and groups in the order of their weight', () => {
+  it('parses vars, and orders groups by precedence', () => {
     expect(membership.groupsOf('w1')).toEqual(['all', 'both', 'web']);
-    expect(varsOf(outline, 'w1')).toEqual({ a: 1, b: 'two words' });
-    expect(varsOf(outline, 'w3')).toEqual({ ansible_port: 2222 });
+    expect(hostVars(inventory, 'w1')).toEqual({ a: 1, b: 'two words' });
+    expect(hostVars(inventory, 'w3')).toEqual({ ansible_port: 2222 });
     const group = (name: string) =>
-      Object.fromEntries([...(outline.groups.get(name)?.vars ?? [])].map(([key, tree]) => [key, toPlainValue(tree)]));
+      Object.fromEntries([...(inventory.groups.get(name)?.vars ?? [])].map(([key, tree]) => [key, toPlainValue(tree)]));
     expect(group('all')).toEqual({ a: 'all', d: { x: 1 } });
     expect(group('both')).toEqual({ a: 'both', c: 'spaced' });
   });
 });
 
-function varsOf({ hosts }: ParsedInventory, host: string): object {
+function hostVars({ hosts }: ParsedInventory, host: string): object {
   return Object.fromEntries([...(hosts.get(host)?.vars ?? [])].map(([key, tree]) => [key, toPlainValue(tree)]));
 }
 
-describe('priorities and depths', () => {
-  it('deeper wins, then ansible_group_priority, then the name', () => {
+describe('nested groups', () => {
+  it('orders groups by depth, then ansible_group_priority, then name', () => {
     const text = '[b]\nh\n[a]\nh\n[z]\nh\n[deep]\nh\n[top:children]\ndeep\n[a:vars]\nansible_group_priority=10\n';
     expect(resolveMembership(parseIniInventory(text, 'f', {})).groupsOf('h')).toEqual([
       'all',
@@ -161,24 +161,24 @@ describe('priorities and depths', () => {
     ]);
   });
 
-  it.each([20, 200])('%i diamonds below each other are read at once', (levels) => {
+  it.each([20, 200])('resolves %i nested diamonds without following every path', (levels) => {
     const text = Array.from({ length: levels }, (_, i) => {
-      const below = i + 1 === levels ? 'end' : `top${i + 1}`;
-      return `[top${i}:children]\nleft${i}\nright${i}\n[left${i}:children]\n${below}\n[right${i}:children]\n${below}\n`;
+      const child = i + 1 === levels ? 'end' : `top${i + 1}`;
+      return `[top${i}:children]\nleft${i}\nright${i}\n[left${i}:children]\n${child}\n[right${i}:children]\n${child}\n`;
     });
     const members = resolveMembership(parseIniInventory(`${text.join('')}[end]\nb\na\n`, 'f', {}));
     expect(members.hostsOf('top0')).toEqual(['b', 'a']);
     expect(members.groupsOf('a')).toHaveLength(3 * levels + 2);
   });
 
-  it('a group that contains itself is told once', () => {
-    const outline = parseIniInventory('[a:children]\nb\n[b:children]\na\n', 'f', {});
-    resolveMembership(outline);
-    expect(outline.problems.map(({ message }) => message)).toEqual(['a group contains itself: a → b → a']);
+  it('reports a cycle once', () => {
+    const inventory = parseIniInventory('[a:children]\nb\n[b:children]\na\n', 'f', {});
+    resolveMembership(inventory);
+    expect(inventory.problems.map(({ message }) => message)).toEqual(['a group contains itself: a → b → a']);
   });
 });
 
-describe('values that another tool might take for more than they are', () => {
+describe('INI values that resemble YAML syntax', () => {
   it.each([
     ['x=[*a]', '[*a]'],
     ['x=[&a 1, *a]', '[&a 1, *a]'],
@@ -186,60 +186,62 @@ describe('values that another tool might take for more than they are', () => {
     ["x='a # b' # c", 'a # b'],
     ['x=a#b # c', 'a#b # c'],
     ['x=1 # one', 1],
-  ])('%s', (written, x) => {
-    const { groups } = parseIniInventory(`[g]\nh\n[g:vars]\n${written}\n`, 'f', {});
+  ])('parses %s as Ansible does', (line, x) => {
+    const { groups } = parseIniInventory(`[g]\nh\n[g:vars]\n${line}\n`, 'f', {});
     expect([...(groups.get('g')?.vars.values() ?? [])].map(toPlainValue)).toEqual([x]);
   });
 });
 
-describe('mistakes in an INI, each with its line', () => {
+describe('an invalid INI inventory', () => {
   it.each([
-    ['[web:cars]\n', 'f:1:1 [web:cars] is no section'],
-    ['[]\n', 'f:1:1 [] is no section'],
-    ['[a]\nh x y=1\n', 'f:2:1 after the host come name=value pairs'],
+    ['[web:cars]\n', 'f:1:1 [web:cars] is not a valid section'],
+    ['[]\n', 'f:1:1 [] is not a valid section'],
+    ['[a]\nh x y=1\n', 'f:2:1 expected name=value pairs after the host'],
     ['[a]\nh x="y\n', 'f:2:1 a quote is not closed'],
-    ['[a]\n[a:vars]\nx\n', "f:3:1 'x' is no var"],
-    ['[a]\nh\n[b:vars]\nx=1\n', "f:3:1 there is no group 'b'"],
-    ['[a:children]\nwebs\n[web]\nh\n', "f:2:1 there is no group 'webs'"],
-    ['[a:children]\nx y\n', "f:2:1 'x y' is no group"],
-    ['[a]\n  n[5:1]\n', 'f:2:3 n[5:1]: [5:1] is no range such as [01:10], [a:c] or [1:9:2]'],
-  ])('%j', (text, problem) => {
-    const told = parseIniInventory(text, 'f', {}).problems.map(
+    ['[a]\n[a:vars]\nx\n', "f:3:1 'x' is not an assignment"],
+    ['[a]\nh\n[b:vars]\nx=1\n', "f:3:1 unknown group 'b'"],
+    ['[a:children]\nwebs\n[web]\nh\n', "f:2:1 unknown group 'webs'"],
+    ['[a:children]\nx y\n', "f:2:1 'x y' is not a valid group name"],
+    ['[a]\n  n[5:1]\n', 'f:2:3 n[5:1]: [5:1] is not a valid range such as [01:10], [a:c] or [1:9:2]'],
+  ])('reports the location of the problem in %j', (text, problem) => {
+    const problems = parseIniInventory(text, 'f', {}).problems.map(
       ({ origin, message }) => `${formatOrigin(origin)} ${message}`,
     );
-    expect(told).toEqual([problem]);
+    expect(problems).toEqual([problem]);
   });
 
-  it('a misspelt child is recognised, a word that lost its name is not repeated', () => {
+  it('suggests a name for a misspelled child, and does not quote a stray word', () => {
     expect(parseIniInventory('[a:children]\nwebs\n[web]\nh\n', 'f', {}).problems[0]?.fix).toBe("did you mean 'web'?");
     const secret = parseIniInventory('[a]\nh ansible_password=x y-secret-z\n', 'f', {}).problems;
     expect(JSON.stringify(secret)).not.toContain('y-secret-z');
   });
 });
 
-describe('mistakes in a YAML', () => {
+describe('an invalid YAML inventory', () => {
   it.each([
     ['all: [a]\n', 'f:1:1 group all must be a map'],
     ['all:\n  hosts: [a, b]\n', 'f:2:3 hosts of all must be a map'],
     ['plugin: aws_ec2\n', 'f:1:1 is the configuration of an inventory plugin, not an inventory'],
-  ])('%j', (text, problem) => {
-    const told = parseYamlInventory(text, 'f', {}).problems.map(
+  ])('reports the location of the problem in %j', (text, problem) => {
+    const problems = parseYamlInventory(text, 'f', {}).problems.map(
       ({ origin, message }) => `${formatOrigin(origin)} ${message}`,
     );
-    expect(told).toEqual([problem]);
+    expect(problems).toEqual([problem]);
   });
 
-  it('a host that is named twice is noted', () => {
-    const outline = parseYamlInventory('all:\n  hosts:\n    a: { x: 1 }\n    a: { y: 1 }\n', 'f', {});
-    expect(outline.notes.map(({ message }) => message)).toEqual(['is given twice, first at f:3:5; this one counts']);
-    expect(varsOf(outline, 'a')).toEqual({ y: 1 });
-  });
-
-  it('a key that Ansible skips is noted; a single name stands for itself', () => {
-    const outline = parseYamlInventory('web:\n  host: { a: }\n  hosts: b\n', 'f', {});
-    expect(outline.notes.map(({ message }) => message)).toEqual([
-      "group web: 'host' is ignored, as Ansible does; it knows hosts, vars and children",
+  it('notes a duplicate host and uses the last entry', () => {
+    const inventory = parseYamlInventory('all:\n  hosts:\n    a: { x: 1 }\n    a: { y: 1 }\n', 'f', {});
+    expect(inventory.notes.map(({ message }) => message)).toEqual([
+      'is set twice, first at f:3:5; the last value is used',
     ]);
-    expect([...outline.hosts.keys()]).toEqual(['b']);
+    expect(hostVars(inventory, 'a')).toEqual({ y: 1 });
+  });
+
+  it('notes an unknown group key, and accepts a single host name as hosts', () => {
+    const inventory = parseYamlInventory('web:\n  host: { a: }\n  hosts: b\n', 'f', {});
+    expect(inventory.notes.map(({ message }) => message)).toEqual([
+      "group web: 'host' is ignored, as in Ansible; valid keys are hosts, vars and children",
+    ]);
+    expect([...inventory.hosts.keys()]).toEqual(['b']);
   });
 });

@@ -2,17 +2,17 @@ import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
-import { inventory as own } from '../../../hosts.ts';
+import { inventory as project } from '../../../hosts.ts';
 import { detectAnsibleInventory } from '../../../lib/ansible/from-ansible.ts';
 import { execCommand } from '../../../lib/cli/adhoc/exec.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { isSecret } from '../../../lib/core/secret.ts';
-import { site as book } from '../../../playbooks/site.ts';
+import { site as sitePlaybook } from '../../../playbooks/site.ts';
 import { root } from '../../architecture/imports.ts';
 import { installIn } from '../../support/install-package.ts';
 import { callCommand, execPlaybook } from '../../support/loopback.ts';
 
-// A realistic Kubespray inventory of five hosts, as a whole. Nothing is contacted.
+// End-to-end tests with a realistic Kubespray inventory of five hosts. No remote host is contacted.
 
 const file = 'test/fixtures/kubespray/inventory.ini';
 const env = { KONVERGE_TEST_BECOME: 'open-sesame' };
@@ -20,12 +20,12 @@ const folder = mkdtempSync(join(tmpdir(), 'konverge-kubespray-'));
 installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** site.ts in this process. */
-const site = (...args: readonly string[]) => callCommand(playbookCommand(book), args, 'site.ts');
+/** Runs site.ts in this process. */
+const site = (...args: readonly string[]) => callCommand(playbookCommand(sitePlaybook), args, 'site.ts');
 
-it('says of each host how it is reached', () => {
+it('reads the connection settings of each host', () => {
   vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
-  const { hosts } = detectAnsibleInventory(join(root, file), own);
+  const { hosts } = detectAnsibleInventory(join(root, file), project);
   const shared = { user: 'ops', jump: 'jump@203.0.113.1' };
   expect(hosts['node1']).toEqual({
     address: '192.0.2.11',
@@ -40,7 +40,7 @@ it('says of each host how it is reached', () => {
   expect(hosts['node5']?.ssh?.host).toBe('node5.example.internal');
 });
 
-it('is what --inventory reads: hosts in the order of their groups, and a word on all that is left out', async () => {
+it('--inventory lists hosts in group order, with notes on everything that is ignored', async () => {
   const { code, stdout, stderr } = await execPlaybook(
     'site.ts',
     ['-i', file, '--list-hosts', '--limit', 'rack1:kube_control_plane'],
@@ -54,16 +54,16 @@ it('is what --inventory reads: hosts in the order of their groups, and a word on
       .split('\n')
       .map((line) => line.trim()),
   ).toEqual([
-    `${dir}/group_vars/all/all.yml:4:1  ansible_python_interpreter: has no meaning here, ignored`,
-    `${file}  these settings have another name here, and another value:`,
-    'kube_pods_subnet: 10.233.64.0/18 → cluster.podSubnet (here 10.244.0.0/16)',
-    'kube_service_addresses: 10.233.0.0/18 → cluster.serviceSubnet (here 172.16.0.0/16)',
-    'fix: say them in our words; npx konverge import-kubespray writes them down',
-    `${file}  no vars of konverge, ignored: bin_dir, etcd_member_name, kube_encrypt_token, loadbalancer_apiserver_port and 1 more`,
-    `${file}  etcd runs on every control plane (node2, node1, node3); the group etcd counts only with cluster.etcd: external`,
-    `${file}:5:1  control planes and workers at once, taken as control planes, which run pods only with kubeadm.taintControlPlanes: false: node3`,
-    `${file}:7:1  in none of controlPlane, workers, etcd, left out: bastion`,
-    `${file}:37:1  ansible_ssh_common_args: not needed, ignored: -o ControlPersist=60s`,
+    `${dir}/group_vars/all/all.yml:4:1  ansible_python_interpreter: is not used by konverge and is ignored`,
+    `${file}  ignored Kubespray settings that differ from their konverge equivalent:`,
+    'kube_pods_subnet: 10.233.64.0/18 → cluster.podSubnet (currently 10.244.0.0/16)',
+    'kube_service_addresses: 10.233.0.0/18 → cluster.serviceSubnet (currently 172.16.0.0/16)',
+    'fix: set the konverge vars, or convert the inventory with npx konverge import-kubespray',
+    `${file}  ignored unknown vars: bin_dir, etcd_member_name, kube_encrypt_token, loadbalancer_apiserver_port and 1 more`,
+    `${file}  etcd runs on every control-plane node (node2, node1, node3); the group etcd is ignored unless cluster.etcd is external`,
+    `${file}:5:1  hosts in both controlPlane and workers become control-plane nodes, which run pods only with kubeadm.taintControlPlanes: false: node3`,
+    `${file}:7:1  ignored hosts that are in none of controlPlane, workers, etcd: bastion`,
+    `${file}:37:1  ansible_ssh_common_args: ignored options that are not needed: -o ControlPersist=60s`,
   ]);
 }, 60_000);
 
@@ -72,11 +72,11 @@ it.each([
   ['node4', '192.0.2.14', '203.0.113.14', '2222 +# inventory', '"sudo" +# inventory\\nbecome.password: "•••••"'],
   ['node5', '192.0.2.15', 'node5.example.internal', '2222 +# inventory', '"sudo" +# inventory$'],
 ])(
-  '--show-vars begins with how %s is reached',
+  '--show-vars starts with the connection settings of %s',
   async (name, address, host, port, become) => {
     vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
     const { stdout } = await site('-i', file, '--show-vars', name);
-    const way = [
+    const lines = [
       `address: "${address}" +# inventory`,
       `ssh.host: "${host}" +# inventory`,
       `ssh.port: ${port}`,
@@ -85,12 +85,12 @@ it.each([
       'ssh.hostKeys: "yes" +# default',
       `become.method: ${become}`,
     ];
-    expect(stdout).toMatch(new RegExp(`^${way.join('\n')}`, 'm'));
+    expect(stdout).toMatch(new RegExp(`^${lines.join('\n')}`, 'm'));
   },
   60_000,
 );
 
-it('gives vars that the schema knows, under those of -e', async () => {
+it('applies vars that are in the schema, and lets -e override them', async () => {
   const args = ['-i', file, '--show-vars', 'node5', '-e', 'sysctl."vm.max_map_count"=1'];
   vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
   const { code, stdout } = await site(...args);
@@ -102,38 +102,38 @@ it('gives vars that the schema knows, under those of -e', async () => {
 }, 60_000);
 
 it.each([
-  ['a title', '\u001b]0;owned\u0007'],
-  ['colours', '\u001b[31m'],
-  ['an empty screen', '\u001b[2J'],
-  ['a code of one byte', '\u009b1m'],
+  ['a window title', '\u001b]0;owned\u0007'],
+  ['colors', '\u001b[31m'],
+  ['clear screen', '\u001b[2J'],
+  ['a C1 control code', '\u009b1m'],
   ['a bell', '\u0007'],
   ['a backspace', '\b'],
   ['DEL', '\u007f'],
-  ['another direction', '\u202e'],
+  ['a bidirectional override', '\u202e'],
 ])(
-  'a note on an inventory shows no code that a terminal obeys: %s',
+  'strips terminal control codes from notes: %s',
   async (_, code) => {
-    const odd = join(folder, 'odd.ini');
+    const inventoryFile = join(folder, 'inventoryFile.ini');
     const vars = `foo${code}bar=1\nansible_foo${code}bar=1\n`;
-    writeFileSync(odd, `[kube_control_plane]\nm1 ip=192.0.2.11\n[kube_node]\n[all:vars]\n${vars}`);
-    const { stderr } = await site('-i', odd, '--list-hosts', '-e', 'calico.variant=plain');
-    expect(stderr).toMatch(/ignored: foobar$/m);
-    expect(stderr).toMatch(/ansible_foobar: has no meaning here/);
+    writeFileSync(inventoryFile, `[kube_control_plane]\nm1 ip=192.0.2.11\n[kube_node]\n[all:vars]\n${vars}`);
+    const { stderr } = await site('-i', inventoryFile, '--list-hosts', '-e', 'calico.variant=plain');
+    expect(stderr).toMatch(/ignored unknown vars: foobar$/m);
+    expect(stderr).toMatch(/ansible_foobar: is not used by konverge/);
     expect(stderr).not.toMatch(/[^\P{Cc}\t\n]|\p{Bidi_Control}/u);
   },
   60_000,
 );
 
-it('with other names for its groups is read by the file that the error says to write', async () => {
+it('the mapping module in the error message loads an inventory with other group names', async () => {
   const text = '[masters]\nm1 ip=192.0.2.11\n[nodes]\nn1 ip=192.0.2.12\n';
   writeFileSync(join(folder, 'inventory.ini'), text);
-  const refused = await site('-i', join(folder, 'inventory.ini'), '--list-hosts');
-  expect(refused.code).toBe(3);
-  const said = /instead:\n([^]*\}\);)/.exec(refused.stderr)?.[1] ?? '';
-  const written = said
+  const rejected = await site('-i', join(folder, 'inventory.ini'), '--list-hosts');
+  expect(rejected.code).toBe(3);
+  const suggested = /instead:\n([^]*\}\);)/.exec(rejected.stderr)?.[1] ?? '';
+  const edited = suggested
     .replace("'./hosts.ts'", `'${join(folder, 'own.ts')}'`)
-    .replace("controlPlane: 'ITS_NAME', workers: 'ITS_NAME'", "controlPlane: 'masters', workers: 'nodes'");
-  expect(written).not.toContain('ITS_NAME');
+    .replace("controlPlane: 'GROUP_NAME', workers: 'GROUP_NAME'", "controlPlane: 'masters', workers: 'nodes'");
+  expect(edited).not.toContain('GROUP_NAME');
   copyFileSync(join(root, 'group_vars/all.yaml'), join(folder, 'all.yaml'));
   writeFileSync(
     join(folder, 'own.ts'),
@@ -141,10 +141,10 @@ it('with other names for its groups is read by the file that the error says to w
 import { groupVars } from 'konverge';
 export const inventory = { vars: groupVars('.', clusterVars) };\n`,
   );
-  writeFileSync(join(folder, 'theirs.ts'), written);
+  writeFileSync(join(folder, 'mapped.ts'), edited);
   const { code, stdout, stderr } = await site(
     '-i',
-    join(folder, 'theirs.ts'),
+    join(folder, 'mapped.ts'),
     '--list-hosts',
     '-e',
     'calico.variant=plain',

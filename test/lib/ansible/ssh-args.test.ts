@@ -3,7 +3,7 @@ import { buildHostEntry } from '../../../lib/ansible/connection-vars.ts';
 import { parseProxyCommand, parseSshArgs } from '../../../lib/ansible/ssh-args.ts';
 import type { LocatedNote } from '../../../lib/inventory/problems.ts';
 
-describe('what the flags of ssh say of a host', () => {
+describe('parseSshArgs', () => {
   it.each([
     ['-o ProxyJump=a,b', { ssh: { jump: 'a,b' } }],
     ['-oProxyJump=a', { ssh: { jump: 'a' } }],
@@ -24,12 +24,12 @@ describe('what the flags of ssh say of a host', () => {
     ],
     ['-o HostKeyAlias=x -F other', { refused: ['-o HostKeyAlias=x', '-F other'] }],
     ['-o "open', { refused: ['-o "open'] }],
-  ])('%s', (text, read) => {
-    expect(parseSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...read });
+  ])('parses %s', (text, expected) => {
+    expect(parseSshArgs(text)).toEqual({ ssh: {}, ignored: [], refused: [], lax: [], ...expected });
   });
 });
 
-describe('the way of a ProxyCommand', () => {
+describe('parseProxyCommand', () => {
   it.each([
     ['ssh -q -W %h:%p -p 23 -l me gate', { jump: 'me@gate:23' }],
     [
@@ -45,7 +45,7 @@ describe('the way of a ProxyCommand', () => {
     ['ssh -J first -W %h:%p gate', { jump: 'first,gate' }],
     [`ssh -o ProxyCommand="ssh -W %h:%p first" -W %h:%p me@gate`, { jump: 'first,me@gate' }],
     ['ssh -l me -W %h:%p other@gate', { jump: 'me@gate' }],
-  ])('%s', (command, ssh) => {
+  ])('converts %s to a jump host', (command, ssh) => {
     expect(parseProxyCommand(command)?.ssh).toEqual(ssh);
     expect(parseSshArgs(`-o ProxyCommand='${command}'`)).toMatchObject({ ssh, refused: [] });
   });
@@ -58,17 +58,17 @@ describe('the way of a ProxyCommand', () => {
     'ssh -W other:22 gate',
     'ssh -W %h:%p -F other gate',
     'ssh -W %h:%p "gate',
-  ])('%s is another way, and refused', (command) => {
+  ])('rejects %s', (command) => {
     expect(parseProxyCommand(command)).toBeUndefined();
   });
 
-  it('the password of sshpass is not repeated', () => {
+  it('redacts the password of sshpass', () => {
     const { refused } = parseSshArgs(`-o ProxyCommand="sshpass -p 's3 same' ssh -W %h:%p gate"`);
     expect(refused).toEqual(['-o ProxyCommand=sshpass … ssh -W %h:%p gate']);
   });
 });
 
-describe('of several that say the same the one counts that ssh reads first', () => {
+describe('buildHostEntry', () => {
   const args = {
     ansible_ssh_args: '-o ProxyJump=first -o Port=1',
     ansible_ssh_common_args: `-o ProxyCommand='ssh -i k -W %h:%p second' -o Port=2 -l two`,
@@ -86,13 +86,13 @@ describe('of several that say the same the one counts that ssh reads first', () 
       { jump: 'second', bastion: { identity: 'k' }, port: 2, user: 'two' },
     ],
     [['ansible_ssh_args', 'ansible_ssh_extra_args'], { jump: 'first', port: 1, user: 'three' }],
-  ])('%j', (names, ssh) => {
-    const given = Object.entries(args).filter(([name]) => names.includes(name));
-    const vars = new Map(given.map(([name, value]) => [name, { kind: 'leaf', origin, value } as const]));
+  ])('uses the first value of each ssh option from %j', (names, ssh) => {
+    const entries = Object.entries(args).filter(([name]) => names.includes(name));
+    const vars = new Map(entries.map(([name, value]) => [name, { kind: 'leaf', origin, value } as const]));
     expect(buildHostEntry('x', vars, { notes: [], problems: [] })).toEqual({ address: 'x', ssh });
   });
 
-  it('a note says what is not as lax as it was written', () => {
+  it('notes that a changed host key is still rejected', () => {
     const notes: LocatedNote[] = [];
     const value = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
     buildHostEntry('x', new Map([['ansible_ssh_common_args', { kind: 'leaf', origin, value }]]), {
@@ -100,7 +100,7 @@ describe('of several that say the same the one counts that ssh reads first', () 
       problems: [],
     });
     expect(notes.map(({ message }) => message)).toEqual([
-      'new host keys are accepted and remembered, a changed one is refused all the same: StrictHostKeyChecking=no UserKnownHostsFile=/dev/null',
+      'new host keys are accepted and recorded, but a changed key is still rejected: StrictHostKeyChecking=no UserKnownHostsFile=/dev/null',
     ]);
   });
 });

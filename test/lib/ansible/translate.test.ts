@@ -6,14 +6,14 @@ import { unsupportedVars } from '../../../lib/ansible/kubespray/unsupported-vars
 import { varMappings } from '../../../lib/ansible/kubespray/var-mappings.ts';
 import { parseVarsYaml } from '../../../lib/inventory/yaml-tree.ts';
 
-const of = (yaml: string) => {
+const translateYaml = (yaml: string) => {
   const { tree } = parseVarsYaml(yaml, 'all.yml', { SECRET: 'open-sesame' }, { dialect: 'ansible' });
   return translateVars(new Map(tree?.entries), clusterVars);
 };
-const words = (yaml: string): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(of(yaml).translated.map(({ path, value }) => [path.join('.'), value]));
+const translatedValues = (yaml: string): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(translateYaml(yaml).translated.map(({ path, value }) => [path.join('.'), value]));
 
-/** One line of Kubespray, and what it is here. */
+/** Kubespray vars and their konverge equivalents. */
 const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] = [
   ['cluster_name: prod.lan', { 'cluster.dnsDomain': 'prod.lan' }],
   ['cluster_name: a.lan\ndns_domain: b.lan', { 'cluster.dnsDomain': 'b.lan' }],
@@ -103,26 +103,26 @@ const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] =
   ['kube_vip_interface: eth1', { 'keepalived.interface': 'eth1' }],
 ];
 
-describe('settings of Kubespray in our words', () => {
-  it.each(table)('%s', (yaml, expected) => {
-    expect(words(yaml)).toEqual(expected);
+describe('Kubespray settings', () => {
+  it.each(table)('translates %s', (yaml, expected) => {
+    expect(translatedValues(yaml)).toEqual(expected);
   });
 
-  it('every counterpart is in this table', () => {
-    const tried = table.flatMap(([, expected]) => Object.keys(expected));
-    expect(varMappings.map(({ to }) => to).filter((path) => !tried.includes(path))).toEqual([]);
+  it('the table covers every mapping', () => {
+    const covered = table.flatMap(([, expected]) => Object.keys(expected));
+    expect(varMappings.map(({ to }) => to).filter((path) => !covered.includes(path))).toEqual([]);
   });
 
-  it('the schema takes each of them', () => {
-    const wrong = table.flatMap(([yaml, expected]) => {
+  it('the schema accepts every translated value', () => {
+    const failures = table.flatMap(([yaml, expected]) => {
       const document = new Document({});
       for (const [path, value] of Object.entries(expected)) document.setIn(path.split('.'), document.createNode(value));
       const { error } = clusterVars.partial().safeParse(document.toJS());
-      // A part of a map alone lacks the rest of it.
+      // Each case sets only part of a map, so issues about missing vars are expected.
       const issues = (error?.issues ?? []).filter(({ message }) => !/undefined|is missing|names no/.test(message));
       return issues.map(({ message }) => `${yaml}: ${message}`);
     });
-    expect(wrong).toEqual([]);
+    expect(failures).toEqual([]);
   });
 });
 
@@ -137,21 +137,21 @@ describe('expressions', () => {
     ],
     ['dns_domain: "{{ a }}"\na: "{{ dns_domain }}"', {}],
     ['kube_version: "{{ v | default(1) }}"\nv: 1.30.4', {}],
-  ])('%s', (yaml, expected) => {
-    expect(words(yaml)).toEqual(expected);
+  ])('resolves plain references only: %s', (yaml, expected) => {
+    expect(translatedValues(yaml)).toEqual(expected);
   });
 
-  it('what cannot be worked out, and what was hidden, is for the operator to say', () => {
-    const { untranslated, translated } = of('kube_version: "{{ x | y }}"\ndns_domain: !env SECRET\n');
+  it('leaves unresolved and sensitive values for the user to set', () => {
+    const { untranslated, translated } = translateYaml('kube_version: "{{ x | y }}"\ndns_domain: !env SECRET\n');
     expect(translated).toEqual([]);
     expect(untranslated.map(({ name, text, alternative }) => `${name}: ${text} ${alternative}`)).toEqual([
-      'dns_domain: ••••• say yourself: cluster.dnsDomain',
-      'kube_version: {{ … }} say yourself: versions.kubernetes',
+      'dns_domain: ••••• set cluster.dnsDomain manually',
+      'kube_version: {{ … }} set versions.kubernetes manually',
     ]);
   });
 });
 
-describe('what would be missed is named, what asks for nothing is not', () => {
+describe('unsupported settings', () => {
   it.each([
     ['kube_network_plugin: cilium', ['kube_network_plugin: cilium']],
     ['kube_network_plugin: calico\ncontainer_manager: containerd\nkube_network_node_prefix: 24', []],
@@ -161,12 +161,14 @@ describe('what would be missed is named, what asks for nothing is not', () => {
     ['kubeadm_patches: { enabled: false, source_dir: x }\nnode_taints: []', []],
     ['kubeadm_patches: { enabled: true }', ['kubeadm_patches: {"enabled":true}']],
     ['upstream_dns_servers: [10.0.0.53]', ['upstream_dns_servers: ["10.0.0.53"]']],
-  ])('%s', (yaml, expected) => {
-    expect(of(yaml).untranslated.map(({ name, text }) => `${name}: ${text}`)).toEqual(expected);
+  ])('reports only enabled features: %s', (yaml, expected) => {
+    expect(translateYaml(yaml).untranslated.map(({ name, text }) => `${name}: ${text}`)).toEqual(expected);
   });
 
-  it('the rest by name', () => {
-    expect(of('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').unknown).toEqual(['bin_dir']);
+  it('lists unknown vars by name', () => {
+    expect(translateYaml('bin_dir: /usr/local/bin\nkube_version: 1.30.4\ntimezone: UTC\n').unknown).toEqual([
+      'bin_dir',
+    ]);
     expect(unsupportedVars.length).toBeGreaterThan(30);
   });
 });

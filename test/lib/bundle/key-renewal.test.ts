@@ -12,36 +12,36 @@ import { debRepository } from '../../support/package-fixtures.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../support/signing.ts';
 
-// Real gpg and apt.
+// These tests run real gpg and apt.
 let upstream: string;
 let keys: Record<'expired' | 'expiring' | 'extended' | 'other', string>;
 
 beforeAll(async () => {
   upstream = mkdtempSync(join(tmpdir(), 'kb-'));
   const home = mkdtempSync(join(upstream, 'g'));
-  const ours = expiringKey(home, 'ours', 'ed25519');
+  const signer = expiringKey(home, 'ours', 'ed25519');
   keys = {
-    expired: ours.expiringIn(-2),
-    expiring: ours.expiringIn(3),
-    extended: ours.expiringIn(700),
+    expired: signer.expiringIn(-2),
+    expiring: signer.expiringIn(3),
+    extended: signer.expiringIn(700),
     other: expiringKey(home, 'other', 'ed25519').expiringIn(700),
   };
   const deb = await debRepository(upstream, [{ name: 'one', version: '1.0-1' }]);
-  ours.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
+  signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   await stopGpgAgent(home);
 }, 60_000);
 afterAll(() => rmSync(upstream, { recursive: true }));
 
-/** Makes the bundle for two architectures from two sources, which serve these keys. Returns what it reported. */
+/** Creates a bundle for two architectures from two sources that serve these keys. Returns its warnings. */
 async function bundle(folder: string, first: string, second = first): Promise<string> {
   writeFileSync(join(upstream, 'key.asc'), first);
   writeFileSync(join(upstream, 'key.asc.second'), second);
   const base = `file://${upstream}`;
   const repository = packageRepo('own', { deb: { uri: `${base}/deb`, suite: '/', key: { url: `${base}/key.asc` } } });
-  const needs = [repository, pkg('one')].flatMap((each) => each.needs ?? []);
-  const told: string[] = [];
+  const needs = [repository, pkg('one')].flatMap((resource) => resource.needs ?? []);
+  const warnings: string[] = [];
   await makeBundle(
-    openStore(folder, { warn: (line) => told.push(line) }),
+    openStore(folder, { warn: (line) => warnings.push(line) }),
     (['amd64', 'arm64'] as const).map((arch) => ({ system: { family: 'debian', arch, archives: [] }, needs })),
     {
       override: '',
@@ -50,21 +50,21 @@ async function bundle(folder: string, first: string, second = first): Promise<st
       namesOf: (ref) => [ref],
     },
   );
-  return told.join('\n');
+  return warnings.join('\n');
 }
 
-const keyIn = (folder: string) => readFileSync(join(folder, 'key.asc'), 'utf8');
+const readBundledKey = (folder: string) => readFileSync(join(folder, 'key.asc'), 'utf8');
 
 test('an expiring key is reported, and renewed by the same fingerprint only', { timeout: 120_000 }, async () => {
   const folder = await tempDir();
   expect(await bundle(folder, keys.expiring)).toContain(`expires on ${dateIn(3)}, and no source has an extended copy`);
   await expect(bundle(folder, keys.other)).rejects.toThrow('has another fingerprint');
-  expect(keyIn(folder)).toBe(keys.expiring);
+  expect(readBundledKey(folder)).toBe(keys.expiring);
   expect(await bundle(folder, keys.expired, keys.extended)).toContain(`it now expires on ${dateIn(700)}`);
-  expect(keyIn(folder)).toBe(keys.extended);
+  expect(readBundledKey(folder)).toBe(keys.extended);
   expect(await verifyBundle(folder)).toEqual([]);
   expect(await bundle(folder, keys.other)).toBe('');
-  expect(keyIn(folder)).toBe(keys.extended);
+  expect(readBundledKey(folder)).toBe(keys.extended);
 });
 
 test('an expired key fails the bundle until it is extended', { timeout: 120_000 }, async () => {
@@ -74,5 +74,5 @@ test('an expired key fails the bundle until it is extended', { timeout: 120_000 
     details: { fix: expect.stringContaining('kubernetesKeyUrl') },
   });
   await bundle(folder, keys.extended);
-  expect(keyIn(folder)).toBe(keys.extended);
+  expect(readBundledKey(folder)).toBe(keys.extended);
 });

@@ -16,8 +16,8 @@ import { baseOs, kubernetes } from './rocky-system.ts';
 
 const tool = Buffer.alloc(3_000_000, 'konverge ');
 
-/** A signed repository with `one`, which needs `two`; a release file; the key. By their paths on a server. */
-async function files(): Promise<Record<string, ServedFile>> {
+/** Returns files to serve, by path: a signed repository in which `one` depends on `two`, its key, and a release binary. */
+async function createFiles(): Promise<Record<string, ServedFile>> {
   const folder = await tempDir();
   const home = await tempDir();
   const key = await createSigner(home, 'bundle-test');
@@ -39,8 +39,8 @@ async function files(): Promise<Record<string, ServedFile>> {
   };
 }
 
-/** small.ts as one file: it is started nine times. */
-async function program(): Promise<string> {
+/** Bundles make-small-bundle.ts into one file, because it is started nine times. */
+async function buildProgram(): Promise<string> {
   const outfile = join(await tempDir(), 'small.mjs');
   const entryPoints = [join(import.meta.dirname, 'make-small-bundle.ts')];
   // The bundled code finds package.json relative to its source.
@@ -51,37 +51,39 @@ async function program(): Promise<string> {
   return outfile;
 }
 
-/** Runs it, and with `until` kills it and all that it has started as soon as that is true. @returns what it printed */
+/** Runs the program and returns its stdout. Kills its process group as soon as `until` returns true. */
 async function run(home: string, args: readonly string[], until?: () => boolean): Promise<string> {
   const env = { ...process.env, HOME: home };
   const child = spawn(process.execPath, [...args], { detached: true, env });
-  const ended = new Promise<string | number | null>((done) => child.on('exit', (code, signal) => done(signal ?? code)));
-  const said = Promise.all([text(child.stdout), text(child.stderr)]);
+  const exited = new Promise<string | number | null>((resolve) =>
+    child.on('exit', (code, signal) => resolve(signal ?? code)),
+  );
+  const output = Promise.all([text(child.stdout), text(child.stderr)]);
   const watch = setInterval(() => {
     if (until?.() !== true || child.pid === undefined) return;
     clearInterval(watch);
     process.kill(-child.pid, 'SIGKILL');
   }, 2);
-  void ended.then(() => clearInterval(watch));
-  const [stdout, stderr] = await said;
-  expect({ end: await ended, stderr }).toEqual({
+  void exited.then(() => clearInterval(watch));
+  const [stdout, stderr] = await output;
+  expect({ end: await exited, stderr }).toEqual({
     end: until === undefined ? 0 : 'SIGKILL',
     stderr: expect.any(String),
   });
   return stdout;
 }
 
-it('killed at seven moments and run again, it has the same lock as one that nobody disturbed', async () => {
-  const { files: ofRocky, fingerprint } = await createRockyMirror();
-  const served = { ...(await files()), ...ofRocky };
-  const { url, requests: asked } = await serve(served);
+it('a bundle that is killed at seven points and resumed has the same checksums as an uninterrupted one', async () => {
+  const { files: rockyFiles, fingerprint } = await createRockyMirror();
+  const served = { ...(await createFiles()), ...rockyFiles };
+  const { url, requests } = await serve(served);
   const { address, home } = await startRegistry();
   const sha256 = createHash('sha256').update(tool).digest('hex');
-  const [whole, broken] = [await tempDir(), await tempDir()];
-  const small = await program();
-  const lock = await run(home, [small, whole, url, address, sha256, fingerprint]);
-  const others = /^(?:images\/blobs|.*\/repodata)\//;
-  expect([...parseChecksums(lock).keys()].filter((path) => !others.test(path))).toEqual([
+  const [reference, interrupted] = [await tempDir(), await tempDir()];
+  const program = await buildProgram();
+  const checksums = await run(home, [program, reference, url, address, sha256, fingerprint]);
+  const omitted = /^(?:images\/blobs|.*\/repodata)\//;
+  expect([...parseChecksums(checksums).keys()].filter((path) => !omitted.test(path))).toEqual([
     'deb/InRelease',
     'deb/Packages',
     'deb/one_1.0-1_all.deb',
@@ -99,23 +101,25 @@ it('killed at seven moments and run again, it has the same lock as one that nobo
     'rocky/RPM-GPG-KEY-Rocky-9',
   ]);
 
-  const args = [small, broken, url, address, sha256, fingerprint];
-  const asks = (path: string) => () => asked.slice(before).some((each) => each.startsWith(`GET ${path}`));
-  let before = asked.length;
-  // A part of it is there, and the next run goes on from that.
+  const args = [program, interrupted, url, address, sha256, fingerprint];
+  const hasRequested = (path: string) => () =>
+    requests.slice(before).some((request) => request.startsWith(`GET ${path}`));
+  let before = requests.length;
+  // Leave a partial download for the next run to resume.
   served['/github/tool'] = { body: tool, stallAt: 1_000_000 };
-  const partialSize = () => statSync(join(broken, '.unfinished/github_tool'), { throwIfNoEntry: false })?.size ?? 0;
+  const partialSize = () =>
+    statSync(join(interrupted, '.unfinished/github_tool'), { throwIfNoEntry: false })?.size ?? 0;
   await run(home, args, () => partialSize() > 0);
   served['/github/tool'] = { body: tool };
   for (const path of ['/deb/InRelease', '/deb/Packages', '/deb/one', `/${baseOs}/repodata`, `/${baseOs}/noarch`]) {
-    before = asked.length;
-    await run(home, args, asks(path));
+    before = requests.length;
+    await run(home, args, hasRequested(path));
   }
-  const isAtImages = () => readdirSync(join(broken, '.unfinished')).some((name) => name.startsWith('image-'));
-  await run(home, args, isAtImages);
-  expect(existsSync(join(broken, 'SHA256SUMS'))).toBe(false);
-  expect(await run(home, args)).toBe(lock);
-  expect(await verifyBundle(broken)).toEqual([]);
-  expect(asked.filter((each) => /^GET \/github\/tool bytes=\d+-/.test(each))).toHaveLength(1);
-  expect(readdirSync(broken).toSorted()).toEqual(readdirSync(whole).toSorted());
+  const isPullingImages = () => readdirSync(join(interrupted, '.unfinished')).some((name) => name.startsWith('image-'));
+  await run(home, args, isPullingImages);
+  expect(existsSync(join(interrupted, 'SHA256SUMS'))).toBe(false);
+  expect(await run(home, args)).toBe(checksums);
+  expect(await verifyBundle(interrupted)).toEqual([]);
+  expect(requests.filter((request) => /^GET \/github\/tool bytes=\d+-/.test(request))).toHaveLength(1);
+  expect(readdirSync(interrupted).toSorted()).toEqual(readdirSync(reference).toSorted());
 });

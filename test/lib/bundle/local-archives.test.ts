@@ -10,6 +10,6 @@ it.each([
   ],
   ['Debian cdrom:[Debian_12]/\nDebian file:/srv/debian/\nDebian http://a.test/d/\n', { debian: 'http://a.test/d' }],
   ['Debian-Backports http://a.test/debian/\n', {}],
-])('where a machine has its packages from: %j', (text, archives) => {
+])('parseIndexTargets returns the first HTTP(S) mirror of each archive in %j', (text, archives) => {
   expect(parseIndexTargets(text)).toEqual(archives);
 });

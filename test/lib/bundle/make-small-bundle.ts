@@ -8,8 +8,8 @@ import { pkg } from '../../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../../lib/resources/packages/package-repo.ts';
 import { kubernetes, rockyWithKey } from './rocky-system.ts';
 
-// A program, as it is to be killed: a bundle of one of each kind, for hosts of both families. Arguments: its folder, the address of
-// its sources, that of their registry, the sha256 of a release file, and the fingerprint of the key of Rocky Linux.
+// A separate program, so that a test can kill it. Creates a bundle with one artifact of each kind for both OS families.
+// Arguments: the folder, the source URL, the registry address, the binary's sha256 and the Rocky key's fingerprint.
 const [folder = '', url = '', registry = '', sha256 = '', fingerprint = ''] = process.argv.slice(2);
 const resources = [
   download('/usr/local/bin/tool', { urls: [`${url}/github/tool`], sha256 }),
@@ -19,18 +19,18 @@ const resources = [
   }),
   image(`${registry}/tool:1.0`),
 ];
-const wish = (system: System, name: string, version: string): SystemNeeds => ({
+const systemNeeds = (system: System, name: string, version: string): SystemNeeds => ({
   system,
   needs: [...resources, pkg(name, { version })].flatMap(({ needs }) => needs ?? []),
 });
-const wishes = [
-  wish({ family: 'debian', arch: 'amd64', archives: [] }, 'one', '1.0'),
-  wish(rockyWithKey(fingerprint), 'kubelet', '1.36.4'),
+const systems = [
+  systemNeeds({ family: 'debian', arch: 'amd64', archives: [] }, 'one', '1.0'),
+  systemNeeds(rockyWithKey(fingerprint), 'kubelet', '1.36.4'),
 ];
 const store = openStore(folder, { warn: (line) => process.stderr.write(`${line}\n`) });
-await makeBundle(store, wishes, {
+await makeBundle(store, systems, {
   override: '',
-  pathOf: (at) => at.slice(url.length + 1),
+  pathOf: (source) => source.slice(url.length + 1),
   urlsOf: (path) => [`${url}/${path}`],
   namesOf: (ref) => [ref],
 });

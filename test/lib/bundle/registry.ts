@@ -12,14 +12,14 @@ import { tempDir } from '../../support/resource-harness.ts';
 const run = promisify(execFile);
 
 export interface Registry {
-  /** `127.0.0.1:5000` */
+  /** Such as `127.0.0.1:5000`. */
   readonly address: string;
-  /** a HOME in which skopeo knows that it speaks HTTP */
+  /** A HOME directory in which skopeo is configured to use plain HTTP for the registry. */
   readonly home: string;
   readonly stop: () => Promise<unknown>;
 }
 
-/** Debian's own registry, with `tool:1.0` in it for two architectures. */
+/** Starts Debian's docker-registry with a multi-architecture image `tool:1.0`. */
 export async function startRegistry(): Promise<Registry> {
   const folder = await tempDir();
   const address = `127.0.0.1:${await freePort()}`;
@@ -30,10 +30,10 @@ log: { level: error }
 `;
   writeFileSync(join(folder, 'config.yml'), config);
   const child = spawn('docker-registry', ['serve', join(folder, 'config.yml')], { stdio: 'ignore' });
-  const ended = new Promise((done) => child.on('exit', done));
+  const exited = new Promise((resolve) => child.on('exit', resolve));
   const stop = (): Promise<unknown> => {
     child.kill();
-    return ended;
+    return exited;
   };
   onTestFinished(() => void stop());
   await waitForUrl(`http://${address}/v2/`);
@@ -41,35 +41,35 @@ log: { level: error }
   mkdirSync(join(home, '.config/containers'), { recursive: true });
   const insecure = `[[registry]]\nlocation = "${address}"\ninsecure = true\n`;
   writeFileSync(join(home, '.config/containers/registries.conf'), insecure);
-  const images = ['amd64', 'arm64', 's390x'].map((arch) => imageFor(join(folder, arch), arch));
+  const images = ['amd64', 'arm64', 's390x'].map((arch) => writeImage(join(folder, arch), arch));
   for (const { architecture } of images.map(({ platform }) => platform)) {
     const to = `docker://${address}/tool:${architecture}`;
     const args = ['copy', '--quiet', '--preserve-digests', `dir:${join(folder, architecture)}`, to];
     await run('skopeo', args, { env: { ...process.env, HOME: home } });
   }
-  await tag(address, images);
+  await pushIndex(address, images);
   return { address, home, stop };
 }
 
 const index = 'application/vnd.oci.image.index.v1+json';
 const oci = 'application/vnd.oci.image';
 
-async function tag(address: string, manifests: readonly object[]): Promise<void> {
+async function pushIndex(address: string, manifests: readonly object[]): Promise<void> {
   const body = JSON.stringify({ schemaVersion: 2, mediaType: index, manifests });
   const headers = { 'Content-Type': index };
   const { status } = await fetch(`http://${address}/v2/tool/manifests/1.0`, { method: 'PUT', headers, body });
-  if (status !== 201) throw new Error(`the registry does not take the index: ${status}`);
+  if (status !== 201) throw new Error(`the registry rejected the index: ${status}`);
 }
 
-/** An image in skopeo's layout `dir:`. @returns what an index says of it */
-function imageFor(folder: string, architecture: string) {
+/** Writes an image in skopeo's `dir:` layout, and returns its descriptor for an index. */
+function writeImage(folder: string, architecture: string) {
   mkdirSync(folder, { recursive: true });
   const put = (bytes: Buffer, mediaType: string) => {
     const hex = createHash('sha256').update(bytes).digest('hex');
     writeFileSync(join(folder, hex), bytes);
     return { mediaType, digest: `sha256:${hex}`, size: bytes.length };
   };
-  // An empty tar archive: two blocks of nothing.
+  // An empty tar archive is two zero blocks.
   const layer = Buffer.alloc(1024);
   const diffId = `sha256:${createHash('sha256').update(layer).digest('hex')}`;
   const config = { architecture, os: 'linux', rootfs: { type: 'layers', diff_ids: [diffId] } };
@@ -103,5 +103,5 @@ export async function waitForUrl(url: string): Promise<void> {
     if (isUp) return;
     await sleep(50);
   }
-  throw new Error(`nothing answers at ${url}`);
+  throw new Error(`no response from ${url}`);
 }

@@ -10,13 +10,13 @@ import { baseOs, kubernetes } from './rocky-system.ts';
 
 const run = promisify(execFile);
 
-/** Where a mirror of Rocky Linux has its repositories, and what signs them. */
+/** The files of a mirror by URL path, and the fingerprint of its signing key. */
 export interface RockyMirror {
   readonly files: Record<string, ServedFile>;
   readonly fingerprint: string;
 }
 
-const empty = ['AppStream', 'CRB', 'extras'].map((name) => `rocky/9/${name}/x86_64/os`);
+const emptyPaths = ['AppStream', 'CRB', 'extras'].map((name) => `rocky/9/${name}/x86_64/os`);
 
 const comps = `<?xml version="1.0" encoding="UTF-8"?>
 <comps><group><id>core</id><name>Core</name><description/><default>false</default><uservisible>false</uservisible><packagelist>
@@ -39,7 +39,7 @@ data:
 ...
 `;
 
-const ofDistribution: readonly FakePackage[] = [
+const rockyPackages: readonly FakePackage[] = [
   { name: 'policy', version: '1.0-1' },
   { name: 'fonts', version: '1.0-1' },
   { name: 'rocky-release', version: '9.7-1', provides: ['system-release(releasever) = 9'] },
@@ -50,53 +50,53 @@ const ofDistribution: readonly FakePackage[] = [
   { name: 'web', version: '3.0-1', head: ['ModularityLabel: web:3:1:c0ffee'] },
 ];
 
-const ofKubernetes: readonly FakePackage[] = [
+const kubernetesPackages: readonly FakePackage[] = [
   { name: 'kubelet', version: '1.36.4-150500.1.1', depends: ['socat'], program: 'echo kubelet of "$1"' },
   { name: 'kubelet', version: '1.36.5-150500.1.1' },
 ];
 
-/** A small Rocky Linux and a repository as pkgs.k8s.io has it, made on the spot, by their paths on a server. */
+/** Builds a minimal Rocky Linux mirror and a repository with the layout of pkgs.k8s.io. */
 export async function createRockyMirror(): Promise<RockyMirror> {
   const home = mkdtempSync(join(tmpdir(), 'kr-'));
   try {
-    return await madeIn(home);
+    return await buildMirror(home);
   } finally {
     await stopGpgAgent(home);
     rmSync(home, { recursive: true });
   }
 }
 
-async function madeIn(home: string): Promise<RockyMirror> {
-  const [ours, theirs] = [await createSigner(home, 'rocky'), await createSigner(home, 'obs')];
-  const own = await rpmRepository(join(home, 'rocky'), ofDistribution, ours);
-  writeFileSync(join(own, 'modules.yaml'), modules);
-  writeFileSync(join(own, 'comps.xml'), comps);
-  await run('modifyrepo_c', ['--mdtype=modules', join(own, 'modules.yaml'), join(own, 'repodata')]);
-  await run('modifyrepo_c', ['--mdtype=group', join(own, 'comps.xml'), join(own, 'repodata')]);
-  const nothing = await rpmRepository(join(home, 'nothing'), []);
-  for (const each of [own, nothing]) {
-    await ours.detachSign(join(each, 'repodata/repomd.xml'), join(each, 'repodata/repomd.xml.asc'));
+async function buildMirror(home: string): Promise<RockyMirror> {
+  const [rockySigner, kubernetesSigner] = [await createSigner(home, 'rocky'), await createSigner(home, 'obs')];
+  const baseRepo = await rpmRepository(join(home, 'rocky'), rockyPackages, rockySigner);
+  writeFileSync(join(baseRepo, 'modules.yaml'), modules);
+  writeFileSync(join(baseRepo, 'comps.xml'), comps);
+  await run('modifyrepo_c', ['--mdtype=modules', join(baseRepo, 'modules.yaml'), join(baseRepo, 'repodata')]);
+  await run('modifyrepo_c', ['--mdtype=group', join(baseRepo, 'comps.xml'), join(baseRepo, 'repodata')]);
+  const emptyRepo = await rpmRepository(join(home, 'empty'), []);
+  for (const repo of [baseRepo, emptyRepo]) {
+    await rockySigner.detachSign(join(repo, 'repodata/repomd.xml'), join(repo, 'repodata/repomd.xml.asc'));
   }
-  const others = await rpmRepository(join(home, 'kubernetes'), ofKubernetes, theirs);
-  const fingerprint = await fingerprintOf(home, 'rocky');
+  const kubernetesRepo = await rpmRepository(join(home, 'kubernetes'), kubernetesPackages, kubernetesSigner);
+  const fingerprint = await readFingerprint(home, 'rocky');
   const files = {
-    ...serveFolder(own, baseOs),
-    ...Object.assign({}, ...empty.map((path) => serveFolder(nothing, path))),
-    ...serveFolder(others, kubernetes),
-    '/rocky/RPM-GPG-KEY-Rocky-9': keyOf(ours),
-    [`/${kubernetes}/repodata/repomd.xml.key`]: keyOf(theirs),
+    ...serveFolder(baseRepo, baseOs),
+    ...Object.assign({}, ...emptyPaths.map((path) => serveFolder(emptyRepo, path))),
+    ...serveFolder(kubernetesRepo, kubernetes),
+    '/rocky/RPM-GPG-KEY-Rocky-9': serveKey(rockySigner),
+    [`/${kubernetes}/repodata/repomd.xml.key`]: serveKey(kubernetesSigner),
   };
   return { files, fingerprint };
 }
 
-const keyOf = ({ armored }: Signer): ServedFile => ({ body: Buffer.from(armored) });
+const serveKey = ({ armored }: Signer): ServedFile => ({ body: Buffer.from(armored) });
 
-async function fingerprintOf(home: string, name: string): Promise<string> {
+async function readFingerprint(home: string, name: string): Promise<string> {
   const { stdout } = await run('gpg', ['--homedir', home, '--with-colons', '--list-keys', name]);
   return /^fpr:+([0-9A-F]+):/m.exec(stdout)?.[1] ?? '';
 }
 
-/** The files below a folder, by the paths that they have on a server below `path`. */
+/** Returns the files under a folder, keyed by their URL paths under `path`. */
 export const serveFolder = (folder: string, path: string): Record<string, ServedFile> =>
   Object.fromEntries(
     readdirSync(folder, { recursive: true })

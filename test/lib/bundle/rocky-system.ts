@@ -4,7 +4,7 @@ import { parseSystem } from '../../../lib/bundle/systems.ts';
 export const baseOs = 'rocky/9/BaseOS/x86_64/os';
 export const kubernetes = 'kubernetes/v1.36/rpm';
 
-/** Rocky Linux 9 with another key than its own. */
+/** Returns Rocky Linux 9 with a test key in place of the official one. */
 export function rockyWithKey(fingerprint: string): System {
   const system = parseSystem('rocky9/amd64');
   if (system?.family !== 'rhel') throw new Error('no such system');

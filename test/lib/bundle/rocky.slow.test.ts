@@ -18,12 +18,12 @@ import { converge, tempDir } from '../../support/resource-harness.ts';
 import { createRockyMirror, type RockyMirror, serveFolder } from './rocky-mirror.ts';
 import { baseOs, kubernetes, rockyWithKey } from './rocky-system.ts';
 
-let made: RockyMirror;
+let mirror: RockyMirror;
 beforeAll(async () => {
-  made = await createRockyMirror();
+  mirror = await createRockyMirror();
 }, 60_000);
 
-const wishes = (url: string) => [
+const declareResources = (url: string) => [
   packageRepo('kubernetes', {
     rpm: { baseurl: `${url}/${kubernetes}/`, key: { url: `${url}/${kubernetes}/repodata/repomd.xml.key` } },
   }),
@@ -31,89 +31,93 @@ const wishes = (url: string) => [
   pkg('kubelet', { version: '1.36.4', hold: true }),
 ];
 
-/** A bundle for hosts of Rocky Linux, from a mirror with these files. @returns its paths */
-async function bundled(
+/** Creates a Rocky Linux bundle from a mirror with these files, and returns its paths. */
+async function createBundle(
   folder: string,
   files: Record<string, ServedFile>,
-  more: Needs = {},
+  extraNeeds: Needs = {},
 ): Promise<readonly string[]> {
   const { url } = await serve(files);
   const store = openStore(folder, { warn: () => undefined, stallSeconds: 2 });
-  const needs = [...wishes(url).flatMap((each) => each.needs ?? []), more];
-  await makeBundle(store, [{ system: rockyWithKey(made.fingerprint), needs }], {
+  const needs = [...declareResources(url).flatMap((resource) => resource.needs ?? []), extraNeeds];
+  await makeBundle(store, [{ system: rockyWithKey(mirror.fingerprint), needs }], {
     override: '',
-    pathOf: (at) => at.slice(url.length + 1),
+    pathOf: (source) => source.slice(url.length + 1),
     urlsOf: (path) => [`${url}/${path}`],
     namesOf: (ref) => [ref],
   });
   return [...store.lock().keys()].toSorted();
 }
 
-describe('a bundle for hosts of the RHEL kind', { timeout: 60_000 }, () => {
-  it('has what dnf chooses there, and a host that trusts the usual keys alone installs from it', async () => {
+describe('a bundle for RHEL-family hosts', { timeout: 60_000 }, () => {
+  it('contains the packages that dnf resolves, and a host installs them with signature checks on', async () => {
     const folder = join(await tempDir(), 'a bundle');
-    const answers: string[] = [];
+    const outputs: string[] = [];
     const images: Needs['images'] = async ({ output }) => {
-      answers.push(await output('kubelet', ['a test'], ''));
+      outputs.push(await output('kubelet', ['a test'], ''));
       return [];
     };
-    const paths = await bundled(folder, made.files, { images });
+    const paths = await createBundle(folder, mirror.files, { images });
     expect(paths.filter((path) => path.endsWith('.rpm'))).toEqual([
       `${kubernetes}/noarch/kubelet-1.36.4-150500.1.1.noarch.rpm`,
-      // What every installation has, …
+      // The base installation.
       `${baseOs}/noarch/policy-1.0-1.noarch.rpm`,
       `${baseOs}/noarch/rocky-release-9.7-1.noarch.rpm`,
       `${baseOs}/noarch/socat-1.8-1.noarch.rpm`,
-      // … and what is needed where that is. Nothing that is only recommended, …
+      // A conditional dependency. Weak dependencies are excluded.
       `${baseOs}/noarch/socat-selinux-1.8-1.noarch.rpm`,
-      // … and no stream of a module that nobody has turned on.
+      // The non-modular version, because the module stream is not enabled.
       `${baseOs}/noarch/web-1.0-1.noarch.rpm`,
     ]);
-    expect(answers).toEqual(['kubelet of a test\n']);
+    expect(outputs).toEqual(['kubelet of a test\n']);
     expect(await verifyBundle(folder)).toEqual([]);
 
     const { url } = await serve(serveFolder(folder, ''));
-    const box = await packageSandbox();
+    const sandbox = await packageSandbox();
     const key = readFileSync(join(folder, 'rocky/RPM-GPG-KEY-Rocky-9'), 'utf8');
-    await box.inside(sh`
+    await sandbox.inside(sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf /etc/pki/rpm-gpg
 printf '[main]\ngpgcheck=1\nbest=True\nskip_if_unavailable=False\n' >/etc/dnf/dnf.conf
 printf %s ${key} >/etc/pki/rpm-gpg/RPM-GPG-KEY-Rocky-9`);
     const { resources } = await planRole(packageRepos({ rocky: `${url}/rocky` }), { family: 'rhel' });
-    const [own, extras] = resources;
-    if (own === undefined || extras === undefined) throw new Error('no repositories are configured');
-    for (const each of [own, extras]) await converge('dash', each, box);
-    await box.inside(sh`dnf -y --releasever=9 install rocky-release policy`);
-    for (const each of wishes(url)) await converge('dash', each, box);
+    const [base, extras] = resources;
+    if (base === undefined || extras === undefined) throw new Error('no repositories are configured');
+    for (const repo of [base, extras]) await converge('dash', repo, sandbox);
+    await sandbox.inside(sh`dnf -y --releasever=9 install rocky-release policy`);
+    for (const resource of declareResources(url)) await converge('dash', resource, sandbox);
     expect(
-      (await box.inside(sh`rpm -qa --qf '%{NAME}-%{VERSION}\n' | grep -v ^gpg | sort`)).trim().split('\n'),
+      (await sandbox.inside(sh`rpm -qa --qf '%{NAME}-%{VERSION}\n' | grep -v ^gpg | sort`)).trim().split('\n'),
     ).toEqual(['kubelet-1.36.4', 'policy-1.0', 'rocky-release-9.7', 'socat-1.8', 'socat-selinux-1.8', 'web-1.0']);
   });
 
-  it('what its sources have wrong is refused and named, and the same command goes on when they are well', async () => {
+  it('rejects a wrong key, checksum or signature, and resumes once the mirror is correct', async () => {
     const folder = await tempDir();
-    const refusal = async (wrong: Record<string, ServedFile>) => {
-      const error = await bundled(folder, { ...made.files, ...wrong }).catch((each: unknown) => each);
+    const bundleError = async (overrides: Record<string, ServedFile>) => {
+      const error = await createBundle(folder, { ...mirror.files, ...overrides }).catch((thrown: unknown) => thrown);
       return error instanceof KonvergeError ? `${error.message}\n${error.details.said}` : String(error);
     };
-    const other = (path: string): ServedFile => made.files[path] ?? { status: 404 };
-    expect(await refusal({ '/rocky/RPM-GPG-KEY-Rocky-9': other(`/${kubernetes}/repodata/repomd.xml.key`) })).toMatch(
-      `rocky/RPM-GPG-KEY-Rocky-9 is not the key ${made.fingerprint}`,
+    const fileAt = (path: string): ServedFile => mirror.files[path] ?? { status: 404 };
+    expect(
+      await bundleError({ '/rocky/RPM-GPG-KEY-Rocky-9': fileAt(`/${kubernetes}/repodata/repomd.xml.key`) }),
+    ).toMatch(`rocky/RPM-GPG-KEY-Rocky-9 is not the key ${mirror.fingerprint}`);
+    const lists = Object.keys(mirror.files).filter(
+      (path) => path.includes('BaseOS') && path.endsWith('primary.xml.gz'),
     );
-    const lists = Object.keys(made.files).filter((path) => path.includes('BaseOS') && path.endsWith('primary.xml.gz'));
-    expect(await refusal({ [lists[0] ?? '']: other(`/${baseOs}/repodata/repomd.xml`) })).toMatch(
-      /primary\.xml\.gz: no source gave it\n.*: its sha256 is/,
+    expect(await bundleError({ [lists[0] ?? '']: fileAt(`/${baseOs}/repodata/repomd.xml`) })).toMatch(
+      /primary\.xml\.gz: download failed from every source\n.*: checksum mismatch/,
     );
     const signature = '/rocky/9/extras/x86_64/os/repodata/repomd.xml.asc';
-    expect(await refusal({ [`/${baseOs}/repodata/repomd.xml.asc`]: other(signature) })).toMatch(
-      /BaseOS\/x86_64\/os\/repodata\/repomd\.xml: its signature is not good\n[^]*BAD signature/,
+    expect(await bundleError({ [`/${baseOs}/repodata/repomd.xml.asc`]: fileAt(signature) })).toMatch(
+      /BaseOS\/x86_64\/os\/repodata\/repomd\.xml: invalid signature\n[^]*BAD signature/,
     );
     const unsigned = await rpmRepository(await tempDir(), [{ name: 'kubelet', version: '1.36.4-150500.1.1' }]);
-    expect(await refusal(serveFolder(unsigned, kubernetes))).toMatch(
-      /hosts would refuse them\n.*kubelet-1\.36\.4-150500\.1\.1\.noarch\.rpm: digests SIGNATURES NOT OK/,
+    expect(await bundleError(serveFolder(unsigned, kubernetes))).toMatch(
+      /hosts would reject them\n.*kubelet-1\.36\.4-150500\.1\.1\.noarch\.rpm: digests SIGNATURES NOT OK/,
     );
     rmSync(join(folder, kubernetes), { recursive: true });
-    expect(await bundled(folder, made.files)).toContain(`${kubernetes}/noarch/kubelet-1.36.4-150500.1.1.noarch.rpm`);
+    expect(await createBundle(folder, mirror.files)).toContain(
+      `${kubernetes}/noarch/kubelet-1.36.4-150500.1.1.noarch.rpm`,
+    );
   });
 });

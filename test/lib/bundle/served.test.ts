@@ -19,13 +19,13 @@ const run = promisify(execFile);
 
 beforeAll(() => void containerdBinDir(), 120_000);
 
-/** nginx as the role configures it, for this folder. @returns its address */
-async function served(folder: string): Promise<string> {
+/** Serves the folder with the mirror role's nginx configuration, and returns the address. */
+async function startMirror(folder: string): Promise<string> {
   const port = await freePort();
   const text = plannedContent(await planRole(mirror({ folder, port })), '/etc/nginx/konverge-mirror.conf');
   const home = await tempDir();
   writeFileSync(join(home, 'nginx.conf'), text.replace('/run/konverge-mirror.pid', join(home, 'pid')));
-  // It reads as www-data.
+  // nginx reads the files as www-data.
   chmodSync(folder, 0o755);
   const child = spawn('nginx', ['-c', join(home, 'nginx.conf')], { stdio: 'ignore' });
   onTestFinished(() => void child.kill());
@@ -33,30 +33,30 @@ async function served(folder: string): Promise<string> {
   return `127.0.0.1:${port}`;
 }
 
-it('an image of a bundle is pulled from a plain web server, under the name and digest that upstream gave it', async () => {
+it('a bundled image can be pulled from nginx under its upstream name and digest', async () => {
   const { address, home, stop } = await startRegistry();
   const folder = await tempDir();
-  const said: string[] = [];
-  const store = openStore(folder, { warn: (line) => said.push(line) });
+  const warnings: string[] = [];
+  const store = openStore(folder, { warn: (line) => warnings.push(line) });
   const ref = `${address}/tool:1.0`;
   vi.stubEnv('HOME', home);
   await fetchImage(store, { ref, names: ['127.0.0.1:1/tool:1.0', ref], archs: ['amd64', 'arm64'] });
   writeChecksums(folder, store.lock());
-  expect(said).toEqual([
-    expect.stringMatching(/^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; the next source/),
+  expect(warnings).toEqual([
+    expect.stringMatching(/^127.*: 127\.0\.0\.1:1\/tool:1\.0: .*connection refused; used the next source/),
   ]);
 
-  const mirrored = await served(folder);
+  const mirrorAddress = await startMirror(folder);
   const inspect = (from: string) =>
     run('skopeo', ['inspect', '--tls-verify=false', '--raw', `docker://${from}`], {
       env: { ...process.env, HOME: home },
     });
   const original = await inspect(ref);
-  expect(await inspect(`${mirrored}/${ref.replace(':', '_')}`)).toEqual(original);
+  expect(await inspect(`${mirrorAddress}/${ref.replace(':', '_')}`)).toEqual(original);
 
-  // The registry's own name, and nobody who answers to it but the bundle.
+  // With the registry stopped, only the bundle can serve its name.
   await stop();
-  const registries = { _default: { mirrors: [`http://${mirrored}`] } };
+  const registries = { _default: { mirrors: [`http://${mirrorAddress}`] } };
   const settings = { version: '1.6.33', source: sources, sandboxImage: 'pause.example/pause:3.9', registries };
   const toml = plannedContent(await planRole(containerd(settings)), '/etc/containerd/certs.d/_default/hosts.toml');
   const hosts = join(await tempDir(), 'certs.d');
@@ -66,21 +66,21 @@ it('an image of a bundle is pulled from a plain web server, under the name and d
   for (const platform of ['linux/amd64', 'linux/arm64']) {
     await ctr('content', 'fetch', '--platform', platform, '--hosts-dir', hosts, ref);
   }
-  const held = await ctr('content', 'ls', '-q');
+  const content = await ctr('content', 'ls', '-q');
   const digests = [...store.lock().keys()].flatMap(
     (path) => /(?:blobs|manifests)\/([0-9a-f]{64})/.exec(path)?.[1] ?? [],
   );
   expect(digests).toHaveLength(6);
-  expect(held.trim().split('\n').toSorted()).toEqual(digests.map((hex) => `sha256:${hex}`).toSorted());
+  expect(content.trim().split('\n').toSorted()).toEqual(digests.map((hex) => `sha256:${hex}`).toSorted());
 });
 
-it('a host with a damaged bundle is refused, and each file is named', async () => {
+it('bundle-verify refuses an incomplete or corrupt bundle and lists the affected files', async () => {
   const folder = await tempDir();
   const { resources } = await planRole(bundleVerify({ folder }));
-  const [whole] = resources;
-  if (whole === undefined) throw new Error('the role looks at nothing');
-  const refusal = async () => whole.refuse?.(await probeOn('dash', whole))?.message;
-  expect(await refusal()).toBe(`there is no finished bundle in ${folder}`);
+  const [resource] = resources;
+  if (resource === undefined) throw new Error('the role has no resources');
+  const refusal = async () => resource.refuse?.(await probeOn('dash', resource))?.message;
+  expect(await refusal()).toBe(`no complete bundle found in ${folder}`);
   const store = openStore(folder, { warn: () => undefined });
   for (const name of ['a', 'b', 'c']) {
     writeFileSync(join(folder, 'new'), name);

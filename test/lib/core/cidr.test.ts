@@ -11,7 +11,7 @@ import {
   parseCidr,
 } from '../../../lib/core/cidr.ts';
 
-/** A generator with a seed (mulberry32), so that a failure can be repeated. */
+/** A seeded generator (mulberry32), so that failures are reproducible. */
 function random(seed: number): () => number {
   let state = seed;
   return () => {
@@ -31,19 +31,19 @@ const cases = Array.from({ length: 500 }, () => ({
 }));
 
 function cidr(address: number, prefix: number): Cidr {
-  const found = parseCidr(`${formatAddress(address)}/${prefix}`);
-  if (found === undefined) throw new Error('not parsed');
-  return found;
+  const parsed = parseCidr(`${formatAddress(address)}/${prefix}`);
+  if (parsed === undefined) throw new Error('not parsed');
+  return parsed;
 }
 
-/** The slow way: the first bits as text. */
+/** A reference implementation that returns the leading bits as a string. */
 const bits = (address: number, count: number): string => address.toString(2).padStart(32, '0').slice(0, count);
 
-test('an address survives being written and read', () => {
+test('parseAddress inverts formatAddress', () => {
   for (const { address } of cases) expect(parseAddress(formatAddress(address))).toBe(address);
 });
 
-test('a network is its first bits', () => {
+test('a network contains exactly the addresses that share its prefix', () => {
   for (const { address, prefix, other } of cases) {
     const network = cidr(address, prefix);
     expect(bits(network.first, prefix)).toBe(bits(address, prefix));
@@ -55,7 +55,7 @@ test('a network is its first bits', () => {
   }
 });
 
-test('networks overlap when the shorter prefix is the same', () => {
+test('networks overlap if they agree on the shorter prefix', () => {
   let overlapping = 0;
   for (const { address, prefix, other, otherPrefix } of cases) {
     const shared = Math.min(prefix, otherPrefix);
@@ -68,26 +68,26 @@ test('networks overlap when the shorter prefix is the same', () => {
 });
 
 test.each(['', '1.2.3', '1.2.3.4.5', '1.2.3.256', '01.2.3.4', '1.2.3.x', ' 1.2.3.4', '1.2.3.-4', '1e1.2.3.4'])(
-  "'%s' is no address",
+  "parseAddress rejects '%s'",
   (text) => {
     expect(parseAddress(text)).toBeUndefined();
   },
 );
 
 test.each(['10.0.0.0', '10.0.0.0/', '10.0.0.0/33', '10.0.0.0/-1', '10.0.0.0/8/8', '10.0.0/8', '/8', '10.0.0.0/08'])(
-  "'%s' is no network",
+  "parseCidr rejects '%s'",
   (text) => {
     expect(parseCidr(text)).toBeUndefined();
   },
 );
 
-test("the article's pod network is not what it says", () => {
+test('parseCidr flags host bits, and formatNetwork clears them', () => {
   const pods = cidr(parseAddress('10.96.0.0') ?? 0, 8);
   expect(pods).toMatchObject({ text: '10.96.0.0/8', hostBits: true });
   expect(formatNetwork(pods)).toBe('10.0.0.0/8');
 });
 
-test('addresses no host can have', () => {
+test('the first and last addresses are reserved, except in a /31', () => {
   const network = cidr(parseAddress('192.168.10.0') ?? 0, 24);
   expect(isReservedAddress(network, network.first)).toBe(true);
   expect(isReservedAddress(network, network.last)).toBe(true);
@@ -96,7 +96,7 @@ test('addresses no host can have', () => {
   expect(isReservedAddress(pair, pair.first)).toBe(false);
 });
 
-test('the nth address of a network', () => {
+test('addressAt returns the nth address, or undefined past the end', () => {
   const services = cidr(parseAddress('172.16.0.0') ?? 0, 16);
   expect(addressAt(services, 10)).toBe('172.16.0.10');
   expect(addressAt(services, 2 ** 16)).toBeUndefined();

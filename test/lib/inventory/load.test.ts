@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
@@ -8,6 +8,7 @@ import { defineInventory, groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventory } from '../../../lib/inventory/load.ts';
 import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
+import type { HostEntry } from '../../../lib/inventory/types.ts';
 import { createInventoryFolder, loadFromFolder, rejectionMessage } from '../../support/inventory.ts';
 
 const schema = z.strictObject({
@@ -17,7 +18,7 @@ const schema = z.strictObject({
   pass: secretString().optional(),
 });
 
-const small = (
+const createFixture = (
   files: Readonly<Record<string, string>>,
   check?: Parameters<typeof groupVars<z.output<typeof schema>>>[2],
 ) => {
@@ -37,8 +38,8 @@ describe('precedence', () => {
     'notes.txt': 'not read',
   };
 
-  test('all, groups in order, the host, the command line; maps merge and lists replace', async () => {
-    const { folder, definition } = small(files);
+  test('applies all.yaml, groups in order, host vars and -e; maps merge and lists replace', async () => {
+    const { folder, definition } = createFixture(files);
     const [a, b] = (await loadFromFolder(folder, definition)).hosts;
     expect(a?.vars).toEqual({ level: 'small', map: { x: 1, y: 2, z: 3 }, list: ['c'] });
     expect(b?.vars).toEqual({ level: 'host', map: { x: 1, y: 2, z: 1 }, list: ['a', 'b'] });
@@ -49,8 +50,8 @@ describe('precedence', () => {
     });
   });
 
-  test('every var knows where it comes from', async () => {
-    const { folder, definition } = small({ ...files, '/hosts.ts': "hosts: {\n  a: {},\n  'b': {},\n}" });
+  test('showVars gives the origin of every var', async () => {
+    const { folder, definition } = createFixture({ ...files, '/hosts.ts': "hosts: {\n  a: {},\n  'b': {},\n}" });
     const shown = (await loadFromFolder(folder, definition, { overrides: await parseOverrides(['map.x=5']) })).showVars(
       'b',
     );
@@ -61,11 +62,11 @@ describe('precedence', () => {
       'map.z 1 group_vars/all.yaml:2:20',
       'list ["a","b"] group_vars/all.yaml:3:1',
     ]);
-    expect((await loadFromFolder(folder, definition)).showVars('nobody')).toBeUndefined();
+    expect((await loadFromFolder(folder, definition)).showVars('missing')).toBeUndefined();
   });
 
-  test('defaults and secrets are shown as such', async () => {
-    const { folder, definition } = small({ 'all.yaml': 'pass: open-sesame\n' });
+  test('showVars marks defaults and masks secrets', async () => {
+    const { folder, definition } = createFixture({ 'all.yaml': 'pass: open-sesame\n' });
     expect((await loadFromFolder(folder, definition)).showVars('a')).toEqual([
       { path: 'level', value: '"none"', origin: 'default' },
       { path: 'map', value: '{}', origin: 'default' },
@@ -74,18 +75,18 @@ describe('precedence', () => {
     ]);
   });
 
-  test.each([['pass=open-sesame'], ['{ pass: open-sesame }']])('a secret is not taken from -e %s', async (text) => {
-    const { folder, definition } = small({});
+  test.each([['pass=open-sesame'], ['{ pass: open-sesame }']])('rejects a secret in -e %s', async (text) => {
+    const { folder, definition } = createFixture({});
     const message = await rejectionMessage(
       loadFromFolder(folder, definition, { overrides: await parseOverrides([text]) }),
     );
-    expect(message).toContain('pass: is a secret, and on the command line all users of this machine can read it');
+    expect(message).toContain('pass: is a secret, and every user of this machine can read the command line');
     expect(message).toContain("-e 'pass=!env NAME'");
     expect(message).not.toContain('sesame');
   });
 
-  test('a secret is taken from a file and from the environment that -e names', async () => {
-    const { folder, definition } = small({ '/mine.yaml': 'pass: open-sesame\n' });
+  test('accepts a secret from -e @file and from -e with !env', async () => {
+    const { folder, definition } = createFixture({ '/mine.yaml': 'pass: open-sesame\n' });
     for (const text of ['pass=!env PASS', '{ pass: !env PASS }', `@${folder}/mine.yaml`]) {
       const overrides = await parseOverrides([text], { PASS: 'open-sesame' });
       const pass = (await loadFromFolder(folder, definition, { overrides })).hosts[0]?.vars.pass;
@@ -93,8 +94,8 @@ describe('precedence', () => {
     }
   });
 
-  test('what comes from the environment is never shown, secret or not', async () => {
-    const { folder, definition } = small({ 'all.yaml': 'level: !env L\npass: !env P\n' });
+  test('masks every value from the environment', async () => {
+    const { folder, definition } = createFixture({ 'all.yaml': 'level: !env L\npass: !env P\n' });
     const loaded = await loadFromFolder(folder, definition, { env: { L: 'abc', P: 'very-secret' } });
     expect(loaded.showVars('a')?.[0]).toEqual({
       path: 'level',
@@ -107,29 +108,29 @@ describe('precedence', () => {
 });
 
 describe('problems', () => {
-  test('all of them at once, in file order, each once, with the hosts that have it', async () => {
-    const { folder, definition } = small({
+  test('reports every problem once, in file order, with the affected hosts', async () => {
+    const { folder, definition } = createFixture({
       'all.yaml': 'level: 1\nmap: []\n',
       'small2.yaml': 'list: x\nleval: y\n',
       'stray.yaml': 'a: 1\n',
     });
-    const error = await rejectionOf(loadFromFolder(folder, definition));
+    const error = await catchRejection(loadFromFolder(folder, definition));
     expect(error.code).toBe('BadInput');
     expect(error.details.touched).toBe(false);
     expect(error.message).toBe(`5 problems in the inventory, nothing was contacted:
-  group_vars/all.yaml:1:1  level: is a number where text is wanted (a)
-      fix: write it in quotes: '1'
-  group_vars/all.yaml:2:1  map: is a list where a map is wanted
-      fix: write a map
-  group_vars/small2.yaml:1:1  list: is text where a list is wanted (a)
-      fix: write a list
+  group_vars/all.yaml:1:1  level: expected a string, got a number (a)
+      fix: quote it: '1'
+  group_vars/all.yaml:2:1  map: expected a map, got a list
+      fix: set it to a map
+  group_vars/small2.yaml:1:1  list: expected a list, got a string (a)
+      fix: set it to a list
   group_vars/small2.yaml:2:1  leval: no such var (a)
       fix: did you mean 'level'?
-  group_vars/stray.yaml  belongs to no group, so its vars would reach no host
-      fix: files of this inventory's groups: all.yaml, big-ones.yaml, small2.yaml`);
+  group_vars/stray.yaml  matches no group, so its vars would apply to no host
+      fix: rename it to one of all.yaml, big-ones.yaml, small2.yaml`);
   });
 
-  test('many hosts are counted', async () => {
+  test('abbreviates a long list of hosts', async () => {
     const names = ['h1', 'h2', 'h3', 'h4', 'h5', 'h6'] as const;
     const definition = defineInventory({
       vars: groupVars('group_vars', schema),
@@ -142,8 +143,8 @@ describe('problems', () => {
     expect(message).toContain('(h1, h2, h3, h4 and 2 more)');
   });
 
-  test('the cross-check runs when every host is right, and points at vars and hosts', async () => {
-    const { folder, definition } = small({ 'all.yaml': 'level: all\n', '/hosts.ts': 'a: 1\nb: 2\n' }, () => [
+  test('runs the cross-host check only if every host is valid, and locates its results', async () => {
+    const { folder, definition } = createFixture({ 'all.yaml': 'level: all\n', '/hosts.ts': 'a: 1\nb: 2\n' }, () => [
       { path: [], message: 'whole', fix: 'all of it' },
       { path: [], host: 'b', message: 'of b', fix: 'b' },
       { path: ['level'], host: 'b', message: 'level of b', fix: 'less' },
@@ -164,76 +165,91 @@ describe('problems', () => {
       fix: b
   hosts.ts:2:1  level: level of b (b)
       fix: less`);
-    const { folder: broken } = small({ 'all.yaml': 'level: 1\n' });
+    const { folder: broken } = createFixture({ 'all.yaml': 'level: 1\n' });
     expect(await rejectionMessage(loadFromFolder(broken, definition))).toContain('1 problem in the inventory');
   });
 
-  test('a folder that is not there', async () => {
-    const { definition } = small({});
+  test('reports a missing vars folder', async () => {
+    const { definition } = createFixture({});
     const message = await rejectionMessage(loadInventory(definition, { file: '/nowhere/at/all/hosts.ts' }));
     expect(message).toContain('/nowhere/at/all/group_vars  cannot be read: ENOENT');
   });
 
-  test('two files for one group', async () => {
-    const { folder, definition } = small({ 'all.yaml': '', 'all.yml': '' });
+  test('rejects two files for one group', async () => {
+    const { folder, definition } = createFixture({ 'all.yaml': '', 'all.yml': '' });
     expect(await rejectionMessage(loadFromFolder(folder, definition))).toContain(
-      'all.yml  stands for the same group as group_vars/all.yaml',
+      'all.yml  is for the same group as group_vars/all.yaml',
     );
   });
 
-  test('paths outside the working directory are whole', async () => {
-    const { folder, definition } = small({ 'all.yaml': 'x: 1\n' });
+  test('prints absolute paths for files outside the working directory', async () => {
+    const { folder, definition } = createFixture({ 'all.yaml': 'x: 1\n' });
     const message = await rejectionMessage(loadInventory(definition, { file: join(folder, 'hosts.ts') }));
     expect(message).toContain(`${folder}/group_vars/all.yaml:1:1`);
   });
 });
 
 describe('hosts and groups', () => {
-  // As a file that nobody has compiled may have them.
+  // hosts.ts may run without a type check.
   const definition = {
     vars: groupVars('group_vars', schema),
     hosts: {
       Bad_Name: { address: '1' },
-      ok: { address: '1', ssh: { port: 0 }, patience: 0.5 },
+      ok: { address: '1', ssh: { port: 0 }, timeoutMultiplier: 0.5 },
       twin: { address: '2' },
     },
-    groups: { all: ['ok'], ok: ['okk', 'twin', 'twin'], 'no group': ['nobody'] },
+    groups: { all: ['ok'], ok: ['okk', 'twin', 'twin'], 'no group': ['missing'] },
   };
 
-  test('are checked by themselves', async () => {
+  test('reports invalid names, addresses, ports and group members', async () => {
     expect(
       (await rejectionMessage(loadFromFolder(createInventoryFolder({}), definition))).split('\n').slice(1),
     ).toEqual([
-      "  hosts.ts  'Bad_Name' is no host name",
-      '      fix: use lower case letters, digits and -',
-      '  hosts.ts  ok has the address 1, and so has Bad_Name',
+      "  hosts.ts  'Bad_Name' is not a valid host name",
+      '      fix: use lowercase letters, digits and hyphens',
+      '  hosts.ts  ok and Bad_Name have the same address 1',
       '      fix: give each host its own',
-      '  hosts.ts  ok: ssh.port 0 is no port',
-      '      fix: write the port that sshd listens on; 22 is the default',
-      '  hosts.ts  ok: patience 0.5 is no whole number from 1 on',
-      '      fix: write 5 for five times the time',
-      "  hosts.ts  'all' is every host and cannot be defined",
-      '      fix: leave it out',
-      "  hosts.ts  'ok' is a host and a group",
+      '  hosts.ts  ok: ssh.port 0 is not a valid port',
+      "      fix: set sshd's port; the default is 22",
+      '  hosts.ts  ok: timeoutMultiplier 0.5 is not a positive integer',
+      '      fix: set it to 5, for example, to make all timeouts five times longer',
+      "  hosts.ts  the group 'all' is built in and cannot be defined",
+      '      fix: remove it',
+      "  hosts.ts  'ok' is both a host and a group",
       '      fix: rename one of them',
-      "  hosts.ts  group ok: no host is named 'okk'",
+      "  hosts.ts  group ok: unknown host 'okk'",
       "      fix: did you mean 'ok'?",
-      '  hosts.ts  group ok names twin twice',
-      '      fix: name it once',
-      "  hosts.ts  'no group' is no group name",
+      '  hosts.ts  group ok lists twin twice',
+      '      fix: remove the duplicate',
+      "  hosts.ts  'no group' is not a valid group name",
       '      fix: use letters and digits',
-      "  hosts.ts  group no group: no host is named 'nobody'",
-      '      fix: name it under hosts, or take it out here',
+      "  hosts.ts  group no group: unknown host 'missing'",
+      '      fix: add it to hosts, or remove it from the group',
     ]);
   });
 
-  test('there is one at least', async () => {
+  test('rejects an inventory without hosts', async () => {
     const empty = { vars: definition.vars, hosts: {}, groups: {} };
     expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), empty))).toContain('there are no hosts');
   });
 
-  test('ssh and become as given, else the defaults', async () => {
-    const { folder, definition: two } = small({});
+  test('sets timeoutMultiplier under both names, and warns only about the deprecated key patience', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const loadHost = async (keys: Pick<HostEntry, 'timeoutMultiplier' | 'patience'>) => {
+      const hosts = { a: { address: '10.0.0.1', ...keys } };
+      return (await loadFromFolder(createInventoryFolder({}), { vars: definition.vars, hosts, groups: {} })).hosts[0];
+    };
+    expect(await loadHost({ timeoutMultiplier: 3 })).toMatchObject({ timeoutMultiplier: 3, patience: 3 });
+    expect(warn).not.toHaveBeenCalled();
+    expect(await loadHost({ patience: 5 })).toMatchObject({ timeoutMultiplier: 5, patience: 5 });
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/patience.*timeoutMultiplier/), 'DeprecationWarning']]);
+    expect(await loadHost({ timeoutMultiplier: 3, patience: 5 })).toMatchObject({ timeoutMultiplier: 3, patience: 3 });
+    expect(await rejectionMessage(loadHost({ patience: 0 }))).toContain('timeoutMultiplier 0 is not');
+  });
+
+  test('keeps ssh and become settings, and fills in defaults', async () => {
+    const { folder, definition: two } = createFixture({});
     const hosts = { ...two.hosts, b: { address: '10.0.0.2', ssh: { port: 22 }, become: { method: 'none' as const } } };
     const [a, b] = (await loadFromFolder(folder, { ...two, hosts })).hosts;
     expect(a).toMatchObject({ ssh: {}, become: { method: 'auto' }, groups: ['bigOnes', 'small2'] });
@@ -241,7 +257,7 @@ describe('hosts and groups', () => {
   });
 });
 
-describe('the cluster that a playbook sees', () => {
+describe('createCluster', () => {
   const definition = defineInventory({
     vars: groupVars('group_vars', schema),
     hosts: { a: { address: '1' }, b: { address: '2' }, c: { address: '3' } },
@@ -250,48 +266,48 @@ describe('the cluster that a playbook sees', () => {
   const cluster = async () => createCluster(await loadFromFolder(createInventoryFolder({}), definition));
   const names = (hosts: readonly { readonly name: string }[]) => hosts.map(({ name }) => name).join('');
 
-  test('a union is in inventory order, each host once', async () => {
+  test('group returns the union in inventory order, without duplicates', async () => {
     expect(names((await cluster()).group('one').hosts)).toBe('ac');
     expect(names((await cluster()).group('two', 'one').hosts)).toBe('abc');
     expect(names((await cluster()).all.hosts)).toBe('abc');
   });
 
-  test('first and rest', async () => {
+  test('first and rest split a host set', async () => {
     expect(names((await cluster()).all.first.hosts)).toBe('a');
     expect(names((await cluster()).all.rest.rest.hosts)).toBe('c');
     expect((await cluster()).group('none').first.rest.hosts).toEqual([]);
   });
 
-  test('a host that is leaving is in no group, and beside them', async () => {
+  test('lists a leaving host only in leaving, and rejects an unknown state', async () => {
     const hosts = { ...definition.hosts, b: { address: '2', state: 'leaving' as const } };
     const { all, group, leaving } = createCluster(
       await loadFromFolder(createInventoryFolder({}), { ...definition, hosts }),
     );
     expect([names(all.hosts), names(group('one', 'two').hosts), names(leaving.hosts)]).toEqual(['ac', 'ac', 'b']);
     const typo = { ...definition, hosts: { ...hosts, b: { address: '2', state: 'leavin' } } };
-    // @ts-expect-error a file need not be compiled
+    // @ts-expect-error hosts.ts may run without a type check
     expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), typo))).toContain(
-      "b: there is no state 'leavin'",
+      "b: unknown state 'leavin'",
     );
   });
 
-  test('a group nobody has', async () => {
+  test('group throws for an unknown group unless it is optional', async () => {
     const untyped = await loadFromFolder<string, unknown>(createInventoryFolder({}), definition);
-    const error = errorOf(() => createCluster(untyped).group('onee'));
+    const error = catchError(() => createCluster(untyped).group('onee'));
     expect([error.message, error.details.fix]).toEqual(["the inventory has no group 'onee'", "did you mean 'one'?"]);
     expect(createCluster(untyped, ['onee']).group('onee').hosts).toEqual([]);
-    expect(errorOf(() => createCluster(untyped).group('zzzzzz')).details.fix).toBe('its groups are one, two, none');
+    expect(catchError(() => createCluster(untyped).group('zzzzzz')).details.fix).toBe('use one of one, two, none');
   });
 });
 
-function rejectionOf(work: Promise<unknown>): Promise<KonvergeError> {
+function catchRejection(work: Promise<unknown>): Promise<KonvergeError> {
   return work.then(
     () => Promise.reject(new Error('nothing was thrown')),
     (error: unknown) => (error instanceof KonvergeError ? error : Promise.reject(error)),
   );
 }
 
-function errorOf(run: () => unknown): KonvergeError {
+function catchError(run: () => unknown): KonvergeError {
   try {
     run();
   } catch (error) {

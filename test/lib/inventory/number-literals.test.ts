@@ -13,10 +13,10 @@ const schema = z.strictObject({
   free: z.record(z.string(), z.json()).optional(),
 });
 
-async function load(yaml: string, vars: Record<string, unknown> = {}, typed: readonly string[] = []) {
+async function load(yaml: string, vars: Record<string, unknown> = {}, args: readonly string[] = []) {
   const folder = createInventoryFolder({ 'all.yaml': yaml });
   const definition = { vars: groupVars('group_vars', schema), hosts: { a: { address: '10.0.0.1', vars } }, groups: {} };
-  const overrides = await parseOverrides(typed);
+  const overrides = await parseOverrides(args);
   const inventory = await loadInventory(definition, { file: `${folder}/hosts.ts`, cwd: folder, overrides });
   return inventory.hosts[0]?.vars;
 }
@@ -33,7 +33,7 @@ test.each<readonly [string, unknown]>([
   ['number: 1.50', { number: 1.5, either: {} }],
   ['number: 0x10', { number: 16, either: {} }],
   ['free: { a: 1.50, b: [9007199254740991] }', { free: { a: 1.5, b: [9007199254740991] }, either: {} }],
-])('%s is taken as it was written', async (yaml, vars) => {
+])('%s keeps its digits', async (yaml, vars) => {
   expect(await load(yaml)).toEqual(vars);
 });
 
@@ -43,12 +43,12 @@ test.each([
   ['number: 0x20000000000001', 'number: has more digits'],
   ['free: { a: 0.12345678901234567890 }', 'free.a: has more digits'],
   ['number: 1e999', 'number: has more digits'],
-  ['text: 1.30', 'text: is a number where text is wanted'],
-])('%s is refused', async (yaml, words) => {
-  expect(await rejectionMessage(load(yaml))).toContain(words);
+  ['text: 1.30', 'text: expected a string, got a number'],
+])('%s is rejected', async (yaml, message) => {
+  expect(await rejectionMessage(load(yaml))).toContain(message);
 });
 
-test('what hosts.ts has lost is told too, and the command line loses nothing', async () => {
+test('rejects an unsafe integer in hosts.ts, and keeps all digits in -e', async () => {
   expect(await rejectionMessage(load('', { number: 2 ** 60 }))).toContain('number: has more digits');
   expect(await load('', {}, ['either.a=9223372036854775807', 'text=1.30'])).toEqual({
     either: { a: '9223372036854775807' },

@@ -3,7 +3,7 @@ import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { formatOrigin, originAt, toPlainValue } from '../../../lib/inventory/tree.ts';
 import { createInventoryFolder, rejectionMessage } from '../../support/inventory.ts';
 
-const given = async (...args: string[]) => toPlainValue(await parseOverrides(args, { PASS: 'x' }));
+const parse = async (...args: string[]) => toPlainValue(await parseOverrides(args, { PASS: 'x' }));
 
 describe('-e', () => {
   test.each<readonly [string, unknown]>([
@@ -22,16 +22,16 @@ describe('-e', () => {
     ['{ a: { b: 1 } }', { a: { b: 1 } }],
     ['{"a": !env PASS}', { a: 'x' }],
     ['a.b=!env PASS', { a: { b: 'x' } }],
-  ])('%s', async (text, vars) => {
-    expect(await given(text)).toEqual(vars);
+  ])('parses %s', async (text, vars) => {
+    expect(await parse(text)).toEqual(vars);
   });
 
-  test('later ones win, maps are merged', async () => {
-    expect(await given('a.b=1', 'a.c=2', '{ a: { b: 3 } }')).toEqual({ a: { b: 3, c: 2 } });
-    expect(await given()).toEqual({});
+  test('later arguments win, and maps are merged', async () => {
+    expect(await parse('a.b=1', 'a.c=2', '{ a: { b: 3 } }')).toEqual({ a: { b: 3, c: 2 } });
+    expect(await parse()).toEqual({});
   });
 
-  test('a file', async () => {
+  test('reads @file, and reports a missing file', async () => {
     const folder = createInventoryFolder({ 'more.yaml': 'a:\n  b: 1\n' });
     const tree = await parseOverrides([`@${folder}/group_vars/more.yaml`]);
     expect(formatOrigin(originAt(tree, ['a', 'b']))).toBe(`${folder}/group_vars/more.yaml:2:3`);
@@ -40,25 +40,25 @@ describe('-e', () => {
     );
   });
 
-  test('an environment variable that is not set is a problem of that var', async () => {
+  test('reports an unset environment variable at its var', async () => {
     expect(await rejectionMessage(parseOverrides(['a.b=!env NOWHERE'], {}))).toContain(
       'a.b: the environment variable NOWHERE is not set',
     );
   });
 
-  test('the place of a var never holds its value', async () => {
+  test('keeps the value out of the origin', async () => {
     expect(
       formatOrigin(originAt(await parseOverrides(['keepalived.authPass=hunter2']), ['keepalived', 'authPass'])),
     ).toBe('-e keepalived.authPass');
   });
 
-  test.each(['word', '=x', '.=x'])('%s is refused', async (text) => {
+  test.each(['word', '=x', '.=x'])('rejects %s', async (text) => {
     expect(await rejectionMessage(parseOverrides([text]))).toBe(`-e ${text}: not a var`);
   });
 
-  test('YAML that is none', async () => {
+  test('rejects a duplicate key', async () => {
     expect(await rejectionMessage(parseOverrides(['{ a: 1, a: 2 }']))).toContain(
-      '-e:1:9  a: is given twice, first at -e:1:3',
+      '-e:1:9  a: is set twice, first at -e:1:3',
     );
   });
 });

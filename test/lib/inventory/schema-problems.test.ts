@@ -23,7 +23,7 @@ const schema = z.strictObject({
   subnet: network.optional(),
 });
 
-function said(text: string, env = {}): readonly string[] {
+function describeProblems(text: string, env = {}): readonly string[] {
   const { tree } = parseVarsYaml(text, 'v', env);
   if (tree === undefined) throw new Error('no tree');
   const issues = schema.safeParse(toPlainValue(tree)).error?.issues ?? [];
@@ -32,58 +32,59 @@ function said(text: string, env = {}): readonly string[] {
   );
 }
 
-describe('words', () => {
+describe('schemaProblems', () => {
   test.each([
-    ['text: 1.30', "text: is a number where text is wanted → write it in quotes: '1.30'"],
-    ['text: true', "text: is true or false where text is wanted → write it in quotes: 'true'"],
-    ['text:', 'text: has no value → give it one, or remove the line'],
-    ['text: [a]', 'text: is a list where text is wanted → write text (a text)'],
-    ['text: { a: 1 }', 'text: is a map where text is wanted → write text (a text)'],
-    ["count: '3'", 'count: is text where a number is wanted → write it without quotes: 3'],
-    ['count: three', 'count: is text where a number is wanted → write a whole number'],
-    ['count: 1.5', 'count: is a number where a whole number is wanted → write a whole number'],
-    ['url: nowhere', "url: 'nowhere': invalid URL → write a URL such as https://example.com/file"],
+    ['text: 1.30', "text: expected a string, got a number → quote it: '1.30'"],
+    ['text: true', "text: expected a string, got a boolean → quote it: 'true'"],
+    ['text:', 'text: has no value → set a value, or remove the line'],
+    ['text: [a]', 'text: expected a string, got a list → set it to a string (a text)'],
+    ['text: { a: 1 }', 'text: expected a string, got a map → set it to a string (a text)'],
+    ["count: '3'", 'count: expected a number, got a string → remove the quotes: 3'],
+    ['count: three', 'count: expected a number, got a string → set it to an integer'],
+    ['count: 1.5', 'count: expected an integer, got a number → set it to an integer'],
+    ['url: nowhere', "url: 'nowhere': invalid URL → set it to a URL such as https://example.com/file"],
     ['mode: fas', "mode: 'fas' is not one of fast, slow → did you mean 'fast'?"],
-    ['mode: [fast]', 'mode: this is not one of fast, slow → write fast or slow'],
-    [
-      'either: 3',
-      "either: is a number where text is wanted; or is a number where a list is wanted → write it in quotes: '3'",
-    ],
-    ['wrapped: { deep: no }', 'wrapped.deep: is text where true or false is wanted → write false'],
-    ['wrapped: { deep: maybe }', 'wrapped.deep: is text where true or false is wanted → write true or false'],
+    ['mode: [fast]', 'mode: the value is not one of fast, slow → set it to fast or slow'],
+    ['either: 3', "either: expected a string, got a number; or expected a list, got a number → quote it: '3'"],
+    ['wrapped: { deep: no }', 'wrapped.deep: expected a boolean, got a string → set it to false'],
+    ['wrapped: { deep: maybe }', 'wrapped.deep: expected a boolean, got a string → set it to true or false'],
     ['wrapped: { deap: true }', "wrapped.deap: no such var → did you mean 'deep'?"],
-    ['nullable: { zzz: 1, deep: true }', 'nullable.zzz: no such var → known here: deep, other'],
+    ['nullable: { zzz: 1, deep: true }', 'nullable.zzz: no such var → use one of deep, other'],
     ['piped: { depe: true, deep: true }', "piped.depe: no such var → did you mean 'deep'?"],
     ['list: [{ depp: true, deep: true }]', "list.0.depp: no such var → did you mean 'deep'?"],
     ['record: { k: { depp: true, deep: true } }', "record.k.depp: no such var → did you mean 'deep'?"],
     ['choice: { depp: true, deep: true }', "choice.depp: no such var → did you mean 'deep'?"],
-    ['choice: { deep: 1 }', 'choice.deep: is a number where true or false is wanted → write true or false'],
-    ['choice: y', "choice: 'y' is not one of x; or is text where a map is wanted → did you mean 'x'?"],
-    ['deep: true', 'deep: no such var → there is wrapped.deep, nullable.deep, piped.deep'],
-  ])('%s', (text, expected) => {
-    expect(said(`${text}\n`)).toEqual([expected]);
+    ['choice: { deep: 1 }', 'choice.deep: expected a boolean, got a number → set it to true or false'],
+    ['choice: y', "choice: 'y' is not one of x; or expected a map, got a string → did you mean 'x'?"],
+    ['deep: true', 'deep: no such var → move it to wrapped.deep or nullable.deep or piped.deep'],
+  ])('describes %s', (text, expected) => {
+    expect(describeProblems(`${text}\n`)).toEqual([expected]);
   });
 
-  test('what came from the environment is not repeated', () => {
+  test('does not quote values from the environment', () => {
     const env = { V: 'hunter2' };
-    expect(said('mode: !env V\n', env)).toEqual(['mode: the value of V is not one of fast, slow → write fast or slow']);
-    expect(said('url: !env V\n', env)).toEqual([
-      'url: the value of V: invalid URL → write a URL such as https://example.com/file',
+    expect(describeProblems('mode: !env V\n', env)).toEqual([
+      'mode: the value of V is not one of fast, slow → set it to fast or slow',
     ]);
-    expect(said('release: !env V\nsubnet: !env N\n', { V: 'v9.8.7', N: '10.96.0.0/8' })).toEqual([
-      "release: the value of V begins with v → write text such as '1.2.3'",
-      'subnet: the value of N has host bits set → write text such as 10.244.0.0/16',
+    expect(describeProblems('url: !env V\n', env)).toEqual([
+      'url: the value of V: invalid URL → set it to a URL such as https://example.com/file',
     ]);
-    expect(said('count: !env V\n', env)).toEqual(['count: is text where a number is wanted → write a whole number']);
+    expect(describeProblems('release: !env V\nsubnet: !env N\n', { V: 'v9.8.7', N: '10.96.0.0/8' })).toEqual([
+      "release: the value of V must not start with v → set it to a string such as '1.2.3'",
+      'subnet: the value of N has host bits set → set it to a string such as 10.244.0.0/16',
+    ]);
+    expect(describeProblems('count: !env V\n', env)).toEqual([
+      'count: expected a number, got a string → set it to an integer',
+    ]);
   });
 
-  test('what was told when the file was read is not told again', () => {
-    expect(said('wrapped: { deep: !env V }\n')).toEqual([]);
+  test('does not repeat a problem that the parser reported', () => {
+    expect(describeProblems('wrapped: { deep: !env V }\n')).toEqual([]);
   });
 });
 
-describe('the shape of a schema', () => {
-  test('keys, descriptions and places', () => {
+describe('schema paths', () => {
+  test('finds keys, descriptions and the paths of a key', () => {
     expect(keysAt(schema, ['list', 3])).toEqual(['deep', 'other']);
     expect(keysAt(schema, ['text', 'x'])).toBeUndefined();
     expect(keysAt(schema, ['nothing', 'x'])).toBeUndefined();

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { defineInventory, groupVars } from '../../../lib/inventory/define.ts';
 import { createInventoryFolder, loadFromFolder } from '../../support/inventory.ts';
 
-test('hosts share their vars only when their groups and their own vars are the same', async () => {
+test('hosts share parsed vars only if their groups and host vars are equal', async () => {
   const inRack = (i: number, rack: string) => ({ address: `10.0.0.${i}`, vars: { rack } });
   const definition = defineInventory({
     vars: groupVars('group_vars', z.strictObject({ rack: z.string().default('none'), size: z.number() })),

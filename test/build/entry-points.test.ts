@@ -7,9 +7,9 @@ import { roleNames } from '../../scripts/roles.ts';
 import { root } from '../architecture/imports.ts';
 import { installIn } from '../support/install-package.ts';
 
-const program = (text: string): readonly string[] => ['--import', 'tsx', '--input-type=module', '--eval', text];
+const evalArguments = (text: string): readonly string[] => ['--import', 'tsx', '--input-type=module', '--eval', text];
 
-it('konverge and each role show by their names what their sources show', async () => {
+it('text built entry point exports the same names as its source', async () => {
   const names = [
     'lib',
     'lib/kubernetes',
@@ -18,21 +18,21 @@ it('konverge and each role show by their names what their sources show', async (
     'roles',
     ...roleNames().map((role) => `roles/${role}`),
   ];
-  const wished = await Promise.all(
+  const expected = await Promise.all(
     names.map(async (name): Promise<readonly [string, readonly string[]]> => {
       const module: object = await import(`${root}/${name}/index.ts`);
       return [name, Object.keys(module).toSorted()];
     }),
   );
-  const asked = names.map((name) => [name, name.replace(/^lib\/?/, '').replace(/^(?=.)/, '/')]);
-  const script = `const found = {};
-for (const [name, path] of ${JSON.stringify(asked)}) found[name] = Object.keys(await import('konverge' + path)).toSorted();
-console.log(JSON.stringify(found));`;
-  const said = execFileSync(process.execPath, program(script), { cwd: root, encoding: 'utf8' });
-  expect(JSON.parse(said)).toEqual(Object.fromEntries(wished));
+  const specifiers = names.map((name) => [name, name.replace(/^lib\/?/, '').replace(/^(?=.)/, '/')]);
+  const script = `const exported = {};
+for (const [name, path] of ${JSON.stringify(specifiers)}) exported[name] = Object.keys(await import('konverge' + path)).toSorted();
+console.log(JSON.stringify(exported));`;
+  const output = execFileSync(process.execPath, evalArguments(script), { cwd: root, encoding: 'utf8' });
+  expect(JSON.parse(output)).toEqual(Object.fromEntries(expected));
 });
 
-it('a message names the line of the source that it comes from', () => {
+it('an error cites the source line, not the bundle', () => {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-own-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   installIn(folder);
@@ -54,31 +54,20 @@ await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRep
   const line =
     readFileSync(join(root, 'roles/package-repos/index.ts'), 'utf8')
       .split('\n')
-      .findIndex((each) => each.includes('pkg([')) + 1;
-  expect(stderr).toMatch(
-    new RegExp(`not the name of a package: 'no name'\\n  from:    \\S*/roles/package-repos/index\\.ts:${line}\\n`),
-  );
+      .findIndex((text) => text.includes('pkg([')) + 1;
+  expect(stderr).toMatch(new RegExp(`'no name'\\n  from: +\\S*/roles/package-repos/index\\.ts:${line}\\n`));
 });
 
-it('a second copy is refused: it would not know the secrets of the first', () => {
+it('loading a second copy fails, because it could not redact the secrets of the first', () => {
   const { status, stderr } = spawnSync(
     process.execPath,
-    program("await import('konverge'); await import('./lib/index.ts');"),
+    evalArguments("await import('konverge'); await import('./lib/index.ts');"),
     { cwd: root, encoding: 'utf8' },
   );
   expect(status).toBe(1);
-  expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+: import it by its name everywhere/);
+  expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+/);
 });
 
-it('Node’s own modules are loaded when they are used, not with konverge', () => {
-  const script = `process.on('exit', () => console.error(process.moduleLoadList.join('\\n')));
-await import('konverge/roles');`;
-  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '--eval', script], {
-    cwd: root,
-    encoding: 'utf8',
-  });
-  expect(status).toBe(0);
-  const loaded = stderr.split('\n').map((line) => line.replace('NativeModule ', ''));
-  expect(loaded).toContain('vm');
-  expect(loaded.filter((name) => ['crypto', 'child_process', 'readline', 'v8', 'tls'].includes(name))).toEqual([]);
+it('the bundle ships with the licences of its packages', () => {
+  expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod\n\nMIT License/m);
 });

@@ -8,24 +8,24 @@ import { parseRepomd } from '../../lib/bundle/rpm-index.ts';
 import { asKonvergeError } from '../../lib/core/errors.ts';
 import { assertProperty, hostileText } from './property.ts';
 
-const sum = 'a'.repeat(64);
-const digest = fc.constantFrom(`sha256:${sum}`, 'sha256:', 'constructor', 5, null);
-const described = fc.record(
+const checksum = 'a'.repeat(64);
+const digest = fc.constantFrom(`sha256:${checksum}`, 'sha256:', 'constructor', 5, null);
+const descriptor = fc.record(
   { digest, platform: fc.record({ os: fc.constantFrom('linux', 5), architecture: hostileText(1) }) },
   { requiredKeys: [] },
 );
 const manifest = fc.record(
   {
     mediaType: fc.constantFrom(...Object.keys(manifestKinds), 'constructor', 'text/html', null),
-    manifests: fc.oneof(fc.array(described), fc.constant(null)),
-    config: described,
-    layers: fc.array(described),
+    manifests: fc.oneof(fc.array(descriptor), fc.constant(null)),
+    config: descriptor,
+    layers: fc.array(descriptor),
   },
   { requiredKeys: [] },
 );
 
-/** The kind of the manifest, or the code of the failure. */
-function readAs(text: string): string {
+/** Returns the manifest's kind, or the error code. */
+function classify(text: string): string {
   try {
     return parseImageManifest(text, ['amd64']).kind;
   } catch (error) {
@@ -33,13 +33,13 @@ function readAs(text: string): string {
   }
 }
 
-test('whatever a registry answers is a manifest, or refused in words', async () => {
+test('any registry response parses as a manifest or fails with CommandFailed', async () => {
   const text = fc.oneof(
-    manifest.map((each) => JSON.stringify(each)),
+    manifest.map((value) => JSON.stringify(value)),
     hostileText(),
   );
-  await assertProperty([text], (answer) => {
-    expect([...Object.values(manifestKinds), 'CommandFailed']).toContain(readAs(answer));
+  await assertProperty([text], (response) => {
+    expect([...Object.values(manifestKinds), 'CommandFailed']).toContain(classify(response));
   });
 });
 
@@ -47,20 +47,20 @@ test.each([
   ['time="x" level=fatal msg="a \\"b\\" c"\n', 'a "b" c'],
   ['level=fatal msg="a\\x1b[31m \\\\n\\nb"', 'a\\x1b[31m \\n\nb'],
   ['level=fatal msg=short', 'level=fatal msg=short'],
-])('%j of skopeo is %j', (said, reason) => {
-  expect(parseSkopeoError(said)).toBe(reason);
+])('the skopeo error %j is parsed as %j', (stderr, reason) => {
+  expect(parseSkopeoError(stderr)).toBe(reason);
 });
 
-test('any index of packages and any lock can be read', async () => {
-  const data = `<data type="primary"><checksum type="sha256">${sum}</checksum><location href="a"/></data>`;
+test('package index and checksum parsers accept any text', async () => {
+  const data = `<data type="primary"><checksum type="sha256">${checksum}</checksum><location href="a"/></data>`;
   const line = fc.constantFrom(
     data,
     '<data type="a">',
     '</data>',
     'SHA256:',
-    ` ${sum} 1 Packages.xz`,
-    `'file:/a/%25' a 1 SHA256:${sum}`,
-    `${sum}  a`,
+    ` ${checksum} 1 Packages.xz`,
+    `'file:/a/%25' a 1 SHA256:${checksum}`,
+    `${checksum}  a`,
     ' ',
   );
   await assertProperty([fc.array(fc.oneof(line, hostileText(3)))], (lines) => {

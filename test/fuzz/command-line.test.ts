@@ -12,15 +12,15 @@ import { formatFailure } from '../../lib/report/index.ts';
 import { selectHosts } from '../../lib/select/patterns.ts';
 import { assertProperty, hostileText } from './property.ts';
 
-/** What an operator is told; '' when it was understood. @throws what is no refusal of ours */
-async function toldOf(work: () => unknown): Promise<string> {
+/** Returns the formatted BadInput error, or '' on success. Rethrows any other error. */
+async function captureBadInput(action: () => unknown): Promise<string> {
   try {
-    await work();
+    await action();
     return '';
   } catch (error) {
-    const known = asKonvergeError(error);
-    if (known.code !== 'BadInput') throw error;
-    return formatFailure(known);
+    const failure = asKonvergeError(error);
+    if (failure.code !== 'BadInput') throw error;
+    return formatFailure(failure);
   }
 }
 
@@ -31,7 +31,7 @@ test.each(inherited)('--%s is an unknown option', (name) => {
   expect(() => parseFlags([`--${name}=x`])).toThrow(`unknown option '--${name}'`);
 });
 
-test.each(inherited)('there is no command %s', async (name) => {
+test.each(inherited)('secrets %s is an unknown command', async (name) => {
   const context = {
     root: '/',
     env: {},
@@ -40,7 +40,7 @@ test.each(inherited)('there is no command %s', async (name) => {
     ask: undefined,
     input: () => Promise.resolve(secret('')),
   };
-  await expect(runSecrets([name], context)).rejects.toThrow(`there is no command '${name}'`);
+  await expect(runSecrets([name], context)).rejects.toThrow(`unknown command '${name}'`);
 });
 
 const flag = fc.oneof(
@@ -49,13 +49,13 @@ const flag = fc.oneof(
   hostileText(4),
 );
 
-test('any command line is understood or refused', async () => {
+test('any command line is parsed or rejected as bad input', async () => {
   await assertProperty([fc.array(flag, { maxLength: 6 })], async (args) => {
-    expect(await toldOf(() => parseFlags(args))).toMatch(/^$|^✖ /);
+    expect(await captureBadInput(() => parseFlags(args))).toMatch(/^$|^✖ /);
   });
 });
 
-const world = {
+const inventory = {
   hosts: ['wn1', 'wn2', 'a.b'],
   groups: new Map([['workers', ['wn1', 'wn2']]]),
   readFile: () => 'wn1\n[2-1]\n',
@@ -68,18 +68,18 @@ test.each([
   ['~[2-1]', 'is not a regular expression'],
   ['~(', 'is not a regular expression'],
   ['constructor', "no host or group is named 'constructor'"],
-])('--limit %s is refused in words', (pattern, words) => {
-  expect(selectHosts(pattern, world).problems?.[0]?.message).toContain(words);
+])('--limit %s is rejected with a specific message', (pattern, message) => {
+  expect(selectHosts(pattern, inventory).problems?.[0]?.message).toContain(message);
 });
 
-test('any --limit selects hosts of the inventory or is refused', async () => {
+test('any --limit selects inventory hosts or reports a problem', async () => {
   await assertProperty([hostileText(12)], (pattern) => {
-    const { hosts, problems } = selectHosts(pattern.replaceAll('~', ''), world);
-    expect(hosts?.every((host) => world.hosts.includes(host)) ?? (problems ?? []).length > 0).toBe(true);
+    const { hosts, problems } = selectHosts(pattern.replaceAll('~', ''), inventory);
+    expect(hosts?.every((host) => inventory.hosts.includes(host)) ?? (problems ?? []).length > 0).toBe(true);
   });
 });
 
-test('a glob fits what it says, and takes no time', async () => {
+test('globs match as specified, without exponential backtracking', async () => {
   const letters = fc.string({ unit: fc.constantFrom('a', 'b', '-', '.'), maxLength: 12 });
   await assertProperty([letters, fc.nat(12), fc.nat(12)], (name, from, length) => {
     expect(globMatcher(`${name.slice(0, from)}*${name.slice(from + length)}`)(name)).toBe(true);
@@ -98,23 +98,23 @@ test.each<readonly [string, unknown]>([
   ['a=!tag x', { a: '!tag x' }],
   ['a=[!env HOME]', { a: ['/home'] }],
   ['constructor=1', { constructor: 1 }],
-])('-e %s', async (text, vars) => {
+])('-e %s is parsed', async (text, vars) => {
   expect(toPlainValue(await parseOverrides([text], { HOME: '/home' }))).toEqual(vars);
 });
 
-test('a value of nothing but brackets is text', async () => {
+test('an -e value of unclosed brackets is parsed as a string', async () => {
   const brackets = '['.repeat(50_000);
   expect(toPlainValue(await parseOverrides([`a=${brackets}`]))).toEqual({ a: brackets });
 });
 
-test('any -e is a var or refused', async () => {
+test('any -e value is parsed or rejected as bad input', async () => {
   const path = fc.constantFrom('', 'a=', 'a.b=', '{', '"a.b".c=!env ', '{ a: ');
   await assertProperty([path, hostileText(12)], async (before, text) => {
-    expect(await toldOf(() => parseOverrides([before + text], {}))).toMatch(/^$|^✖ /);
+    expect(await captureBadInput(() => parseOverrides([before + text], {}))).toMatch(/^$|^✖ /);
   });
 });
 
-test('no name is too odd to look for one that is near', async () => {
+test('closest accepts any input and returns a candidate or undefined', async () => {
   await assertProperty([hostileText(), fc.array(hostileText(3))], (word, names) => {
     expect([undefined, ...names]).toContain(closest(word, names));
   });

@@ -19,13 +19,13 @@ import { readLastRun } from '../../lib/state/journal.ts';
 import { readPlan } from '../../lib/state/plan-file.ts';
 import { assertProperty, hostileText } from './property.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'konverge-foreign-'));
+const folder = mkdtempSync(join(tmpdir(), 'konverge-fuzz-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** The code of what was thrown; undefined = nothing was. @throws what is no failure of ours */
-async function refusal(work: () => unknown): Promise<string | undefined> {
+/** Returns the error code, or undefined on success. Rethrows unexpected errors. */
+async function captureErrorCode(action: () => unknown): Promise<string | undefined> {
   try {
-    await work();
+    await action();
     return undefined;
   } catch (error) {
     const { code } = asKonvergeError(error);
@@ -76,7 +76,7 @@ const bomb = [
 ].join('\n');
 
 test.each([
-  ['aliases that stand for a billion values', bomb, 'its aliases (*name) stand for far more than the text itself'],
+  ['aliases that expand to a billion values', bomb, 'its aliases (*name) stand for far more than the text itself'],
   [
     'a chain of aliases',
     Array.from({ length: 5000 }, (_, i) => `a${i}: &a${i} [*a${i - 1}]`)
@@ -84,17 +84,17 @@ test.each([
       .replace('[*a-1]', 'x'),
     'its aliases',
   ],
-  ['brackets without end', `a: ${'['.repeat(100_000)}`, 'more than 200 levels, one in another'],
-  ['dashes without end', '- '.repeat(100_000), 'more than 200 levels, one in another'],
-])('vars with %s are refused', (_, text, words) => {
+  ['deeply nested brackets', `a: ${'['.repeat(100_000)}`, 'more than 200 levels, one in another'],
+  ['deeply nested dashes', '- '.repeat(100_000), 'more than 200 levels, one in another'],
+])('vars with %s are rejected', (_, text, expected) => {
   expect(
     parseVarsYaml(text, 'v.yaml', {})
       .problems.map(({ message }) => message)
       .join('; '),
-  ).toContain(words);
+  ).toContain(expected);
 });
 
-test('any text of vars is a map or a list of problems', async () => {
+test('any vars file yields a tree or a list of problems', async () => {
   await assertProperty([yaml], (text) => {
     const { tree, problems } = parseVarsYaml(text, 'v.yaml', {});
     expect(tree !== undefined || problems.length > 0).toBe(true);
@@ -102,18 +102,20 @@ test('any text of vars is a map or a list of problems', async () => {
   });
 });
 
-test('a value is put into any vars file, or that is refused', async () => {
+test('putAgeValue edits any vars file or rejects it as bad input', async () => {
   await assertProperty([yaml], async (text) => {
-    expect([undefined, 'BadInput']).toContain(await refusal(() => putAgeValue(text, 'v.yaml', ['a', 'b'], 'x\n')));
+    expect([undefined, 'BadInput']).toContain(
+      await captureErrorCode(() => putAgeValue(text, 'v.yaml', ['a', 'b'], 'x\n')),
+    );
   });
 });
 
-test('any text of manifests holds objects of Kubernetes or is refused', async () => {
+test('any manifest yields Kubernetes objects or is rejected as bad input', async () => {
   await assertProperty([yaml], async (text) => {
-    expect([undefined, 'BadInput']).toContain(await refusal(() => parseKubeObjects(text)));
+    expect([undefined, 'BadInput']).toContain(await captureErrorCode(() => parseKubeObjects(text)));
   });
-  expect(await refusal(() => parseKubeObjects(bomb))).toBe('BadInput');
-  expect(await refusal(() => parseKubeObjects('a: &a [*a]'))).toBe('BadInput');
+  expect(await captureErrorCode(() => parseKubeObjects(bomb))).toBe('BadInput');
+  expect(await captureErrorCode(() => parseKubeObjects('a: &a [*a]'))).toBe('BadInput');
 });
 
 const iniWords = fc.constantFrom(
@@ -143,26 +145,26 @@ const iniWords = fc.constantFrom(
   '\\',
 );
 
-test('any inventory of Ansible has hosts and groups, or problems', async () => {
-  await assertProperty([fc.array(iniWords, { maxLength: 25 }), hostileText(8), yaml], (parts, text, more) => {
+test('every host parsed from any Ansible inventory belongs to the group all', async () => {
+  await assertProperty([fc.array(iniWords, { maxLength: 25 }), hostileText(8), yaml], (parts, text, yamlText) => {
     for (const outline of [
       parseIniInventory(parts.join(''), 'hosts', {}),
       parseIniInventory(text, 'hosts', {}),
-      parseYamlInventory(more, 'hosts.yaml', {}),
+      parseYamlInventory(yamlText, 'hosts.yaml', {}),
     ]) {
       for (const host of outline.hosts.keys()) expect(resolveMembership(outline).groupsOf(host)).toContain('all');
     }
   });
 });
 
-test('any host pattern stands for names or is refused', async () => {
+test('any host range yields either names or a problem', async () => {
   await assertProperty([hostileText(8)], (text) => {
     const { names, problem } = { problem: undefined, ...expandHosts(text) };
     expect(names === undefined).toBe(problem !== undefined);
   });
 });
 
-test('any os-release is a system that is known, or refused', async () => {
+test('any os-release is a supported system or is refused', async () => {
   const line = fc.constantFrom(
     'ID=debian',
     'ID="rocky"',
@@ -175,7 +177,7 @@ test('any os-release is a system that is known, or refused', async () => {
     '=',
   );
   await assertProperty([fc.array(fc.oneof(line, hostileText(3)))], async (lines) => {
-    expect([undefined, 'Refused']).toContain(await refusal(() => detectOs(lines.join('\n'))));
+    expect([undefined, 'Refused']).toContain(await captureErrorCode(() => detectOs(lines.join('\n'))));
   });
 });
 
@@ -185,23 +187,23 @@ const json = fc.oneof(
   fc.constantFrom('{"konvergePlan":1,"playbook":"site"}', '{"type":"run","v":1}', '{"type":"end"}'),
 );
 
-test('any journal is a run or none, any plan is one or refused', async () => {
+test('an invalid journal is ignored and an invalid plan is rejected', async () => {
   await assertProperty([fc.array(json, { maxLength: 5 })], async (lines) => {
     const path = join(folder, 'a.jsonl');
     writeFileSync(path, lines.join('\n'));
     expect(readLastRun(folder, 'site', 'hosts.ts')).toBeUndefined();
-    expect(await refusal(() => readPlan(path, 'site'))).toBe('BadInput');
+    expect(await captureErrorCode(() => readPlan(path, 'site'))).toBe('BadInput');
   });
 });
 
-test('any encrypted text that is none is a problem with a mend', async () => {
-  const open = createDecryptor({
+test('invalid ciphertext yields a problem with a fix', async () => {
+  const decrypt = createDecryptor({
     KONVERGE_AGE_IDENTITY: 'AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX',
   });
   await assertProperty(
     [hostileText(6), fc.constantFrom('', 'age-encryption.org/v1\n', '-----BEGIN AGE ENCRYPTED FILE-----\n')],
     async (text, head) => {
-      expect(await open(Buffer.from(head + text), 'value')).toMatchObject({
+      expect(await decrypt(Buffer.from(head + text), 'value')).toMatchObject({
         problem: expect.any(String),
         fix: expect.any(String),
       });
@@ -209,7 +211,7 @@ test('any encrypted text that is none is a problem with a mend', async () => {
   );
 });
 
-test('any private key, also one cut short, can be used or not', async () => {
+test('a truncated or corrupt private key does not crash the key parsers', async () => {
   const head = '-----BEGIN OPENSSH PRIVATE KEY-----\n';
   const body = Buffer.from(
     `openssh-key-v1\0\0\0\0\u0004none\0\0\0\u0004none\0\0\0\0\0\0\0\u0001\0\0\0\u0033`,
@@ -220,7 +222,7 @@ test('any private key, also one cut short, can be used or not', async () => {
     expect([true, false]).toContain(isEncrypted(text));
     expect(await canDecryptKey(Buffer.from(text), secret('a passphrase'))).toBe(false);
     expect(await readPublicKey(join(folder, 'none'), text)).toSatisfy(
-      (half) => half === undefined || typeof half === 'string',
+      (publicKey) => publicKey === undefined || typeof publicKey === 'string',
     );
   });
 });

@@ -9,12 +9,12 @@ import { installIn } from '../support/install-package.ts';
 import { callCommand } from '../support/loopback.ts';
 import { assertProperty, hostileText } from './property.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'konverge-foreign-'));
+const folder = mkdtempSync(join(tmpdir(), 'konverge-fuzz-'));
 installIn(folder);
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const name = fc.constantFrom(
-  ...varMappings.map(({ from: theirs }) => theirs),
+  ...varMappings.map(({ from }) => from),
   ...'ansible_host ansible_port ansible_user ansible_ssh_common_args ansible_become_pass ip constructor'.split(' '),
 );
 const value = fc.oneof(
@@ -26,30 +26,30 @@ const value = fc.oneof(
     '{{ x | default("a") }}',
     '!vault |\n  $ANSIBLE_VAULT;1.1',
   ),
-  fc.jsonValue({ maxDepth: 3 }).map((each) => JSON.stringify(each)),
+  fc.jsonValue({ maxDepth: 3 }).map((item) => JSON.stringify(item)),
   hostileText(4).map((text) => JSON.stringify(text)),
   hostileText(2),
 );
 
-test('any vars of Kubespray are written down in our words, or refused in some', async () => {
+test('any Kubespray vars are converted or rejected as bad input', async () => {
   const host = fc.tuple(name, hostileText(2));
   await assertProperty(
     [fc.array(fc.tuple(name, value), { maxLength: 12 }), fc.array(host, { maxLength: 3 })],
-    async (vars, ofHost) => {
-      const theirs = mkdtempSync(join(folder, 'theirs-'));
-      mkdirSync(join(theirs, 'group_vars'));
-      writeFileSync(join(theirs, 'group_vars/all.yml'), vars.map(([key, text]) => `${key}: ${text}\n`).join(''));
-      const words = ofHost.map(([key, text]) => `${key}=${text.replaceAll('\n', ' ')}`).join(' ');
+    async (vars, hostVars) => {
+      const source = mkdtempSync(join(folder, 'kubespray-'));
+      mkdirSync(join(source, 'group_vars'));
+      writeFileSync(join(source, 'group_vars/all.yml'), vars.map(([key, text]) => `${key}: ${text}\n`).join(''));
+      const assignments = hostVars.map(([key, text]) => `${key}=${text.replaceAll('\n', ' ')}`).join(' ');
       writeFileSync(
-        join(theirs, 'inventory.ini'),
-        `n1 ip=10.0.0.1 ${words}\nn2 ansible_host=10.0.0.2\n[kube_control_plane]\nn1\n[etcd]\nn1\n[kube_node]\nn2\n`,
+        join(source, 'inventory.ini'),
+        `n1 ip=10.0.0.1 ${assignments}\nn2 ansible_host=10.0.0.2\n[kube_control_plane]\nn1\n[etcd]\nn1\n[kube_node]\nn2\n`,
       );
       const { code, stderr } = await callCommand(
         importCommand(['etcd']),
-        [theirs, '--into', join(theirs, 'ours')],
+        [source, '--into', join(source, 'converted')],
         'import-kubespray.ts',
       );
-      expect([code, stderr]).toEqual([expect.toSatisfy((each) => each === 0 || each === 3), expect.any(String)]);
+      expect([code, stderr]).toEqual([expect.toSatisfy((item) => item === 0 || item === 3), expect.any(String)]);
     },
     30,
   );

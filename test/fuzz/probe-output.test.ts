@@ -50,14 +50,14 @@ const all: readonly AnyResource[] = [
   { kind: 'facts', id: '', probe: factsProbe, diff: () => [], apply: () => Promise.resolve() },
 ];
 
-test('no resource is left out', () => {
+test('every resource is covered', () => {
   const helpers = ['imageName', 'removal'];
   const kinds = new Set([...all.map(({ kind }) => kind), ...helpers]);
   expect(Object.keys(resources).filter((name) => !kinds.has(name))).toEqual([]);
 });
 
-/** What probes print, in any order and number. */
-const words = fc.constantFrom(
+/** Fragments of real probe output, which are combined at random. */
+const fragments = fc.constantFrom(
   'absent',
   'yes',
   'no',
@@ -103,21 +103,21 @@ const words = fc.constantFrom(
   ' ',
   '\0',
 );
-const answer = fc.oneof(
-  { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join(''))) },
-  { weight: 4, arbitrary: fc.array(words, { maxLength: 12 }).map((parts) => Buffer.from(parts.join('\n'))) },
+const probeOutput = fc.oneof(
+  { weight: 4, arbitrary: fc.array(fragments, { maxLength: 12 }).map((parts) => Buffer.from(parts.join(''))) },
+  { weight: 4, arbitrary: fc.array(fragments, { maxLength: 12 }).map((parts) => Buffer.from(parts.join('\n'))) },
   { weight: 2, arbitrary: hostileText(12).map((text) => Buffer.from(text)) },
   { weight: 1, arbitrary: fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes)) },
 );
 
-const resultOf = (stdout: Buffer): CommandResult => ({ code: 0, stdout, stderr: Buffer.alloc(0), ms: 1 });
+const toResult = (stdout: Buffer): CommandResult => ({ code: 0, stdout, stderr: Buffer.alloc(0), ms: 1 });
 
-/** `a state`, or the code of the failure. @throws what is no failure of ours */
-function outcomeOf(resource: AnyResource, out: Buffer): string {
+/** Returns 'parsed' or the error code. Rethrows unexpected errors. */
+function classify(resource: AnyResource, out: Buffer): string {
   try {
-    const [state] = parseStates([resource], [resultOf(out)]);
+    const [state] = parseStates([resource], [toResult(out)]);
     resource.diff(state, { changed: () => false });
-    return 'a state';
+    return 'parsed';
   } catch (error) {
     const { code } = asKonvergeError(error);
     if (code === 'Unexpected') throw error;
@@ -126,10 +126,10 @@ function outcomeOf(resource: AnyResource, out: Buffer): string {
 }
 
 test.each(all.map((resource) => [resource.kind, resource] as const))(
-  '%s: whatever a host answers is a state, or a failure with words of its own',
+  '%s: any probe output is parsed or fails with a specific error',
   async (_, resource) => {
-    await assertProperty([answer], (out) => {
-      expect(outcomeOf(resource, out)).not.toBe('BadInput');
+    await assertProperty([probeOutput], (out) => {
+      expect(classify(resource, out)).not.toBe('BadInput');
     });
   },
 );
@@ -139,19 +139,19 @@ const live = { ...documents[0], data: { a: '1' } };
 
 test.each([
   ['nothing', ''],
-  ['half a JSON', 'asked\n{"apiVersion":"v1","kind":"Secret","data":{"token":"aHVudGVyMg\n#said 0\n\n#end\n'],
-  ['words', 'asked\nWARNING: old client\n{}\n#said 0\n\n#end\n'],
-  ['JSON that is no object of Kubernetes', 'asked\n{"a":1}\n#said 0\n\n#end\n'],
-  ['an answer that was cut off', 'asked\n'],
-])('a cluster that answers %s: its state is not known, and none of it is repeated', (_, out) => {
-  const read = (): unknown => parseStates([manifest], [resultOf(Buffer.from(out))]);
+  ['truncated JSON', 'asked\n{"apiVersion":"v1","kind":"Secret","data":{"token":"aHVudGVyMg\n#said 0\n\n#end\n'],
+  ['a warning', 'asked\nWARNING: old client\n{}\n#said 0\n\n#end\n'],
+  ['JSON that is not a Kubernetes object', 'asked\n{"a":1}\n#said 0\n\n#end\n'],
+  ['only the header', 'asked\n'],
+])('a manifest probe that prints %s fails without echoing the output', (_, out) => {
+  const read = (): unknown => parseStates([manifest], [toResult(Buffer.from(out))]);
   expect(read).toThrow(expect.objectContaining({ code: 'ProbeFailed' }));
   expect(read).not.toThrow(/hunter|aHVu/);
 });
 
-test('a key that all objects inherit is a key like any other', () => {
+test('a manifest key named constructor is compared like any other key', () => {
   const out = Buffer.from(`asked\n${JSON.stringify(live)}\n#said 0\n\n#end\n`);
-  const [state] = parseStates([manifest], [resultOf(out)]);
+  const [state] = parseStates([manifest], [toResult(out)]);
   const paths = manifest.diff(Object(state), { changed: () => false }).map(({ path, from, to }) => [path, from, to]);
   expect(paths).toEqual([['ConfigMap b/a data.constructor', undefined, 'c']]);
 });

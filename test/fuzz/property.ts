@@ -1,33 +1,37 @@
 import * as fc from 'fast-check';
 
 /**
- * `KONVERGE_RUNS=20000 npx vitest run test/fuzz` looks longer, as `npm run drills` does, and at new values each time; `KONVERGE_SEED`
- * repeats what a failure has printed. Without either the values are always the same: the same code passes, or fails, everywhere.
+ * By default the seed is fixed, so results are reproducible. `KONVERGE_RUNS=20000 npx vitest run test/fuzz` runs more
+ * cases with a new seed each time, as `npm run drills` does. `KONVERGE_SEED` replays the seed that a failure printed.
  */
-const { KONVERGE_RUNS: runs, KONVERGE_SEED: given } = process.env;
-export const seed = Number(given ?? (runs === undefined ? 1 : Date.now() % 1e9));
+const { KONVERGE_RUNS: runs, KONVERGE_SEED: fixedSeed } = process.env;
+export const seed = Number(fixedSeed ?? (runs === undefined ? 1 : Date.now() % 1e9));
 
-/** Tries `check` on so many values of each kind. What fails is made small, and printed with the seed that finds it again. */
+/** Runs `check` on generated values. A failing case is shrunk and printed with its seed. */
 export async function assertProperty<Ts extends [unknown, ...unknown[]]>(
-  kinds: { readonly [I in keyof Ts]: fc.Arbitrary<Ts[I]> },
+  arbitraries: { readonly [I in keyof Ts]: fc.Arbitrary<Ts[I]> },
   check: (...values: Ts) => void | Promise<void>,
-  /** so many times fewer: of what starts a program each time */
-  rarer = 1,
+  /** Divides the number of runs, for checks that start a process each time. */
+  runsDivisor = 1,
 ): Promise<void> {
-  const property = fc.asyncProperty(fc.tuple<Ts>(...kinds), async (values) => check(...values));
-  await fc.assert(property, { numRuns: Math.ceil(Number(runs ?? 100) / rarer), seed });
+  const property = fc.asyncProperty(fc.tuple<Ts>(...arbitraries), async (values) => check(...values));
+  await fc.assert(property, { numRuns: Math.ceil(Number(runs ?? 100) / runsDivisor), seed });
 }
 
-/** Text as somebody malicious or a broken program makes it: signs that mean something to a parser, codes, halves of characters. */
+/** Generates malicious or corrupt text: parser metacharacters, terminal escapes and lone surrogates. */
 export const hostileText = (size = 40): fc.Arbitrary<string> =>
   fc
     .array(
-      fc.oneof(fc.constantFrom(...odd), fc.string({ unit: 'binary', maxLength: 3 }), fc.string({ maxLength: 8 })),
+      fc.oneof(
+        fc.constantFrom(...hostileFragments),
+        fc.string({ unit: 'binary', maxLength: 3 }),
+        fc.string({ maxLength: 8 }),
+      ),
       { maxLength: size },
     )
     .map((parts) => parts.join(''));
 
-const odd = [
+const hostileFragments = [
   ...Array.from('[]{}()<>:;,.=!&*#@%~^$|?+-_/\\\'"` \t\n\r\0'),
   'constructor',
   '__proto__',

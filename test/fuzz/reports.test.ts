@@ -15,11 +15,11 @@ import { fakeStream } from '../support/fake-stream.ts';
 import { hostRecap, resourceEvent } from '../support/sample-events.ts';
 import { assertProperty, hostileText } from './property.ts';
 
-/** Control characters but tab and newline, and signs that turn the writing direction. */
-const obeyed = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/u;
+/** Matches control characters other than tab and newline, and bidirectional overrides. */
+const controlCharacter = /(?![\t\n])[\p{Cc}\p{Bidi_Control}]/u;
 
-/** A run in which every text that a host or a role gives is this one. */
-const runOf = (text: string): readonly RunEvent[] => [
+/** Returns the events of a run in which every host- or role-supplied string is `text`. */
+const createEvents = (text: string): readonly RunEvent[] => [
   { type: 'run-start', playbook: text, check: false, hosts: ['a'], at: 0 },
   { type: 'play-start', play: text, hosts: ['a'], at: 0 },
   { type: 'role-start', host: 'a', play: text, role: 'r', at: 0 },
@@ -45,10 +45,10 @@ const runOf = (text: string): readonly RunEvent[] => [
   { type: 'run-end', recap: [hostRecap('a')], exitCode: 2, ms: 1, at: 1 },
 ];
 
-async function shownBy(view: { readonly json: boolean }, text: string): Promise<string> {
+async function render(options: { readonly json: boolean }, text: string): Promise<string> {
   const stdout = fakeStream({ isTTY: false });
-  const made = createView({
-    ...view,
+  const view = createView({
+    ...options,
     plain: false,
     verbose: true,
     diff: true,
@@ -57,33 +57,33 @@ async function shownBy(view: { readonly json: boolean }, text: string): Promise<
     stdout,
     env: {},
   });
-  for (const event of runOf(text)) made.show(event);
-  await made.close();
+  for (const event of createEvents(text)) view.show(event);
+  await view.close();
   return stdout.text();
 }
 
-test.each([{ json: true }, { json: false }])('nothing that a terminal obeys is printed: %j', async (view) => {
+test.each([{ json: true }, { json: false }])('views print no control characters: %j', async (view) => {
   await assertProperty([hostileText(8)], async (text) => {
-    expect(await shownBy(view, text)).not.toMatch(obeyed);
+    expect(await render(view, text)).not.toMatch(controlCharacter);
   });
 });
 
-test('JSON says what was said', async () => {
+test('JSON events preserve text exactly', async () => {
   await assertProperty([hostileText()], (text) => {
     expect(JSON.parse(serializeEvent({ type: 'note', host: 'a', role: 'r', text, at: 0 }))).toMatchObject({ text });
   });
 });
 
-test('what is printable stays as it is, and is one line where one is wanted', async () => {
+test('printable is idempotent and oneLine removes newlines', async () => {
   await assertProperty([hostileText()], (text) => {
-    expect(printable(text)).not.toMatch(obeyed);
+    expect(printable(text)).not.toMatch(controlCharacter);
     expect(printable(printable(text))).toBe(printable(text));
     expect(oneLine(text)).not.toContain('\n');
   });
   expect(printable('a\u001b]0;owned by you\u0007b\u001b[2 qc')).toBe('abc');
 });
 
-test('a text never takes more columns than it is given', async () => {
+test('truncated text fits its width', async () => {
   await assertProperty([hostileText(), fc.nat(40)], (text, columns) => {
     expect(displayWidth(truncateToWidth(oneLine(text), columns))).toBeLessThanOrEqual(columns);
   });
@@ -101,7 +101,7 @@ test.each([
   expect(displayWidth(text)).toBe(columns);
 });
 
-test('escaped text ends no element and no attribute, and is the same again', async () => {
+test('escaped text contains no markup and unescapes to the original', async () => {
   const plain: Readonly<Record<string, string>> = {
     '&amp;': '&',
     '&lt;': '<',
@@ -111,8 +111,8 @@ test('escaped text ends no element and no attribute, and is the same again', asy
   };
   await assertProperty([hostileText()], (text) => {
     expect(escapeMarkup(text)).not.toMatch(/[<>"']|&(?!(?:amp|lt|gt|quot|#39);)/);
-    const back = escapeMarkup(text).replaceAll(/&[^;]+;/g, (entity) => plain[entity] ?? entity);
-    expect(back).toBe(
+    const unescaped = escapeMarkup(text).replaceAll(/&[^;]+;/g, (entity) => plain[entity] ?? entity);
+    expect(unescaped).toBe(
       Buffer.from(printable(text))
         .toString()
         .replaceAll(/[\ufffe\uffff]/g, ''),
@@ -120,7 +120,7 @@ test('escaped text ends no element and no attribute, and is the same again', asy
   });
 });
 
-test('JUnit files are XML, whatever they tell of', async () => {
+test('JUnit files are well-formed XML for any text', async () => {
   const parse =
     'import sys, xml.dom.minidom\nfor each in sys.stdin.buffer.read().split(b"\\0"): xml.dom.minidom.parseString(each)';
   await assertProperty(
@@ -128,7 +128,7 @@ test('JUnit files are XML, whatever they tell of', async () => {
     (texts) => {
       const files = texts.map((text) => {
         const document = createJunitDocument();
-        for (const event of runOf(text)) document.show(event);
+        for (const event of createEvents(text)) document.show(event);
         return document.text();
       });
       const { stderr } = spawnSync('/usr/bin/python3', ['-c', parse], { input: files.join('\0'), encoding: 'utf8' });
@@ -141,11 +141,11 @@ test('JUnit files are XML, whatever they tell of', async () => {
 test.each([
   ['JUnit', createJunitDocument],
   ['HTML', createHtmlDocument],
-])('a secret with a terminal code in it does not stand in a file of %s', (_, made) => {
+])('a secret split by terminal escapes is redacted in the %s report', (_, createDocument) => {
   clearKnownSecrets();
   secret('c4n4ry-7f3a<"quoted">');
-  const document = made();
-  for (const event of runOf('a c4n4ry\u001b[0m-7f3a<"quo\u001b]0;x\u0007ted"> z')) document.show(event);
+  const document = createDocument();
+  for (const event of createEvents('a c4n4ry\u001b[0m-7f3a<"quo\u001b]0;x\u0007ted"> z')) document.show(event);
   expect(document.text()).not.toMatch(/c4n4ry|7f3a|quoted/);
   expect(document.text()).toContain('•••••');
 });

@@ -16,7 +16,7 @@ const shells: readonly (readonly [string, readonly string[]])[] = [
 const word = fc
   .oneof(hostileText(8), fc.string({ unit: fc.constantFrom(...Array.from('\'"\\$`!#~*?[]{}();&|<> \t\n-=\r')) }))
   .map((text) =>
-    // A shell knows neither NUL nor halves of characters.
+    // Shell words cannot contain NUL or lone surrogates.
     Buffer.from(text.replaceAll('\0', '')).toString(),
   );
 
@@ -26,13 +26,13 @@ test.each(shells)('%s reads back every quoted word', async (program, args) => {
     (lists) => {
       const script = lists.map((words) => sh`printf '%s\0' ${words.length} ${words}`.text).join('\n');
       const { stdout } = spawnSync(program, [...args, '-c', script], { encoding: 'utf8' });
-      expect(stdout).toBe(lists.map((words) => [words.length, ...words].map((each) => `${each}\0`).join('')).join(''));
+      expect(stdout).toBe(lists.map((words) => [words.length, ...words].map((item) => `${item}\0`).join('')).join(''));
     },
     20,
   );
 });
 
-// By itself: it would take the quotes from whatever odd words came after it, and the shell would obey these.
+// Always run alone: generated text after it would close the quote and be executed.
 const unclosed = "echo 'and so on";
 
 test.each(shells)('%s: every script of a frame has its own output and exit code', async (program, args) => {
@@ -43,14 +43,14 @@ test.each(shells)('%s: every script of a frame has its own output and exit code'
     (scripts, size) => {
       const marker = randomBytes(16).toString('hex');
       const texts = scripts.map(
-        ([out, said, code]) => `printf %s ${quote(out)}; printf %s ${quote(said)} >&2; (exit ${code})`,
+        ([out, err, code]) => `printf %s ${quote(out)}; printf %s ${quote(err)} >&2; (exit ${code})`,
       );
       const broken = scripts.map(([, , , first], i) => (first === unclosed ? first : first + (texts[i] ?? '')));
       const run = spawnSync(program, args, { input: buildFrame(marker, [...texts, ...broken], { kind: 'none' }) });
-      const results = collected(marker, texts.length * 2, run.stdout, run.stderr, size + 1);
-      const expected = scripts.map(([out, said, code]) => [out, said, code]);
+      const results = collectResults(marker, texts.length * 2, run.stdout, run.stderr, size + 1);
+      const expected = scripts.map(([out, err, code]) => [out, err, code]);
       expect(
-        results.slice(0, texts.length).map((each) => [String(each.stdout), String(each.stderr), each.code]),
+        results.slice(0, texts.length).map((item) => [String(item.stdout), String(item.stderr), item.code]),
       ).toEqual(expected);
       expect(results).toHaveLength(texts.length * 2);
     },
@@ -58,8 +58,8 @@ test.each(shells)('%s: every script of a frame has its own output and exit code'
   );
 });
 
-/** Both streams in pieces of this size, as a network delivers them. */
-function collected(
+/** Feeds both streams to the collector in chunks of `size` bytes, as a network would. */
+function collectResults(
   marker: string,
   count: number,
   stdout: Buffer,

@@ -32,7 +32,7 @@ export const offline = (command: string): string =>
 /** Commands that need a terminal, an earlier run on real hosts or a bundle, and the error that they give without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/ --resume/, /no run of site on this inventory/],
-  [/ --step/, /--step asks before each role/],
+  [/ --step/, /--step requires a terminal/],
   [/ --plan /, /--plan plan\.json cannot be read/],
   [/konverge restore /, /--from \S+ cannot be read/],
   [/konverge bundle .*--verify/, /is no finished bundle/],
@@ -45,5 +45,5 @@ const needsNoHosts =
 /** The error that the command must end with in a starter project; undefined when it must succeed. */
 export function expectedError(command: string): RegExp | undefined {
   if (needsNoHosts.test(command)) return undefined;
-  return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? /still has addresses of the example/;
+  return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? /still has example addresses/;
 }

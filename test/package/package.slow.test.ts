@@ -33,7 +33,7 @@ function copyOfStarter(name: string): string {
 async function run(folder: string, command: string) {
   const log = join(folder, 'connections.log');
   // npx only finds the project's node_modules/.bin, and takes longer than most commands. Some tests below use the real one.
-  const ended = await shell(folder, command.replace(/^npx /, ''), {
+  const result = await shell(folder, command.replace(/^npx /, ''), {
     PATH: `${folder}/node_modules/.bin:${userEnv['PATH']}`,
     HOME: join(folder, '.home'),
     XDG_CONFIG_HOME: join(folder, '.home/.config'),
@@ -41,7 +41,7 @@ async function run(folder: string, command: string) {
     CONNECTION_LOG: log,
   });
   expect(existsSync(log) ? readFileSync(log, 'utf8') : '', `connections of ${command}`).toBe('');
-  return ended;
+  return result;
 }
 
 const listsStarterHosts = (folder: string) => ({
@@ -88,13 +88,13 @@ describe.concurrent('installed from a pack with npm', () => {
 
   it('does nothing when a playbook is imported', async () => {
     const imports = playbooks.map((name) => `await import("konverge/playbooks/${name}");`).join(' ');
-    const ended = await run(starter, `node --input-type=module --eval '${imports}' argument`);
-    expect(ended).toEqual({ code: 0, stdout: '', stderr: '' });
+    const result = await run(starter, `node --input-type=module --eval '${imports}' argument`);
+    expect(result).toEqual({ code: 0, stdout: '', stderr: '' });
   });
 
   it.each(['nothing', '--check', '../hosts'])('refuses %s as the name of a playbook', async (name) => {
-    const ended = await run(starter, `npx konverge ${name}`);
-    expect(ended).toEqual({ code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) });
+    const result = await run(starter, `npx konverge ${name}`);
+    expect(result).toEqual({ code: 3, stdout: '', stderr: expect.stringContaining(`'${name}'\n\nUsage:`) });
   });
 
   it("compiles and runs the user's playbooks, also from a subfolder", async () => {
@@ -118,17 +118,17 @@ describe.concurrent('installed from a pack with npm', () => {
     const change = JSON.stringify({ type: 'resource', host: 'here', status: 'would-change' });
     const hosts = `import { defineInventory, groupVars, z } from 'konverge';
 export const inventory = defineInventory({ vars: groupVars('none', z.strictObject({})), hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });`;
-    const look = `import { lookAtHosts, z } from 'konverge';
-await lookAtHosts(import.meta, { about: '', exitCodes: '', flags: z.strictObject({}),
-  look: async (eyes) => ({ text: JSON.stringify(await eyes.check('site.ts')), exitCode: 0 }) });`;
+    const readCommand = `import { runReadCommand, z } from 'konverge';
+await runReadCommand(import.meta, { about: '', exitCodes: '', flags: z.strictObject({}),
+  look: async (context) => ({ text: JSON.stringify(await context.check('site.ts')), exitCode: 0 }) });`;
     writeFiles(folder, [
       ['hosts.ts', hosts],
       ['none/all.yaml', '{}\n'],
       ['playbooks/site.ts', `const line: string = '${change}';\nconsole.log(line);\n`],
-      ['playbooks/beside.ts', look],
-      ['packaged/node_modules/look/look.mjs', look],
+      ['playbooks/sibling.ts', readCommand],
+      ['packaged/node_modules/check/check.mjs', readCommand],
     ]);
-    for (const command of ['konverge beside', 'tsx packaged/node_modules/look/look.mjs']) {
+    for (const command of ['konverge sibling', 'tsx packaged/node_modules/check/check.mjs']) {
       expect((await run(folder, command)).stdout).toBe('{"changes":1,"hosts":["here"],"failed":[]}\n');
     }
   });
@@ -154,8 +154,8 @@ describe.concurrent('documented commands in a starter project', () => {
       const input = command.includes('secrets encrypt') ? ' <<< s3cret' : '';
       const { code, stdout, stderr } = await run(folder, command + input);
       const error = expectedError(command);
-      const isRight = error === undefined ? code === 0 : code === 3 && error.test(stderr);
-      if (!isRight) failures.push({ command, expected: error ?? 'exit 0', code, output: stderr + stdout });
+      const isExpected = error === undefined ? code === 0 : code === 3 && error.test(stderr);
+      if (!isExpected) failures.push({ command, expected: error ?? 'exit 0', code, output: stderr + stdout });
     }
     expect(failures).toEqual([]);
   });
@@ -207,10 +207,10 @@ describe.concurrent('other installations', () => {
   });
 });
 
-// Last and alone: npx may build the clone again, which the linked project runs from.
+// Runs last and not concurrently: npx may rebuild the clone, which the linked project runs from.
 it('npx konverge in a clone uses its inventory', async () => {
-  const ended = await shell(clone, 'npx konverge verify --list-hosts', { npm_config_cache: join(top, 'cache') });
-  expect(ended).toEqual({
+  const result = await shell(clone, 'npx konverge verify --list-hosts', { npm_config_cache: join(top, 'cache') });
+  expect(result).toEqual({
     code: 0,
     stdout: expect.stringMatching(/^k8s-mn01\n/),
     stderr: `inventory: ${clone}/hosts.ts\n`,

@@ -2,21 +2,21 @@ import { reveal, secret } from '../../lib/core/secret.ts';
 import { deriveRecipient, encrypt, generateIdentity } from '../../lib/secrets/age.ts';
 
 export interface Identity {
-  /** `AGE-SECRET-KEY-1…` */
+  /** The private key, `AGE-SECRET-KEY-1…`. */
   readonly key: string;
-  /** `age1…` */
+  /** The public key, `age1…`. */
   readonly recipient: string;
-  /** `text` for this identity, armored */
+  /** Encrypts `text` for this identity, armored. */
   readonly encrypt: (text: string) => Promise<string>;
 }
 
 export async function createTestIdentity(): Promise<Identity> {
-  const made = await generateIdentity();
-  const recipient = await deriveRecipient(made);
-  return { key: reveal(made), recipient, encrypt: (text) => encrypt(secret(text), [recipient]) };
+  const identity = await generateIdentity();
+  const recipient = await deriveRecipient(identity);
+  return { key: reveal(identity), recipient, encrypt: (text) => encrypt(secret(text), [recipient]) };
 }
 
-/** `armored` as the value of a YAML key at this depth. */
+/** Formats `armored` as an indented `!age` block. */
 export const ageBlock = (armored: string, indent = 2): string =>
   `!age |\n${armored
     .trimEnd()

@@ -10,13 +10,13 @@ import { root } from '../architecture/imports.ts';
 import { type CommandOutput, runInProcess } from './in-process.ts';
 import { installIn } from './install-package.ts';
 
-/** A host of a test's inventory: a name for a port of this machine. */
+/** A test host, which is a name for a port on this machine. */
 export interface LoopbackHost extends Pick<SshSettings, 'port' | 'user' | 'identity' | 'knownHosts'> {
   readonly name: string;
   readonly groups: readonly string[];
 }
 
-/** A folder with a hosts.ts of these hosts, all of them at 127.0.0.1, and no vars. The caller removes it. */
+/** Creates a directory with a hosts.ts for these hosts, all at 127.0.0.1 and without vars. The caller removes it. */
 export function createLoopbackInventory(hosts: readonly LoopbackHost[]): { readonly file: string; remove(): void } {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-hosts-'));
   installIn(folder);
@@ -51,7 +51,7 @@ export interface Program {
   readonly ended: Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }>;
 }
 
-/** Starts a playbook of ours as its own process, without a terminal. */
+/** Starts a built-in playbook as a separate process, without a terminal. */
 export function spawnPlaybook(playbook: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Program {
   const child = spawn(process.execPath, ['--import', 'tsx', join(root, 'playbooks', playbook), ...args], {
     cwd: root,
@@ -69,6 +69,6 @@ export function spawnPlaybook(playbook: string, args: readonly string[], env: No
 export const execPlaybook = (playbook: string, args: readonly string[], env?: NodeJS.ProcessEnv): Program['ended'] =>
   spawnPlaybook(playbook, args, env).ended;
 
-/** The same command in this process. */
+/** Runs a command in this process. */
 export const callCommand = (command: Command, args: readonly string[], playbook = 'exec.ts'): Promise<CommandOutput> =>
   runInProcess(command, { folder: root, file: join(root, 'playbooks', playbook), args });

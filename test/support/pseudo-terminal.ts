@@ -1,16 +1,16 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A program on a terminal of its own (script(1) of util-linux), whose keyboard we are. */
+/** A program running in a pseudo-terminal, through util-linux script(1). */
 export interface Terminal {
-  /** everything that has stood on the screen */
+  /** Returns all output so far. */
   readonly screen: () => string;
-  /** Resolves once the screen shows it. @throws Error when it does not come */
+  /** Resolves once the output contains the text. @throws Error on timeout */
   readonly waitFor: (text: string) => Promise<void>;
   readonly type: (keys: string) => void;
-  /** the program's exit code */
+  /** Resolves to the program's exit code. */
   readonly ended: Promise<number | null>;
-  /** of script(1) */
+  /** The script(1) process. */
   readonly process: ChildProcess;
 }
 
@@ -19,13 +19,13 @@ export interface TerminalOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** What is typed is echoed by the terminal unless the program forbids it. */
+/** Starts a program in a terminal that echoes input unless the program turns echo off. */
 export function spawnInTerminal(
   program: readonly string[],
   { cwd, env = process.env }: TerminalOptions = {},
 ): Terminal {
-  const words = ['-q', '-e', '-f', '--echo', 'always', '-c', 'exec $PROGRAM', '/dev/null'];
-  const child = spawn('script', words, {
+  const args = ['-q', '-e', '-f', '--echo', 'always', '-c', 'exec $PROGRAM', '/dev/null'];
+  const child = spawn('script', args, {
     env: { ...env, PROGRAM: program.join(' '), TERM: 'xterm', SHELL: '/bin/sh' },
     ...(cwd === undefined ? {} : { cwd }),
   });
@@ -36,7 +36,7 @@ export function spawnInTerminal(
     screen: () => screen,
     async waitFor(text) {
       for (let tries = 0; tries < 1500 && !screen.includes(text); tries++) await sleep(20);
-      if (!screen.includes(text)) throw new Error(`'${text}' did not come; the screen shows:\n${screen}`);
+      if (!screen.includes(text)) throw new Error(`'${text}' did not appear; the screen shows:\n${screen}`);
     },
     type: (keys) => child.stdin.write(keys),
     ended,

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { root } from '../architecture/imports.ts';
 import { repository } from '../docs/pages.ts';
 
-/** A repository of an operator's own whose one role, `vault`, does with secrets what roles do with them. */
+/** A user project whose only role, `vault`, handles secrets in each way that a role can. */
 export interface VaultProject {
   readonly folder: string;
-  /** where the role writes, on the host */
+  /** The directory on the host that the role writes to. */
   readonly host: string;
-  /** what runs its playbook */
+  /** The command line that runs the playbook. */
   readonly command: readonly string[];
-  /** writes a file for its owner alone */
+  /** Writes a file with mode 600. */
   readonly write: (name: string, text: string) => void;
   readonly remove: () => void;
 }
@@ -26,7 +26,7 @@ export interface Login {
   readonly become?: { readonly password?: string };
 }
 
-/** The repository in a folder of its own, with one host. The caller writes its group_vars. */
+/** Creates the project in a temporary directory, with one host. The caller writes its group_vars. */
 export function createVaultProject({ ssh, become = {} }: Login): VaultProject {
   const folder = repository(new Map());
   cpSync(join(root, 'test/fixtures/vault'), folder, { recursive: true });

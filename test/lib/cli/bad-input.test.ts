@@ -10,67 +10,66 @@ import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import type { InventoryFixture } from '../../support/inventory.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
-// site.ts with an inventory in which everything is right but one thing. Its hosts are all one port of this
-// machine, where somebody counts who comes.
+// Runs site with inventories that have exactly one mistake. All hosts point at a local server that counts connections.
 
 const root = resolve(import.meta.dirname, '../../..');
-let door: RejectingServer;
+let server: RejectingServer;
 beforeAll(async () => {
-  door = await startRejectingServer();
+  server = await startRejectingServer();
 });
-afterAll(() => door.close());
+afterAll(() => server.close());
 beforeEach(() => {
-  before = door.connections();
+  before = server.connections();
 });
 let before = 0;
-const visitors = (): number => door.connections() - before;
+const connections = (): number => server.connections() - before;
 
 const program = join(root, 'playbooks/site.ts');
 
-/** site.ts with these arguments where this inventory is. */
-const site = (given: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> =>
+/** Runs site in a project with this inventory. */
+const site = (fixture: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> =>
   runInProcess(playbookCommand(book), {
-    folder: door.createProject(given),
+    folder: server.createProject(fixture),
     file: program,
     args: ['--inventory', 'hosts.ts', ...args],
   });
 
-/** The same as a process of its own. */
-function siteProgram(given: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> {
-  const words = ['--import', import.meta.resolve('tsx'), program, '--inventory', 'hosts.ts'];
-  const options = { cwd: door.createProject(given), env: { ...process.env, NO_COLOR: '1' } };
-  return new Promise((ended) => {
-    execFile(process.execPath, [...words, ...args], options, (error, stdout, stderr) =>
-      ended({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
+/** Runs site as a separate process. */
+function siteProgram(fixture: InventoryFixture, ...args: readonly string[]): Promise<CommandOutput> {
+  const nodeArgs = ['--import', import.meta.resolve('tsx'), program, '--inventory', 'hosts.ts'];
+  const options = { cwd: server.createProject(fixture), env: { ...process.env, NO_COLOR: '1' } };
+  return new Promise((done) => {
+    execFile(process.execPath, [...nodeArgs, ...args], options, (error, stdout, stderr) =>
+      done({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
     );
   });
 }
 
-const named = (name: string): InvalidCase => {
-  const found = [...networkCases, ...varsCases].find(([each]) => each === name);
-  if (found === undefined) throw new Error(`there is no mistake '${name}'`);
-  return found;
+const findCase = (name: string): InvalidCase => {
+  const match = [...networkCases, ...varsCases].find(([caseName]) => caseName === name);
+  if (match === undefined) throw new Error(`unknown case '${name}'`);
+  return match;
 };
 
-const odd = `containerd: { extra: '[plugins."io.containerd.grpc.v1.cri".registry.mirrors]' }\n`;
+const conflictingVars = `containerd: { extra: '[plugins."io.containerd.grpc.v1.cri".registry.mirrors]' }\n`;
 
-describe('what only a role knows to be wrong is told with the line of the var, whatever was typed', () => {
+describe('a var that only a role can validate is reported with its line in every mode', () => {
   test.each([['--validate'], ['--list-tasks'], ['--show-vars', 'mn01'], ['--check']])('%s', async (...args) => {
-    const { code, stderr } = await site(appendVars(odd), ...args);
-    expect([code, visitors()]).toEqual([3, 0]);
+    const { code, stderr } = await site(appendVars(conflictingVars), ...args);
+    expect([code, connections()]).toEqual([3, 0]);
     expect(stderr).toContain('registry.mirrors contradicts the registries of these vars');
     expect(stderr).toContain(`group_vars/all.yaml:${appendedLine}:`);
     expect(stderr).toContain('correct containerd.extra there');
   });
 
-  test('--validate of what is right', async () => {
+  test('--validate accepts a valid inventory', async () => {
     const { code, stdout } = await site({}, '--validate');
-    expect([code, visitors()]).toEqual([0, 0]);
-    expect(stdout).toMatch(/^\d+ roles for 5 hosts: vars and templates are right\. Nothing was contacted\.$/m);
+    expect([code, connections()]).toEqual([0, 0]);
+    expect(stdout).toMatch(/^\d+ roles for 5 hosts: vars and templates are valid\. No host was contacted\.$/m);
   });
 });
 
-describe('refused before any connection, exit 3, with file and line and how to mend', () => {
+describe('bad input exits with 3 before any connection, and reports its location and a fix', () => {
   test.each([
     'a misspelt var',
     'a number in quotes',
@@ -90,11 +89,11 @@ describe('refused before any connection, exit 3, with file and line and how to m
     'an even number of etcd members',
     'Calico from a branch',
   ])('%s', async (name) => {
-    const [, given, said, fix] = named(name);
-    const { code, stdout, stderr } = await site(given);
-    expect(stderr).toContain(said);
+    const [, fixture, message, fix] = findCase(name);
+    const { code, stdout, stderr } = await site(fixture);
+    expect(stderr).toContain(message);
     expect(stderr).toContain(fix ?? 'fix: ');
-    expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
+    expect({ code, stdout, connections: connections() }).toEqual({ code: 3, stdout: '', connections: 0 });
   });
 
   test.each([
@@ -106,33 +105,33 @@ describe('refused before any connection, exit 3, with file and line and how to m
     [['--limit', 'workers:!workers'], '--limit', 'fix:'],
     [['--chek'], '--chek', 'did you mean --check?'],
     [['-e', 'firewall=rulez'], '-e firewall', "did you mean 'rules'?"],
-    [['--forks', 'many'], '--forks', 'type for example --forks 20'],
-  ])('%j', async (args, said, fix) => {
+    [['--forks', 'many'], '--forks', '--forks 20'],
+  ])('%j', async (args, message, fix) => {
     const { code, stdout, stderr } = await site({}, ...args);
-    expect(stderr).toContain(said);
+    expect(stderr).toContain(message);
     expect(stderr).toContain(fix);
-    expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
+    expect({ code, stdout, connections: connections() }).toEqual({ code: 3, stdout: '', connections: 0 });
   });
 });
 
-test('a hosts.ts that is no ES module', async () => {
+test('a CommonJS hosts.ts is rejected with the package.json fix', async () => {
   const { code, stderr } = await siteProgram(
     { files: { 'package.json': '{}', '../package.json': '{}' } },
     '--list-hosts',
   );
-  expect({ code, visitors: visitors() }).toEqual({ code: 3, visitors: 0 });
-  expect(stderr).toMatch(/write \{ "type": "module" \} into \S+package\.json/);
+  expect({ code, connections: connections() }).toEqual({ code: 3, connections: 0 });
+  expect(stderr).toMatch(/add "type": "module" to \S+package\.json/);
 });
 
-test('as a program of its own', async () => {
-  const [, given, said] = named('podSubnet with host bits');
-  const { code, stdout, stderr } = await siteProgram(given);
-  expect(stderr).toContain(said);
-  expect({ code, stdout, visitors: visitors() }).toEqual({ code: 3, stdout: '', visitors: 0 });
+test('bad input is also rejected when site runs as a separate process', async () => {
+  const [, fixture, message] = findCase('podSubnet with host bits');
+  const { code, stdout, stderr } = await siteProgram(fixture);
+  expect(stderr).toContain(message);
+  expect({ code, stdout, connections: connections() }).toEqual({ code: 3, stdout: '', connections: 0 });
 });
 
-test('the count can tell: without a mistake they are contacted, all five, and none lets us in', async () => {
+test('a valid inventory connects to all five hosts, so the connection counter works', async () => {
   const { code } = await site({}, '--check', '--tags', 'preflight');
   expect(code).toBe(4);
-  expect(visitors()).toBeGreaterThanOrEqual(5);
+  expect(connections()).toBeGreaterThanOrEqual(5);
 });

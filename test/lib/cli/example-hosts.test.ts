@@ -9,8 +9,8 @@ import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 
-/** The program as somebody types it who has edited nothing yet. */
-const typed = (name: string, command: Command, ...args: readonly string[]): Promise<CommandOutput> =>
+/** Runs a command against the unedited example inventory. */
+const run = (name: string, command: Command, ...args: readonly string[]): Promise<CommandOutput> =>
   runInProcess(command, { folder: root, file: join(root, `playbooks/${name}.ts`), args });
 
 test.each<[string, readonly string[], Command]>([
@@ -20,17 +20,17 @@ test.each<[string, readonly string[], Command]>([
   ['exec', ['--', 'uptime'], execCommand(['etcd'])],
   ['exec', ['--limit', 'k8s-wn01', '--', 'uptime'], execCommand(['etcd'])],
   ['facts', [], factsCommand(['etcd'])],
-])('the example inventory: %s %j is refused with what to edit', async (name, args, command) => {
-  const { code, stdout, stderr } = await typed(name, command, ...args);
+])('the example inventory: %s %j is rejected and names the files to edit', async (name, args, command) => {
+  const { code, stdout, stderr } = await run(name, command, ...args);
   expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
-  expect(stderr).toMatch(/still has addresses of the example: k8s-(mn01 192\.0\.2\.11|wn01 192\.0\.2\.100)/);
-  expect(stderr).toMatch(/fix:\s+write names and addresses of your machines into hosts\.ts/);
+  expect(stderr).toMatch(/still has example addresses: k8s-(mn01 192\.0\.2\.11|wn01 192\.0\.2\.100)/);
+  expect(stderr).toMatch(/fix:\s+set .* in hosts\.ts/);
 });
 
 test.each([['--validate'], ['--list-tasks'], ['--list-hosts'], ['--show-vars', 'k8s-mn01']])(
-  'the example inventory: %s contacts nobody, and works',
+  'the example inventory: %s works, because it contacts no host',
   async (...args) => {
-    expect(await typed('site', playbookCommand(site), ...args)).toMatchObject({
+    expect(await run('site', playbookCommand(site), ...args)).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(/^inventory: \S+\/hosts\.ts\n$/),
     });

@@ -13,40 +13,40 @@ import { playbookCommand } from '../../../lib/cli/main.ts';
 import type { Command } from '../../../lib/cli/program.ts';
 import { print } from '../../../lib/cli/program.ts';
 import { runSecrets } from '../../../lib/cli/secrets/run.ts';
-import { mirrors } from '../../../playbooks/mirror.ts';
+import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
 import { site } from '../../../playbooks/site.ts';
 import { root } from '../../architecture/imports.ts';
 import { textOf } from '../../docs/markdown.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
-// docs/flags.md says of every flag what it is for, how it is typed, and what a mistake is told. All of that is tried here.
+// docs/flags.md gives an example, a mistake and the expected hint for every flag. These tests run all of them.
 
 vi.setConfig({ testTimeout: 60_000 });
 
 interface Row {
   readonly names: string;
-  /** undefined = it can only be given where there is more than an inventory */
+  /** Undefined if the flag needs more than an inventory, such as a terminal. */
   readonly example: string | undefined;
   readonly mistake: string;
-  readonly told: string;
+  readonly hint: string;
 }
 
 const page = textOf('docs/flags.md');
 
-function rowsOf(section: string): readonly Row[] {
+function readRows(section: string): readonly Row[] {
   const [, text = ''] = page.split(`\n## ${section}`);
   const lines = (text.split('\n## ')[0] ?? '').split('\n').filter((line) => line.startsWith('| `'));
   return lines.map((line) => {
-    const [, names = '', , example = '', mistake = '', told = ''] = line.split('|').map((cell) => cell.trim());
-    const typed = (cell: string): string => cell.slice(1, -1);
-    return { names, example: example.startsWith('`') ? typed(example) : undefined, mistake: typed(mistake), told };
+    const [, names = '', , example = '', mistake = '', hint = ''] = line.split('|').map((cell) => cell.trim());
+    const unquote = (cell: string): string => cell.slice(1, -1);
+    return { names, example: example.startsWith('`') ? unquote(example) : undefined, mistake: unquote(mistake), hint };
   });
 }
 
-/** As a shell would take it apart. */
-const argumentsOf = (typed: string): readonly string[] =>
-  (typed.match(/(?:'[^']*'|[^\s'])+/g) ?? []).map((word) => word.replaceAll("'", ''));
+/** Splits a command line as a shell would. */
+const splitArguments = (commandLine: string): readonly string[] =>
+  (commandLine.match(/(?:'[^']*'|[^\s'])+/g) ?? []).map((word) => word.replaceAll("'", ''));
 
 const secretsCommand: Command = async (args) =>
   print(
@@ -56,7 +56,7 @@ const secretsCommand: Command = async (args) =>
       program: 'npx konverge secrets',
       log: () => undefined,
       ask: undefined,
-      input: () => Promise.reject(new Error('nothing is to be read')),
+      input: () => Promise.reject(new Error('unexpected read from stdin')),
     }),
   );
 
@@ -67,7 +67,7 @@ interface Program {
   readonly flags: FlagSpecs;
   readonly help: string;
 }
-const making = { playbooks: [mirrors, site], sources: bundleSources };
+const bundleOptions = { playbooks: [mirrorPlaybook, site], sources: bundleSources };
 const programs: readonly Program[] = [
   {
     section: 'site',
@@ -77,74 +77,74 @@ const programs: readonly Program[] = [
     help: formatPlaybookHelp('site'),
   },
   { section: 'exec', file: 'exec.ts', command: execCommand(), flags: execFlags, help: execHelp },
-  { section: 'bundle', file: 'bundle.ts', command: bundleCommand(making), flags: bundleFlags, help: bundleHelp },
+  { section: 'bundle', file: 'bundle.ts', command: bundleCommand(bundleOptions), flags: bundleFlags, help: bundleHelp },
   { section: 'facts', file: 'facts.ts', command: factsCommand(), flags: hostFlags, help: factsHelp },
 ];
-const all = programs.flatMap((program) => rowsOf(program.section).map((row) => ({ ...row, ...program })));
+const all = programs.flatMap((program) => readRows(program.section).map((row) => ({ ...row, ...program })));
 
-let door: RejectingServer;
+let server: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await startRejectingServer();
-  folder = door.createProject({});
+  server = await startRejectingServer();
+  folder = server.createProject({});
 });
-afterAll(() => door.close());
+afterAll(() => server.close());
 
-/** The program where `hosts.ts` and its group_vars are; it is told of them unless the typed words do. */
-const run = ({ command, file }: Pick<Program, 'command' | 'file'>, typed: string): Promise<CommandOutput> => {
-  const words = argumentsOf(typed);
+/** Runs a command in the test project, and adds `-i hosts.ts` unless the command line names an inventory. */
+const run = ({ command, file }: Pick<Program, 'command' | 'file'>, commandLine: string): Promise<CommandOutput> => {
+  const words = splitArguments(commandLine);
   const inventory = words.some((word) => /^(-i|--inventory)$/.test(word)) ? [] : ['-i', 'hosts.ts'];
   return runInProcess(command, { folder, file: join(root, 'playbooks', file), args: [...inventory, ...words] });
 };
 
 describe.each(programs)('$section', ({ section, flags, help }) => {
-  it('every flag has a row and stands in the help, and there are no others', () => {
+  it('the documented flags match the parser, and the help lists them all', () => {
     const names = Object.entries(flags).map(([name, { short }]) => `${short ? `\`-${short}\`, ` : ''}\`--${name}`);
-    const rows = rowsOf(section).map((row) => row.names.replace(/( [A-Z][A-Z=,…1]*)?`$/, ''));
+    const rows = readRows(section).map((row) => row.names.replace(/( [A-Z][A-Z=,…1]*)?`$/, ''));
     expect(rows.toSorted()).toEqual(names.toSorted());
     for (const name of Object.keys(flags)) expect(help).toMatch(new RegExp(`--${name}\\b`));
   });
 });
 
-it.each(all)('$section $mistake is told what to type', async ({ mistake, told, ...program }) => {
-  const before = door.connections();
+it.each(all)('$section $mistake is rejected with the documented hint', async ({ mistake, hint, ...program }) => {
+  const before = server.connections();
   const { code, stdout, stderr } = await run(program, mistake);
-  expect(stderr).toContain(told);
+  expect(stderr).toContain(hint);
   expect(stderr).toContain('fix:');
   expect(stderr).not.toContain('hunter2');
-  expect({ code, stdout, visitors: door.connections() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
+  expect({ code, stdout, connections: server.connections() - before }).toEqual({ code: 3, stdout: '', connections: 0 });
 });
 
 it.each([
-  ['--limit=', '--limit is empty', "type for example --limit 'workers:!wn02', or leave it out"],
+  ['--limit=', '--limit is empty', "--limit 'workers:!wn02', or omit the flag"],
   ['--limit -wn01', "'-wn01' looks like a flag", '--limit=-wn01'],
   ['--limit @nowhere', "cannot read 'nowhere'", 'fix:'],
-  ['--limit wn01 --limit wn02', '--limit is given twice', 'type --limit once'],
-  ['--tags ,', "--tags ',' names no tag", 'type for example --tags chrony,haproxy'],
+  ['--limit wn01 --limit wn02', '--limit cannot be repeated', '--limit once'],
+  ['--tags ,', "--tags ',' contains no tag", '--tags chrony,haproxy'],
   ['--inventory group_vars', 'group_vars', 'fix:'],
-  ['-e @group_vars', '-e @group_vars cannot be read', 'type for example -e @vars.yaml'],
+  ['-e @group_vars', '-e @group_vars cannot be read', '-e @vars.yaml'],
   ['--check --out .', '--out . cannot be written: it is a directory', '--check --out plan.json'],
   ['--check --out nowhere/plan.json', '--out nowhere/plan.json cannot be written', '--check --out plan.json'],
-  ['--plan group_vars', '--plan group_vars cannot be read', 'make one with --check --out FILE'],
-  ['--plan hosts.ts', '--plan hosts.ts is no JSON', 'make one with --check --out FILE'],
+  ['--plan group_vars', '--plan group_vars cannot be read', '--check --out FILE'],
+  ['--plan hosts.ts', '--plan hosts.ts is no JSON', '--check --out FILE'],
   ['--log .', "cannot write '.'", 'name a file in a folder that exists'],
   ['--report .', "cannot write '.'", 'name a file in a folder that exists'],
-  ['--extra-vars a=b', "unknown option '--extra-vars'", 'type -e key=value'],
+  ['--extra-vars a=b', "unknown option '--extra-vars'", '-e key=value'],
   ['-u admin', "unknown option '-u'", 'hosts.ts'],
   ['chrony', "unexpected argument 'chrony'", '--tags chrony,haproxy'],
-])('site.ts %s is told what is wrong and what to type', async (typed, wrong, told) => {
-  const before = door.connections();
-  const { code, stdout, stderr } = await run({ command: playbookCommand(site), file: 'site.ts' }, typed);
-  expect(stderr).toContain(wrong);
-  expect(stderr).toContain(told);
-  expect({ code, stdout, visitors: door.connections() - before }).toEqual({ code: 3, stdout: '', visitors: 0 });
+])('site.ts %s reports the problem and a fix', async (commandLine, problem, hint) => {
+  const before = server.connections();
+  const { code, stdout, stderr } = await run({ command: playbookCommand(site), file: 'site.ts' }, commandLine);
+  expect(stderr).toContain(problem);
+  expect(stderr).toContain(hint);
+  expect({ code, stdout, connections: server.connections() - before }).toEqual({ code: 3, stdout: '', connections: 0 });
 });
 
 it.each(all.filter(({ example }) => example !== undefined))(
   '$section $example is accepted',
   async ({ example = '', ...program }) => {
     const { code, stderr } = await run(program, example);
-    // 4: nobody is let in at the hosts of this test
+    // Exit code 4 is expected, because the test server rejects every connection.
     expect({ code, stderr }).toEqual({
       code: expect.toBeOneOf([0, 4]),
       stderr: expect.not.stringContaining('BadInput'),
@@ -152,8 +152,12 @@ it.each(all.filter(({ example }) => example !== undefined))(
   },
 );
 
-it.each(rowsOf('secrets'))('secrets.ts $mistake is told what to type', async ({ mistake, told }) => {
-  const { code, stdout, stderr } = await runInProcess(secretsCommand, { folder, file: '', args: argumentsOf(mistake) });
-  expect(stderr).toContain(told);
+it.each(readRows('secrets'))('secrets.ts $mistake is rejected with the documented hint', async ({ mistake, hint }) => {
+  const { code, stdout, stderr } = await runInProcess(secretsCommand, {
+    folder,
+    file: '',
+    args: splitArguments(mistake),
+  });
+  expect(stderr).toContain(hint);
   expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
 });

@@ -17,7 +17,7 @@ const init = (...args: readonly string[]): Promise<CommandOutput> =>
   runInProcess(initCommand, { folder, file: 'init.ts', args });
 const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 
-test('a new folder gets all that a repository needs', async () => {
+test('init creates a complete project in a new directory', async () => {
   const { code, stdout } = await init('Our Cluster');
   expect(code).toBe(0);
   expect(stdout).toContain('written  Our Cluster/hosts.ts');
@@ -31,33 +31,33 @@ test('a new folder gets all that a repository needs', async () => {
   expect(read('Our Cluster/.gitignore')).toContain('node_modules\n');
 });
 
-test('what is there stays as it is', async () => {
+test('init keeps existing files', async () => {
   writeFileSync(join(folder, 'hosts.ts'), 'mine');
   expect((await init('.')).stdout).toContain('kept     hosts.ts');
   expect(read('hosts.ts')).toBe('mine');
   expect((await init('.')).stdout).not.toContain('written');
 });
 
-test('an existing package.json gets what it lacks and keeps its values, order and indentation', async () => {
-  const mine = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
-  writeFileSync(join(folder, 'package.json'), JSON.stringify(mine, undefined, '\t'));
+test('an existing package.json gets the missing entries and keeps its values, order and indentation', async () => {
+  const existing = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(existing, undefined, '\t'));
   expect((await init('.')).stdout).toContain('updated  package.json: added "type": "module", @types/node\n');
   expect(JSON.parse(read('package.json'))).toEqual({
-    ...mine,
+    ...existing,
     type: 'module',
-    devDependencies: { ...mine.devDependencies, '@types/node': expect.stringMatching(/^\^\d/) },
+    devDependencies: { ...existing.devDependencies, '@types/node': expect.stringMatching(/^\^\d/) },
   });
   expect(read('package.json')).toMatch(/^\{\n\t"version": "1.0.0",\n\t"name"/);
   expect((await init('.')).stdout).toContain('kept     package.json\n');
 });
 
-test('a CommonJS project stays one, and is told the fix', async () => {
+test('init keeps a CommonJS project and prints the fix', async () => {
   writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }');
   expect((await init('.')).stdout).toContain('npm pkg set type=module');
   expect(JSON.parse(read('package.json'))).toMatchObject({ type: 'commonjs' });
 });
 
-test('a clone of konverge does not come to depend on itself', async () => {
+test('a clone of konverge is not made to depend on itself', async () => {
   writeFileSync(join(folder, 'package.json'), '{ "name": "konverge", "type": "module" }');
   await init('.');
   expect(read('package.json')).toBe('{ "name": "konverge", "type": "module" }');

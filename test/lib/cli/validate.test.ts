@@ -4,60 +4,64 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { playbookFlags } from '../../../lib/cli/flags.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import type { Command } from '../../../lib/cli/program.ts';
-import { backups } from '../../../playbooks/backup.ts';
+import { createCluster } from '../../../lib/inventory/index.ts';
+import { backupPlaybook } from '../../../playbooks/backup.ts';
 import { defrag } from '../../../playbooks/defrag.ts';
-import { mirrors } from '../../../playbooks/mirror.ts';
-import { removing } from '../../../playbooks/remove.ts';
+import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
+import { removeCommand } from '../../../playbooks/remove.ts';
 import { renew } from '../../../playbooks/renew.ts';
-import { resetting } from '../../../playbooks/reset.ts';
-import { restoring } from '../../../playbooks/restore.ts';
+import { resetCommand } from '../../../playbooks/reset.ts';
+import { restoreCommand } from '../../../playbooks/restore.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
-import { proof } from '../../../playbooks/verify.ts';
+import { verifyPlaybook } from '../../../playbooks/verify.ts';
 import { read, root, sources } from '../../architecture/imports.ts';
 import { runInProcess } from '../../support/in-process.ts';
-import { fiveHosts } from '../../support/inventory.ts';
+import { fiveHosts, loadFixture } from '../../support/inventory.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
-let door: RejectingServer;
+let server: RejectingServer;
 let folder: string;
 beforeAll(async () => {
-  door = await startRejectingServer();
-  folder = door.createProject({
+  server = await startRejectingServer();
+  folder = server.createProject({
     hosts: { ...fiveHosts, old: { address: '192.168.10.44', state: 'leaving' } },
     files: { 'workers.yaml': '{}\n' },
   });
   writeFileSync(join(folder, 'backup.tgz'), 'x');
 });
-afterAll(() => door.close());
+afterAll(() => server.close());
 
-const books: Readonly<Record<string, readonly [command: Command, ...args: readonly string[]]>> = {
-  backup: [playbookCommand(backups)],
+const playbooks: Readonly<Record<string, readonly [command: Command, ...args: readonly string[]]>> = {
+  backup: [playbookCommand(backupPlaybook)],
   defrag: [playbookCommand(defrag)],
-  mirror: [playbookCommand(mirrors), '-e', 'mirror=http://192.168.10.11:5080'],
-  remove: [playbookCommand(removing)],
+  mirror: [playbookCommand(mirrorPlaybook), '-e', 'mirror=http://192.168.10.11:5080'],
+  remove: [playbookCommand(removeCommand)],
   renew: [playbookCommand(renew)],
-  reset: [playbookCommand(resetting)],
-  restore: [playbookCommand(restoring), '--from', 'backup.tgz'],
+  reset: [playbookCommand(resetCommand)],
+  restore: [playbookCommand(restoreCommand), '--from', 'backup.tgz'],
   site: [playbookCommand(site)],
   upgrade: [playbookCommand(upgrade)],
-  verify: [playbookCommand(proof)],
+  verify: [playbookCommand(verifyPlaybook)],
 };
 
-test.each(Object.entries(books))('%s --validate contacts nobody', async (name, [command, ...args]) => {
+test.each(Object.entries(playbooks))('%s --validate contacts no host', async (name, [command, ...args]) => {
   const file = join(root, 'playbooks', `${name}.ts`);
-  const ended = await runInProcess(command, { folder, file, args: ['-i', 'hosts.ts', '--validate', ...args] });
-  expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('Nothing was contacted.'), stderr: '' });
-  expect(door.connections()).toBe(0);
+  const result = await runInProcess(command, { folder, file, args: ['-i', 'hosts.ts', '--validate', ...args] });
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('No host was contacted.'), stderr: '' });
+  expect(server.connections()).toBe(0);
 });
 
-test('no playbook is missing here', () => {
+test('every playbook is covered', () => {
   const run = sources(['playbooks']).filter((file) => /^await main\(/m.test(read(file)));
-  expect(run).toEqual(Object.keys(books).map((name) => `playbooks/${name}.ts`));
+  expect(run).toEqual(Object.keys(playbooks).map((name) => `playbooks/${name}.ts`));
 });
 
-/** How a flag is typed that takes a word: its own example, with hosts that there are here. */
-const typed = (name: string, spec: { readonly type: string; readonly example?: string }): readonly string[] =>
+/** Returns the arguments for a flag, using its example value adapted to the test hosts. */
+const exampleArguments = (
+  name: string,
+  spec: { readonly type: string; readonly example?: string },
+): readonly string[] =>
   spec.type === 'boolean'
     ? [`--${name}`]
     : (spec.example ?? '')
@@ -65,10 +69,22 @@ const typed = (name: string, spec: { readonly type: string; readonly example?: s
         .replaceAll("'", '')
         .split(' ');
 
-test.each(Object.entries(playbookFlags))('with --%s as well', async (name, spec) => {
-  const args = ['-i', 'hosts.ts', '--validate', ...typed(name, spec)];
+test.each(Object.entries(playbookFlags))('--validate with --%s contacts no host', async (name, spec) => {
+  const args = ['-i', 'hosts.ts', '--validate', ...exampleArguments(name, spec)];
   const { code } = await runInProcess(playbookCommand(site), { folder, file: join(root, 'playbooks/site.ts'), args });
-  // Some contradict it, or need what is not there.
+  // Some flags are rejected because they need another flag, a file or a terminal.
   expect([0, 3]).toContain(code);
-  expect(door.connections()).toBe(0);
+  expect(server.connections()).toBe(0);
+});
+
+test.each([
+  [{}, false],
+  [{ 'delete-unmanaged-pods': true }, true],
+  [{ 'delete-alone': true }, true],
+])('remove with %j sets deleteAlone to %s', async (flags, deleteAlone) => {
+  const inventory = await loadFixture({ hosts: { ...fiveHosts, old: { address: '192.168.10.44', state: 'leaving' } } });
+  const plays = removeCommand.book(flags).build(createCluster(inventory, ['etcd']));
+  const step = plays.flatMap(({ steps }) => steps).find(({ role }) => role === 'kubeadm-leave');
+  const vars = inventory.hosts.slice(0, 1).map((host) => step?.prepare(host, inventory.hosts).vars);
+  expect(vars).toMatchObject([{ deleteAlone }]);
 });

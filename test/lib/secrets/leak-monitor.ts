@@ -2,33 +2,33 @@ import { existsSync, lstatSync, readdirSync, readFileSync, rmSync, statSync } fr
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A secret that is looked for, in all the ways it may be spelt. */
+/** A secret to search for, in all its common encodings. */
 export interface Canary {
   readonly name: string;
   readonly value: string;
 }
 
-/** What of these canaries is in the bytes: `plain (base64)`. */
-export function canariesIn(bytes: Buffer, canaries: readonly Canary[]): readonly string[] {
+/** Returns the canaries found in the bytes, each as `name (encoding)`. */
+export function findCanaries(bytes: Buffer, canaries: readonly Canary[]): readonly string[] {
   const text = bytes.toString('latin1');
   return canaries.flatMap((canary) =>
-    [...spellingsOf(canary)].flatMap(([spelling, needle]) =>
-      text.includes(needle) ? [`${canary.name} (${spelling})`] : [],
+    [...cachedEncodings(canary)].flatMap(([encoding, needle]) =>
+      text.includes(needle) ? [`${canary.name} (${encoding})`] : [],
     ),
   );
 }
 
-/** Found once for each canary: it is looked for thousands of times. */
-const spelt = new WeakMap<Canary, ReadonlyMap<string, string>>();
+/** Cached, because each canary is searched for thousands of times. */
+const encodingCache = new WeakMap<Canary, ReadonlyMap<string, string>>();
 
-function spellingsOf(canary: Canary): ReadonlyMap<string, string> {
-  const known = spelt.get(canary) ?? spell(canary.value);
-  spelt.set(canary, known);
-  return known;
+function cachedEncodings(canary: Canary): ReadonlyMap<string, string> {
+  const cache = encodingCache.get(canary) ?? buildEncodings(canary.value);
+  encodingCache.set(canary, cache);
+  return cache;
 }
 
-/** Base64 at each of its three alignments, without the ends that depend on what stands beside it. */
-function spell(value: string): ReadonlyMap<string, string> {
+/** Includes base64 at all three alignments, without the ends that depend on neighbouring bytes. */
+function buildEncodings(value: string): ReadonlyMap<string, string> {
   const shifted = [0, 1, 2].map((shift) => {
     const text = Buffer.concat([Buffer.alloc(shift), Buffer.from(value)]).toString('base64');
     return [`base64 +${shift}`, text.slice(shift === 0 ? 0 : 4, -4)] as const;
@@ -36,7 +36,7 @@ function spell(value: string): ReadonlyMap<string, string> {
   const latin = (text: string): string => Buffer.from(text).toString('latin1');
   return new Map([
     ['raw', latin(value)],
-    ['its middle', latin(value.slice(4, -4))],
+    ['substring', latin(value.slice(4, -4))],
     ['URL', latin(encodeURIComponent(value))],
     ['JSON', latin(JSON.stringify(value).slice(1, -1))],
     ['HTML', latin(value.replaceAll('&', '&amp;').replaceAll('"', '&quot;').replaceAll("'", '&#39;'))],
@@ -44,94 +44,98 @@ function spell(value: string): ReadonlyMap<string, string> {
   ]);
 }
 
-export interface Watch {
-  /** Afterwards nothing is watched; what was seen is told. */
-  readonly stop: () => Promise<Sightings>;
+export interface LeakMonitor {
+  /** Stops the monitor and returns its findings. */
+  readonly stop: () => Promise<Findings>;
 }
 
-export interface Sightings {
-  /** `argv of 17 sudo …: plain (raw)` */
+export interface Findings {
+  /** For example `argv of 17 sudo …: plain (raw)`. */
   readonly leaks: readonly string[];
-  /** command lines of the host side: what there was to see */
-  readonly hostSide: ReadonlySet<string>;
-  readonly looks: number;
+  /** The command lines seen below sshd. */
+  readonly hostCommands: ReadonlySet<string>;
+  readonly scans: number;
 }
 
-export interface Watched {
-  /** in no command line of the machine, in no environment of the host side */
+export interface MonitorOptions {
+  /** Must not appear in any command line on the machine, or in any environment below sshd. */
   readonly canaries: readonly Canary[];
-  /** the host side is this process and all below it */
+  /** The PID of sshd. It and its descendants count as the host. */
   readonly sshd: number;
-  /** what holds a canary in it is never to be read by others; `at-work` in it goes once all has been looked at */
+  /** Files here that contain a canary must be private. A `scan-requested` file here is deleted after a full scan. */
   readonly folder: string;
 }
 
-/** Between two looks, so that what is watched has the processor too. */
-const restMs = 10;
+/** The pause between scans, which leaves CPU time for the monitored processes. */
+const pauseMs = 10;
 
-/** Looks at the processes of the machine and the files of the host, over and over. */
-export function watch(watched: Watched): Watch {
+/** Repeatedly scans the machine's processes and the host's files for canaries. */
+export function startLeakMonitor(options: MonitorOptions): LeakMonitor {
   const leaks = new Set<string>();
-  const hostSide = new Set<string>();
-  const known: Known = new Map();
-  const progress = { looks: 0, isOver: false };
-  const watching = (async () => {
-    const atWork = join(watched.folder, 'at-work');
-    for (; !progress.isOver; progress.looks++) {
-      const waitsForUs = existsSync(atWork);
-      for (const leak of look(watched, hostSide, known)) leaks.add(leak);
-      if (waitsForUs) rmSync(atWork);
-      await sleep(restMs);
+  const hostCommands = new Set<string>();
+  const cache: ProcessCache = new Map();
+  const progress = { scans: 0, isStopped: false };
+  const loop = (async () => {
+    const requestFile = join(options.folder, 'scan-requested');
+    for (; !progress.isStopped; progress.scans++) {
+      const isRequested = existsSync(requestFile);
+      for (const leak of scan(options, hostCommands, cache)) leaks.add(leak);
+      if (isRequested) rmSync(requestFile);
+      await sleep(pauseMs);
     }
   })();
   return {
     async stop() {
-      progress.isOver = true;
-      await watching;
-      return { leaks: [...leaks], hostSide, looks: progress.looks };
+      progress.isStopped = true;
+      await loop;
+      return { leaks: [...leaks], hostCommands, scans: progress.scans };
     },
   };
 }
 
-/** What the last look saw of a process, so that this one need not look for canaries in the same words again. */
-type Known = Map<number, { readonly argv: Buffer; readonly onHostSide: boolean | undefined }>;
+/** Each process as of the last scan, so that an unchanged command line is not searched again. */
+type ProcessCache = Map<number, { readonly argv: Buffer; readonly isOnHost: boolean | undefined }>;
 
-function look({ canaries, sshd, folder }: Watched, hostSide: Set<string>, known: Known): readonly string[] {
+function scan(
+  { canaries, sshd, folder }: MonitorOptions,
+  hostCommands: Set<string>,
+  cache: ProcessCache,
+): readonly string[] {
   const leaks: string[] = [];
   const pids = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? [Number(name)] : []));
-  const there = new Set(pids);
-  for (const pid of known.keys()) if (!there.has(pid)) known.delete(pid);
+  const running = new Set(pids);
+  for (const pid of cache.keys()) if (!running.has(pid)) cache.delete(pid);
   for (const pid of pids) {
-    const before = known.get(pid);
-    const argv = bytesOf(`/proc/${pid}/cmdline`);
-    const told = (what: string, found: readonly string[]) =>
-      found.map((each) => `${what} of ${pid} ${argv.toString('latin1', 0, 60).replaceAll('\0', ' ')}: ${each}`);
-    if (before?.argv.equals(argv) !== true) leaks.push(...told('argv', canariesIn(argv, canaries)));
-    const onHostSide = before?.onHostSide ?? isBelow(sshd, pid);
-    known.set(pid, { argv, onHostSide });
-    if (onHostSide !== true) continue;
-    hostSide.add(argv.toString('latin1').replaceAll('\0', ' ').trim());
-    leaks.push(...told('environment', canariesIn(bytesOf(`/proc/${pid}/environ`), canaries)));
+    const before = cache.get(pid);
+    const argv = readBytes(`/proc/${pid}/cmdline`);
+    const describe = (what: string, found: readonly string[]) =>
+      found.map((canary) => `${what} of ${pid} ${argv.toString('latin1', 0, 60).replaceAll('\0', ' ')}: ${canary}`);
+    if (before?.argv.equals(argv) !== true) leaks.push(...describe('argv', findCanaries(argv, canaries)));
+    const isOnHost = before?.isOnHost ?? isDescendant(sshd, pid);
+    cache.set(pid, { argv, isOnHost });
+    if (isOnHost !== true) continue;
+    hostCommands.add(argv.toString('latin1').replaceAll('\0', ' ').trim());
+    leaks.push(...describe('environment', findCanaries(readBytes(`/proc/${pid}/environ`), canaries)));
   }
-  return [...leaks, ...openFiles(folder, canaries)];
+  return [...leaks, ...findReadableLeaks(folder, canaries)];
 }
 
-/** Files below the folder that hold a canary and that others than their owner may read. */
-export function openFiles(folder: string, canaries: readonly Canary[]): readonly string[] {
-  return filesBelow(folder).flatMap((file) => {
-    const mode = modeOf(file);
+/** Returns the files below the folder that contain a canary and are accessible to other users. */
+export function findReadableLeaks(folder: string, canaries: readonly Canary[]): readonly string[] {
+  return listFiles(folder).flatMap((file) => {
+    const mode = readMode(file);
     if ((mode & 0o077) === 0) return [];
-    const found = canariesIn(bytesOf(file), canaries);
-    return found.map((each) => `${file} (mode ${mode.toString(8)}): ${each}`);
+    const found = findCanaries(readBytes(file), canaries);
+    return found.map((canary) => `${file} (mode ${mode.toString(8)}): ${canary}`);
   });
 }
 
-/** Files below the folder, links not followed. */
-export function filesBelow(folder: string): readonly string[] {
+/** Lists the files below the folder without following links. */
+export function listFiles(folder: string): readonly string[] {
   try {
     return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
       const path = join(folder, entry.name);
-      if (entry.isDirectory()) return filesBelow(path);
+      if (entry.isDirectory()) return listFiles(path);
       return entry.isFile() ? [path] : [];
     });
   } catch {
@@ -139,16 +143,16 @@ export function filesBelow(folder: string): readonly string[] {
   }
 }
 
-function bytesOf(file: string): Buffer {
+function readBytes(file: string): Buffer {
   try {
     return readFileSync(file);
   } catch {
-    // gone meanwhile
+    // The file or process no longer exists.
     return Buffer.alloc(0);
   }
 }
 
-function modeOf(file: string): number {
+function readMode(file: string): number {
   try {
     return lstatSync(file).mode & 0o777;
   } catch {
@@ -156,16 +160,16 @@ function modeOf(file: string): number {
   }
 }
 
-/** Whether the process is `top` or descends from it; undefined = one in between has just ended. */
-function isBelow(top: number, pid: number): boolean | undefined {
+/** Whether the process is `top` or a descendant. Undefined if an ancestor has just exited. */
+function isDescendant(top: number, pid: number): boolean | undefined {
   if (pid === top) return true;
   if (pid <= 1) return pid >= 0 ? false : undefined;
-  return isBelow(top, parentOf(pid));
+  return isDescendant(top, readParentPid(pid));
 }
 
-/** -1 = the process is gone. */
-function parentOf(pid: number): number {
-  const text = bytesOf(`/proc/${pid}/stat`).toString('latin1');
+/** Returns the parent's PID, or -1 if the process has exited. */
+function readParentPid(pid: number): number {
+  const text = readBytes(`/proc/${pid}/stat`).toString('latin1');
   return text === '' ? -1 : Number(text.slice(text.lastIndexOf(')') + 2).split(' ')[1]);
 }
 

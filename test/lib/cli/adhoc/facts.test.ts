@@ -24,7 +24,7 @@ afterAll(async () => {
   await sshd.remove();
 });
 
-it('a table a host, in the order of the inventory', async () => {
+it('facts prints one table per host, in inventory order', async () => {
   const { code, stdout, stderr } = await execPlaybook('facts.ts', ['-i', inventory.file, '--limit', 'cp2:cp1']);
   expect(stdout.match(/^\S+$/gm)).toEqual(['cp1', 'cp2']);
   expect(stdout).toMatch(/^ {2}os {17}\w+ [\d.]+/m);
@@ -33,7 +33,7 @@ it('a table a host, in the order of the inventory', async () => {
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
 });
 
-it('an object a line, keyed by host; who cannot be reached is told beside it', async () => {
+it('facts --json prints one object per host and reports unreachable hosts on stderr', async () => {
   const { code, stdout, stderr } = await callCommand(factsCommand(), ['-i', inventory.file, '--json']);
   const lines: readonly Readonly<Record<string, unknown>>[] = stdout
     .trimEnd()

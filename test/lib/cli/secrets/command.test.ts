@@ -23,34 +23,34 @@ import { ageBlock, createTestIdentity } from '../../../support/age-identities.ts
 const mine = await createTestIdentity();
 const other = await createTestIdentity();
 
-interface Given {
+interface ProjectOptions {
   readonly files?: Readonly<Record<string, string>>;
   readonly env?: Readonly<Record<string, string>>;
-  /** standard input */
+  /** The content of standard input. */
   readonly input?: string;
-  /** what is typed on the terminal, answer by answer */
-  readonly typed?: readonly string[];
+  /** The answers to the terminal prompts, in order. */
+  readonly replies?: readonly string[];
 }
 
-/** A repository of its own; `mine` is its only recipient and the identity in the environment. */
-function repository({ files = {}, env = {}, input = '', typed }: Given = {}) {
+/** Creates a temporary project. `mine` is its only recipient and the identity in the environment. */
+function createProject({ files = {}, env = {}, input = '', replies }: ProjectOptions = {}) {
   const root = mkdtempSync(join(tmpdir(), 'konverge-secrets-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   mkdirSync(join(root, 'group_vars'));
   const all = { '.age-recipients': `# us\n${mine.recipient} # me\n`, ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(root, name), text);
-  const said: string[] = [];
-  const answers = [...(typed ?? [])];
+  const messages: string[] = [];
+  const answers = [...(replies ?? [])];
   const context: SecretsContext = {
     root,
     env: { HOME: root, PATH: process.env['PATH'], KONVERGE_AGE_IDENTITY: mine.key, ...env },
     program: 'secrets',
-    log: (line) => said.push(line),
+    log: (line) => messages.push(line),
     ask:
-      typed === undefined
+      replies === undefined
         ? undefined
-        : (question) => {
-            said.push(question);
+        : (prompt) => {
+            messages.push(prompt);
             return Promise.resolve(secret(answers.shift() ?? ''));
           },
     input: () => Promise.resolve(secret(input)),
@@ -58,23 +58,23 @@ function repository({ files = {}, env = {}, input = '', typed }: Given = {}) {
   const at = (name: string): string => join(root, name);
   return {
     at,
-    said,
+    messages,
     read: (name: string) => readFileSync(at(name), 'utf8'),
     run: (...args: string[]) => runSecrets(args, context),
   };
 }
 
-const opens = async (armored: string, who = mine): Promise<string> =>
-  (await decrypt(Buffer.from(armored), [secret(who.key)])).toString('utf8');
-const refusal = async (work: Promise<unknown>): Promise<string> => {
-  const error = await work.then(() => undefined, asKonvergeError);
+const decryptText = async (armored: string, identity = mine): Promise<string> =>
+  (await decrypt(Buffer.from(armored), [secret(identity.key)])).toString('utf8');
+const captureBadInput = async (pending: Promise<unknown>): Promise<string> => {
+  const error = await pending.then(() => undefined, asKonvergeError);
   return error?.code === 'BadInput' ? `${error.message} → ${error.details.fix ?? ''}` : `not refused: ${String(error)}`;
 };
 const mode = (file: string): string => (statSync(file).mode & 0o7777).toString(8);
 
 describe('keygen', () => {
-  test('makes an identity for its owner alone, in a folder that is made for it', async () => {
-    const { at, run, read } = repository({ input: 'sesame' });
+  test('creates a working identity in a private file and directory', async () => {
+    const { at, run, read } = createProject({ input: 'sesame' });
     const recipient = await run('keygen');
     expect(recipient).toMatch(/^age1[0-9a-z]{58}\n$/);
     expect(mode(at('.config/konverge/age.txt'))).toBe('600');
@@ -83,108 +83,108 @@ describe('keygen', () => {
     expect(text).toContain(`# public key: ${recipient}`);
     const key = /^AGE-SECRET-KEY-1\w+$/m.exec(text)?.[0] ?? '';
     const [value] = findAgeValues(`a: ${await run('encrypt', '-r', recipient.trim())}`, 'f');
-    expect(await opens(value?.armored ?? '', { ...mine, key })).toBe('sesame');
+    expect(await decryptText(value?.armored ?? '', { ...mine, key })).toBe('sesame');
   });
 
-  test('never overwrites one', async () => {
-    const { at, run, read } = repository({ files: { 'mine.txt': 'precious' } });
-    expect(await refusal(run('keygen', at('mine.txt')))).toContain('mine.txt exists, and is never overwritten → ');
+  test('never overwrites an existing file', async () => {
+    const { at, run, read } = createProject({ files: { 'mine.txt': 'precious' } });
+    expect(await captureBadInput(run('keygen', at('mine.txt')))).toContain('mine.txt already exists');
     expect(read('mine.txt')).toBe('precious');
   });
 });
 
 describe('encrypt', () => {
   test.each([
-    ['one line, without its line end', 'open-sesame\n', 'open-sesame'],
-    ['one line as it is', 'open-sesame', 'open-sesame'],
-    ['several lines as they are', 'one\ntwo\n', 'one\ntwo\n'],
-  ])('standard input to a block to paste: %s', async (_, input, value) => {
-    const printed = await repository({ input }).run('encrypt');
+    ['one line loses its newline', 'open-sesame\n', 'open-sesame'],
+    ['one line without a newline', 'open-sesame', 'open-sesame'],
+    ['several lines are kept', 'one\ntwo\n', 'one\ntwo\n'],
+  ])('prints standard input as an encrypted block: %s', async (_, input, value) => {
+    const printed = await createProject({ input }).run('encrypt');
     expect(printed).toMatch(/^!age \|\n {2}-----BEGIN AGE ENCRYPTED FILE-----\n/);
-    expect(await opens(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '')).toBe(value);
+    expect(await decryptText(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '')).toBe(value);
     expect(printed).not.toContain('sesame');
   });
 
-  test('asks twice on a terminal', async () => {
-    const { run, said } = repository({ typed: ['open-sesame', 'open-sesame'] });
+  test('prompts twice in a terminal and rejects a mismatch', async () => {
+    const { run, messages } = createProject({ replies: ['open-sesame', 'open-sesame'] });
     const printed = await run('encrypt', '-r', other.recipient);
-    expect(said).toEqual(['Value (not shown): ', 'Once more: ']);
-    expect(await opens(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '', other)).toBe('open-sesame');
-    const twice = repository({ typed: ['open-sesame', 'open-sesane'] });
-    expect(await refusal(twice.run('encrypt'))).toContain('the two are not the same');
+    expect(messages).toEqual(['Value (not shown): ', 'Repeat the value: ']);
+    expect(await decryptText(findAgeValues(`a: ${printed}`, 'f')[0]?.armored ?? '', other)).toBe('open-sesame');
+    const twice = createProject({ replies: ['open-sesame', 'open-sesane'] });
+    expect(await captureBadInput(twice.run('encrypt'))).toContain('do not match');
   });
 
-  test('into a file: comments, the rest and the mode stay', async () => {
+  test('--in preserves comments, other values and the file mode', async () => {
     const text = '# top\na: 1 # one\nm:\n  pass: !env P # why\n';
-    const { at, run, read } = repository({ files: { 'group_vars/all.yaml': text }, input: 'open-sesame\n' });
+    const { at, run, read } = createProject({ files: { 'group_vars/all.yaml': text }, input: 'open-sesame\n' });
     chmodSync(at('group_vars/all.yaml'), 0o640);
     await run('encrypt', '--in', at('group_vars/all.yaml'), '--key', 'm.pass');
     const after = read('group_vars/all.yaml');
     expect(after).toMatch(/^# top\na: 1 # one\nm:\n {2}pass: !age \| # why\n {4}-----BEGIN/);
-    expect(await opens(findAgeValues(after, 'f')[0]?.armored ?? '')).toBe('open-sesame');
+    expect(await decryptText(findAgeValues(after, 'f')[0]?.armored ?? '')).toBe('open-sesame');
     expect(mode(at('group_vars/all.yaml'))).toBe('640');
     expect(readdirSync(at('group_vars'))).toEqual(['all.yaml']);
   });
 
-  test('a whole file', async () => {
-    const { at, run, read, said } = repository({ files: { 'group_vars/all.yaml': 'a: open-sesame\n' } });
+  test('encrypts a whole file, but not twice', async () => {
+    const { at, run, read, messages } = createProject({ files: { 'group_vars/all.yaml': 'a: open-sesame\n' } });
     await run('encrypt', at('group_vars/all.yaml'));
-    expect(await opens(read('group_vars/all.yaml.age'))).toBe('a: open-sesame\n');
-    expect(said.join('\n')).toContain('all.yaml is still there, readable');
-    expect(await refusal(run('encrypt', at('group_vars/all.yaml')))).toContain('all.yaml.age exists');
-    expect(await refusal(run('encrypt', at('group_vars/all.yaml.age')))).toContain('is encrypted already');
+    expect(await decryptText(read('group_vars/all.yaml.age'))).toBe('a: open-sesame\n');
+    expect(messages.join('\n')).toMatch(/Delete the unencrypted \S+all\.yaml:/);
+    expect(await captureBadInput(run('encrypt', at('group_vars/all.yaml')))).toContain('all.yaml.age already exists');
+    expect(await captureBadInput(run('encrypt', at('group_vars/all.yaml.age')))).toContain('is already encrypted');
   });
 
   test.each([
-    [['x', '--key', 'a'], 'x as a whole, or one value'],
-    [['--key', 'a'], '--key wants --in → type secrets encrypt --in '],
-    [['--in', 'f.yaml'], '--in wants --key'],
+    [['x', '--key', 'a'], '(x) cannot be combined with --in or --key'],
+    [['--key', 'a'], '--key requires --in → run, for example, secrets encrypt --in '],
+    [['--in', 'f.yaml'], '--in requires --key'],
     [['a', 'b'], "unexpected argument 'b'"],
     [['--resipient', 'x'], "unknown option '--resipient' → did you mean --recipient?"],
-    [['-r', 'age1nobody'], "--recipient: 'age1nobody' is no recipient"],
-    [['-r', 'ssh-ed25519 AAAA'], 'keys of SSH are not supported'],
-    [['-r', mine.key], '--recipient: that is an identity, the secret half of a key'],
+    [['-r', 'age1invalid'], "--recipient: 'age1invalid' is not a valid recipient"],
+    [['-r', 'ssh-ed25519 AAAA'], 'SSH keys are not supported'],
+    [['-r', mine.key], '--recipient: found an identity'],
     [['/nowhere.yaml'], '/nowhere.yaml cannot be read'],
     [['--in', '/nowhere.yaml', '--key', 'a'], '/nowhere.yaml cannot be read'],
     [[], 'standard input is empty'],
-  ])('%j is refused', async (args, said) => {
-    const refused = await refusal(repository().run('encrypt', ...args));
-    expect(refused).toContain(said);
+  ])('%j is refused', async (args, expected) => {
+    const refused = await captureBadInput(createProject().run('encrypt', ...args));
+    expect(refused).toContain(expected);
     expect(refused).not.toContain(mine.key);
   });
 
-  test('without recipients, or with a bad line in their file', async () => {
-    expect(await refusal(repository({ files: { '.age-recipients': '# none\n' } }).run('encrypt'))).toMatch(
-      /there is nobody to encrypt for → type --recipient age1…, or write .*\.age-recipients/,
+  test('rejects an empty or invalid recipients file', async () => {
+    expect(await captureBadInput(createProject({ files: { '.age-recipients': '# none\n' } }).run('encrypt'))).toMatch(
+      /no recipients .* → use --recipient age1…, .*\.age-recipients/,
     );
-    const { run } = repository({ files: { '.age-recipients': `${mine.recipient}\nage1x\n` } });
-    expect(await refusal(run('encrypt'))).toMatch(/\.age-recipients:2: 'age1x' is no recipient/);
+    const { run } = createProject({ files: { '.age-recipients': `${mine.recipient}\nage1x\n` } });
+    expect(await captureBadInput(run('encrypt'))).toMatch(/\.age-recipients:2: 'age1x' is not a valid recipient/);
   });
 });
 
 describe('edit', () => {
-  const sealed = async (text = 'a: 1\n') => ({ 'group_vars/all.yaml.age': await mine.encrypt(text) });
-  /** An editor that leaves a note of where the draft is and how it is kept, and then does something. */
-  function writeEditor(then: string): string {
+  const encryptedFiles = async (text = 'a: 1\n') => ({ 'group_vars/all.yaml.age': await mine.encrypt(text) });
+  /** Writes a stub editor that records the draft's path and permissions, and then runs `action`. */
+  function writeEditor(action: string): string {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-editor-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const file = join(folder, 'editor.mjs');
-    const look = `import fs from 'node:fs'; import { dirname } from 'node:path'; const draft = process.argv[2];
+    const prelude = `import fs from 'node:fs'; import { dirname } from 'node:path'; const draft = process.argv[2];
       const mode = (path) => (fs.statSync(path).mode & 0o777).toString(8);
       fs.appendFileSync(process.argv[1] + '.notes', draft + ' ' + mode(draft) + ' ' + mode(dirname(draft)) + '\\n');\n`;
-    writeFileSync(file, look + then);
+    writeFileSync(file, prelude + action);
     return file;
   }
 
-  test('opens the text for us alone, in memory, and encrypts what was written', async () => {
+  test('opens a private in-memory draft and encrypts the result', async () => {
     const editor = writeEditor("fs.appendFileSync(draft, 'b: 2\\n')");
-    const { at, run, read } = repository({
-      files: await sealed(),
+    const { at, run, read } = createProject({
+      files: await encryptedFiles(),
       env: { EDITOR: `${process.execPath} ${editor}` },
     });
     chmodSync(at('group_vars/all.yaml.age'), 0o640);
-    expect(await run('edit', at('group_vars/all.yaml.age'))).toContain('changed and encrypted for 1 key');
-    expect(await opens(read('group_vars/all.yaml.age'))).toBe('a: 1\nb: 2\n');
+    expect(await run('edit', at('group_vars/all.yaml.age'))).toContain('saved and encrypted for 1 key');
+    expect(await decryptText(read('group_vars/all.yaml.age'))).toBe('a: 1\nb: 2\n');
     expect(mode(at('group_vars/all.yaml.age'))).toBe('640');
     const [draft = '', ...modes] = readFileSync(`${editor}.notes`, 'utf8').trim().split(' ');
     expect(modes).toEqual(['600', '700']);
@@ -193,41 +193,47 @@ describe('edit', () => {
   });
 
   test('leaves the file alone when nothing was changed, or the editor failed', async () => {
-    const { at, run, read } = repository({ files: await sealed(), env: { EDITOR: 'true' } });
+    const { at, run, read } = createProject({ files: await encryptedFiles(), env: { EDITOR: 'true' } });
     const before = read('group_vars/all.yaml.age');
     expect(await run('edit', at('group_vars/all.yaml.age'))).toContain('nothing was changed');
-    const failing = repository({ files: await sealed(), env: { EDITOR: 'false' } });
-    expect(await refusal(failing.run('edit', failing.at('group_vars/all.yaml.age')))).toContain(
+    const failing = createProject({ files: await encryptedFiles(), env: { EDITOR: 'false' } });
+    expect(await captureBadInput(failing.run('edit', failing.at('group_vars/all.yaml.age')))).toContain(
       "'false' failed (exit 1)",
     );
     expect(read('group_vars/all.yaml.age')).toBe(before);
   });
 
-  test('what is no YAML is told and offered again, and given up on request', async () => {
-    // Once broken; the second time right.
+  test('reports invalid YAML and lets the user edit again or discard it', async () => {
+    // The first edit writes invalid YAML, and the second valid YAML.
     const EDITOR = `${process.execPath} ${writeEditor(`const text = fs.readFileSync(draft, 'utf8');
       fs.writeFileSync(draft, text.includes('[') ? 'a: 2\\n' : 'a: [\\n')`)}`;
-    const given = { files: await sealed(), env: { EDITOR } };
-    const again = repository({ ...given, typed: [''] });
+    const options = { files: await encryptedFiles(), env: { EDITOR } };
+    const again = createProject({ ...options, replies: [''] });
     await again.run('edit', again.at('group_vars/all.yaml.age'));
-    expect(again.said[0]).toContain('all.yaml:2:1  is no YAML');
-    expect(await opens(again.read('group_vars/all.yaml.age'))).toBe('a: 2\n');
-    const over = repository({ ...given, typed: ['n'] });
-    expect(await refusal(over.run('edit', over.at('group_vars/all.yaml.age')))).toContain('nothing was changed');
-    expect(await opens(over.read('group_vars/all.yaml.age'))).toBe('a: 1\n');
-    const nobody = repository(given);
-    expect(await refusal(nobody.run('edit', nobody.at('group_vars/all.yaml.age')))).toContain('is no YAML');
+    expect(again.messages[0]).toContain('all.yaml:2:1  invalid YAML');
+    expect(await decryptText(again.read('group_vars/all.yaml.age'))).toBe('a: 2\n');
+    const discarded = createProject({ ...options, replies: ['n'] });
+    expect(await captureBadInput(discarded.run('edit', discarded.at('group_vars/all.yaml.age')))).toContain(
+      'nothing was changed',
+    );
+    expect(await decryptText(discarded.read('group_vars/all.yaml.age'))).toBe('a: 1\n');
+    const noTerminal = createProject(options);
+    expect(await captureBadInput(noTerminal.run('edit', noTerminal.at('group_vars/all.yaml.age')))).toContain(
+      'invalid YAML',
+    );
   });
 
-  test('only what is encrypted as a whole, and for us', async () => {
+  test('rejects a plain, missing or undecryptable file', async () => {
     const files = { 'group_vars/all.yaml': 'a: 1\n', 'group_vars/web.yaml.age': await other.encrypt('a: 1\n') };
-    const { at, run } = repository({ files });
-    expect(await refusal(run('edit', at('group_vars/all.yaml')))).toContain(
-      'is not encrypted as a whole → edit it as it is',
+    const { at, run } = createProject({ files });
+    expect(await captureBadInput(run('edit', at('group_vars/all.yaml')))).toContain(
+      'is not an encrypted file → edit it directly',
     );
-    expect(await refusal(run('edit', at('group_vars/web.yaml.age')))).toContain('is encrypted for others');
-    expect(await refusal(run('edit'))).toBe('which file? → type for example secrets edit group_vars/all.yaml.age');
-    expect(await refusal(run('edit', at('none.age')))).toContain('cannot be read');
+    expect(await captureBadInput(run('edit', at('group_vars/web.yaml.age')))).toContain(
+      'is not encrypted for your age identity',
+    );
+    expect(await captureBadInput(run('edit'))).toMatch(/^missing file name → .*secrets edit group_vars/);
+    expect(await captureBadInput(run('edit', at('none.age')))).toContain('cannot be read');
   });
 });
 
@@ -238,44 +244,46 @@ describe('rekey', () => {
     'group_vars/plain.yaml': 'a: 1\n',
   });
 
-  test('everything, for the recipients there are now; nothing else changes', async () => {
-    const { run, read } = repository({
+  test('re-encrypts all values and files for the current recipients, and changes nothing else', async () => {
+    const { run, read } = createProject({
       files: { ...(await files()), '.age-recipients': `${mine.recipient}\n${other.recipient}\n` },
     });
-    expect(await run('rekey')).toMatch(/all\.yaml: 1 value\n.*web\.yaml\.age: 1 value\nencrypted anew for 2 keys\n$/);
+    expect(await run('rekey')).toMatch(/all\.yaml: 1 value\n.*web\.yaml\.age: 1 value\nre-encrypted for 2 keys\n$/);
     const all = read('group_vars/all.yaml');
     expect(all).toMatch(
       /^# top\nname: x # keep\npass: !age \|\n {6}-----BEGIN[^#]*-----END AGE ENCRYPTED FILE-----\n\nlast: 1\n$/,
     );
     const [value] = findAgeValues(all, 'f');
-    expect(await opens(value?.armored ?? '', other)).toBe('open-sesame');
-    expect(await opens(value?.armored ?? '')).toBe('open-sesame');
-    const [inner] = findAgeValues(await opens(read('group_vars/web.yaml.age'), other), 'f');
-    expect(await opens(inner?.armored ?? '', other)).toBe('within');
+    expect(await decryptText(value?.armored ?? '', other)).toBe('open-sesame');
+    expect(await decryptText(value?.armored ?? '')).toBe('open-sesame');
+    const [inner] = findAgeValues(await decryptText(read('group_vars/web.yaml.age'), other), 'f');
+    expect(await decryptText(inner?.armored ?? '', other)).toBe('within');
     expect(read('group_vars/plain.yaml')).toBe('a: 1\n');
   });
 
-  test('is all or nothing', async () => {
-    const { run, read } = repository({
+  test('writes nothing if one value cannot be decrypted', async () => {
+    const { run, read } = createProject({
       files: { ...(await files()), 'group_vars/zz.yaml': `a: ${ageBlock(await other.encrypt('x'))}` },
     });
     const before = read('group_vars/all.yaml');
-    expect(await refusal(run('rekey'))).toMatch(/zz\.yaml:1 {2}is encrypted for others.*; nothing was written/);
+    expect(await captureBadInput(run('rekey'))).toMatch(
+      /zz\.yaml:1 {2}is not encrypted for your age identity.*; nothing was written/,
+    );
     expect(read('group_vars/all.yaml')).toBe(before);
   });
 
-  test('a folder without secrets, or none', async () => {
-    const { at, run } = repository({ files: { 'group_vars/all.yaml': 'a: 1\n' } });
+  test('reports a directory without secrets and rejects a missing one', async () => {
+    const { at, run } = createProject({ files: { 'group_vars/all.yaml': 'a: 1\n' } });
     expect(await run('rekey', at('group_vars'))).toMatch(/^nothing in .* is encrypted\n$/);
-    expect(await refusal(run('rekey', '/nowhere'))).toContain('the folder /nowhere cannot be read');
+    expect(await captureBadInput(run('rekey', '/nowhere'))).toContain('/nowhere cannot be read');
   });
 });
 
 describe('help', () => {
-  const run = (...args: string[]) => repository().run(...args);
+  const run = (...args: string[]) => createProject().run(...args);
 
   test.each([['--help'], ['keygen', '-h'], ['encrypt', '--help'], ['edit', '--help'], ['rekey', '--help']])(
-    '%s %s fits a screen and shows how',
+    '%s %s fits one screen and starts with the usage',
     async (...args) => {
       const lines = (await run(...args)).split('\n');
       expect(lines.length).toBeLessThanOrEqual(50);
@@ -284,14 +292,14 @@ describe('help', () => {
     },
   );
 
-  test('what there is no command for', async () => {
-    expect(await refusal(run())).toContain('type secrets --help');
-    expect(await refusal(run('encrpyt'))).toBe("there is no command 'encrpyt' → did you mean 'encrypt'?");
-    expect(await refusal(run('zzz'))).toContain('there are keygen, encrypt, edit, rekey');
+  test('a missing or unknown subcommand is rejected with a hint', async () => {
+    expect(await captureBadInput(run())).toContain('secrets --help');
+    expect(await captureBadInput(run('encrpyt'))).toBe("unknown command 'encrpyt' → did you mean 'encrypt'?");
+    expect(await captureBadInput(run('zzz'))).toContain('keygen, encrypt, edit, rekey');
   });
 });
 
-test('a file of age is known by how it begins', async () => {
+test('isAgeFile detects armored and binary headers', async () => {
   expect(isAgeFile(Buffer.from(await mine.encrypt('x')))).toBe(true);
   expect(isAgeFile(Buffer.from('age-encryption.org/v1\n-> X25519'))).toBe(true);
   expect(isAgeFile(Buffer.from('a: age-encryption.org/v1\n'))).toBe(false);

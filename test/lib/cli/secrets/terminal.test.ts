@@ -14,29 +14,29 @@ const tsx = join(root, 'node_modules/tsx/dist/loader.mjs');
 const command = [process.execPath, '--import', tsx, join(root, 'playbooks/secrets.ts')];
 const mine = await createTestIdentity();
 
-function folderOf(files: Readonly<Record<string, string>> = {}): string {
+function createFolder(files: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-terminal-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return folder;
 }
 
-test('a value is typed unseen, with its mistakes corrected', async () => {
-  const file = join(folderOf({ 'all.yaml': 'a: 1\n' }), 'all.yaml');
+test('the value prompt does not echo and supports backspace', async () => {
+  const file = join(createFolder({ 'all.yaml': 'a: 1\n' }), 'all.yaml');
   const terminal = spawnInTerminal([...command, 'encrypt', '-r', mine.recipient, '--in', file, '--key', 'pass']);
   await terminal.waitFor('Value (not shown): ');
   terminal.type('open-sesamf\x7fe\r');
-  await terminal.waitFor('Once more: ');
+  await terminal.waitFor('Repeat the value: ');
   terminal.type('open-sesame\r');
   expect(await terminal.ended).toBe(0);
   expect(terminal.screen()).toContain('pass is encrypted');
   expect(terminal.screen()).not.toContain('sesa');
   const [value] = findAgeValues(readFileSync(file, 'utf8'), file);
-  const opened = await decrypt(Buffer.from(value?.armored ?? ''), [secret(mine.key)]);
-  expect(opened.toString()).toBe('open-sesame');
+  const plain = await decrypt(Buffer.from(value?.armored ?? ''), [secret(mine.key)]);
+  expect(plain.toString()).toBe('open-sesame');
 });
 
-test('Ctrl-C at the question ends it', async () => {
+test('Ctrl-C at the prompt exits with 130', async () => {
   const terminal = spawnInTerminal([...command, 'encrypt', '-r', mine.recipient]);
   await terminal.waitFor('Value (not shown): ');
   terminal.type('half-a-sec\x03');
@@ -47,7 +47,7 @@ test('Ctrl-C at the question ends it', async () => {
 test.each(['SIGTERM', 'SIGHUP'] as const)(
   '%s while the editor is open: no plain text is left behind',
   async (signal) => {
-    const folder = folderOf({ 'all.yaml.age': await mine.encrypt('a: canary\n') });
+    const folder = createFolder({ 'all.yaml.age': await mine.encrypt('a: canary\n') });
     const editor = join(folder, 'editor');
     writeFileSync(editor, '#!/bin/sh\necho "draft <$1>"\nexec tail -f "$1"\n', { mode: 0o755 });
     const env = { ...process.env, EDITOR: editor, KONVERGE_AGE_IDENTITY: mine.key };

@@ -1,5 +1,5 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { build, type Plugin, transformSync } from 'esbuild';
 import { isUpToDate, loadBundle } from './load.ts';
 
@@ -18,17 +18,21 @@ const entryDirectories = [
   ...roles.map(({ name }) => `roles/${name}`),
 ];
 
-/** Makes `import.meta` refer to the source file, because templates are read next to it and errors cite its path. */
+/** Makes `import.meta` refer to the source file, because templates are read next to it. `loadBundle` supplies `locateSource`. */
 const sourceLocations: Plugin = {
   name: 'source-locations',
   setup(bundler) {
     bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const locate = (target: string): string =>
-        `require('node:path').join(__dirname, ${JSON.stringify(relative(dist, target))})`;
-      const contents = readFileSync(path, 'utf8')
-        .replaceAll('import.meta.dirname', () => locate(dirname(path)))
-        .replaceAll('import.meta.url', () => `require('node:url').pathToFileURL(${locate(path)}).href`);
-      return { contents, loader: 'ts' };
+      const source = readFileSync(path, 'utf8');
+      if (!source.includes('import.meta')) return undefined;
+      const { code } = transformSync(source, {
+        loader: 'ts',
+        sourcefile: basename(path),
+        sourcemap: 'inline',
+        define: { 'import.meta': 'sourceMeta' },
+        banner: `const sourceMeta = locateSource(${JSON.stringify(relative(root, path))});`,
+      });
+      return { contents: code };
     });
   },
 };

@@ -10,9 +10,7 @@ export function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> 
 type Waiters = Set<(reason: unknown) => void>;
 const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
 
-/**
- * Shares one listener per signal: Node scans all listeners whenever one is added, and hundreds of hosts use one signal.
- */
+/** Shares one listener per signal: Node scans all listeners on each addition, and hundreds of hosts use one signal. */
 function getWaiters(signal: AbortSignal): Waiters {
   const existing = waitersBySignal.get(signal);
   if (existing !== undefined) return existing;

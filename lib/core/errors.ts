@@ -106,9 +106,6 @@ const unreachableCodes: ReadonlySet<string> = new Set(['Unreachable', 'Connectio
 export const isUnreachable = ({ code, details }: KonvergeError, host: string): boolean =>
   unreachableCodes.has(code) && (details.place?.host ?? host) === host;
 
-/**
- * Whether a host caused the error (it is unreachable or locked, for example), rather than bad input, a bug or an
- * interrupt.
- */
+/** Whether a host caused the error (it is unreachable or locked, say), rather than bad input, a bug or an interrupt. */
 export const isHostError = (error: unknown): boolean =>
   error instanceof KonvergeError && !['Interrupted', 'BadInput', 'Unexpected'].includes(error.code);

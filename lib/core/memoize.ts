@@ -1,9 +1,6 @@
 const cacheSize = 64;
 
-/**
- * Wraps a pure function in an LRU cache. Inputs with the same key share a result, which saves work because most hosts
- * have the same inputs.
- */
+/** Wraps a pure function in an LRU cache. Inputs with the same key, as on most hosts, share one result. */
 export function memoize<In, Out extends string | object>(
   compute: (input: In) => Out,
   toKey: (input: In) => unknown = (input) => input,

@@ -98,10 +98,7 @@ const namedEscapes: ReadonlyMap<string, readonly string[]> = new Map([
   ['\t', ['\\\\{1,3}t']],
 ]);
 
-/**
- * Returns the patterns for one character. The literal, with up to three backslashes, is last because `&` is a prefix of
- * `&amp;`.
- */
+/** Returns the patterns for one character. The (backslash-quoted) literal is last, as `&` is a prefix of `&amp;`. */
 function charPatterns(char: string): readonly string[] {
   const code = char.codePointAt(0) ?? 0;
   const units = Array.from({ length: char.length }, (_, i) => char.charCodeAt(i));

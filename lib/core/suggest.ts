@@ -30,9 +30,7 @@ function distanceTo(query: string, name: string, limit: number): number {
   return editDistance(query, name);
 }
 
-/**
- * Counts the insertions, deletions, substitutions and transpositions that turn `a` into `b` (optimal string alignment).
- */
+/** Counts the insertions, deletions, substitutions and swaps that turn `a` into `b` (optimal string alignment). */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, j) => j);

@@ -30,9 +30,7 @@ export interface HostPool {
 export const maxConcurrentConnects = 20;
 /** How long a host that has not responded occupies a connection slot. */
 const responseSlotMs = 2000;
-/**
- * Extra time for a host that responds but logs in slowly. The cause may be shared, so more connections would add to it.
- */
+/** Extra time for a host that responds but logs in slowly. More connections would add to a shared cause. */
 const loginSlotMs = 8000;
 
 export interface HostPoolOptions {

@@ -37,9 +37,7 @@ function checkFix(check: string): string {
 const sysctlFix = (name: string): string =>
   `run \`npx konverge site --tags sysctl\`; if ${name} is still not 1, set it to 1 under \`sysctl\` in group_vars`;
 
-/**
- * Fixes by the name of the kubeadm check (cmd/kubeadm/app/preflight/checks.go). Each pattern matches the whole name.
- */
+/** Fixes by kubeadm check name (cmd/kubeadm/app/preflight/checks.go). Each pattern matches the whole name. */
 const checkFixes: readonly (readonly [RegExp, string])[] = [
   [/^FileContent--proc-sys-net-ipv4-ip_forward$/, sysctlFix('net.ipv4.ip_forward')],
   [/^FileContent--proc-sys-net-ipv6-conf-default-forwarding$/, sysctlFix('net.ipv6.conf.default.forwarding')],

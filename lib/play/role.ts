@@ -58,10 +58,7 @@ export interface RoleDefinition<S extends ZodType> {
   /** `import.meta.dirname`, the directory that contains templates/. Needed only if the role has templates. */
   readonly dir?: string;
   readonly vars: S;
-  /**
-   * Returns problems that the schema cannot express. They are reported before the first connection. Strings are
-   * deprecated.
-   */
+  /** Returns problems beyond the schema, which are reported before the first connection. Strings are deprecated. */
   readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Refusal[];
   /**
    * The body of the role. It runs SEVERAL TIMES per host: offline with assumed facts (also with `--validate`), to

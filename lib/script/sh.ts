@@ -58,9 +58,7 @@ function script(text: string): Script {
   return { text, [scriptBrand]: true };
 }
 
-/**
- * Rejects missing values that escape the type check (an index out of range, `any`): `rm -rf ${dir}/*` would be `/*`.
- */
+/** Rejects missing values that escape the type check (a bad index, `any`): `rm -rf ${dir}/*` would be `/*`. */
 function render(value: ShellValue | undefined, before: string): string {
   if (typeof value === 'string') return quote(value);
   if (typeof value === 'number') return renderNumber(value, before);

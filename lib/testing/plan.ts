@@ -50,9 +50,7 @@ export function findResource(plan: Pick<Plan, 'resources'>, title: string): AnyR
 
 const nothingChanged: PriorChanges = { changed: () => false };
 
-/**
- * Returns the text that a file, block or unit would write on a host that lacks it. @throws if the resource has no text
- */
+/** Returns the text that a file, block or unit would write on a host that lacks it. @throws if it has no text */
 export function plannedContent(plan: Pick<Plan, 'resources'>, id: string): string {
   const resource = plan.resources.find((candidate) => candidate.id === id);
   if (resource === undefined) throw new Error(`no ${id} in the plan: ${resourceTitles(plan).join(', ')}`);

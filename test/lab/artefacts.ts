@@ -1,7 +1,7 @@
 import type { Artefact } from './artefact.ts';
 import type { SystemName, VmExtra } from './layout.ts';
 
-/** The table of everything the lab makes; each line says from what. */
+/** Every build artefact of the lab, with its recipe and inputs. */
 
 export const rootfs: Artefact = {
   name: 'rootfs',
@@ -11,15 +11,15 @@ export const rootfs: Artefact = {
 
 export const signingKey: Artefact = { name: 'signing-key', recipe: 'signing-key.sh' };
 
-/** `1.34.3/kubeadm` */
+/** Contains `VERSION/BINARY`, such as `1.34.3/kubeadm`. */
 export const kubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
 
 const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 
-const standins: Artefact = {
-  name: 'standins',
-  recipe: 'standins.sh',
-  reads: ['main.go', 'tools.go', 'calico.go', 'nodes.go', 'pause.c', 'crictl.sh'].map((file) => `standins/${file}`),
+const stubs: Artefact = {
+  name: 'stubs',
+  recipe: 'stubs.sh',
+  reads: ['main.go', 'tools.go', 'calico.go', 'nodes.go', 'pause.c', 'crictl.sh'].map((file) => `stubs/${file}`),
 };
 
 const el9: Artefact = {
@@ -29,7 +29,7 @@ const el9: Artefact = {
   inputs: { SIGNING: signingKey },
 };
 
-/** Debian 13: the same recipes as for Debian 12. */
+/** Debian 13 uses the recipes of Debian 12. */
 const rootfs13: Artefact = { ...rootfs, name: 'rootfs13', suite: 'trixie' };
 
 const debianPackages: Artefact = {
@@ -47,7 +47,7 @@ const kubernetesPackages: Artefact = {
   name: 'kubernetes-packages',
   recipe: 'kubernetes-packages.sh',
   reads: ['sign-release.sh', 'packages/kubelet.service', 'packages/10-kubeadm.conf', 'packages/kubelet.postinst'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STANDINS: standins, SIGNING: signingKey },
+  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, SIGNING: signingKey },
 };
 
 const kubernetesRpms: Artefact = {
@@ -61,7 +61,7 @@ const archives: Artefact = {
   name: 'archives',
   recipe: 'archives.sh',
   reads: ['calico-typha.yaml'],
-  inputs: { PARTS: parts, STANDINS: standins },
+  inputs: { PARTS: parts, STUBS: stubs },
 };
 
 const olderEtcd: Artefact = { name: 'older-etcd', recipe: 'older-etcd.sh' };
@@ -74,7 +74,7 @@ export const images: Artefact = {
   name: 'images',
   recipe: 'images.sh',
   reads: ['registry-storage.ts', 'entrypoints/coredns.sh', 'entrypoints/etcd.sh'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STANDINS: standins, BASE: imageBase, COREDNS: coredns },
+  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, BASE: imageBase, COREDNS: coredns },
 };
 
 export const mirrorRootfs: Artefact = {
@@ -89,7 +89,7 @@ export const mirrorTree: Artefact = {
   inputs: { DEBIAN: debianPackages, PACKAGES: kubernetesPackages, ARCHIVES: archives, OLDER_ETCD: olderEtcd },
 };
 
-/** What a host runs: its root file system, and what the mirror then serves besides (their `www/`). */
+/** An operating system: its root file system, and the artefacts whose `www/` the mirror serves for it. */
 export interface System {
   readonly rootfs: Artefact;
   readonly served: readonly Artefact[];
@@ -101,16 +101,16 @@ export const systems: Readonly<Record<SystemName, System>> = {
   el9: { rootfs: el9, served: [el9, kubernetesRpms] },
 };
 
-/** A virtual machine: `rootfs.tar`, `vmlinuz`, `initrd.img`. */
+/** The VM image: `rootfs.tar`, `vmlinuz` and `initrd.img`. */
 export const vm: Artefact = { name: 'vm', recipe: 'vm.sh', inputs: { ROOTFS: rootfs } };
 
-/** The same with more in it. */
+/** VM images with additional packages. */
 export const vmWith: Readonly<Record<VmExtra, Artefact>> = {
   selinux: { name: 'vm-selinux', recipe: 'vm-selinux.sh', reads: ['vm-with.sh'], inputs: { VM: vm } },
   neighbours: { name: 'vm-neighbours', recipe: 'vm-neighbours.sh', reads: ['vm-with.sh'], inputs: { VM: vm } },
 };
 
-/** The same for another processor, by the same recipe. */
+/** Derives the arm64 variant of an artefact. */
 const forArm64 = (artefact: Artefact, inputs: Artefact['inputs'] = {}): Artefact => ({
   ...artefact,
   name: `${artefact.name}-arm64`,
@@ -120,23 +120,23 @@ const forArm64 = (artefact: Artefact, inputs: Artefact['inputs'] = {}): Artefact
 
 export const vmArm64 = forArm64(vm, { ROOTFS: forArm64(rootfs) });
 
-const standinsArm64: Artefact = {
-  ...forArm64(standins),
-  recipe: 'standins-arm64.sh',
-  reads: ['standins.sh', ...(standins.reads ?? [])],
+const stubsArm64: Artefact = {
+  ...forArm64(stubs),
+  recipe: 'stubs-arm64.sh',
+  reads: ['stubs.sh', ...(stubs.reads ?? [])],
 };
 
-/** What a mirror of arm64 serves; the packages of Kubernetes are those of amd64 all the same. */
+/** The mirror's content for arm64. The Kubernetes packages are still amd64. */
 export const mirrorTreeArm64 = forArm64(mirrorTree, {
   DEBIAN: forArm64(debianPackages, { SIGNING: signingKey }),
   PACKAGES: kubernetesPackages,
-  ARCHIVES: forArm64(archives, { PARTS: forArm64(parts), STANDINS: standinsArm64 }),
+  ARCHIVES: forArm64(archives, { PARTS: forArm64(parts), STUBS: stubsArm64 }),
 });
 
-/** What any running lab needs; the rest are inputs of these. */
+/** The artefacts that every lab needs. Their inputs are built with them. */
 export const needed: readonly Artefact[] = [rootfs, signingKey, mirrorRootfs, mirrorTree, images];
 
-/** What a recipe of today leads to. */
+/** The artefacts that `prune` keeps, together with their inputs. */
 export const current: readonly Artefact[] = [
   ...needed,
   vm,

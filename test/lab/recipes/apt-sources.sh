@@ -1,6 +1,6 @@
 #!/bin/sh
-# An apt configuration of the lab's own: this machine's Debian mirrors and nothing else, for any release that they have.
-# usage: apt-sources.sh DIR SUITE ARCH   (DIR/apt.conf and DIR/sources.list are written; use with APT_CONFIG=DIR/apt.conf)
+# Writes a private apt configuration with only this machine's Debian mirrors, for any suite that they serve.
+# usage: apt-sources.sh DIR SUITE ARCH   (writes DIR/apt.conf and DIR/sources.list; use with APT_CONFIG=DIR/apt.conf)
 set -eu
 dir=$1 suite=$2 arch=$3
 mkdir -p "$dir/lists/partial" "$dir/archives/partial" "$dir/etc"

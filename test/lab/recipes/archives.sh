@@ -1,9 +1,9 @@
 #!/bin/bash
-# Upstream's release archives, under upstream's paths and file names.
+# Builds the release archives, with upstream's paths and file names.
 set -euo pipefail
-parts=$IN_PARTS standins=$IN_STANDINS/bin
+parts=$IN_PARTS stubs=$IN_STUBS/bin
 
-# usage: archive PATH DIRECTORY MEMBER…   members are named as upstream names them: with ./ only where it does so
+# usage: archive PATH DIRECTORY MEMBER…   prefix members with ./ only where upstream does
 archive() {
   local path=$OUT/$1 from=$2
   shift 2
@@ -38,15 +38,15 @@ tree=$(part etcd) && mkdir "$tree/$etcd"
 cp "$parts"/usr/bin/etcd{,ctl,utl} "$tree/$etcd/"
 archive "$(releases etcd-io/etcd "v$etcd_server_version")/$etcd.tar.gz" "$tree" "$etcd"
 
-tree=$(part nerdctl) && cp "$standins/standin" "$tree/nerdctl"
+tree=$(part nerdctl) && cp "$stubs/stub" "$tree/nerdctl"
 archive "$(releases containerd/nerdctl v1.4.0)/nerdctl-1.4.0-linux-$ARCH.tar.gz" "$tree" nerdctl
 
 tree=$(part buildkit) && mkdir "$tree/bin"
-cp "$standins/standin" "$tree/bin/buildkitd"
-cp "$standins/standin" "$tree/bin/buildctl"
+cp "$stubs/stub" "$tree/bin/buildkitd"
+cp "$stubs/stub" "$tree/bin/buildctl"
 archive "$(releases moby/buildkit v0.12.5)/buildkit-v0.12.5.linux-$ARCH.tar.gz" "$tree" bin
 
-tree=$(part crictl) && cp "$standins/crictl" "$tree/crictl"
+tree=$(part crictl) && cp "$stubs/crictl" "$tree/crictl"
 archive "$(releases kubernetes-sigs/cri-tools v1.32.0)/crictl-v1.32.0-linux-$ARCH.tar.gz" "$tree" crictl
 
 install -D -m 0644 "$RECIPES/calico-typha.yaml" "$OUT/calico/v3.31.7/manifests/calico-typha.yaml"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A signed repository with the Debian packages that konverge's roles install, and everything these depend on.
+# Builds a signed repository with the Debian packages that the roles install, and their dependencies.
 set -euo pipefail
 packages=(
   chrony haproxy keepalived conntrack socat iptables ethtool ipset ipvsadm ebtables arptables nftables iproute2 bridge-utils
@@ -10,7 +10,7 @@ packages=(
 repository=$OUT/debian
 pool=$repository/pool/main
 mkdir -p "$pool/partial"
-# With nothing counted as installed the whole closure is fetched, so that a host of any age finds what it needs.
+# An empty dpkg status makes apt download all dependencies, whatever a host already has installed.
 : > "$WORK/status"
 for package in "${packages[@]}"; do
   apt-get install --yes --download-only --no-install-recommends -o "Dir::State::status=$WORK/status" \

@@ -1,6 +1,6 @@
 #!/bin/bash
-# A host of the RHEL kind, and the repositories that it has its packages from: dnf and rpm, and the names, paths and units of
-# Rocky Linux 9. STAND-IN: every program is Debian's.
+# Builds a RHEL-family host and its repositories: dnf and rpm, with the package names, paths and units of Rocky Linux 9. This
+# is a stub: all binaries come from Debian.
 set -euo pipefail
 . "$RECIPES/rpm.sh"
 tree=$WORK/tree lists=$WORK/lists debs=$WORK/debs
@@ -9,9 +9,9 @@ mkdir -p "$lists" "$debs/partial"
 installed=systemd-sysv,dbus,libpam-systemd,openssh-server,sudo,iproute2,iputils-ping,procps,kmod,ca-certificates,curl,less,netbase,tzdata
 installed=$installed,util-linux,mount,login,passwd,ncurses-base,e2fsprogs,cron,logrotate,nftables,chrony,firewalld,ethtool,gawk
 installed=$installed,dnf,rpm,gnupg,xz-utils,psmisc
-# What a minimal installation lacks and dnf finds; beside these tar and tc, which Debian always has.
+# Packages that a minimal installation lacks and dnf can install. tar and tc, which Debian always has, are added below.
 offered=(iptables conntrack socat haproxy keepalived wget jq ipset ipvsadm lsof tcpdump nfs-common rsync)
-# What there is no trace of on such a host.
+# Debian-specific packages, which are removed from the host.
 foreign=(apt libapt-pkg6.0 dpkg debconf debian-archive-keyring usrmerge ucf init-system-helpers mawk)
 
 grep '^deb ' "$LAB_APT/sources.list" > "$WORK/sources.list"
@@ -22,7 +22,7 @@ env -u APT_CONFIG mmdebstrap --variant=minbase --mode=root --format=directory --
 apt-get install --yes --download-only --no-install-recommends -o "Dir::State::status=$tree/var/lib/dpkg/status" \
   -o "Dir::Cache::archives=$debs" -o Debug::NoLocking=true "${offered[@]}" >&2
 
-# What is known of each package of Debian's; its files by the names that they will have.
+# Collect the version, dependencies and final file paths of each Debian package.
 declare -A version needs
 while read -r deb found; do version[$deb]=$found; done \
   < <(dpkg-query --admindir="$tree/var/lib/dpkg" -W -f '${Package} ${Version}\n')
@@ -38,7 +38,7 @@ sed -i -E -f "$RECIPES/el9/paths" "$lists"/*
 
 bash "$RECIPES/el9/customize.sh" "$tree"
 
-# One RPM a package, by the name it has there where the roles or an operator know it, else by Debian's.
+# Map each package to an RPM. el9/names has the Rocky names that roles or operators use; the rest keep Debian's.
 declare -A rpms its requires
 while read -r deb rpm; do rpms[$deb]=$rpm; done < "$RECIPES/el9/names"
 mkdir "$WORK/installed" "$WORK/offered"
@@ -48,7 +48,7 @@ for deb in "${!version[@]}"; do
   its[$name]=${version[$deb]#*:}
   if [ "${needs[$deb]:-}" ] || [ "$deb" = tar ]; then place=offered; else place=installed; fi
   cat "$lists/$deb" >> "$WORK/$place/$name"
-  # Of `libc6 (>= 2.34), gawk | mawk` the first of each that is there.
+  # For `libc6 (>= 2.34), gawk | mawk`, take the first available alternative of each dependency.
   IFS=, read -ra groups <<< "${needs[$deb]:-}"
   for group in "${groups[@]}"; do
     for each in ${group//|/ }; do
@@ -69,7 +69,7 @@ find "$tree/usr/sbin" -lname xtables-nft-multi -printf '/usr/sbin/%f\n' >> offer
 sort -u installed/* > ours
 sort -u offered/* > theirs
 
-# Of what is installed rpm knows programs, units and settings; what has none of these are names that the rest may ask for.
+# RPMs of installed packages list only binaries, units and configuration. Packages without any become Provides of lab-base.
 rpm_begin "$tree"
 base=()
 for name in $(ls installed); do
@@ -104,7 +104,7 @@ for name in $(ls offered); do mv "rpms/$name"-[0-9]*.rpm "$repository/AppStream/
 mv rpms/*.rpm "$repository/BaseOS/x86_64/os/Packages/"
 for part in BaseOS AppStream CRB extras; do createrepo_c --quiet "$repository/$part/x86_64/os"; done
 
-# The host: without what is only offered, and with no trace of apt and dpkg.
+# Finish the host: remove the files of packages that are not installed, and everything of apt and dpkg.
 for deb in "${foreign[@]}"; do cat "$lists/$deb"; done | grep -v update-alternatives | sort -u - theirs > away
 comm -23 away ours | sort -r > gone
 while IFS= read -r path; do

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The layer under those images that need more than one static program.
+# Builds the base layer for images that need more than a static binary.
 set -eu
 grep '^deb ' "$LAB_APT/sources.list" > "$WORK/sources.list"
 unset APT_CONFIG

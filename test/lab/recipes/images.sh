@@ -1,7 +1,7 @@
 #!/bin/bash
-# A docker-registry storage directory with every image of the cluster, one line of `images` per image.
+# Builds a docker-registry storage directory with all cluster images. $WORK/images has one line per image.
 set -euo pipefail
-standin=$IN_STANDINS/bin/standin
+stub=$IN_STUBS/bin/stub
 
 pack() { # NAME DIRECTORY
   tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --xattrs -C "$2" -c . | gzip -1n > "$WORK/$1.layer"
@@ -37,7 +37,7 @@ for programs in "$IN_KUBERNETES"/*; do kubernetes "${programs##*/}" "$programs";
 
 layer etcd "$IN_PARTS/usr/bin/etcd" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcdctl" usr/local/bin/etcdctl \
   "$IN_PARTS/usr/bin/etcdutl" usr/local/bin/etcdutl
-layer pause "$IN_STANDINS/bin/pause" pause
+layer pause "$IN_STUBS/bin/pause" pause
 layer etcd-flags "$RECIPES/entrypoints/etcd.sh" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcd" usr/local/libexec/etcd
 layer coredns "$RECIPES/entrypoints/coredns.sh" coredns "$IN_COREDNS/coredns" usr/bin/coredns
 
@@ -48,7 +48,7 @@ layer busybox
 image busybox stable '' /bin/sh busybox
 
 source "$IN_PARTS/versions"
-# The three have the tags that each kubeadm asks for; what is in them is the same.
+# Tag etcd, pause and CoreDNS as each kubeadm version expects. All tags of an image have the same binary.
 for programs in "$IN_KUBERNETES"/*; do
   "$programs/kubeadm" config images list --kubernetes-version "v${programs##*/}"
 done | sed -nE 's,.*/(etcd|pause|coredns):,\1 ,p' | sort -u > "$WORK/asked"
@@ -64,13 +64,13 @@ while read -r name tag; do
   esac
 done < "$WORK/asked"
 
-layer calico-cni "$standin" opt/cni/bin/install "$standin" opt/cni/bin/calico-ipam
+layer calico-cni "$stub" opt/cni/bin/install "$stub" opt/cni/bin/calico-ipam
 image calico/cni v3.31.7 '' /opt/cni/bin/install calico-cni
-layer calico-node "$standin" bin/calico-node
+layer calico-node "$stub" bin/calico-node
 image calico/node v3.31.7 '' /bin/calico-node base calico-node
-layer calico-controllers "$standin" usr/bin/kube-controllers "$standin" usr/bin/check-status
+layer calico-controllers "$stub" usr/bin/kube-controllers "$stub" usr/bin/check-status
 image calico/kube-controllers v3.31.7 999 /usr/bin/kube-controllers calico-controllers
-layer calico-typha "$standin" usr/bin/calico-typha
+layer calico-typha "$stub" usr/bin/calico-typha
 image calico/typha v3.31.7 999 /usr/bin/calico-typha calico-typha
 
 node --import tsx "$RECIPES/registry-storage.ts" "$WORK/images" "$WORK" "$OUT" >&2

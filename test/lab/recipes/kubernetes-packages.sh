@@ -1,9 +1,9 @@
 #!/bin/bash
-# The packages of pkgs.k8s.io's flat repositories, one a minor version, under the same names, with the same files in the same places.
+# Builds one flat repository per minor version, with the package names and file paths of pkgs.k8s.io.
 set -euo pipefail
 source "$IN_PARTS/versions"
 
-# usage: package TREE VERSION DEPENDS DESCRIPTION   the package is called as the folder TREE; made in the repository at hand
+# usage: package TREE VERSION DEPENDS DESCRIPTION   builds a package named after TREE into $repository
 package() {
   local tree=$1 name=${1##*/}
   mkdir -p "$tree/DEBIAN"
@@ -44,10 +44,10 @@ kubernetes() {
   rm -rf "$trees"
 }
 
-# usage: tools   what the repository of every minor version has beside them
+# usage: tools   builds cri-tools and kubernetes-cni, which every repository contains
 tools() {
-  install -D -m 0755 "$IN_STANDINS/bin/crictl" "$WORK/cri-tools/usr/bin/crictl"
-  package "$WORK/cri-tools" 1.32.0-1.1 '' 'STAND-IN for crictl: a script over ctr'
+  install -D -m 0755 "$IN_STUBS/bin/crictl" "$WORK/cri-tools/usr/bin/crictl"
+  package "$WORK/cri-tools" 1.32.0-1.1 '' 'STUB for crictl: a script over ctr'
 
   mkdir -p "$WORK/kubernetes-cni/opt/cni/bin"
   cp "$IN_PARTS"/usr/lib/cni/* "$WORK/kubernetes-cni/opt/cni/bin/"

@@ -1,9 +1,9 @@
 #!/bin/bash
-# The packages of Kubernetes for dnf: the files of those for apt, in the places that pkgs.k8s.io's RPMs have them.
+# Repackages the Kubernetes .deb files as RPMs, with the file paths of the RPMs on pkgs.k8s.io.
 set -euo pipefail
 . "$RECIPES/rpm.sh"
 
-# usage: pack FILE…   the RPMs of these packages of Debian's, which are there in one version each
+# usage: pack FILE…   converts .deb files to RPMs; pass only one version of each package
 pack() {
   local file name version more tree=$WORK/tree
   rm -rf "$tree"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Kubernetes as conda-forge builds it: VERSION/kubeadm and the others, for clusters of several minor versions and for upgrades.
+# Installs conda-forge's Kubernetes binaries as VERSION/NAME, in several versions for the upgrade tests.
 set -euo pipefail
 programs=(kubeadm kubectl kubelet kube-apiserver kube-controller-manager kube-scheduler kube-proxy)
 

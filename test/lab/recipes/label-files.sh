@@ -1,5 +1,5 @@
 #!/bin/sh
-# Gives every file of a machine that has not booted yet its SELinux label; a machine without a policy is left alone.
+# Sets the SELinux labels of a root file system before first boot. Does nothing if it has no policy.
 # usage: unshare --mount sh label-files.sh ROOT
 set -eu
 contexts=/etc/selinux/default/contexts/files/file_contexts

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The root file system of the mirror: a web server, docker-registry and a time server.
+# Builds the mirror's root file system: nginx, docker-registry and chrony.
 set -eu
 grep '^deb ' "$LAB_APT/sources.list" > "$WORK/sources.list"
 unset APT_CONFIG

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Everything the mirror serves over HTTP, with its sums. Hard links: the same files, one directory.
+# Hard-links everything that the mirror serves over HTTP into one directory, and writes the checksums.
 set -euo pipefail
 mkdir -p "$OUT/www/apt"
 cp -al "$IN_DEBIAN/." "$OUT/www/apt/"

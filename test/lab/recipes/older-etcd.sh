@@ -1,5 +1,5 @@
 #!/bin/bash
-# Debian 12's etcd under upstream's path: the one that an external etcd is upgraded from. Upstream's 3.4 has no etcdutl either.
+# Packs Debian 12's etcd as an upstream release, for the external etcd upgrade test. Upstream's 3.4 also has no etcdutl.
 set -euo pipefail
 version=3.4.23
 cd "$WORK"

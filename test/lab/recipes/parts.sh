@@ -1,5 +1,5 @@
 #!/bin/bash
-# Debian's builds of the programs in upstream's release archives and images, unpacked.
+# Unpacks Debian's builds of the binaries in upstream's release archives and images.
 # The newer suites change, so each version is read from its package and written to OUT/versions.
 set -euo pipefail
 

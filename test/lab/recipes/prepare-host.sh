@@ -1,5 +1,5 @@
 #!/bin/sh
-# Gives a host that has not booted yet its own identity.
+# Installs keys, users and package sources in a host's root file system before first boot.
 # usage: prepare-host.sh ROOT STATE NAME SIGNING_KEY_DIR    (hosts file on stdin)
 set -eu
 root=$1 state=$2 name=$3 signing=$4
@@ -22,7 +22,7 @@ if [ "$name" = "${ASKING_HOST:-}" ]; then
   authorize "/home/$ASKING_USER" "$ASKING_USER"
 fi
 
-# Where Debian's containerd looks for plugins, and upstream's does not.
+# Debian's containerd looks for CNI plugins in /usr/lib/cni, unlike upstream's.
 ln -s /opt/cni/bin "$root/usr/lib/cni"
 
 if [ -d "$root/etc/yum.repos.d" ]; then
@@ -40,7 +40,7 @@ install -d -m 0755 "$root/usr/share/keyrings"
 install -m 0644 "$signing/lab.gpg" "$root/usr/share/keyrings/konverge-lab.gpg"
 key=/usr/share/keyrings/konverge-lab.gpg
 if grep -q '^VERSION_CODENAME=trixie$' "$root/etc/os-release"; then
-  # The form in which Debian 13 has its sources.
+  # Debian 13 uses the deb822 format.
   printf '%s\n' 'Types: deb' "URIs: $MIRROR_URL/apt/debian" 'Suites: trixie' 'Components: main' "Signed-By: $key" \
     > "$root/etc/apt/sources.list.d/debian.sources"
 else

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
 /**
- * Lays images out as docker-registry's file system driver stores them, so that no registry has to run for it.
- * usage: registry-storage.ts LIST LAYERS OUT      a line of LIST: name|tag|user|entrypoint|layer layer …
+ * Writes images in the layout of docker-registry's filesystem driver, without running a registry.
+ * usage: registry-storage.ts LIST LAYERS OUT      each line of LIST is name|tag|user|entrypoint|layer layer …
  */
 
 const [, , listPath = '', layersDir = '', out = ''] = process.argv;
@@ -17,7 +17,7 @@ interface Blob {
 }
 
 interface Layer extends Blob {
-  /** The digest of the tar inside, by which the image's configuration names the layer. */
+  /** The digest of the uncompressed tar, which identifies the layer in the image configuration. */
   readonly diffId: string;
 }
 

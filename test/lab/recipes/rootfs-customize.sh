@@ -1,5 +1,5 @@
 #!/bin/sh
-# What an installed Debian still lacks to be a good image: sources of packages are the lab's own (prepare-host.sh).
+# Turns an installed Debian into a host image. prepare-host.sh adds the lab's package sources later.
 set -eu
 root=$1
 rm -f "$root/etc/apt/sources.list"

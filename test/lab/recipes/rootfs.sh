@@ -1,5 +1,5 @@
 #!/bin/sh
-# The root file system of a lab host: Debian $RELEASE as a minimal server installation leaves it, and nothing of Kubernetes.
+# Builds a host's root file system: a minimal Debian $RELEASE server without Kubernetes.
 set -eu
 packages=systemd-sysv,systemd-timesyncd,dbus,libpam-systemd,openssh-server,sudo,iproute2,iputils-ping,procps,kmod,ca-certificates
 packages=$packages,gpgv,less,netbase,tzdata,util-linux,mount,login,passwd,ncurses-base,e2fsprogs,cron,logrotate,nftables

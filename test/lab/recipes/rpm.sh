@@ -1,4 +1,4 @@
-# Sourced: packs files of a tree as RPMs, all in one run of rpmbuild, and signs them.
+# Shell functions that package the files of a tree as RPMs in one rpmbuild run, and sign them.
 
 rpm_begin() { # TREE
   rpm_tree=$1 rpm_top=$WORK/rpm
@@ -8,12 +8,13 @@ rpm_begin() { # TREE
   printf '%%install\ncp -al "%s/." "%%{buildroot}"\n' "$rpm_tree" > "$rpm_top/scripts"
 }
 
-# usage: rpm_package NAME DEBIAN_VERSION LIST [LINE]…   LIST: a file of absolute paths; LINE: of its head, such as "Requires: socat"
+# usage: rpm_package NAME DEBIAN_VERSION LIST [LINE]…   LIST is a file of absolute paths; LINE is a tag such as "Requires:
+# socat"
 rpm_package() {
   local name=$1 version=${2%-*} release=1 list=$3 path
   [ "$version" = "$2" ] || release=${2##*-}
   shift 3
-  # A directory is owned alone, without what lies in it; a setting is the operator's as soon as he touches it.
+  # Directories are listed without their contents. Files in /etc keep local edits on upgrade.
   sort -u "$list" | while IFS= read -r path; do
     if [ -L "$rpm_tree$path" ]; then printf '"%s"\n' "$path"
     elif [ -d "$rpm_tree$path" ]; then printf '%%dir "%s"\n' "$path"
@@ -21,25 +22,25 @@ rpm_package() {
     elif [[ $path == /etc/* ]]; then printf '%%config(noreplace) "%s"\n' "$path"
     else printf '"%s"\n' "$path"; fi
   done > "$rpm_top/$name.files"
-  # rpmbuild takes no empty list.
+  # rpmbuild rejects an empty file list.
   [ -s "$rpm_top/$name.files" ] || echo '%dir "/etc"' > "$rpm_top/$name.files"
   {
     printf '%%package -n %s\nVersion: %s\nRelease: %s.el9\nAutoReqProv: no\nSummary: %s for the lab of konverge\n' "$name" "${version//-/.}" "$release" "$name"
     [ $# -eq 0 ] || printf '%s\n' "$@"
-    printf '%%description -n %s\nSTAND-IN: the files are those of a package of Debian.\n%%files -n %s -f %s\n' "$name" "$name" "$rpm_top/$name.files"
+    printf '%%description -n %s\nSTUB: the files are those of a package of Debian.\n%%files -n %s -f %s\n' "$name" "$name" "$rpm_top/$name.files"
   } >> "$rpm_top/lab.spec"
 }
 
-rpm_script() { # NAME WHEN   on stdin what it does; WHEN: pre, post, preun, postun
+rpm_script() { # NAME WHEN   reads the scriptlet from stdin; WHEN is pre, post, preun or postun
   { printf '%%%s -n %s\n' "$2" "$1"; cat; } >> "$rpm_top/scripts"
 }
 
-rpm_service() { # NAME UNIT   as systemd's own macros for packages do
+rpm_service() { # NAME UNIT   adds the equivalent of systemd's RPM macros
   rpm_script "$1" post <<< "systemctl daemon-reload || :; [ \$1 -ne 1 ] || systemctl --no-reload preset $2 || :"
   rpm_script "$1" preun <<< "[ \$1 -ne 0 ] || systemctl --no-reload disable --now $2 || :"
 }
 
-rpm_build() { # OUT   afterwards OUT holds them, signed
+rpm_build() { # OUT   writes the signed RPMs to OUT
   local home=$WORK/gnupg key name
   rm -rf "$home"
   local defines=(--define "_topdir $rpm_top" --define "_rpmdir $1" --define '_rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm'

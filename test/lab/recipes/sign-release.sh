@@ -1,5 +1,5 @@
 #!/bin/sh
-# usage: sign-release.sh DIR SIGNING_KEY_DIR    signs DIR/Release, in both of the forms that apt reads
+# usage: sign-release.sh DIR SIGNING_KEY_DIR    signs DIR/Release as InRelease and Release.gpg
 set -eu
 home=$(mktemp -d)
 trap 'GNUPGHOME="$home" gpgconf --kill all; rm -rf "$home"' EXIT

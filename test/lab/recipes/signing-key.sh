@@ -1,5 +1,5 @@
 #!/bin/sh
-# The key that signs the lab's package repositories. It is worth nothing outside the lab and never leaves the cache.
+# Generates the key that signs the lab's package repositories. Only the lab trusts it, and it stays in the cache.
 set -eu
 export GNUPGHOME=$OUT/gnupg
 mkdir -m 0700 "$GNUPGHOME"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# What a host is made of, one fact a line: KIND <tab> NAME <tab> FIELD=VALUE <tab> … Reads only.
+# Prints the state of a host, one fact per line: KIND <tab> NAME <tab> FIELD=VALUE <tab> … Changes nothing.
 set -u
 tab=$(printf '\t')
 places=''

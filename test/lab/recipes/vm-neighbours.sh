@@ -1,4 +1,4 @@
 #!/bin/sh
-# The virtual machine with what may share a host with Kubernetes, and has rules, interfaces and mounts of its own.
+# Builds the VM with software that may share a host with Kubernetes and has its own rules, interfaces and mounts.
 exec sh "$RECIPES/vm-with.sh" nfs-kernel-server firewalld podman crun netavark aardvark-dns keepalived ipvsadm ipset iptables \
   conntrack curl ebtables ethtool socat

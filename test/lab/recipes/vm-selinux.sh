@@ -1,3 +1,3 @@
 #!/bin/sh
-# The virtual machine with SELinux as Debian has it. Its files get their labels when its disk is made.
+# Builds the VM with Debian's SELinux policy. Files are labelled when the disk is created.
 exec sh "$RECIPES/vm-with.sh" selinux-policy-default policycoreutils

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The virtual machine with more of Debian's packages: installed here, where it takes a tenth of the time.
+# Adds Debian packages to the VM image. Installing them here is ten times faster than in the VM.
 set -eu
 root=$WORK/root
 mkdir "$root" "$root.debs" "$root.debs/partial"
@@ -12,7 +12,7 @@ mv "$root.debs" "$root/debs"
 mount -t proc proc "$root/proc"
 trap 'umount "$root/proc"' EXIT
 unset APT_CONFIG
-# By apt, which knows what must be configured before another package is unpacked.
+# Use apt, which orders pre-dependencies; dpkg does not.
 chroot "$root" sh -c 'apt-get install --yes --no-install-recommends /debs/*.deb' >&2
 umount "$root/proc"
 trap - EXIT

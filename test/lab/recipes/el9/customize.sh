@@ -1,9 +1,9 @@
 #!/bin/bash
-# usage: customize.sh ROOT    gives Debian's files the names, places and settings that they have on Rocky Linux 9
+# usage: customize.sh ROOT    renames, moves and configures Debian's files to match Rocky Linux 9
 set -euo pipefail
 cd "$1"
 
-# Units: their names; what is enabled by itself; and that nothing else is.
+# Rename the units, and enable only those in Rocky's presets.
 units=usr/lib/systemd/system
 sed 's|/etc/default/ssh|/etc/sysconfig/sshd|; /^Alias=/d' "$units/ssh.service" > "$units/sshd.service"
 sed 's|/etc/default/cron|/etc/sysconfig/crond|' "$units/cron.service" > "$units/crond.service"
@@ -25,13 +25,13 @@ ID="rocky"
 ID_LIKE="rhel centos fedora"
 VERSION_ID="9.3"
 PLATFORM_ID="platform:el9"
-PRETTY_NAME="Rocky Linux 9.3 (stand-in of the konverge lab)"
+PRETTY_NAME="Rocky Linux 9.3 (stub of the konverge lab)"
 TEXT
 echo 'Rocky Linux release 9.3 (Blue Onyx)' > etc/rocky-release
 ln -s rocky-release etc/redhat-release
 ln -s rocky-release etc/system-release
 
-# The settings of chronyd lie where its program, being Debian's, does not look for them.
+# Debian's chronyd does not read /etc/chrony.conf, so its own path becomes a link.
 mv etc/chrony/chrony.keys etc/chrony.keys
 cat > etc/chrony.conf <<'TEXT'
 pool 2.rocky.pool.ntp.org iburst
@@ -46,19 +46,19 @@ TEXT
 rm -rf etc/chrony/*
 ln -s ../chrony.conf etc/chrony/chrony.conf
 
-# sh is bash; root's aliases are there; sudo looks for programs in four folders only, and administrators are in wheel.
+# As on Rocky: sh is bash, root has aliases, sudo's secure_path has four directories, and administrators are in wheel.
 ln -sf bash usr/bin/sh
 printf "alias %s='%s -i'\n" rm rm cp cp mv mv >> root/.bashrc
 sed -i 's/^sudo:/wheel:/' etc/group etc/gshadow
 sed -i 's/^%sudo/%wheel/; s|^\(Defaults.secure_path=\).*|\1"/sbin:/bin:/usr/sbin:/usr/bin"|; /use_pty/d; /^@includedir/d' etc/sudoers
 echo '#includedir /etc/sudoers.d' >> etc/sudoers
 
-# iptables is that of nftables; Debian chooses it by a script of the package.
+# Select the nftables backend of iptables. On Debian, the package's postinst script does this.
 for name in iptables ip6tables ebtables arptables; do
   for end in '' -save -restore; do ln -sf xtables-nft-multi "usr/sbin/$name$end"; done
 done
 
-# haproxy as its package there leaves it: no folder below /run, and a service that reads /etc/haproxy/conf.d too.
+# Match Rocky's haproxy package: no directory under /run, and the service also reads /etc/haproxy/conf.d.
 rm -f usr/lib/tmpfiles.d/haproxy.conf etc/default/haproxy
 mkdir -p etc/haproxy/conf.d var/lib/haproxy usr/libexec/keepalived
 cat > "$units/haproxy.service" <<'TEXT'

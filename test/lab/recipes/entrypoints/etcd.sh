@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts the real etcd 3.5 in an image tagged 3.6, which no registry of the lab has: two flags get their 3.5 names.
+# Starts etcd 3.5 in an image tagged 3.6, which the lab cannot obtain. Two flags are translated to their 3.5 names.
 set -eu
 for word; do
   shift

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The three servers, until one of them ends or the container is stopped.
+# Runs the three servers until one exits or the container is stopped.
 docker-registry serve /lab/registry.yml &
 registry=$!
 nginx -c /lab/nginx.conf &

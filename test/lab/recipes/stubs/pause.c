@@ -1,6 +1,6 @@
 /*
- * Holds a pod's namespaces open: waits for its end, and takes the children that lost their parents.
- * With -v it says what it is and ends: so kubeadm tests, before an upgrade, whether a Job runs through.
+ * Keeps a pod's namespaces open until it is terminated, and reaps orphaned processes.
+ * With -v it prints its name and exits. kubeadm runs that as a Job to check the cluster before an upgrade.
  */
 #include <signal.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 #!/bin/sh
-# STAND-IN for crictl 1.32.0: the few commands that kubeadm and konverge use, answered through containerd's own ctr.
+# Stub of crictl 1.32.0. Implements the commands that kubeadm and konverge use with containerd's ctr.
 set -u
 socket=/run/containerd/containerd.sock
 config=/etc/crictl.yaml
@@ -24,8 +24,8 @@ fi
 
 ctr=$(command -v ctr || echo /usr/local/bin/ctr)
 call() { "$ctr" --address "$socket" --namespace k8s.io "$@"; }
-die() { echo "crictl (konverge lab stand-in): $*" >&2; exit 1; }
-# docker.io/library is left out by people, never by containerd.
+die() { echo "crictl (konverge lab stub): $*" >&2; exit 1; }
+# Expands a short image name, because containerd requires fully qualified names.
 full() {
   case $1 in
     *.*/* | *:*/* | localhost/*) name=$1 ;;
@@ -37,12 +37,12 @@ full() {
 }
 containers() { call containers list 2>/dev/null | awk 'NR > 1 { print $1, $2 }'; }
 is_sandbox() { call containers info "$1" 2>/dev/null | grep -q '"io.cri-containerd.kind": "sandbox"'; }
-# The sandbox and the containers of its pod.
+# Lists a sandbox and the containers of its pod.
 same_pod() {
   uid=$(call containers info "$1" 2>/dev/null | sed -n 's/.*"io.kubernetes.pod.uid": "\([^"]*\)".*/\1/p' | head -n 1)
   [ -z "$uid" ] || call containers list -q "labels.\"io.kubernetes.pod.uid\"==$uid"
 }
-# Not --all: runc looks for the processes in the devices cgroup, where on these hosts there are none.
+# Avoid --all: runc would look for processes in the devices cgroup, which is empty on these hosts.
 end() { call tasks kill --signal SIGKILL "$1" >/dev/null 2>&1; sleep 1; call tasks delete "$1" >/dev/null 2>&1; }
 forget() { call containers delete "$1" >/dev/null 2>&1; }
 sandboxes() { containers | while read -r id _; do ! is_sandbox "$id" || echo "$id"; done; }

@@ -39,7 +39,7 @@ func checkStatus([]string) error {
 	return err
 }
 
-// installCNI writes the network configuration once the API says which addresses this node may give to its pods.
+// installCNI writes the CNI configuration once this node has a podCIDR.
 func installCNI([]string) error {
 	name := os.Getenv("KUBERNETES_NODE_NAME")
 	for {
@@ -87,7 +87,7 @@ func writeConflist(podCIDR string) error {
 	return os.Rename(temporary, filepath.Join(directory, "10-calico.conflist"))
 }
 
-// calicoNode keeps a route to every other node's pods; its probes ask the running one, as Felix's do.
+// calicoNode maintains routes to the pod subnets of the other nodes. As with Felix, probes query the running process.
 func calicoNode(args []string) error {
 	joined := strings.Join(args, " ")
 	switch {

@@ -1,5 +1,5 @@
-// Stand-ins for the programs that Debian does not carry: one static program that acts by the name it is called with.
-// They answer what a cluster asks of the real ones in order to call them healthy, and do as little else as possible.
+// Stubs for programs that Debian does not package, as one static binary that dispatches on argv[0]. They implement only what a
+// cluster needs to consider them healthy.
 package main
 
 import (
@@ -27,23 +27,23 @@ func main() {
 	name := filepath.Base(os.Args[0])
 	act, known := acts[name]
 	if !known {
-		fmt.Fprintf(os.Stderr, "%s: the lab has no stand-in of this name\n", name)
+		fmt.Fprintf(os.Stderr, "%s: the lab has no stub of this name\n", name)
 		os.Exit(127)
 	}
 	if err := act(os.Args[1:]); err != nil {
-		fmt.Fprintf(os.Stderr, "%s (konverge lab stand-in): %v\n", name, err)
+		fmt.Fprintf(os.Stderr, "%s (konverge lab stub): %v\n", name, err)
 		os.Exit(1)
 	}
 }
 
-// serveOK answers 200 to everything on one address, and fails when it cannot listen.
+// serveOK responds with 200 to every request, and fails if it cannot listen.
 func serveOK(address string) error {
 	return http.ListenAndServe(address, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, "OK")
 	}))
 }
 
-// untilSignal runs the servers until one fails or the program is told to stop.
+// untilSignal runs the servers until one fails or SIGTERM or SIGINT arrives.
 func untilSignal(servers ...func() error) error {
 	failed := make(chan error, len(servers))
 	for _, server := range servers {

@@ -23,7 +23,7 @@ type nodeList struct {
 	}
 }
 
-// listNodes asks the cluster's API, with the pod's own service account.
+// listNodes queries the API server with the pod's service account.
 func listNodes() ([]node, error) {
 	authority, err := os.ReadFile(account + "ca.crt")
 	if err != nil {

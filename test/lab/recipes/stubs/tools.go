@@ -45,7 +45,7 @@ func buildctl(args []string) error {
 	return errors.New("only --version and debug workers are answered")
 }
 
-// buildkitd opens its socket, tells systemd that it is ready, and stays.
+// buildkitd opens its socket, notifies systemd, and runs until it is stopped.
 func buildkitd(args []string) error {
 	if asksVersion(args) {
 		fmt.Println("buildkitd github.com/moby/buildkit v0.12.5 konverge-lab")

@@ -1,30 +1,31 @@
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
 
-type Ask = (scripts: readonly Script[]) => Promise<readonly CommandResult[]>;
+type RunScripts = (scripts: readonly Script[]) => Promise<readonly CommandResult[]>;
 
-/** One result each, as if they were asked one by one. What fails together is asked again alone: each has its own reason. */
-export async function runBatched(questions: readonly Script[], ask: Ask): Promise<readonly CommandResult[]> {
-  const groups = [...new Set(questions.flatMap(({ kind }) => kind ?? []))].flatMap((kind) => {
-    const members = questions.filter((each) => each.kind === kind);
+/**
+ * Runs probes of the same kind as one script and returns one result per probe, as if each had run alone. The probes of
+ * a failed batch are rerun individually, so that each reports its own error.
+ */
+export async function runBatched(probes: readonly Script[], run: RunScripts): Promise<readonly CommandResult[]> {
+  const batches = [...new Set(probes.flatMap(({ kind }) => kind ?? []))].flatMap((kind) => {
+    const members = probes.filter((probe) => probe.kind === kind);
     return members.length > 1 ? [{ members, ...kind(members) }] : [];
   });
-  const isAlone = (question: Script): boolean => !groups.some(({ members }) => members.includes(question));
-  const others = questions.filter(isAlone);
-  const results = await ask([...groups.map(({ script }) => script), ...others]);
-  const told = new Map<Script, CommandResult>();
-  const tell = (question: Script | undefined, result: CommandResult): unknown => question && told.set(question, result);
-  for (const [i, result] of results.entries()) {
-    const group = groups[i];
-    if (group === undefined) tell(others[i - groups.length], result);
+  const unbatched = probes.filter((probe) => !batches.some(({ members }) => members.includes(probe)));
+  const results = new Map<Script, CommandResult>();
+  const record = (probe: Script | undefined, result: CommandResult): unknown => probe && results.set(probe, result);
+  for (const [i, result] of (await run([...batches.map(({ script }) => script), ...unbatched])).entries()) {
+    const batch = batches[i];
+    if (batch === undefined) record(unbatched[i - batches.length], result);
     else if (result.code === 0) {
-      const answers = group.answers(result.stdout) ?? [];
-      for (const [k, stdout] of answers.entries())
-        if (stdout !== undefined) tell(group.members[k], { ...result, stdout });
+      const outputs = batch.answers(result.stdout) ?? [];
+      for (const [k, stdout] of outputs.entries())
+        if (stdout !== undefined) record(batch.members[k], { ...result, stdout });
     }
   }
-  const left = questions.filter((each) => !told.has(each));
-  const again = left.length === 0 ? [] : await ask(left);
-  for (const [i, result] of again.entries()) tell(left[i], result);
-  return questions.flatMap((each) => told.get(each) ?? []);
+  const remaining = probes.filter((probe) => !results.has(probe));
+  const retried = remaining.length === 0 ? [] : await run(remaining);
+  for (const [i, result] of retried.entries()) record(remaining[i], result);
+  return probes.flatMap((probe) => results.get(probe) ?? []);
 }

@@ -2,16 +2,16 @@ import { type KonvergeError, refused } from '../core/errors.ts';
 import { type Script, sh } from '../script/sh.ts';
 
 /**
- * Takes the lock on descriptor 9 of the shell itself (bare frame): it lives as long as that shell, whatever happens to us.
- * The lock is flock(1)'s, so a dead holder never blocks anybody; the file's text only names the holder.
+ * Acquires the lock on file descriptor 9 of the shell itself (a bare frame), so it is held until that shell exits. The
+ * lock is an flock(1), so it cannot go stale; the file's content only names the holder.
  */
 export function lockScript(file: string, holder: string, waitSeconds: number): Script {
   return sh`
 if ! command -v flock >/dev/null 2>&1; then
   echo missing
-elif ! said=$( (umask 022; : >>${file}) 2>&1 ); then
+elif ! error=$( (umask 022; : >>${file}) 2>&1 ); then
   echo unwritable
-  printf '%s\n' "$said"
+  printf '%s\n' "$error"
 else
   exec 9>>${file}
   tries=${waitSeconds * 5}
@@ -31,28 +31,28 @@ else
 fi`;
 }
 
-/** What `lockScript` said, as the refusal to throw; undefined = the lock is ours. */
-export function parseLockResult(host: string, file: string, said: string): KonvergeError | undefined {
-  const [verdict, ...rest] = said.split('\n');
-  if (verdict === 'taken') return undefined;
+/** Converts the output of `lockScript` into an error to throw, or undefined if the lock was acquired. */
+export function parseLockResult(host: string, file: string, output: string): KonvergeError | undefined {
+  const [status, ...rest] = output.split('\n');
+  if (status === 'taken') return undefined;
   const place = { host };
-  if (verdict === 'busy') {
+  if (status === 'busy') {
     const holder = rest.join('\n').trim();
-    return refused(`${host}: another run works on this host: ${holder === '' ? 'it did not give its name' : holder}`, {
+    return refused(`${host}: locked by another run: ${holder === '' ? 'unknown holder' : holder}`, {
       place,
       said: holder,
-      fix: `wait until that run has ended, or stop it; who holds the lock on the host: fuser ${file}`,
+      fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}`,
     });
   }
-  if (verdict === 'missing') {
-    return refused(`${host}: there is no flock, so two runs could work on this host at once`, {
+  if (status === 'missing') {
+    return refused(`${host}: flock is not installed, so the host cannot be locked against concurrent runs`, {
       place,
       fix: 'install util-linux on the host',
     });
   }
-  return refused(`${host}: the lock file ${file} cannot be written`, {
+  return refused(`${host}: cannot write the lock file ${file}`, {
     place,
     said: rest.join('\n').trim(),
-    fix: 'see that its file system is there, has space and is writable, and that the user becomes root (become)',
+    fix: 'check that its file system is mounted, writable and not full, and that `become` makes the user root',
   });
 }

@@ -3,46 +3,45 @@ import { connectionLost, interrupted, KonvergeError, timedOut } from '../core/er
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
-import type { SessionConfig } from './active-shell.ts';
 import { runBatched } from './batch.ts';
-import { Reconnector } from './reconnector.ts';
+import { Reconnector, type SessionConfig } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload, type Upload } from './shell/upload.ts';
 
 const defaultTimeoutMs = 300_000;
-/** Bytes a millisecond that even a poor line carries: 50 kB/s. */
-const slowestUpload = 50;
-/** A lost connection is made anew this often within one call: a script that kills its shell must not go on for ever. */
-const mostAttempts = 5;
-/** Characters: so little prints too seldom to be worth two more programs that gather it. */
-const shortQuestions = 1000;
+/** The upload timeout assumes at least 50 kB/s. */
+const minUploadBytesPerMs = 50;
+/** Limits the attempts per call, so that a script that kills its own shell cannot loop forever. */
+const maxAttempts = 5;
+/** Shorter probes (in characters) print too little to justify two extra processes that buffer their output. */
+const minBufferedLength = 1000;
 
-interface Task {
+interface RunningCall {
   readonly controller: AbortController;
   readonly settled: Promise<unknown>;
 }
 
-/** See the contract in session.ts. */
+/** Implements `Session` on top of a reconnecting shell. */
 export class HostSession implements Session {
   readonly host: string;
-  readonly #keeper: Reconnector;
-  readonly #patience: number;
-  #task: Task | undefined;
+  readonly #reconnector: Reconnector;
+  readonly #timeoutMultiplier: number;
+  #call: RunningCall | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #trips = 0;
   #isClosed = false;
 
-  private constructor({ host, limits }: SessionConfig, keeper: Reconnector) {
+  private constructor({ host, limits }: SessionConfig, reconnector: Reconnector) {
     this.host = host;
-    this.#patience = limits.patience;
-    this.#keeper = keeper;
+    this.#timeoutMultiplier = limits.timeoutMultiplier;
+    this.#reconnector = reconnector;
   }
 
   /** @throws KonvergeError Unreachable, BecomeFailed */
-  static async open(standing: SessionConfig): Promise<Session> {
-    return new HostSession(standing, await Reconnector.open(standing));
+  static async open(config: SessionConfig): Promise<Session> {
+    return new HostSession(config, await Reconnector.open(config));
   }
 
   get trips(): number {
@@ -50,7 +49,7 @@ export class HostSession implements Session {
   }
 
   run(scripts: readonly Script[], options: RunOptions = {}): Promise<readonly CommandResult[]> {
-    return isQuestion(options) ? runBatched(scripts, (some) => this.#run(some, options)) : this.#run(scripts, options);
+    return isProbe(options) ? runBatched(scripts, (batch) => this.#run(batch, options)) : this.#run(scripts, options);
   }
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
@@ -59,23 +58,23 @@ export class HostSession implements Session {
     const job = (): Promise<Job> =>
       Promise.resolve({
         scripts: scripts.map(({ text }) => text),
-        gathered: isQuestion(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > shortQuestions,
+        buffered: isProbe(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > minBufferedLength,
         stdin: stdin !== undefined && stdin.length > inlineLimit ? bufferToSource(stdin) : stdin,
         onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
       });
-    return this.#enqueue(timeoutMs, (signal) => this.#attempts(job, repeatable, signal));
+    return this.#enqueue(timeoutMs, (signal) => this.#runWithRetry(job, repeatable, signal));
   }
 
   async upload(localPath: string, remotePath: string): Promise<void> {
     const first = await prepareUpload(this.host, localPath, remotePath);
-    const timeoutMs = defaultTimeoutMs + first.source.size / slowestUpload;
+    const timeoutMs = defaultTimeoutMs + first.source.size / minUploadBytesPerMs;
     await this.#enqueue(timeoutMs, async (signal) => {
       let upload: Upload = first;
       const job = async (): Promise<Job> => {
         upload = await prepareUpload(this.host, localPath, remotePath);
         return { scripts: [upload.script.text], stdin: upload.source };
       };
-      const [result] = await this.#attempts(job, true, signal);
+      const [result] = await this.#runWithRetry(job, true, signal);
       upload.check(result);
     });
   }
@@ -83,84 +82,83 @@ export class HostSession implements Session {
   async lock(holder: string): Promise<void> {
     await this.#enqueue(defaultTimeoutMs, async (signal) => {
       for (let attempt = 1; ; attempt++) {
-        const footing = await abortable(this.#keeper.stand(), signal);
+        const active = await abortable(this.#reconnector.acquire(), signal);
         try {
-          return await abortable(this.#keeper.lock(footing, holder), signal);
-        } catch (thrown) {
-          if (thrown instanceof KonvergeError && thrown.code === 'Refused') throw thrown;
-          const told = await this.#keeper.fall(footing, thrown, true);
-          if (!isLost(told) || attempt === mostAttempts) throw told;
+          return await abortable(this.#reconnector.lock(active, holder), signal);
+        } catch (error) {
+          if (error instanceof KonvergeError && error.code === 'Refused') throw error;
+          const failure = await this.#reconnector.recover(active, error, true);
+          if (!isConnectionLost(failure) || attempt === maxAttempts) throw failure;
         }
       }
     });
   }
 
   async interrupt(): Promise<void> {
-    const task = this.#task;
-    task?.controller.abort(interrupted(`${this.host}: interrupted`, { place: { host: this.host } }));
-    await task?.settled;
+    const call = this.#call;
+    call?.controller.abort(interrupted(`${this.host}: interrupted`, { place: { host: this.host } }));
+    await call?.settled;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.interrupt();
-    await this.#keeper.close();
+    await this.#reconnector.close();
   }
 
-  /** One at a time, in the order of the calls; the time a call waits for its turn does not count. */
-  #enqueue<T>(usualMs: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  /** Runs calls one at a time, in order. Time spent in the queue does not count towards the timeout. */
+  #enqueue<T>(baseTimeoutMs: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const place = { host: this.host };
-    const timeoutMs = usualMs * this.#patience;
-    const mine = this.#queue.then(async () => {
+    const timeoutMs = baseTimeoutMs * this.#timeoutMultiplier;
+    const result = this.#queue.then(async () => {
       if (this.#isClosed) throw connectionLost(`${this.host}: the session is closed`, { place, touched: false });
       const controller = new AbortController();
       const timer = setTimeout(() => {
-        const message = `${this.host}: no end within ${timeoutMs / 1000} s`;
-        controller.abort(
-          timedOut(message, { place, fix: 'see what it waits for; a slow host: its `patience` in hosts.ts' }),
-        );
+        const message = `${this.host}: command timed out after ${timeoutMs / 1000} s`;
+        const fix = 'check what the command is waiting for; for a slow host, raise `timeoutMultiplier` in hosts.ts';
+        controller.abort(timedOut(message, { place, fix }));
       }, timeoutMs);
-      this.#task = { controller, settled: mine.catch(() => undefined) };
+      this.#call = { controller, settled: result.catch(() => undefined) };
       try {
         return await work(controller.signal);
       } finally {
         clearTimeout(timer);
-        this.#task = undefined;
+        this.#call = undefined;
       }
     });
-    // Without its value: else each host would keep its last answers.
-    this.#queue = mine.then(nothing, nothing);
-    return mine;
+    // Drop the result, or every session would retain its last output.
+    this.#queue = result.then(ignore, ignore);
+    return result;
   }
 
-  async #attempts(
-    makeJob: () => Promise<Job>,
+  async #runWithRetry(
+    createJob: () => Promise<Job>,
     repeatable: boolean,
     signal: AbortSignal,
   ): Promise<readonly CommandResult[]> {
     for (let attempt = 1; ; attempt++) {
-      const job = await makeJob();
-      const footing = await abortable(this.#keeper.stand(), signal);
+      const job = await createJob();
+      const active = await abortable(this.#reconnector.acquire(), signal);
       this.#trips += 1;
       try {
-        const results = await abortable(footing.shell.run(job), signal);
-        // Hosts that answer at the same time are not all read in the same turn.
+        const results = await abortable(active.shell.run(job), signal);
+        // Do not process the results of many hosts in a single turn of the event loop.
         await yieldToEventLoop();
         return results;
-      } catch (thrown) {
-        const told = await this.#keeper.fall(footing, thrown, repeatable);
-        const again = repeatable && attempt < mostAttempts && !signal.aborted && isLost(told);
-        if (!again) throw told;
+      } catch (error) {
+        const failure = await this.#reconnector.recover(active, error, repeatable);
+        const canRetry = repeatable && attempt < maxAttempts && !signal.aborted && isConnectionLost(failure);
+        if (!canRetry) throw failure;
       }
     }
   }
 }
 
-const nothing = (): void => undefined;
+const ignore = (): void => undefined;
 
-const isQuestion = (options: RunOptions): boolean =>
+const isProbe = (options: RunOptions): boolean =>
   options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
 
-function isLost(thrown: unknown): boolean {
-  return thrown instanceof KonvergeError && thrown.code === 'ConnectionLost';
+function isConnectionLost(error: unknown): boolean {
+  return error instanceof KonvergeError && error.code === 'ConnectionLost';
 }

@@ -11,30 +11,33 @@ export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**
- * Afterwards there is a root shell on the host and a session that speaks to it.
- * @throws KonvergeError Unreachable, BecomeFailed; BadInput when OpenSSH cannot read its configuration
+ * Connects to a host over SSH and opens a root shell.
+ * @throws KonvergeError Unreachable, BecomeFailed, or BadInput if OpenSSH cannot read its configuration
  */
 export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
-  const { name: host, become, patience } = target;
+  const { name: host, become, timeoutMultiplier } = target;
   return HostSession.open({
     host,
     become,
     dial: createSshDialer(target, options),
-    limits: resolveLimits(options, patience),
+    limits: resolveLimits(options, timeoutMultiplier),
   });
 }
 
 export interface LocalOptions extends Pick<ConnectOptions, 'lockFile' | 'maxOutput' | 'becomeTimeoutMs'> {
-  /** default `localhost` */
+  /** Defaults to `localhost`. */
   readonly name?: string;
-  /** default: the user that runs konverge */
+  /** Defaults to the user that runs konverge. */
   readonly become?: BecomeSettings;
-  /** see `Target.patience` */
-  readonly patience?: number;
+  /** See `Target.timeoutMultiplier`. */
+  readonly timeoutMultiplier?: number;
 }
 
-/** A session with the controller itself. @throws KonvergeError BecomeFailed */
+/**
+ * Opens a session on the controller itself.
+ * @throws KonvergeError BecomeFailed
+ */
 export function connectLocal(options: LocalOptions = {}): Promise<Session> {
-  const { name: host = 'localhost', become = { method: 'none' }, patience } = options;
-  return HostSession.open({ host, become, dial: dialLocal, limits: resolveLimits(options, patience) });
+  const { name: host = 'localhost', become = { method: 'none' }, timeoutMultiplier } = options;
+  return HostSession.open({ host, become, dial: dialLocal, limits: resolveLimits(options, timeoutMultiplier) });
 }

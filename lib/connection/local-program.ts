@@ -6,56 +6,57 @@ import { type LocalChannel, spawnLocalShell } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';
 
 export interface ProgramResult {
-  /** null = it could not be started, or the shell that ran it is gone */
+  /** Null if the command could not be started or its shell exited. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-// One program each for hundreds of hosts: a few at a time, or they only wait for each other.
-const few = pLimit(4);
+// Hundreds of hosts each need a command; running more than a few at once only adds contention.
+const limit = pLimit(4);
 
 const maxOutput = 4 * 1024 * 1024;
 
-interface Starter {
+interface HelperShell {
   readonly shell: Shell;
-  readonly pipe: LocalChannel;
+  readonly channel: LocalChannel;
 }
 
-/** Those with nothing to do. They live as long as this process does, and it does not wait for them. */
-const idle: Starter[] = [];
+/** Idle shells are reused and do not keep this process alive. */
+const idleShells: HelperShell[] = [];
 
 /**
- * Runs one of OpenSSH's own tools on the controller, in the C locale, without a terminal. Never rejects.
- *
- * A shell starts it, and not this process itself: to fork a process of our size takes milliseconds, on a busy machine
- * tenths of a second, and for so long the event loop stands still.
+ * Runs an OpenSSH tool on the controller, in the C locale and without a terminal. Never rejects. A helper shell starts
+ * the tool, because forking a process as large as this one blocks the event loop for milliseconds, or for tenths of a
+ * second on a busy machine.
  */
-export function runProgram(words: readonly string[]): Promise<ProgramResult> {
-  return few(async () => {
+export function runProgram(argv: readonly string[]): Promise<ProgramResult> {
+  return limit(async () => {
     await yieldToEventLoop();
-    const starter = idle.pop() ?? newStarter();
-    starter.pipe.setRef(true);
+    const helper = idleShells.pop() ?? startHelperShell();
+    helper.channel.setRef(true);
     try {
-      const [result] = await starter.shell.run({ scripts: [sh`LC_ALL=C; export LC_ALL; exec ${words}`.text] });
-      return result === undefined ? failed('no answer') : { ...textsOf(result), code: result.code };
+      const [result] = await helper.shell.run({ scripts: [sh`LC_ALL=C; export LC_ALL; exec ${argv}`.text] });
+      return result === undefined
+        ? failedResult('the shell returned no result')
+        : { ...decodeOutput(result), code: result.code };
     } catch (error) {
-      return failed(error instanceof Error ? error.message : String(error));
+      return failedResult(error instanceof Error ? error.message : String(error));
     } finally {
-      starter.pipe.setRef(false);
-      if (starter.shell.alive) idle.push(starter);
+      helper.channel.setRef(false);
+      if (helper.shell.alive) idleShells.push(helper);
     }
   });
 }
 
-function newStarter(): Starter {
-  const pipe = spawnLocalShell();
-  return { pipe, shell: createShell(pipe, { id: 'this machine', uid: process.getuid?.() ?? 0, maxOutput }) };
+function startHelperShell(): HelperShell {
+  const channel = spawnLocalShell();
+  return { channel, shell: createShell(channel, { id: 'local', uid: process.getuid?.() ?? 0, maxOutput }) };
 }
 
-const textsOf = ({ stdout, stderr }: CommandResult) => ({
+const decodeOutput = ({ stdout, stderr }: CommandResult) => ({
   stdout: stdout.toString('utf8'),
   stderr: stderr.toString('utf8'),
 });
 
-const failed = (stderr: string): ProgramResult => ({ code: null, stdout: '', stderr });
+const failedResult = (stderr: string): ProgramResult => ({ code: null, stdout: '', stderr });

@@ -2,10 +2,9 @@ import { ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { quote } from '../script/sh.ts';
-import { createStreamWriter } from './shell/pipe-writer.ts';
-import type { Channel, Dialer, ExitStatus } from './transport.ts';
+import { type Channel, createStreamWriter, type Dialer, type ExitStatus, outputGraceMs } from './transport.ts';
 
-/** The controller itself: the same shell, without SSH. */
+/** Opens a transport to the controller itself, without SSH. */
 export const dialLocal: Dialer = () =>
   Promise.resolve({
     exec: spawnLocalCommand,
@@ -13,84 +12,81 @@ export const dialLocal: Dialer = () =>
     close: () => Promise.resolve(),
   });
 
-// zx keeps what a program prints until it ends; a shell that lives as long as the run must not fill the memory.
-const forgetful = {
+// zx stores all output until a process exits, which would exhaust memory with a shell that lasts the whole run.
+const discardingStore = {
   push: () => 0,
   length: 0,
   join: () => '',
-  reduce: <T>(_add: unknown, nothing: T): T => nothing,
+  reduce: <T>(_add: unknown, initial: T): T => initial,
   [Symbol.iterator]: () => [][Symbol.iterator](),
 };
 
-/** Output that is still on its way when a program ends. */
-const lastWordsMs = 300;
-
-/** A program here, which keeps this process from ending unless it is told not to. */
+/** A local child process. By default it keeps this process alive. */
 export interface LocalChannel extends Channel {
-  /** whether this process waits for it */
-  setRef(isAwaited: boolean): void;
+  /** Sets whether the child keeps this process alive, like `ref` and `unref`. */
+  setRef(isReferenced: boolean): void;
 }
 
-/** Programs begin where this process did: a folder that it has entered since may be gone. */
+/** Children start in the initial working directory, because a directory entered later may have been deleted. */
 const cwd = process.cwd();
 
 export async function spawnLocalCommand(command: string): Promise<LocalChannel> {
-  // Only a run with a local host loads it.
+  // Loaded only for runs with a local host.
   const { $ } = await import('zx/core');
-  const program = $({
+  const subprocess = $({
     shell: '/bin/sh',
     prefix: '',
     quote,
     quiet: true,
     cwd,
     nothrow: true,
-    // a session of its own, so that stopping it stops its children and not us
+    // Use a separate session, so that killing it kills its children but not this process.
     detached: true,
-    store: { stdout: forgetful, stderr: forgetful, stdall: forgetful },
+    store: { stdout: discardingStore, stderr: discardingStore, stdall: discardingStore },
   })`sh -c ${command}`;
-  return pipeTo(program, () => void program.kill('SIGKILL').catch(() => undefined));
+  return createLocalChannel(subprocess, () => void subprocess.kill('SIGKILL').catch(() => undefined));
 }
 
 /**
- * A bare `sh` for our own errands. Not by zx: with its first program it has Node follow every promise of the process
- * (AsyncLocalStorage), and a run of many hosts has millions.
+ * Starts a plain `sh` for helper commands. It avoids zx, whose first command enables AsyncLocalStorage tracking for
+ * every promise in the process; a run with many hosts creates millions.
  */
 export function spawnLocalShell(): LocalChannel {
   const child = spawn('/bin/sh', { cwd, detached: true });
-  // One that cannot be started closes, too.
+  // A failed spawn also emits 'close', which is handled below.
   child.on('error', () => undefined);
   const { stdin, stdout, stderr } = child;
-  return pipeTo({ child, stdin, stdout, stderr }, () => void child.kill('SIGKILL'));
+  return createLocalChannel({ child, stdin, stdout, stderr }, () => void child.kill('SIGKILL'));
 }
 
-interface Program {
+interface LocalProcess {
   readonly child: ChildProcess | undefined;
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
 }
 
-function pipeTo(program: Program, kill: () => void): LocalChannel {
+function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalChannel {
   let stdout: (chunk: Buffer) => void = () => undefined;
   let stderr: (chunk: Buffer) => void = () => undefined;
-  program.stdout.on('data', (chunk: Buffer) => stdout(chunk));
-  program.stderr.on('data', (chunk: Buffer) => stderr(chunk));
-  // EPIPE when the program ends before it has read everything
-  program.stdin.on('error', () => undefined);
+  subprocess.stdout.on('data', (chunk: Buffer) => stdout(chunk));
+  subprocess.stderr.on('data', (chunk: Buffer) => stderr(chunk));
+  // Ignore EPIPE from a process that exits before reading all input.
+  subprocess.stdin.on('error', () => undefined);
   const closed = new Promise<ExitStatus>((resolve) => {
-    program.child?.on('close', (code, signal) => resolve({ code, signal }));
-    // What the program started may keep its output open for ever.
-    program.child?.on('exit', (code, signal) => {
-      setTimeout(() => resolve({ code, signal }), lastWordsMs).unref();
+    subprocess.child?.on('close', (code, signal) => resolve({ code, signal }));
+    subprocess.child?.on('exit', (code, signal) => {
+      setTimeout(() => resolve({ code, signal }), outputGraceMs).unref();
     });
   });
   return {
     closed,
-    setRef: (isAwaited) => setAwaited([program.child, program.stdin, program.stdout, program.stderr], isAwaited),
-    write: createStreamWriter(program.stdin, closed),
-    end: () => program.stdin.end(),
+    setRef: (isReferenced) =>
+      setRef([subprocess.child, subprocess.stdin, subprocess.stdout, subprocess.stderr], isReferenced),
+    write: createStreamWriter(subprocess.stdin, closed),
+    end: () => subprocess.stdin.end(),
     destroy() {
-      program.stdin.end();
+      subprocess.stdin.end();
       kill();
     },
     listen(onStdout, onStderr) {
@@ -100,11 +96,11 @@ function pipeTo(program: Program, kill: () => void): LocalChannel {
   };
 }
 
-/** The parts of a program that keep this process from ending: itself, and its streams, which are sockets. */
-function setAwaited(parts: readonly unknown[], isAwaited: boolean): void {
-  for (const part of parts) {
-    if (!(part instanceof Socket || part instanceof ChildProcess)) continue;
-    if (isAwaited) part.ref();
-    else part.unref();
+/** Both the child and its stdio streams, which are sockets, keep the event loop alive. */
+function setRef(handles: readonly unknown[], isReferenced: boolean): void {
+  for (const handle of handles) {
+    if (!(handle instanceof Socket || handle instanceof ChildProcess)) continue;
+    if (isReferenced) handle.ref();
+    else handle.unref();
   }
 }

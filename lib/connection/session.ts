@@ -4,34 +4,35 @@ import type { Script } from '../script/sh.ts';
 export type StreamName = 'stdout' | 'stderr';
 
 export interface RunOptions {
-  /** stdin of the FIRST script; the others read /dev/null */
+  /** The stdin of the first script; the others read /dev/null. */
   readonly stdin?: Buffer;
-  /** milliseconds for the whole call; default 300 000. Afterwards nothing of it runs on the host. @throws TimedOut */
+  /** Limits the whole call. On timeout, its processes are killed and it rejects with TimedOut. Defaults to 300,000. */
   readonly timeoutMs?: number;
   /**
-   * true = reads only: after a lost connection the session reconnects (with back-off) and asks again. Questions of one kind are asked
-   * as one script; each has the answer that it would have had alone.
+   * Marks the scripts as read-only. They are rerun after a reconnect, and probes of the same kind are batched into one
+   * script without affecting their results.
    */
   readonly repeatable?: boolean;
-  /** whole lines of the FIRST script as they arrive, already redacted */
+  /** Receives each complete, redacted line of the first script's output as it arrives. */
   onLine?(line: string, stream: StreamName): void;
 }
 
-/** One host, one long-lived root shell. Calls are queued: one at a time runs on the host. */
+/** A long-lived root shell on one host. Calls are queued and run one at a time. */
 export interface Session {
   readonly host: string;
-  /** round trips so far: one for each `run`, whatever the number of scripts */
+  /** Round trips so far: one per `run`, regardless of the number of scripts. */
   readonly trips: number;
   /**
-   * All scripts, in order, each in a subshell of its own, in ONE round trip; one result each, whatever its exit code.
+   * Runs the scripts in order, each in its own subshell, in one round trip. Returns one result per script, regardless
+   * of exit codes.
    * @throws KonvergeError ConnectionLost, TimedOut, Interrupted
    */
   run(scripts: readonly Script[], options?: RunOptions): Promise<readonly CommandResult[]>;
-  /** Streams a controller's file to `remotePath`, mode 0600, owner root. Not atomic: give it a temp name. */
+  /** Streams a local file to `remotePath`, with mode 0600 and owner root. Not atomic, so use a temporary name. */
   upload(localPath: string, remotePath: string): Promise<void>;
-  /** Takes the host's lock for as long as the shell lives. @throws Refused naming the holder */
+  /** Acquires the host lock for the lifetime of the shell. Throws Refused, naming the holder, if it is taken. */
   lock(holder: string): Promise<void>;
-  /** Stops what runs on the host now, with all its children; the pending `run` rejects with Interrupted. */
+  /** Kills the running scripts and their children. The pending `run` rejects with Interrupted. */
   interrupt(): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,46 +1,46 @@
 import type { Secret } from '../core/secret.ts';
 import type { BecomeSettings, SshSettings } from '../inventory/types.ts';
 
-/** One host as the connection sees it. */
+/** The connection settings of one host. */
 export interface Target {
-  /** the inventory's name; stands in every message */
+  /** The inventory name, used in every message. */
   readonly name: string;
   readonly address: string;
   readonly ssh: SshSettings;
   readonly become: BecomeSettings;
-  /** milliseconds for TCP, and again for key exchange and login; default 15 000 */
+  /** Applies to the TCP connection, and again to key exchange and authentication. Defaults to 15,000. */
   readonly connectTimeoutMs?: number;
-  /** times that every time limit is longer than elsewhere; default 1 */
-  readonly patience?: number;
+  /** Scales every timeout, for a slow host. Defaults to 1. */
+  readonly timeoutMultiplier?: number;
 }
 
-/** What is the same for every host of a run. The defaults suit the field; tests shorten them. */
+/** Options shared by all hosts of a run. The defaults suit production; tests shorten them. */
 export interface ConnectOptions {
-  /** called when the host itself has shown its key */
+  /** Called when the target host, not a bastion, has presented its key. */
   readonly onHostKey?: () => void;
-  /** asked once for each encrypted key file; undefined = leave this key out */
+  /** Called once per encrypted key file. Resolve to undefined to skip the key. */
   askPassphrase?(keyFile: string): Promise<Secret<string> | undefined>;
-  /** read instead of `~/.ssh/config` and `/etc/ssh/ssh_config`, as `ssh -F` */
+  /** Read instead of `~/.ssh/config` and `/etc/ssh/ssh_config`, like `ssh -F`. */
   readonly sshConfig?: string;
-  /** a host that answers none of `count` questions, one every `intervalMs`, is lost; default 3, 10 000 */
+  /** The connection is lost after `count` unanswered keepalives. Defaults to 3, at intervals of 10,000 ms. */
   readonly keepalive?: { readonly intervalMs: number; readonly count: number };
-  /** milliseconds that a lost host is given to come back; default 30 000 */
+  /** How long to try to restore a lost connection. Defaults to 30,000. */
   readonly reconnectTimeoutMs?: number;
-  /** milliseconds that a command cut off in an apply is given to end by itself; default 60 000 */
+  /** How long a change may keep running after its connection was lost. Defaults to 60,000. */
   readonly orphanTimeoutMs?: number;
-  /** milliseconds for sudo to let us in; default 20 000 */
+  /** How long sudo may take to start the shell. Defaults to 20,000. */
   readonly becomeTimeoutMs?: number;
-  /** bytes of stdout, and of stderr, of one call; default 64 MiB */
+  /** The limit in bytes for each of stdout and stderr in one call. Defaults to 64 MiB. */
   readonly maxOutput?: number;
-  /** default /run/konverge.lock */
+  /** Defaults to /run/konverge.lock. */
   readonly lockFile?: string;
 }
 
-/** The options with every default filled in. */
+/** The options with defaults and the timeout multiplier applied. */
 export interface Limits {
-  readonly patience: number;
-  readonly patienceMs: number;
-  readonly orphanMs: number;
+  readonly timeoutMultiplier: number;
+  readonly reconnectTimeoutMs: number;
+  readonly orphanTimeoutMs: number;
   readonly becomeTimeoutMs: number;
   readonly maxOutput: number;
   readonly lockFile: string;
@@ -49,12 +49,12 @@ export interface Limits {
 export const defaultConnectTimeoutMs = 15_000;
 export const defaultKeepalive = { intervalMs: 10_000, count: 3 };
 
-export function resolveLimits(options: ConnectOptions, patience = 1): Limits {
+export function resolveLimits(options: ConnectOptions, timeoutMultiplier = 1): Limits {
   return {
-    patience,
-    patienceMs: (options.reconnectTimeoutMs ?? 30_000) * patience,
-    orphanMs: (options.orphanTimeoutMs ?? 60_000) * patience,
-    becomeTimeoutMs: (options.becomeTimeoutMs ?? 20_000) * patience,
+    timeoutMultiplier,
+    reconnectTimeoutMs: (options.reconnectTimeoutMs ?? 30_000) * timeoutMultiplier,
+    orphanTimeoutMs: (options.orphanTimeoutMs ?? 60_000) * timeoutMultiplier,
+    becomeTimeoutMs: (options.becomeTimeoutMs ?? 20_000) * timeoutMultiplier,
     maxOutput: options.maxOutput ?? 64 * 1024 * 1024,
     lockFile: options.lockFile ?? '/run/konverge.lock',
   };

@@ -1,30 +1,58 @@
-/** How a program on the host ended: `code` is null when a signal or a lost connection ended it, never 0. */
+import type { Writable } from 'node:stream';
+
+/** How a process on the host ended. `code` is null, never 0, after a signal or a lost connection. */
 export interface ExitStatus {
   readonly code: number | null;
   readonly signal: string | null;
 }
 
-/** The three streams of one program on the host. */
+/** The standard streams of one process on the host. */
 export interface Channel {
-  /** Resolves when more may be written, or when nobody will ever read it. */
+  /** Resolves when more can be written or the channel has closed. */
   write(bytes: Buffer): Promise<void>;
-  /** End of file for the program. */
+  /** Closes the process's stdin. */
   end(): void;
   destroy(): void;
-  /** Replaces the listeners; what came before the first ones is kept for them. */
+  /** Replaces the output listeners. Output that arrives before the first call is buffered. */
   listen(stdout: (chunk: Buffer) => void, stderr: (chunk: Buffer) => void): void;
-  /** Resolves, once, when both streams are read to their end; it never rejects. */
+  /** Resolves when stdout and stderr have ended. Never rejects. */
   readonly closed: Promise<ExitStatus>;
 }
 
-/** An open way to a host: an SSH connection, or the controller itself. */
+/** An open connection to a host: SSH, or the controller itself. */
 export interface Transport {
-  /** Starts `command` through the login shell. @throws Error when the host opens no (further) channel */
+  /** Starts `command` through the login shell. Rejects if the host refuses to open a channel. */
   exec(command: string): Promise<Channel>;
-  /** Resolves, once, with the reason, when the way is gone; it never rejects. */
+  /** Resolves with the reason when the connection is lost. Never rejects. */
   readonly lost: Promise<Error>;
   readonly close: () => Promise<void>;
 }
 
-/** Makes a way. @throws KonvergeError Unreachable */
+/** Opens a transport. Rejects with an Unreachable error. */
 export type Dialer = () => Promise<Transport>;
+
+/** How long to wait for remaining output after a process exits. Its children may keep the streams open forever. */
+export const outputGraceMs = 300;
+
+/**
+ * Implements `Channel.write`. A closed stream never calls back for unsent data, so `closed` resolves pending writes
+ * too. Promise.race would leak: `closed` would retain every race until the end of the run.
+ */
+export function createStreamWriter(stream: Writable, closed: Promise<unknown>): Channel['write'] {
+  const pending = new Set<() => void>();
+  let isClosed = false;
+  void closed.then(() => {
+    isClosed = true;
+    for (const done of pending) done();
+  });
+  return (bytes) =>
+    new Promise((resolve) => {
+      if (isClosed) return resolve();
+      const done = (): void => {
+        pending.delete(done);
+        resolve();
+      };
+      pending.add(done);
+      stream.write(bytes, done);
+    });
+}

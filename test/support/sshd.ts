@@ -8,18 +8,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Target } from '../../lib/connection/index.ts';
 import type { BecomeSettings, SshSettings } from '../../lib/inventory/types.ts';
 
-/** Users of the machine that the tests make for themselves; `root` is let in with the same key. */
+/** Local users that the tests create. `root` authenticates with the same key. */
 export const users = {
-  /** sudo with a password, which is also its login's */
+  /** Has sudo with a password, which is also the login password. */
   asking: 'kv-asking',
-  /** sudo without a password; its login shell is bash with a chatty .bashrc */
+  /** Has passwordless sudo, and bash with a .bashrc that prints text. */
   trusted: 'kv-trusted',
-  /** no sudo at all */
+  /** Has no sudo rights. */
   plain: 'kv-plain',
 } as const;
 export const password = 'right-Horse 9 "x\'';
 
-// Several test files start at once; one makes the users, the others wait.
+// Test files start concurrently; one creates the users while the others wait on a lock.
 const prepare = `
 set -eu
 [ "$(cat /run/konverge-test.ready 2>/dev/null)" != "$STAMP" ] || exit 0
@@ -38,9 +38,9 @@ umask 022
 printf '%s\\n' "$STAMP" >/run/konverge-test.ready
 `;
 
-/** Once on each machine, as root. @throws Error saying what is missing when it cannot be prepared */
+/** Creates the test users, once per machine. Requires root. */
 export function prepareMachine(): void {
-  if (process.getuid?.() !== 0) throw new Error('the tests of the connection start a real sshd and need root');
+  if (process.getuid?.() !== 0) throw new Error('the connection tests start a real sshd and need root');
   const stamp = createHash('sha256').update(prepare).update(password).digest('hex');
   const run = spawnSync('flock', [join(tmpdir(), 'konverge-test.lock'), 'sh', '-c', prepare], {
     encoding: 'utf8',
@@ -52,33 +52,33 @@ export function prepareMachine(): void {
 export interface Sshd {
   readonly port: number;
   readonly folder: string;
-  /** known_hosts that knows this sshd */
+  /** A known_hosts file with this server's key. */
   readonly knownHosts: string;
-  /** private key that every user is let in with */
+  /** The private key that authenticates every user. */
   readonly key: string;
   readonly pid: number;
-  /** public host key line: `ssh-ed25519 AAAA…` */
+  /** The public host key: `ssh-ed25519 AAAA…`. */
   readonly hostKey: string;
   target(ssh?: SshSettings, become?: BecomeSettings): Target;
-  /** sshd's own processes for the connections that are open, the listener excepted */
+  /** Returns the PIDs of sshd's per-connection processes. */
   sessions(): readonly number[];
-  /** Afterwards nobody listens and every connection is cut. */
+  /** Kills the listener and all connections. */
   stop(): Promise<void>;
   start(): Promise<void>;
   remove(): Promise<void>;
 }
 
 export interface SshdOptions {
-  /** further lines of sshd_config(5) */
+  /** Additional lines for sshd_config(5). */
   readonly config?: string;
   readonly hostKeyTypes?: readonly string[];
-  /** a /run of its own, and so a lock of its own: several such are several hosts */
+  /** Gives the server a private /run and therefore its own host lock, so that it acts as a separate host. */
   readonly ownRun?: boolean;
-  /** the file that it writes its log to */
+  /** The log file. */
   readonly log?: string;
 }
 
-/** An sshd of our own on a free port of 127.0.0.1, in a folder of its own. */
+/** Starts a real sshd on a free port of 127.0.0.1, with its files in a temporary directory. */
 export async function startSshd({
   config = '',
   hostKeyTypes = ['ed25519'],
@@ -132,7 +132,7 @@ export async function startSshd({
 
 function sshdConfig(folder: string, port: number, hostKeys: readonly string[], config: string): string {
   return [
-    // the first word for a setting counts, so the test's lines stand first
+    // The first value of a setting wins, so the test's lines come first.
     config,
     `Port ${port}`,
     'ListenAddress 127.0.0.1',
@@ -147,25 +147,25 @@ function sshdConfig(folder: string, port: number, hostKeys: readonly string[], c
     'MaxStartups 100',
     'UseDNS no',
     'LogLevel ERROR',
-    // bash does not read ~/.bashrc then: what root has in it here is not ours to wait for
+    // Keeps bash from reading root's ~/.bashrc, which may be slow on this machine.
     'Match User root',
     '  SetEnv SHLVL=5',
     '',
   ].join('\n');
 }
 
-const inOwnRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
+const withPrivateRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
 
 async function launch(folder: string, port: number, ownRun: boolean, log: string): Promise<ChildProcess> {
   const sshd = ['/usr/sbin/sshd', '-D', '-E', log, '-f', join(folder, 'sshd_config')];
-  const [program = '', ...words] = ownRun ? ['unshare', '--mount', 'sh', '-c', inOwnRun, 'sh', ...sshd] : sshd;
-  const daemon = spawn(program, words, { stdio: 'ignore' });
+  const [program = '', ...args] = ownRun ? ['unshare', '--mount', 'sh', '-c', withPrivateRun, 'sh', ...sshd] : sshd;
+  const daemon = spawn(program, args, { stdio: 'ignore' });
   for (let tries = 0; tries < 200; tries++) {
-    if (daemon.exitCode !== null) throw new Error(`sshd ended with ${daemon.exitCode}`);
-    if (await answers(port)) return daemon;
+    if (daemon.exitCode !== null) throw new Error(`sshd exited with ${daemon.exitCode}`);
+    if (await isListening(port)) return daemon;
     await sleep(20);
   }
-  throw new Error('sshd did not come up');
+  throw new Error('sshd did not start');
 }
 
 export function keygen(type: string, file: string, passphrase = ''): void {
@@ -182,7 +182,7 @@ export async function freePort(): Promise<number> {
   return address.port;
 }
 
-function answers(port: number): Promise<boolean> {
+function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
     socket.on('data', () => {
@@ -194,16 +194,17 @@ function answers(port: number): Promise<boolean> {
   });
 }
 
-/** All processes below `pid`, by proc(5). */
+/** Returns all descendants of `pid`, from proc(5). */
 export function descendants(pid: number): readonly number[] {
   const { stdout } = spawnSync('sh', ['-c', 'cat /proc/[0-9]*/stat 2>/dev/null'], { encoding: 'latin1' });
   const parents = stdout.split('\n').flatMap((line) => {
     const rest = line.slice(line.lastIndexOf(')') + 2).split(' ');
     return line === '' ? [] : [{ pid: Number.parseInt(line, 10), parent: Number(rest[1]) }];
   });
-  const found = [pid];
-  for (const each of found) found.push(...parents.filter(({ parent }) => parent === each).map((child) => child.pid));
-  return found.slice(1);
+  const pids = [pid];
+  for (const ancestor of pids)
+    pids.push(...parents.filter(({ parent }) => parent === ancestor).map((child) => child.pid));
+  return pids.slice(1);
 }
 
 export function readCommandLine(pid: number): string {
@@ -218,11 +219,11 @@ export function kill(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // it was gone already
+    // The process has already exited.
   }
 }
 
-/** Processes whose command line is `command`; the tests make theirs unique. */
+/** Returns the PIDs with exactly this command line. Tests use unique commands. */
 export function findPids(command: string): readonly number[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   return pids.map(Number).filter((pid) => readCommandLine(pid).trim() === command);

@@ -1,122 +1,114 @@
 import { randomBytes } from 'node:crypto';
-import { connectionLost, KonvergeError, unreachable } from '../../core/errors.ts';
+import { connectionLost, type Diagnostic, KonvergeError, unreachable } from '../../core/errors.ts';
 import { redact, reveal } from '../../core/secret.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
+import type { Limits } from '../target.ts';
 import type { Channel, Transport } from '../transport.ts';
 import { buildBootCommand, type Escalation, readyPattern, startLine } from './boot.ts';
 import { createShell, type Shell } from './shell.ts';
 
-export interface BecomeContext {
+export interface ShellConfig {
   readonly host: string;
   readonly become: BecomeSettings;
-  readonly timeoutMs: number;
-  readonly maxOutput: number;
-  readonly patience: number;
+  readonly limits: Limits;
 }
 
 /**
- * A root shell on the host (the login user's own with method `none`).
- * @throws KonvergeError BecomeFailed with what sudo said; ConnectionLost when the link breaks meanwhile
+ * Opens a root shell on the host, or a shell of the login user if the become method is `none`.
+ * @throws KonvergeError BecomeFailed with sudo's output, or ConnectionLost
  */
-export async function openShell(link: Transport, context: BecomeContext): Promise<Shell> {
+export async function openShell(transport: Transport, config: ShellConfig): Promise<Shell> {
+  const { host, become, limits } = config;
   const marker = randomBytes(16).toString('hex');
   const prompt = `konverge-${randomBytes(8).toString('hex')}:`;
-  const boot = buildBootCommand(marker, escalationOf(context.become, prompt), context.patience);
-  const pipe = await link.exec(boot).catch((thrown: unknown) => {
-    throw channelFailure(thrown, context.host);
+  const command = buildBootCommand(marker, chooseEscalation(become, prompt), limits.timeoutMultiplier);
+  const channel = await transport.exec(command).catch((error: unknown) => {
+    throw toChannelError(error, host);
   });
   try {
-    const { id, uid } = await ready(pipe, marker, prompt, context);
-    void pipe.write(Buffer.from(startLine(marker)));
-    return createShell(pipe, { id, uid, maxOutput: context.maxOutput });
-  } catch (thrown) {
-    pipe.destroy();
-    throw thrown;
+    const { id, uid } = await waitUntilReady(channel, marker, prompt, config);
+    void channel.write(Buffer.from(startLine(marker)));
+    return createShell(channel, { id, uid, maxOutput: limits.maxOutput });
+  } catch (error) {
+    channel.destroy();
+    throw error;
   }
 }
 
-function escalationOf(become: BecomeSettings, prompt: string): Escalation {
+function chooseEscalation(become: BecomeSettings, prompt: string): Escalation {
   if (become.method === 'none') return { kind: 'none' };
   return { kind: 'sudo', prompt: become.password === undefined ? undefined : prompt };
 }
 
-/** Answers sudo's question once; a second question means that the password is wrong. sudo-rs puts words of its own around the prompt. */
-function ready(
-  pipe: Channel,
+/**
+ * Waits for the shell's ready line and answers sudo's password prompt once; a second prompt means a wrong password.
+ * sudo-rs adds its own text around the prompt.
+ */
+function waitUntilReady(
+  channel: Channel,
   marker: string,
   prompt: string,
-  context: BecomeContext,
+  config: ShellConfig,
 ): Promise<{ id: string; uid: number }> {
   return new Promise((resolve, reject) => {
-    let out = '';
-    let said = '';
-    let answers = 0;
-    const fail = (why: Why): void => {
+    let stdout = '';
+    let stderr = '';
+    let passwordsSent = 0;
+    const fail = (reason: FailureReason): void => {
       clearTimeout(timer);
-      reject(
-        becomeFailed(context, why, { out: Buffer.from(out, 'latin1').toString(), said: said.replaceAll(prompt, '') }),
-      );
+      reject(becomeError(config, reason, Buffer.from(stdout, 'latin1').toString(), stderr.replaceAll(prompt, '')));
     };
-    const timer = setTimeout(() => fail('slow'), context.timeoutMs);
+    const timer = setTimeout(() => fail('timeout'), config.limits.becomeTimeoutMs);
     const onStdout = (chunk: Buffer): void => {
-      out = (out + chunk.toString('latin1')).slice(-4096);
-      const found = readyPattern(marker).exec(out)?.groups;
-      if (found === undefined) return;
+      stdout = (stdout + chunk.toString('latin1')).slice(-4096);
+      const groups = readyPattern(marker).exec(stdout)?.groups;
+      if (groups === undefined) return;
       clearTimeout(timer);
-      resolve({ id: found['id'] ?? '', uid: Number(found['uid']) });
+      resolve({ id: groups['id'] ?? '', uid: Number(groups['uid']) });
     };
     const onStderr = (chunk: Buffer): void => {
-      said = (said + chunk.toString('utf8')).slice(-8192);
-      const { password } = context.become;
-      if (password === undefined || said.split(prompt).length - 1 <= answers) return;
-      if (answers > 0) return fail('wrong password');
-      answers = 1;
-      void pipe.write(Buffer.from(`${reveal(password)}\n`));
+      stderr = (stderr + chunk.toString('utf8')).slice(-8192);
+      const { password } = config.become;
+      if (password === undefined || stderr.split(prompt).length - 1 <= passwordsSent) return;
+      if (passwordsSent > 0) return fail('wrong password');
+      passwordsSent = 1;
+      void channel.write(Buffer.from(`${reveal(password)}\n`));
     };
-    pipe.listen(onStdout, onStderr);
-    void pipe.closed.then((end) => {
-      if (end.code !== null || end.signal !== null) return fail('ended');
+    channel.listen(onStdout, onStderr);
+    void channel.closed.then(({ code, signal }) => {
+      if (code !== null || signal !== null) return fail('exited');
       clearTimeout(timer);
-      reject(connectionLost(`${context.host}: the connection broke before there was a shell`));
+      reject(connectionLost(`${config.host}: connection lost before the shell started`));
     });
   });
 }
 
-interface Heard {
-  readonly out: string;
-  readonly said: string;
-}
+type FailureReason = 'wrong password' | 'timeout' | 'exited';
 
-type Why = 'wrong password' | 'slow' | 'ended';
-
-function becomeFailed(context: BecomeContext, why: Why, { out, said }: Heard): KonvergeError {
-  const known = why === 'wrong password' ? wrongPassword : sayings.find(([saying]) => saying.test(said))?.[1];
-  const words = known ?? explain(why, context);
-  // What turns a login away, nologin(8) or a menu, says so on stdout; else that is only noise of the start-up files.
-  const text = redact(known === undefined ? `${out}${said}` : said).trim();
-  return new KonvergeError('BecomeFailed', `${context.host}: ${words.message}`, {
-    place: { host: context.host },
-    fix: words.fix,
+function becomeError(config: ShellConfig, reason: FailureReason, stdout: string, stderr: string): KonvergeError {
+  const sudoError =
+    reason === 'wrong password' ? wrongPassword : sudoErrors.find(([pattern]) => pattern.test(stderr))?.[1];
+  const { message, fix } = sudoError ?? describeMissingShell(reason, config);
+  // nologin(8) and login menus explain themselves on stdout. After a sudo error, stdout is only startup file noise.
+  const output = redact(sudoError === undefined ? `${stdout}${stderr}` : stderr).trim();
+  return new KonvergeError('BecomeFailed', `${config.host}: ${message}`, {
+    place: { host: config.host },
+    fix,
     touched: false,
-    ...(text === '' ? {} : { said: text }),
+    ...(output === '' ? {} : { said: output }),
   });
 }
 
-interface Words {
-  readonly message: string;
-  readonly fix: string;
-}
+const wrongPassword = { message: 'sudo rejected the password', fix: 'correct become.password for this host' };
 
-const wrongPassword: Words = { message: 'sudo refused the password', fix: 'correct become.password for this host' };
+const installSudo = 'log in as root, or install sudo on the host; doas is not supported';
 
-const otherwiseRoot = 'log in as root, or install sudo there; doas is not enough';
-
-const sayings: readonly (readonly [RegExp, Words])[] = [
+const sudoErrors: readonly (readonly [RegExp, Diagnostic])[] = [
   [
     /a password is required|interactive authentication is required/,
     {
-      message: 'sudo wants a password and none is given',
-      fix: 'type -K to be asked for it, set become.password for this host, or allow the user in sudoers with NOPASSWD',
+      message: 'sudo requires a password, but none was provided',
+      fix: 'pass -K to be prompted, set become.password for this host, or grant the user NOPASSWD in sudoers',
     },
   ],
   [/incorrect (password|authentication)|no password was provided|[Tt]ry again/, wrongPassword],
@@ -124,36 +116,39 @@ const sayings: readonly (readonly [RegExp, Words])[] = [
     /not in the sudoers|not allowed to (execute|run)|may not run|afraid I can't/,
     {
       message: 'sudo does not allow this user to become root',
-      fix: 'log in as root, or give the user a line in sudoers: `USER ALL=(ALL) ALL`',
+      fix: 'log in as root, or add the user to sudoers: `USER ALL=(ALL) ALL`',
     },
   ],
   [
     /must have a tty/,
-    { message: 'sudo wants a terminal', fix: 'remove `Defaults requiretty` from sudoers on the host' },
+    { message: 'sudo requires a terminal', fix: 'remove `Defaults requiretty` from sudoers on the host' },
   ],
-  [/sudo.*not found/, { message: 'there is no sudo on the host and the user is not root', fix: otherwiseRoot }],
-  [/^usage: doas|^doas: /m, { message: 'what is called sudo on the host is doas', fix: otherwiseRoot }],
+  [/sudo.*not found/, { message: 'sudo is not installed and the user is not root', fix: installSudo }],
+  [/^usage: doas|^doas: /m, { message: 'sudo on this host is an alias for doas', fix: installSudo }],
 ];
 
-function explain(why: Why, { become, timeoutMs }: BecomeContext): Words {
-  if (why === 'ended') return { message: 'the login ended before it gave a shell', fix: turnedAway };
-  const shell = become.method === 'none' ? 'sh' : 'sudo or sh';
-  const fix = 'try by hand: `ssh HOST true`, then `sudo -k; sudo true` there; a ~/.bashrc that asks waits for ever';
-  return { message: `${shell} gave no root shell within ${timeoutMs / 1000} s`, fix };
+function describeMissingShell(reason: FailureReason, { become, limits }: ShellConfig): Diagnostic {
+  if (reason === 'exited') {
+    return {
+      message: 'the login session ended before a shell started',
+      fix: 'give the user a regular login shell (not nologin or a menu) and check that no ForceCommand or ~/.bashrc replaces it; test with `ssh HOST true`',
+    };
+  }
+  const command = become.method === 'none' ? 'sh' : 'sudo or sh';
+  return {
+    message: `${command} did not start a shell within ${limits.becomeTimeoutMs / 1000} s`,
+    fix: 'test `ssh HOST true`, then `sudo -k; sudo true` on the host; check that ~/.bashrc does not prompt for input',
+  };
 }
 
-const turnedAway =
-  'give the user a login shell (no nologin, no menu), and see that no ForceCommand and no ~/.bashrc takes its place: ' +
-  'try by hand `ssh HOST true`';
-
-/** sshd lets us in and then gives no channel: sshd_config(5), MaxSessions. */
-function channelFailure(thrown: unknown, host: string): unknown {
-  if (!(thrown instanceof Error) || !/open fail/i.test(thrown.message)) return thrown;
-  return unreachable(`${host}: sshd lets us in and opens no session`, {
+/** Explains a login that succeeds but cannot open a channel; see MaxSessions in sshd_config(5). */
+function toChannelError(error: unknown, host: string): unknown {
+  if (!(error instanceof Error) || !/open fail/i.test(error.message)) return error;
+  return unreachable(`${host}: sshd accepted the login but refused to open a session`, {
     place: { host },
-    said: thrown.message,
-    fix: 'see MaxSessions in sshd_config on the host (0 forbids sessions), and its log',
+    said: error.message,
+    fix: 'check MaxSessions in sshd_config on the host (0 disables sessions) and the sshd log',
     touched: false,
-    cause: thrown,
+    cause: error,
   });
 }

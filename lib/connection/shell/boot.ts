@@ -5,35 +5,35 @@ const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export type Escalation =
   | { readonly kind: 'none' }
-  /** `prompt` is what sudo prints when it wants the password */
+  /** `prompt` is the text that sudo prints to request the password. */
   | { readonly kind: 'sudo'; readonly prompt?: string | undefined };
 
 /**
- * The command line that turns a login shell, whatever its kind, into our `sh`. It holds neither single quotes inside nor
- * backslashes nor exclamation marks, which csh and fish read differently. Root never needs sudo.
+ * Builds the command that replaces any login shell with our `sh`. It contains no nested single quotes, backslashes or
+ * exclamation marks, which csh and fish parse differently. root never uses sudo.
  */
-export function buildBootCommand(marker: string, escalation: Escalation, patience: number): string {
-  return `exec sh -c '${escalate(escalation)}' sh '${settle(marker, patience)}'`;
+export function buildBootCommand(marker: string, escalation: Escalation, timeoutMultiplier: number): string {
+  return `exec sh -c '${buildEscalation(escalation)}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
 }
 
-/** What the shell says when it is up: its identity (proc(5): pid, start time; boot id) and who it is. */
+/** Matches the shell's ready line: its identity (PID and start time from proc(5), boot ID) and its user ID. */
 export const readyPattern = (marker: string): RegExp =>
   new RegExp(`${marker} ready (?<id>\\d+ \\d+ \\S+) (?<uid>\\d+)\\n`);
 
-/** Lets the shell go on: until then it reads lines and drops them, a password that sudo did not want among them. */
+/** Starts the shell. All earlier input is discarded, including a password that sudo did not read. */
 export const startLine = (marker: string): string => `${marker}\n`;
 
-function escalate(escalation: Escalation): string {
+function buildEscalation(escalation: Escalation): string {
   const locale = 'LC_ALL=C; export LC_ALL;';
   if (escalation.kind === 'none') return `${locale} exec sh -c "$1"`;
   const flags = escalation.prompt === undefined ? '-n' : `-S -p ${quote(escalation.prompt)}`;
   return `${locale} if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; else exec sudo ${flags} -H -- sh -c "$1"; fi`;
 }
 
-function settle(marker: string, patience: number): string {
+function buildShellSetup(marker: string, timeoutMultiplier: number): string {
   return [
     `LC_ALL=C; PATH=${path}; export LC_ALL PATH; unset ENV BASH_ENV CDPATH LANG LANGUAGE`,
-    `${timeoutMultiplierVariable}=${patience}; export ${timeoutMultiplierVariable}`,
+    `${timeoutMultiplierVariable}=${timeoutMultiplier}; export ${timeoutMultiplierVariable}`,
     'umask 022; cd /; read -r s </proc/$$/stat; set -- ${s##*) }; shift 19; s=$1',
     'read -r b </proc/sys/kernel/random/boot_id',
     `echo "${marker} ready $$ $s $b $(id -u)"`,

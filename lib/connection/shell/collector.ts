@@ -8,15 +8,15 @@ export type OnLine = (line: string, stream: StreamName) => void;
 
 export interface CollectorOptions {
   readonly marker: string;
-  /** scripts in the frame */
+  /** The number of scripts in the frame. */
   readonly count: number;
-  /** bytes of each stream, over all scripts */
+  /** The limit in bytes for each stream, across all scripts. */
   readonly maxOutput: number;
   readonly onLine?: OnLine | undefined;
-  /** the host is ready for the streamed stdin */
+  /** Called when the host is ready to receive streamed stdin. */
   onGo(): void;
   onDone(results: readonly CommandResult[]): void;
-  /** from here on nothing more is collected */
+  /** Called on failure; nothing is collected afterwards. */
   onError(error: KonvergeError): void;
 }
 
@@ -25,9 +25,9 @@ export interface Collector {
   readonly stderr: (chunk: Buffer) => void;
 }
 
-/** Puts the two streams of one frame together again: what each script printed, its exit code, its wall time. */
+/** Splits the stdout and stderr of a frame into each script's output, exit code and duration. */
 export function createCollector(options: CollectorOptions): Collector {
-  const codes: { code: number; at: number }[] = [];
+  const exits: { code: number; at: number }[] = [];
   const started = performance.now();
   let failed = false;
   const fail = (error: KonvergeError): void => {
@@ -35,72 +35,72 @@ export function createCollector(options: CollectorOptions): Collector {
     options.onError(error);
   };
   const finish = (): void => {
-    if (failed || codes.length < options.count || errors.done < options.count) return;
-    options.onDone(codes.map(({ code, at }, i) => result(i, code, at, codes[i - 1]?.at ?? started)));
+    if (failed || exits.length < options.count || stderrCollector.done < options.count) return;
+    options.onDone(exits.map(({ code, at }, i) => buildResult(i, code, at, exits[i - 1]?.at ?? started)));
   };
-  const result = (i: number, code: number, at: number, since: number): CommandResult => ({
+  const buildResult = (i: number, code: number, at: number, startedAt: number): CommandResult => ({
     code,
-    stdout: output.taken(i),
-    stderr: errors.taken(i),
-    ms: at - since,
+    stdout: stdoutCollector.getOutput(i),
+    stderr: stderrCollector.getOutput(i),
+    ms: at - startedAt,
   });
-  const output = stream('stdout', options, fail, (tail) => {
-    if (tail === ':go') return options.onGo();
-    const code = Number(tail.slice(1));
-    if (!/^:\d+$/.test(tail)) return fail(connectionLost('the shell on the host answered out of order'));
-    codes.push({ code, at: performance.now() });
-    output.next();
+  const stdoutCollector = collectStream('stdout', options, fail, (suffix) => {
+    if (suffix === ':go') return options.onGo();
+    const code = Number(suffix.slice(1));
+    if (!/^:\d+$/.test(suffix)) return fail(connectionLost('the remote shell sent an unexpected response'));
+    exits.push({ code, at: performance.now() });
+    stdoutCollector.next();
     finish();
   });
-  const errors = stream('stderr', options, fail, () => {
-    errors.next();
+  const stderrCollector = collectStream('stderr', options, fail, () => {
+    stderrCollector.next();
     finish();
   });
   return {
-    stdout: (chunk) => !failed && output.feed(chunk),
-    stderr: (chunk) => !failed && errors.feed(chunk),
+    stdout: (chunk) => !failed && stdoutCollector.feed(chunk),
+    stderr: (chunk) => !failed && stderrCollector.feed(chunk),
   };
 }
 
-interface Stream {
+interface StreamCollector {
   readonly done: number;
   feed(chunk: Buffer): void;
   next(): void;
-  taken(script: number): Buffer;
+  getOutput(script: number): Buffer;
 }
 
-function stream(
+function collectStream(
   name: StreamName,
   options: CollectorOptions,
   fail: (error: KonvergeError) => void,
-  mark: (tail: string) => void,
-): Stream {
+  onMarker: (suffix: string) => void,
+): StreamCollector {
   const { onLine, maxOutput } = options;
-  const taken: Buffer[] = [];
+  const outputs: Buffer[] = [];
   const lines = onLine && splitLines((line) => onLine(redact(line), name));
   let parts: Buffer[] = [];
   let size = 0;
-  const bytes = (part: Buffer): void => {
+  const onBytes = (part: Buffer): void => {
     size += part.length;
-    if (size > maxOutput) return fail(tooMuch(maxOutput));
+    if (size > maxOutput) return fail(outputLimitError(maxOutput));
     parts.push(part);
-    if (taken.length === 0) lines?.feed(part);
+    if (outputs.length === 0) lines?.feed(part);
   };
   return {
     get done() {
-      return taken.length;
+      return outputs.length;
     },
-    feed: splitAtMarkers(options.marker, { bytes, mark }),
+    feed: splitAtMarkers(options.marker, { onBytes, onMarker }),
     next() {
       lines?.flush();
-      taken.push(Buffer.concat(parts));
+      outputs.push(Buffer.concat(parts));
       parts = [];
     },
-    taken: (script) => taken[script] ?? Buffer.alloc(0),
+    getOutput: (script) => outputs[script] ?? Buffer.alloc(0),
   };
 }
 
-function tooMuch(limit: number): KonvergeError {
+function outputLimitError(limit: number): KonvergeError {
   return commandFailed(`the command printed more than ${Math.round(limit / 1024 / 1024)} MiB and was stopped`, {
     fix: 'send the output to a file on the host, or filter it there',
   });

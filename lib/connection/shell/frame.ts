@@ -1,58 +1,59 @@
 import { quote } from '../../script/sh.ts';
 
-/** Up to this size stdin travels inside the frame, above it beside it (one more round trip). */
+/** Stdin up to this size is embedded in the frame. Larger input is streamed, which costs one more round trip. */
 export const inlineLimit = 32 * 1024;
 
-const block = 64 * 1024;
+const blockSize = 64 * 1024;
 
-/** What the first script of a frame finds on its stdin. */
+/** The stdin of the first script in a frame. */
 export type FrameInput =
   | { readonly kind: 'none' }
   | { readonly kind: 'inline'; readonly bytes: Buffer }
   | { readonly kind: 'stream'; readonly size: number };
 
 /**
- * The text that makes a long-lived `sh` run `scripts` one after the other and say on both streams where each ended:
- * `MARKER:CODE;` on stdout, `MARKER;` on stderr. It is one `{ … }` command, so a shell that reads only a part of it
- * (a cut connection) runs nothing of it. Each script has a subshell and an `eval` of its own: a syntax error, `exit`,
- * `cd` or `exec` ends that subshell and nothing else. File descriptor 9 is the host's lock and is closed in all of them.
+ * Builds the text that makes a long-lived `sh` run `scripts` in order and mark the end of each: `MARKER:CODE;` on
+ * stdout and `MARKER;` on stderr. The frame is a single `{ … }` command, so a frame truncated by a lost connection runs
+ * nothing. Each script has its own subshell and `eval`, which contains syntax errors, `exit`, `cd` and `exec`. File
+ * descriptor 9 holds the host lock and is closed in every subshell.
  */
 export function buildFrame(marker: string, scripts: readonly string[], input: FrameInput): string {
   const parts = scripts.map((text, i) => {
-    const command = i === 0 ? withInput(marker, evaluate(text), input) : `${evaluate(text)} </dev/null 9>&-`;
-    return `${command}\n${endMark(marker)}`;
+    const command =
+      i === 0 ? withInput(marker, wrapInSubshell(text), input) : `${wrapInSubshell(text)} </dev/null 9>&-`;
+    return `${command}\n${buildEndMarker(marker)}`;
   });
   return `{\n${parts.join('\n')}\n}\n`;
 }
 
-/** What one packet of SSH carries at most: RFC 4253 §6.1. */
-const packet = 32 * 1024;
+/** The maximum payload of an SSH packet (RFC 4253 §6.1). */
+const packetSize = 32 * 1024;
 
 /**
- * The same frame, but what it prints leaves in full packets, and the rest at its end. Else each `echo` is a packet: hundreds a host, each
- * of which wakes sshd and us. It ends when nothing that it has started has its output open any more.
+ * Wraps a frame so that its output is sent in full packets. Otherwise every `echo` is a packet, hundreds per host, each
+ * of which wakes sshd and the controller. The frame ends only when all its processes have closed their output.
  */
 export function bufferFrameOutput(frame: string): string {
-  const gather = `dd ibs=${packet} obs=${packet}`;
-  return `{ { ${frame.trimEnd()} 2>&1 >&3 3>&- | ${gather} >&2 2>/dev/null; } 3>&1 9>&- | ${gather} 2>/dev/null 9>&-; }\n`;
+  const buffer = `dd ibs=${packetSize} obs=${packetSize}`;
+  return `{ { ${frame.trimEnd()} 2>&1 >&3 3>&- | ${buffer} >&2 2>/dev/null; } 3>&1 9>&- | ${buffer} 2>/dev/null 9>&-; }\n`;
 }
 
-/** Runs `text` in the shell itself: for what has to outlive the call, as an open file descriptor. */
+/** Runs `text` in the shell itself, for state that must outlive the call, such as an open file descriptor. */
 export function buildBareFrame(marker: string, text: string): string {
-  return `{\n${text}\n${endMark(marker)}\n}\n`;
+  return `{\n${text}\n${buildEndMarker(marker)}\n}\n`;
 }
 
-/** What follows `size` streamed bytes: without it the reader knows that the stream was cut. */
+/** Follows the streamed bytes. A missing trailer means that the stream was truncated. */
 export function streamTrailer(marker: string): string {
   return `${marker}\n`;
 }
 
-function endMark(marker: string): string {
+function buildEndMarker(marker: string): string {
   return `printf '${marker}:%s;' $?\nprintf '${marker};' >&2`;
 }
 
 // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
-function evaluate(text: string): string {
+function wrapInSubshell(text: string): string {
   return `( eval ${quote(` ${text}`)} )`;
 }
 
@@ -62,19 +63,19 @@ function withInput(marker: string, command: string, input: FrameInput): string {
     const encoded = input.bytes.toString('base64').replaceAll(/.{76}/g, '$&\n');
     return `base64 -d 2>/dev/null 9>&- <<'${marker}' | ${command} 9>&-\n${encoded}\n${marker}`;
   }
-  return streamed(marker, command, input.size);
+  return withStreamedInput(marker, command, input.size);
 }
 
 /**
- * Says `MARKER:go;` and hands the next `size` bytes of the shell's own stdin to `command`. Bytes that the command leaves
- * are read and dropped, or the shell would take them for commands. If the trailer does not follow, the stream was cut:
- * the whole process group dies before the command can take half a file for a whole one.
+ * Prints `MARKER:go;` and pipes the next `size` bytes of the shell's stdin to `command`. Unread bytes are discarded,
+ * because the shell would execute them. If the trailer is missing, the process group is killed before the command can
+ * treat a partial file as complete.
  */
-function streamed(marker: string, command: string, size: number): string {
-  const blocks = Math.floor(size / block);
-  const rest = size % block;
+function withStreamedInput(marker: string, command: string, size: number): string {
+  const blocks = Math.floor(size / blockSize);
+  const rest = size % blockSize;
   const reads = [
-    ...(blocks > 0 ? [`dd bs=${block} count=${blocks} iflag=fullblock`] : []),
+    ...(blocks > 0 ? [`dd bs=${blockSize} count=${blocks} iflag=fullblock`] : []),
     ...(rest > 0 ? [`dd bs=${rest} count=1 iflag=fullblock`] : []),
     `IFS= read -r trailer; [ "$trailer" = ${marker} ] || kill -9 0`,
   ];

@@ -1,16 +1,17 @@
 import { connectionLost, type KonvergeError } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 
-/** A shell that we can no longer talk to, and what is to become of it. */
+/** A disconnected shell that may still be running on the host. */
 export interface Orphan {
   /** `PID STARTTIME BOOT_ID` */
   readonly id: string;
-  /** false = it may be in the middle of an apply: let it end by itself */
+  /** If false, the shell may be applying a change and is allowed to finish. */
   readonly kill: boolean;
 }
 
-// proc(5): the fields of /proc/PID/stat after the name in brackets are state, ppid, pgrp, session, …, start time (20th).
-const sameProcess = (id: string): Script => sh`
+// In /proc/PID/stat the fields after the command name are state, ppid, pgrp, session, …, start time (20th); see
+// proc(5).
+const defineProcessHelpers = (id: string): Script => sh`
 set -- ${id.split(' ')}
 pid=$1 start=$2 boot=$3
 field() {
@@ -23,7 +24,7 @@ field() {
   shift $((wanted - 1))
   value=$1
 }
-same() {
+is_running() {
   read -r now </proc/sys/kernel/random/boot_id
   [ "$now" = "$boot" ] || return 1
   field "$pid" 20
@@ -32,63 +33,63 @@ same() {
   [ "$value" != Z ]
 }`;
 
-/** Adds to `all` every process that is to go, and stops it, until a whole look at /proc finds no further one. */
-const gather: Script = sh`
-all=" $pid "
+/** Stops each process to be killed and adds it to `pids`, until a full scan of /proc finds no new one. */
+const collectProcesses: Script = sh`
+pids=" $pid "
 grew=yes
 while [ -n "$grew" ]; do
   grew=
   for stat in /proc/[0-9]*/stat; do
-    each=\${stat#/proc/}
-    each=\${each%/stat}
-    case $all in *" $each "*) continue ;; esac
-    [ "$each" != $$ ] || continue
+    candidate=\${stat#/proc/}
+    candidate=\${candidate%/stat}
+    case $pids in *" $candidate "*) continue ;; esac
+    [ "$candidate" != $$ ] || continue
     line=
     { read -r line <"$stat"; } 2>/dev/null
     set -- \${line##*) }
     [ $# -ge 4 ] || continue
-    case $all in *" $2 "*) ;; *) [ "$4" = "$session" ] || continue ;; esac
-    kill -STOP "$each" 2>/dev/null
-    all="$all$each "
+    case $pids in *" $2 "*) ;; *) [ "$4" = "$session" ] || continue ;; esac
+    kill -STOP "$candidate" 2>/dev/null
+    pids="$pids$candidate "
     grew=yes
   done
 done`;
 
 /**
- * Afterwards neither the shell nor anything it started runs: its descendants, and whatever shares its session(7) and so
- * was its descendant before the parent between them died. All are stopped first, so that none forks while we count.
- * Prints what could not be killed within three seconds (a process in uninterruptible sleep).
+ * Kills a shell, its descendants, and the other members of its session (descendants whose parent has died). All are
+ * stopped first, so that none can fork during the scan. Prints the PIDs that survive for three seconds, such as
+ * processes in uninterruptible sleep.
  */
 export function killScript(id: string): Script {
-  return sh`${sameProcess(id)}
-same || exit 0
+  return sh`${defineProcessHelpers(id)}
+is_running || exit 0
 field "$pid" 2; parent=$value
-field "$parent" 2; grand=$value
+field "$parent" 2; grandparent=$value
 field "$pid" 4; session=$value
-[ "$session" -gt 1 ] && case " $pid $parent $grand " in *" $session "*) ;; *) session=-1 ;; esac
+[ "$session" -gt 1 ] && case " $pid $parent $grandparent " in *" $session "*) ;; *) session=-1 ;; esac
 kill -STOP "$pid"
-${gather}
-kill -KILL $all 2>/dev/null
+${collectProcesses}
+kill -KILL $pids 2>/dev/null
 tries=30
 while [ "$tries" -gt 0 ]; do
-  left=
-  for each in $all; do
-    field "$each" 1
-    case $value in ''|Z|X) ;; *) left="$left $each" ;; esac
+  survivors=
+  for candidate in $pids; do
+    field "$candidate" 1
+    case $value in ''|Z|X) ;; *) survivors="$survivors $candidate" ;; esac
   done
-  [ -n "$left" ] || exit 0
+  [ -n "$survivors" ] || exit 0
   tries=$((tries - 1))
   sleep 0.1
 done
-echo "$left"
+echo "$survivors"
 exit 1`;
 }
 
-/** Waits for the shell to end by itself; exit 1 when it still runs after `seconds`. */
+/** Waits for a shell to exit. Exits with 1 if it is still running after `seconds`. */
 export function waitScript(id: string, seconds: number): Script {
-  return sh`${sameProcess(id)}
+  return sh`${defineProcessHelpers(id)}
 tries=${Math.ceil(seconds * 5)}
-while same; do
+while is_running; do
   [ "$tries" -gt 0 ] || exit 1
   tries=$((tries - 1))
   sleep 0.2
@@ -97,9 +98,9 @@ done`;
 
 export function orphanStillRunningError(host: string, orphan: Orphan): KonvergeError {
   const pid = orphan.id.split(' ')[0] ?? '';
-  return connectionLost(`${host}: the command that was cut off is still at work there (process ${pid})`, {
+  return connectionLost(`${host}: a command from the lost connection is still running (process ${pid})`, {
     place: { host },
     touched: true,
-    fix: `wait until it has ended (ps --ppid ${pid}), then run again`,
+    fix: `wait for it to finish (ps --ppid ${pid}), then run the command again`,
   });
 }

@@ -5,7 +5,7 @@ import type { Channel, ExitStatus } from '../transport.ts';
 import { type CollectorOptions, createCollector, type OnLine } from './collector.ts';
 import { bufferFrameOutput, buildBareFrame, buildFrame, type FrameInput, streamTrailer } from './frame.ts';
 
-/** Bytes that are fed to a command while it runs. `size` is a promise to the host and must be kept exactly. */
+/** Input that is streamed to a running command. `chunks` must yield exactly `size` bytes. */
 export interface StdinSource {
   readonly size: number;
   readonly chunks: AsyncIterable<Buffer>;
@@ -14,21 +14,21 @@ export interface StdinSource {
 export interface Job {
   readonly scripts: readonly string[];
   readonly stdin?: Buffer | StdinSource | undefined;
-  /** true = one script, run in the shell itself */
+  /** Runs a single script in the shell itself instead of a subshell. */
   readonly bare?: boolean;
-  /** true = nobody listens before its end, nor asks how long each script took */
-  readonly gathered?: boolean;
+  /** Buffers output on the host. Use it only if neither live output nor per-script timing is needed. */
+  readonly buffered?: boolean;
   readonly onLine?: OnLine | undefined;
 }
 
-/** A long-lived shell on a host. One job at a time. */
+/** A long-lived shell on a host that runs one job at a time. */
 export interface Shell {
-  /** `PID STARTTIME BOOT_ID`: names this very process for ever */
+  /** `PID STARTTIME BOOT_ID`, which identifies the process even after its PID is reused. */
   readonly id: string;
   readonly uid: number;
   readonly alive: boolean;
   readonly closed: Promise<ExitStatus>;
-  /** @throws KonvergeError ConnectionLost when the shell ends before the job; CommandFailed when it prints too much */
+  /** @throws KonvergeError ConnectionLost if the shell exits first, CommandFailed if the output exceeds the limit */
   run(job: Job): Promise<readonly CommandResult[]>;
   end(): void;
   destroy(): void;
@@ -42,40 +42,40 @@ export interface ShellOptions {
 
 const ignore = (): void => undefined;
 
-export function createShell(pipe: Channel, facts: ShellOptions): Shell {
+export function createShell(channel: Channel, options: ShellOptions): Shell {
   let alive = true;
   let abort: (error: KonvergeError) => void = ignore;
-  void pipe.closed.then((end) => {
+  void channel.closed.then((status) => {
     alive = false;
-    abort(shellEnded(end));
+    abort(shellExitError(status));
   });
   const run = (job: Job): Promise<readonly CommandResult[]> =>
     new Promise((resolve, reject) => {
-      if (!alive) return reject(connectionLost('the shell on the host has ended'));
+      if (!alive) return reject(connectionLost('the remote shell has exited'));
       abort = reject;
       const onDone = (results: readonly CommandResult[]): void => {
-        // Else the job and all its answers stay in memory until the next one.
-        pipe.listen(ignore, ignore);
+        // Drop the listeners, or they would retain the job and its output until the next job.
+        channel.listen(ignore, ignore);
         abort = ignore;
         resolve(results);
       };
-      send(pipe, job, { maxOutput: facts.maxOutput, onDone }, reject);
+      sendJob(channel, job, { maxOutput: options.maxOutput, onDone }, reject);
     });
   return {
-    id: facts.id,
-    uid: facts.uid,
+    id: options.id,
+    uid: options.uid,
     get alive() {
       return alive;
     },
-    closed: pipe.closed,
+    closed: channel.closed,
     run,
-    end: () => pipe.end(),
-    destroy: () => pipe.destroy(),
+    end: () => channel.end(),
+    destroy: () => channel.destroy(),
   };
 }
 
-function send(
-  pipe: Channel,
+function sendJob(
+  channel: Channel,
   job: Job,
   options: Pick<CollectorOptions, 'maxOutput' | 'onDone'>,
   onError: (error: unknown) => void,
@@ -83,27 +83,27 @@ function send(
   const marker = randomBytes(16).toString('hex');
   const { stdin, scripts, onLine } = job;
   const onGo = (): void => {
-    if (stdin !== undefined && !Buffer.isBuffer(stdin)) void pour(pipe, stdin, marker, onError);
+    if (stdin !== undefined && !Buffer.isBuffer(stdin)) void streamStdin(channel, stdin, marker, onError);
   };
   const collector = createCollector({ ...options, marker, count: scripts.length, onLine, onGo, onError });
-  pipe.listen(collector.stdout, collector.stderr);
-  void pipe.write(Buffer.from(textOf(job, marker)));
+  channel.listen(collector.stdout, collector.stderr);
+  void channel.write(Buffer.from(buildJobText(job, marker)));
 }
 
-function textOf(job: Job, marker: string): string {
+function buildJobText(job: Job, marker: string): string {
   if (job.bare === true) return buildBareFrame(marker, job.scripts.join('\n'));
-  const frame = buildFrame(marker, job.scripts, inputOf(job.stdin));
-  return job.gathered === true ? bufferFrameOutput(frame) : frame;
+  const frame = buildFrame(marker, job.scripts, toFrameInput(job.stdin));
+  return job.buffered === true ? bufferFrameOutput(frame) : frame;
 }
 
-function inputOf(stdin: Job['stdin']): FrameInput {
+function toFrameInput(stdin: Job['stdin']): FrameInput {
   if (stdin === undefined) return { kind: 'none' };
   return Buffer.isBuffer(stdin) ? { kind: 'inline', bytes: stdin } : { kind: 'stream', size: stdin.size };
 }
 
-/** Exactly `size` bytes, then the trailer. With fewer the host would wait for ever, so the shell is given up. */
-async function pour(
-  pipe: Channel,
+/** Sends exactly `size` bytes and the trailer. On a mismatch it closes the shell, which would wait forever. */
+async function streamStdin(
+  channel: Channel,
   source: StdinSource,
   marker: string,
   reject: (error: unknown) => void,
@@ -113,28 +113,28 @@ async function pour(
     for await (const chunk of source.chunks) {
       sent += chunk.length;
       if (sent > source.size) break;
-      await pipe.write(chunk);
+      await channel.write(chunk);
     }
-    if (sent !== source.size) throw new Error(`it has ${sent} bytes now, and had ${source.size}`);
-    await pipe.write(Buffer.from(streamTrailer(marker)));
-  } catch (thrown) {
-    reject(sourceFailed(thrown));
-    pipe.destroy();
+    if (sent !== source.size) throw new Error(`expected ${source.size} bytes, read ${sent}`);
+    await channel.write(Buffer.from(streamTrailer(marker)));
+  } catch (error) {
+    reject(stdinReadError(error));
+    channel.destroy();
   }
 }
 
-function sourceFailed(cause: unknown): KonvergeError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return commandFailed(`what was to be sent could not be read to its end: ${why}`, {
+function stdinReadError(cause: unknown): KonvergeError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return commandFailed(`cannot read the data to upload: ${reason}`, {
     cause,
-    fix: 'see that nothing writes the file on this machine, then run again',
+    fix: 'make sure that nothing is writing to the local file, then run the command again',
   });
 }
 
-function shellEnded(end: ExitStatus): KonvergeError {
-  if (end.code === null && end.signal === null) return connectionLost('the connection broke');
-  const how = end.code === null ? `by ${end.signal}` : `with exit code ${end.code}`;
-  return connectionLost(`the shell on the host ended ${how}`, {
-    fix: 'see what stopped it there: journalctl -t sshd -t sudo, or the kernel log for out of memory',
+function shellExitError(status: ExitStatus): KonvergeError {
+  if (status.code === null && status.signal === null) return connectionLost('connection lost');
+  const detail = status.code === null ? `was killed by ${status.signal}` : `exited with code ${status.code}`;
+  return connectionLost(`the remote shell ${detail}`, {
+    fix: 'check `journalctl -t sshd -t sudo` on the host, and the kernel log for OOM kills',
   });
 }

@@ -1,34 +1,34 @@
-/** Takes a stream apart at `MARKER…;`, wherever the chunks end. */
 export interface SplitSink {
-  /** bytes that are certainly not part of a marker */
-  bytes(part: Buffer): void;
-  /** what stands between the marker and the semicolon: `''`, `:0`, `:go` */
-  mark(tail: string): void;
+  /** Receives bytes that are not part of a marker. */
+  onBytes(part: Buffer): void;
+  /** Receives the text between the marker and the semicolon: `''`, `:0` or `:go`. */
+  onMarker(suffix: string): void;
 }
 
+/** Splits a stream at each `MARKER…;`, regardless of chunk boundaries. */
 export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer) => void {
   const needle = Buffer.from(marker, 'latin1');
-  let held: Buffer = Buffer.alloc(0);
+  let pending: Buffer = Buffer.alloc(0);
   return (chunk) => {
-    let rest = held.length === 0 ? chunk : Buffer.concat([held, chunk]);
+    let rest = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
     for (;;) {
       const at = rest.indexOf(needle);
       const end = at < 0 ? -1 : rest.indexOf(';', at + needle.length);
       if (end < 0) {
-        const keepFrom = at < 0 ? rest.length - overlap(rest, needle) : at;
-        if (keepFrom > 0) sink.bytes(rest.subarray(0, keepFrom));
-        held = rest.subarray(keepFrom);
+        const keepFrom = at < 0 ? rest.length - findOverlap(rest, needle) : at;
+        if (keepFrom > 0) sink.onBytes(rest.subarray(0, keepFrom));
+        pending = rest.subarray(keepFrom);
         return;
       }
-      if (at > 0) sink.bytes(rest.subarray(0, at));
-      sink.mark(rest.toString('latin1', at + needle.length, end));
+      if (at > 0) sink.onBytes(rest.subarray(0, at));
+      sink.onMarker(rest.toString('latin1', at + needle.length, end));
       rest = rest.subarray(end + 1);
     }
   };
 }
 
-/** Length of the longest end of `bytes` that could be the start of `needle`. */
-function overlap(bytes: Buffer, needle: Buffer): number {
+/** Returns the length of the longest suffix of `bytes` that is a prefix of `needle`. */
+function findOverlap(bytes: Buffer, needle: Buffer): number {
   const first = needle.subarray(0, 1);
   const from = Math.max(0, bytes.length - needle.length + 1);
   for (let at = bytes.indexOf(first, from); at >= 0; at = bytes.indexOf(first, at + 1)) {
@@ -38,14 +38,14 @@ function overlap(bytes: Buffer, needle: Buffer): number {
   return 0;
 }
 
-export interface Lines {
+export interface LineSplitter {
   readonly feed: (chunk: Buffer) => void;
-  /** what is left at the end, though no newline ends it */
+  /** Emits the remaining text, even without a final newline. */
   readonly flush: () => void;
 }
 
-/** Whole lines out of chunks; bytes are decoded a line at a time, so a character split by a chunk's end stays whole. */
-export function splitLines(onLine: (line: string) => void): Lines {
+/** Splits chunks into lines. Each line is decoded as a whole, so multibyte characters survive chunk boundaries. */
+export function splitLines(onLine: (line: string) => void): LineSplitter {
   let parts: Buffer[] = [];
   const flush = (): void => {
     if (parts.length === 0) return;

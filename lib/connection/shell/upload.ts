@@ -9,57 +9,57 @@ import type { StdinSource } from './shell.ts';
 export interface Upload {
   readonly script: Script;
   readonly source: StdinSource;
-  /** @throws KonvergeError CommandFailed unless the host holds the very bytes that were sent */
+  /** Throws CommandFailed unless the remote file has the checksum of the bytes that were sent. */
   check(result: CommandResult | undefined): void;
 }
 
-/** The bytes go through the root shell itself: no SFTP subsystem, no second channel, nothing in a user's folder. */
+/** Prepares an upload through the root shell, which needs no SFTP, second channel or staging directory. */
 export async function prepareUpload(host: string, localPath: string, remotePath: string): Promise<Upload> {
   const { size } = await stat(localPath).catch((cause: unknown) => {
-    throw badInput(`the file to upload cannot be read: ${localPath}`, {
+    throw badInput(`cannot read the file to upload: ${localPath}`, {
       cause,
       place: { host },
-      fix: 'see that it is there, and yours to read',
+      fix: 'check that the file exists and is readable',
     });
   });
   const hash = createHash('sha256');
   const chunks = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of createReadStream(localPath, { highWaterMark: 256 * 1024 })) {
-      if (!Buffer.isBuffer(chunk)) throw new TypeError('a file is read as bytes');
+      if (!Buffer.isBuffer(chunk)) throw new TypeError('expected a Buffer chunk');
       hash.update(chunk);
       yield chunk;
     }
   };
   const check = (result: CommandResult | undefined): void => {
-    if (result?.code !== 0) throw notWritten(host, remotePath, result?.stderr.toString('utf8').trim() ?? '');
-    const sum = hash.digest('hex');
-    if (!result.stdout.toString('latin1').startsWith(sum)) throw damaged(host, remotePath);
+    if (result?.code !== 0) throw writeError(host, remotePath, result?.stderr.toString('utf8').trim() ?? '');
+    const checksum = hash.digest('hex');
+    if (!result.stdout.toString('latin1').startsWith(checksum)) throw checksumError(host, remotePath);
   };
-  // What stands at the temp name is removed first: it may be somebody's link to somewhere else.
+  // Remove the destination first, because it could be a symlink planted by another user.
   const script = sh`umask 077
 rm -f -- ${remotePath} && cat >${remotePath} && sha256sum <${remotePath}`;
   return { script, source: { size, chunks: chunks() }, check };
 }
 
 export function bufferToSource(bytes: Buffer): StdinSource {
-  const piece = 256 * 1024;
+  const chunkSize = 256 * 1024;
   const chunks = async function* (): AsyncGenerator<Buffer> {
-    for (let at = 0; at < bytes.length; at += piece) yield bytes.subarray(at, at + piece);
+    for (let at = 0; at < bytes.length; at += chunkSize) yield bytes.subarray(at, at + chunkSize);
   };
   return { size: bytes.length, chunks: chunks() };
 }
 
-function notWritten(host: string, remotePath: string, said: string): KonvergeError {
-  return commandFailed(`${host}: ${remotePath} could not be written`, {
+function writeError(host: string, remotePath: string, stderr: string): KonvergeError {
+  return commandFailed(`${host}: cannot write ${remotePath}`, {
     place: { host },
-    said,
-    fix: 'see the space and the mount there: df -h; findmnt -T',
+    said: stderr,
+    fix: 'check free space and mount options on the host: df -h; findmnt -T PATH',
   });
 }
 
-function damaged(host: string, remotePath: string): KonvergeError {
-  return commandFailed(`${host}: ${remotePath} arrived with another sha256 than it was sent with`, {
+function checksumError(host: string, remotePath: string): KonvergeError {
+  return commandFailed(`${host}: checksum mismatch after uploading ${remotePath}`, {
     place: { host },
-    fix: 'run again; if it happens again, suspect the disk or the memory of the host',
+    fix: 'run the command again; if the error persists, check the disk and memory of the host',
   });
 }

@@ -7,7 +7,7 @@ import { type LoginContext, logIn, openTcp, type SshClient } from './client.ts';
 import { parseJump, resolveSshHost, type SshHost } from './host.ts';
 import { isDroppedBeforeHandshake } from './login-error.ts';
 
-/** A way to a host's port, and what to give back when it is no longer used. */
+/** A route to a host's SSH port. Call `release` when it is no longer needed. */
 export interface Route {
   readonly openStream: () => Promise<Duplex>;
   readonly release: () => Promise<void>;
@@ -15,93 +15,96 @@ export interface Route {
 
 interface Bastion {
   readonly opening: Promise<SshClient>;
-  users: number;
+  refCount: number;
 }
 
-// One connection for all the hosts behind a bastion: a login for each would run into its MaxStartups.
+// All hosts behind a bastion share one connection, because a login per host would hit its MaxStartups.
 const bastions = new Map<string, Bastion>();
 
 export interface RouteContext {
   readonly name: string;
   readonly timeoutMs: number;
   readonly options: ConnectOptions;
-  /** of the target: its key and its trust in host keys hold for the bastions too, its password does not */
+  /** The target's settings. Its key and host key policy also apply to the bastions; its password does not. */
   readonly settings: SshSettings;
-  /** bastions that this way is a part of */
-  readonly behind?: readonly string[];
+  /** The bastions whose own route is being opened, for cycle detection. */
+  readonly dependents?: readonly string[];
 }
 
-/** Straight, or through the bastions that `host` names, each reached through the one before. */
+/** Opens a direct route, or one through the host's chain of bastions. */
 export async function openRoute(host: SshHost, context: RouteContext): Promise<Route> {
   if (host.jumps.length === 0) {
     return { openStream: () => openTcp(host, context.timeoutMs), release: () => Promise.resolve() };
   }
-  const through = await acquire(host.jumps, { ...context, settings: withBastionSettings(host, context.settings) });
-  return { openStream: () => forward(through.client, host, context), release: through.release };
+  const bastion = await acquireBastion(host.jumps, {
+    ...context,
+    settings: withBastionSettings(host, context.settings),
+  });
+  return { openStream: () => forwardPort(bastion.client, host, context), release: bastion.release };
 }
 
-async function acquire(
+async function acquireBastion(
   jumps: readonly string[],
   context: RouteContext,
 ): Promise<{ readonly client: SshClient; readonly release: () => Promise<void> }> {
-  refuseCircle(jumps, context);
+  assertNoCycle(jumps, context);
   const { identity, knownHosts, hostKeys } = bastionSettings(context.settings);
-  // No secret is part of it: whoever has the same key has the same passphrase.
+  // The cache key needs no secret, because the same identity implies the same passphrase.
   const key = JSON.stringify([jumps, identity, knownHosts, hostKeys, context.options.sshConfig]);
-  const bastion = bastions.get(key) ?? { opening: openBastion(jumps, context), users: 0 };
+  const bastion = bastions.get(key) ?? { opening: openBastion(jumps, context), refCount: 0 };
   bastions.set(key, bastion);
-  bastion.users += 1;
-  const forget = (): void => {
+  bastion.refCount += 1;
+  const evict = (): void => {
     if (bastions.get(key) === bastion) bastions.delete(key);
   };
   try {
     const client = await bastion.opening;
-    void client.lost.then(forget);
+    void client.lost.then(evict);
     const release = async (): Promise<void> => {
-      bastion.users -= 1;
-      if (bastion.users > 0) return;
-      forget();
+      bastion.refCount -= 1;
+      if (bastion.refCount > 0) return;
+      evict();
       await client.close();
     };
     return { client, release };
-  } catch (thrown) {
-    forget();
-    throw thrown;
+  } catch (error) {
+    evict();
+    throw error;
   }
 }
 
-/** A way that is a part of itself would wait for itself. */
-function refuseCircle(jumps: readonly string[], { name, behind = [] }: RouteContext): void {
+/** A route that depends on itself would deadlock. */
+function assertNoCycle(jumps: readonly string[], { name, dependents = [] }: RouteContext): void {
   const jump = jumps.at(-1) ?? '';
-  if (!behind.includes(jump)) return;
-  throw badInput(`${name}: the bastions lead in a circle: ${[...behind, jump].join(', ')}`, {
-    fix: 'correct ProxyJump in ssh_config: a bastion that a pattern catches needs `ProxyJump none`',
+  if (!dependents.includes(jump)) return;
+  throw badInput(`${name}: the bastions form a cycle: ${[...dependents, jump].join(', ')}`, {
+    fix: 'correct ProxyJump in ssh_config: a bastion that matches a Host pattern needs `ProxyJump none`',
   });
 }
 
 async function openBastion(jumps: readonly string[], context: RouteContext): Promise<SshClient> {
   const jump = jumps.at(-1) ?? '';
   const host = await resolveBastion(jumps, context.settings, context.options);
-  const route = await openRoute(host, { ...context, behind: [...(context.behind ?? []), jump] });
+  const route = await openRoute(host, { ...context, dependents: [...(context.dependents ?? []), jump] });
   try {
     const bastion = await logInWithRetry({ ...context, name: `bastion ${jump}`, host, openStream: route.openStream });
     void bastion.lost.then(() => route.release());
     return bastion;
-  } catch (thrown) {
+  } catch (error) {
     await route.release();
-    throw thrown;
+    throw error;
   }
 }
 
-/** The settings for the bastions before this host; a ProxyCommand of ssh_config may have its own. */
+/** Adds the bastion settings that a ProxyCommand in ssh_config may define. */
 export const withBastionSettings = ({ bastion }: SshHost, settings: SshSettings): SshSettings =>
   bastion === undefined ? settings : { ...settings, bastion };
 
-/** The host's own key and trust in host keys, where nothing else is said of the bastions. */
-function bastionSettings({ bastion = {}, ...own }: SshSettings): NonNullable<SshSettings['bastion']> {
-  const { identity, knownHosts, hostKeys } = { ...own, ...bastion };
-  // Another key has another passphrase.
-  const { passphrase } = bastion.identity === undefined ? own : bastion;
+/** Returns the bastion settings, which default to the host's key and host key policy. */
+function bastionSettings({ bastion = {}, ...hostSettings }: SshSettings): NonNullable<SshSettings['bastion']> {
+  const { identity, knownHosts, hostKeys } = { ...hostSettings, ...bastion };
+  // The host's passphrase does not apply to a different key.
+  const { passphrase } = bastion.identity === undefined ? hostSettings : bastion;
   return {
     ...(identity === undefined ? {} : { identity }),
     ...(passphrase === undefined ? {} : { passphrase }),
@@ -110,50 +113,50 @@ function bastionSettings({ bastion = {}, ...own }: SshSettings): NonNullable<Ssh
   };
 }
 
-/** The last of these bastions, as it is reached. */
+/** Resolves the settings of the last bastion in `jumps`. */
 export async function resolveBastion(
   jumps: readonly string[],
-  own: SshSettings,
+  hostSettings: SshSettings,
   { sshConfig }: ConnectOptions,
 ): Promise<SshHost> {
   const jump = jumps.at(-1) ?? '';
-  const settings: SshSettings = { ...parseJump(jump), ...bastionSettings(own) };
-  const asked = await resolveSshHost(jump, settings, sshConfig);
-  // As ssh does it: the first of several bastions may have a ProxyJump of its own, the others are reached in order.
-  return jumps.length > 1 ? { ...asked, jumps: jumps.slice(0, -1) } : asked;
+  const settings: SshSettings = { ...parseJump(jump), ...bastionSettings(hostSettings) };
+  const resolved = await resolveSshHost(jump, settings, sshConfig);
+  // As in ssh, only the first bastion may have its own ProxyJump; each later one is reached through its predecessor.
+  return jumps.length > 1 ? { ...resolved, jumps: jumps.slice(0, -1) } : resolved;
 }
 
-/** sshd hangs up at random when many log in at once; a moment later it does not. */
+/** Retries dropped connections, because sshd drops some at random when many clients log in at once. */
 export async function logInWithRetry(context: LoginContext): Promise<SshClient> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await logIn(context);
-    } catch (thrown) {
-      const cause = thrown instanceof Error ? thrown.cause : undefined;
-      if (attempt === 4 || !isDroppedBeforeHandshake(cause)) throw thrown;
+    } catch (error) {
+      const cause = error instanceof Error ? error.cause : undefined;
+      if (attempt === 4 || !isDroppedBeforeHandshake(cause)) throw error;
       await sleep(attempt * 200 + Math.random() * 300);
     }
   }
 }
 
-function forward(through: SshClient, host: SshHost, { name }: RouteContext): Promise<Duplex> {
+function forwardPort(bastion: SshClient, host: SshHost, { name }: RouteContext): Promise<Duplex> {
   return new Promise((resolve, reject) => {
-    const refuse = (error: Error): void =>
+    const fail = (error: Error): void =>
       reject(
         unreachable(`${name}: the bastion cannot reach ${host.host} port ${host.port}: ${error.message}`, {
           place: { host: name },
           touched: false,
-          fix: 'see from the bastion that the host is up, and that sshd there allows it: AllowTcpForwarding yes',
+          fix: 'check that the host is reachable from the bastion, and set AllowTcpForwarding yes on the bastion',
           cause: error,
         }),
       );
     try {
-      through.client.forwardOut('127.0.0.1', 0, host.host, host.port, (error, stream) =>
-        error === undefined ? resolve(stream) : refuse(error),
+      bastion.client.forwardOut('127.0.0.1', 0, host.host, host.port, (error, stream) =>
+        error === undefined ? resolve(stream) : fail(error),
       );
-    } catch (thrown) {
-      refuse(thrown instanceof Error ? thrown : new Error(String(thrown)));
+    } catch (error) {
+      fail(error instanceof Error ? error : new Error(String(error)));
     }
-    void through.lost.then(refuse);
+    void bastion.lost.then(fail);
   });
 }

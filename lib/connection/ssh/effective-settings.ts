@@ -2,56 +2,51 @@ import type { Host } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import { resolveSshHost } from './host.ts';
 
-/** One thing about how a host is reached. */
+/** One effective connection setting and where its value comes from. */
 export interface ConnectionSetting {
-  /** as hosts.ts calls it: `ssh.port` */
+  /** The key in hosts.ts, such as `ssh.port`. */
   readonly path: string;
-  /** a password or passphrase is only said to be there */
+  /** Passwords and passphrases are masked. */
   readonly value: string | number | boolean;
   readonly origin: 'inventory' | 'ssh_config' | 'default';
 }
 
-const hidden = '•••••';
-
 /**
- * How a host is reached and who one becomes there, as a run would do it: ssh_config and the defaults have their say. Nothing is
- * contacted. @throws BadInput when ssh does not accept the settings
+ * Lists the SSH and become settings that a run would use, including ssh_config and defaults. Contacts no host.
+ * @throws KonvergeError BadInput if ssh rejects the settings
  */
 export async function listConnectionSettings(
   { address, ssh, become, local }: Pick<Host, 'address' | 'ssh' | 'become' | 'local'>,
   options: Pick<ConnectOptions, 'sshConfig'> = {},
 ): Promise<readonly ConnectionSetting[]> {
-  const say = (
-    path: string,
-    value: ConnectionSetting['value'],
-    said: unknown,
-    otherwise: ConnectionSetting['origin'],
-  ): ConnectionSetting => ({
-    path,
-    value,
-    origin: said === undefined ? otherwise : 'inventory',
-  });
-  const secrets = [
-    ...(ssh.password === undefined ? [] : [say('ssh.password', hidden, true, 'default')]),
-    ...(ssh.passphrase === undefined ? [] : [say('ssh.passphrase', hidden, true, 'default')]),
-    ...(become.password === undefined ? [] : [say('become.password', hidden, true, 'default')]),
+  const secrets = {
+    'ssh.password': ssh.password,
+    'ssh.passphrase': ssh.passphrase,
+    'become.password': become.password,
+  };
+  const becomeAndSecrets: readonly ConnectionSetting[] = [
+    { path: 'become.method', value: become.method, origin: become.method === 'auto' ? 'default' : 'inventory' },
+    ...Object.entries(secrets).flatMap(([path, value]) => (value === undefined ? [] : [fromInventory(path, '•••••')])),
   ];
-  const ends = [
-    say('become.method', become.method, become.method === 'auto' ? undefined : true, 'default'),
-    ...secrets,
-  ];
-  const begins = say('address', address, true, 'default');
-  if (local) return [begins, say('local', true, true, 'default'), ...ends];
+  if (local) return [fromInventory('address', address), fromInventory('local', true), ...becomeAndSecrets];
   const host = await resolveSshHost(address, ssh, options.sshConfig);
-  const jump = ssh.jump ?? (host.jumps.join(',') || 'none');
+  const sshSetting = (key: keyof typeof ssh, value: string | number, fallback: string | number): ConnectionSetting => ({
+    path: `ssh.${key}`,
+    value,
+    origin: ssh[key] === undefined ? (value === fallback ? 'default' : 'ssh_config') : 'inventory',
+  });
   return [
-    begins,
-    say('ssh.host', host.host, ssh.host, host.host === address ? 'default' : 'ssh_config'),
-    say('ssh.port', host.port, ssh.port, host.port === 22 ? 'default' : 'ssh_config'),
-    say('ssh.user', host.user, ssh.user, host.user === 'root' ? 'default' : 'ssh_config'),
-    say('ssh.jump', jump, ssh.jump, jump === 'none' ? 'default' : 'ssh_config'),
-    ...(host.identity === undefined ? [] : [say('ssh.identity', host.identity, true, 'default')]),
-    say('ssh.hostKeys', host.hostKeys, ssh.hostKeys, host.hostKeys === 'yes' ? 'default' : 'ssh_config'),
-    ...ends,
+    fromInventory('address', address),
+    sshSetting('host', host.host, address),
+    sshSetting('port', host.port, 22),
+    sshSetting('user', host.user, 'root'),
+    sshSetting('jump', ssh.jump ?? (host.jumps.join(',') || 'none'), 'none'),
+    ...(host.identity === undefined ? [] : [fromInventory('ssh.identity', host.identity)]),
+    sshSetting('hostKeys', host.hostKeys, 'yes'),
+    ...becomeAndSecrets,
   ];
+}
+
+function fromInventory(path: string, value: ConnectionSetting['value']): ConnectionSetting {
+  return { path, value, origin: 'inventory' };
 }

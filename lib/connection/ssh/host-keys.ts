@@ -3,7 +3,7 @@ import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { findKnownHostsLines } from './known-hosts.ts';
 
-/** One line of known_hosts that speaks of the host; sshd(8), SSH_KNOWN_HOSTS FILE FORMAT. */
+/** A known_hosts entry for a host; see SSH_KNOWN_HOSTS FILE FORMAT in sshd(8). */
 export interface KnownKey {
   readonly revoked: boolean;
   /** `ssh-ed25519`, `ecdsa-sha2-nistp256`, `ssh-rsa` … */
@@ -14,34 +14,34 @@ export interface KnownKey {
 
 export type HostKeyStatus =
   | { readonly kind: 'known' | 'new' | 'revoked' }
-  /** `file` holds another key than the one shown */
+  /** `file` has a different key than the host presented. */
   | { readonly kind: 'changed'; readonly file: string };
 
-/** What the files know of a host, by hashed names too. A file that is not there knows nothing. */
+/** Returns the known keys of a host, including hashed entries. Missing files are ignored. */
 export async function lookUpHostKeys(name: string, files: readonly string[]): Promise<readonly KnownKey[]> {
-  const found = await Promise.all(
+  const keysByFile = await Promise.all(
     files.map(async (file) => parseKnownKeys(await findKnownHostsLines(name, file), file)),
   );
-  return found.flat();
+  return keysByFile.flat();
 }
 
 export function parseKnownKeys(text: string, file: string): readonly KnownKey[] {
   return text.split('\n').flatMap((line) => {
-    const words = line.trim().split(/\s+/);
-    const marker = words[0]?.startsWith('@') === true ? words.shift() : undefined;
-    const [names, type, key] = words;
-    // A certificate authority vouches for certificates, which our client does not speak.
+    const fields = line.trim().split(/\s+/);
+    const marker = fields[0]?.startsWith('@') === true ? fields.shift() : undefined;
+    const [names, type, key] = fields;
     if (names === undefined || names.startsWith('#') || type === undefined || key === undefined) return [];
+    // ssh2 does not support host certificates.
     if (marker === '@cert-authority') return [];
     return [{ revoked: marker === '@revoked', type, blob: Buffer.from(key, 'base64'), file }];
   });
 }
 
-/** A host that is known by keys of other kinds only counts as changed: else an attacker had only to show a new kind. */
-export function verifyHostKey(known: readonly KnownKey[], shown: Buffer): HostKeyStatus {
-  const same = known.filter(({ blob }) => blob.equals(shown));
-  if (same.some(({ revoked }) => revoked)) return { kind: 'revoked' };
-  if (same.length > 0) return { kind: 'known' };
+/** A host known only by other key types counts as changed. Otherwise an attacker could present a new key type. */
+export function verifyHostKey(known: readonly KnownKey[], presented: Buffer): HostKeyStatus {
+  const matching = known.filter(({ blob }) => blob.equals(presented));
+  if (matching.some(({ revoked }) => revoked)) return { kind: 'revoked' };
+  if (matching.length > 0) return { kind: 'known' };
   const other = known.find(({ revoked }) => !revoked);
   return other === undefined ? { kind: 'new' } : { kind: 'changed', file: other.file };
 }
@@ -50,15 +50,16 @@ const algorithms = ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ecdsa-sha2-nistp384',
 const rsaAlgorithms = ['rsa-sha2-512', 'rsa-sha2-256'] as const;
 export type HostKeyAlgorithm = (typeof algorithms)[number] | (typeof rsaAlgorithms)[number];
 
-/** Those of known keys first, so that the server shows the key we know and not another of its own. */
+/** Orders the algorithms of known keys first, so that the server presents a key that can be verified. */
 export function preferredAlgorithms(known: readonly KnownKey[]): HostKeyAlgorithm[] {
   const types = new Set(known.filter(({ revoked }) => !revoked).map(({ type }) => type));
   const all: HostKeyAlgorithm[] = [...algorithms, ...rsaAlgorithms];
-  const isKnown = (each: HostKeyAlgorithm): boolean => types.has(each.startsWith('rsa-') ? 'ssh-rsa' : each);
-  return [...all.filter(isKnown), ...all.filter((each) => !isKnown(each))];
+  const isKnown = (algorithm: HostKeyAlgorithm): boolean =>
+    types.has(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
+  return [...all.filter(isKnown), ...all.filter((algorithm) => !isKnown(algorithm))];
 }
 
-/** As `ssh-keygen -l` prints it. */
+/** Returns the fingerprint in the format of `ssh-keygen -l`. */
 export function fingerprint(blob: Buffer): string {
   return `SHA256:${createHash('sha256')
     .update(blob)
@@ -66,16 +67,16 @@ export function fingerprint(blob: Buffer): string {
     .replace(/={1,2}$/, '')}`;
 }
 
-/** The key's own name of its kind: the first string of the blob, RFC 4253 §6.6. */
+/** Returns the key type, which is the first string of the blob (RFC 4253 §6.6). */
 export function keyType(blob: Buffer): string {
   return blob.toString('latin1', 4, 4 + blob.readUInt32BE(0));
 }
 
-/** Afterwards `file` knows the key; made with the modes ssh gives it when it is not there. */
+/** Appends a key to a known_hosts file. A missing file or directory is created with the modes that ssh uses. */
 export async function recordHostKey(file: string, name: string, blob: Buffer, hashed: boolean): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const line = `${hashed ? hashName(name) : name} ${keyType(blob)} ${blob.toString('base64')}\n`;
-  await appendFile(file, `${(await endsInLine(file)) ? '' : '\n'}${line}`, { mode: 0o600 });
+  await appendFile(file, `${(await endsWithNewline(file)) ? '' : '\n'}${line}`, { mode: 0o600 });
 }
 
 // sshd(8): |1|base64 salt|base64 HMAC-SHA1 of the name with the salt as key
@@ -84,7 +85,7 @@ function hashName(name: string): string {
   return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }
 
-async function endsInLine(file: string): Promise<boolean> {
+async function endsWithNewline(file: string): Promise<boolean> {
   const text = await readFile(file).catch(() => Buffer.alloc(0));
   return text.length === 0 || text.at(-1) === 10;
 }

@@ -8,60 +8,61 @@ import type { Secret } from '../../core/secret.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import { runProgram } from '../local-program.ts';
 
-/** How one machine (a host or a bastion) is reached, all questions answered. */
+/** The fully resolved SSH settings of a host or bastion. */
 export interface SshHost {
   readonly host: string;
   readonly port: number;
   readonly user: string;
   readonly password: Secret<string> | undefined;
-  /** named in the inventory: tried first */
+  /** The key named in the inventory, which is tried first. */
   readonly identity: string | undefined;
   readonly passphrase: Secret<string> | undefined;
-  /** ssh_config's, the defaults among them; those that do not exist too */
+  /** The keys from ssh_config, including defaults and files that do not exist. */
   readonly identities: readonly string[];
   readonly identitiesOnly: boolean;
-  /** path of the agent's socket */
+  /** The path of the agent's socket. */
   readonly agent: string | undefined;
-  /** `user@host:port` each, in the order they are passed */
+  /** The bastions as `user@host:port`, in connection order. */
   readonly jumps: readonly string[];
-  /** of these, where it differs from the host's own */
+  /** The bastion settings that differ from the host's. */
   readonly bastion: SshSettings['bastion'];
-  /** files; a new key goes into the first */
+  /** The known_hosts files. New keys are added to the first. */
   readonly knownHosts: readonly string[];
-  /** the name that known_hosts has it under */
+  /** The host's name in known_hosts. */
   readonly keyName: string;
   readonly hostKeys: 'yes' | 'accept-new';
   readonly hashKnownHosts: boolean;
 }
 
-const ownConfig = fileURLToPath(new URL('ssh_config', import.meta.url));
-const answers = new Map<string, Promise<string>>();
+const bundledConfig = fileURLToPath(new URL('ssh_config', import.meta.url));
+const outputCache = new Map<string, Promise<string>>();
 
 /**
- * Asks OpenSSH itself (`ssh -G`), so that `~/.ssh/config` means here what it means to ssh; explicit settings win.
- * @throws KonvergeError BadInput when ssh cannot read its configuration or the settings
+ * Resolves settings with `ssh -G`, so that `~/.ssh/config` has the same effect as for ssh. Inventory settings take
+ * precedence.
+ * @throws KonvergeError BadInput if ssh rejects its configuration or the settings
  */
 export async function resolveSshHost(name: string, settings: SshSettings, sshConfig?: string): Promise<SshHost> {
-  const words = queryOf(name, settings, sshConfig);
-  const key = words.join('\0');
-  const asked = answers.get(key) ?? askSsh(words);
-  answers.set(key, asked);
-  asked.catch(() => answers.delete(key));
-  const answer = parseSettings(await asked);
-  // Without our own file the default user cannot be told from a configured one: ssh prints the local user.
-  const user = one(answer, 'user') ?? 'root';
+  const argv = buildSshArgv(name, settings, sshConfig);
+  const key = argv.join('\0');
+  const output = outputCache.get(key) ?? runSsh(argv);
+  outputCache.set(key, output);
+  output.catch(() => outputCache.delete(key));
+  const config = parseSettings(await output);
+  // Without the bundled config, ssh prints the local user if none is configured; treat that as unset.
+  const user = getSetting(config, 'user') ?? 'root';
   const isDefault = sshConfig !== undefined && settings.user === undefined && user === userInfo().username;
-  return buildSshHost(answer, settings, isDefault ? 'root' : user);
+  return buildSshHost(config, settings, isDefault ? 'root' : user);
 }
 
-function queryOf(name: string, settings: SshSettings, sshConfig: string | undefined): readonly string[] {
+function buildSshArgv(name: string, settings: SshSettings, sshConfig: string | undefined): readonly string[] {
   const { port, user, identity, jump } = settings;
   return [
     'ssh',
     '-G',
     '-T',
     '-F',
-    sshConfig ?? ownConfig,
+    sshConfig ?? bundledConfig,
     ...(port === undefined ? [] : ['-p', String(port)]),
     ...(user === undefined ? [] : ['-l', user]),
     ...(identity === undefined ? [] : ['-i', identity]),
@@ -72,18 +73,18 @@ function queryOf(name: string, settings: SshSettings, sshConfig: string | undefi
   ];
 }
 
-async function askSsh(words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await runProgram(words);
+async function runSsh(argv: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runProgram(argv);
   if (code === 0) return stdout;
   const missing = code === 127;
-  throw badInput(missing ? 'there is no ssh on this machine' : `ssh does not accept the settings of ${words.at(-1)}`, {
-    ran: words.join(' '),
+  throw badInput(missing ? 'ssh is not installed on the controller' : `ssh rejected the settings for ${argv.at(-1)}`, {
+    ran: argv.join(' '),
     said: stderr.trim(),
-    fix: missing ? 'install openssh-client' : 'correct ssh_config(5) or the host’s ssh settings',
+    fix: missing ? 'install openssh-client' : 'correct ssh_config(5) or the ssh settings in the inventory',
   });
 }
 
-/** The output of `ssh -G`: lines of `keyword value`; a keyword may come again. */
+/** Parses the `keyword value` lines of `ssh -G`. A keyword may repeat. */
 export function parseSettings(text: string): ReadonlyMap<string, readonly string[]> {
   const settings = new Map<string, string[]>();
   for (const line of text.split('\n')) {
@@ -96,16 +97,17 @@ export function parseSettings(text: string): ReadonlyMap<string, readonly string
 }
 
 export function buildSshHost(
-  answer: ReadonlyMap<string, readonly string[]>,
+  config: ReadonlyMap<string, readonly string[]>,
   settings: SshSettings,
   user: string,
 ): SshHost {
-  const host = one(answer, 'hostname') ?? '';
-  const port = Number(one(answer, 'port') ?? 22);
-  const tokens = (text: string): string => withTokens(text, { host, port, user });
+  const host = getSetting(config, 'hostname') ?? '';
+  const port = Number(getSetting(config, 'port') ?? 22);
+  const tokens = (text: string): string => expandTokens(text, { host, port, user });
   const expand = (path: string): string => tokens(path.replace(/^~(?=\/|$)/, homedir()));
-  const files = (key: string): readonly string[] => (one(answer, key) ?? '').split(' ').filter(Boolean).map(expand);
-  const { jump, bastion } = wayOf(answer, settings, host);
+  const files = (key: string): readonly string[] =>
+    (getSetting(config, key) ?? '').split(' ').filter(Boolean).map(expand);
+  const { jump, bastion } = resolveJump(config, settings, host);
   const identity = settings.identity === undefined ? undefined : expand(settings.identity);
   return {
     host,
@@ -114,69 +116,70 @@ export function buildSshHost(
     password: settings.password,
     identity,
     passphrase: settings.passphrase,
-    identities: (answer.get('identityfile') ?? []).map(expand).filter((file) => file !== identity),
-    identitiesOnly: one(answer, 'identitiesonly') === 'yes',
-    agent: agentOf(one(answer, 'identityagent'), expand),
+    identities: (config.get('identityfile') ?? []).map(expand).filter((file) => file !== identity),
+    identitiesOnly: getSetting(config, 'identitiesonly') === 'yes',
+    agent: resolveAgent(getSetting(config, 'identityagent'), expand),
     jumps: jump === undefined || jump === 'none' ? [] : jump.split(',').map(tokens),
     bastion,
     knownHosts:
       settings.knownHosts === undefined || isNullKnownHosts(settings.knownHosts)
-        ? [...remembering(files('userknownhostsfile')), ...files('globalknownhostsfile')]
+        ? [...withoutNullFiles(files('userknownhostsfile')), ...files('globalknownhostsfile')]
         : [expand(settings.knownHosts)],
-    keyName: keyNameOf(one(answer, 'hostkeyalias') ?? host, port),
-    hostKeys: settings.hostKeys ?? (one(answer, 'stricthostkeychecking') === 'accept-new' ? 'accept-new' : 'yes'),
-    hashKnownHosts: one(answer, 'hashknownhosts') === 'yes',
+    keyName: formatKeyName(getSetting(config, 'hostkeyalias') ?? host, port),
+    hostKeys:
+      settings.hostKeys ?? (getSetting(config, 'stricthostkeychecking') === 'accept-new' ? 'accept-new' : 'yes'),
+    hashKnownHosts: getSetting(config, 'hashknownhosts') === 'yes',
   };
 }
 
-/** The bastions that the settings name, else those of ssh_config. @throws BadInput for a ProxyCommand that is none of them */
-function wayOf(
-  answer: ReadonlyMap<string, readonly string[]>,
+/** Returns the effective bastions. Throws BadInput for a ProxyCommand that is not a plain `ssh -W`. */
+function resolveJump(
+  config: ReadonlyMap<string, readonly string[]>,
   { bastion }: SshSettings,
   host: string,
 ): Pick<SshSettings, 'jump' | 'bastion'> {
-  const command = one(answer, 'proxycommand');
-  if (command === undefined) return { jump: one(answer, 'proxyjump') ?? 'none', ...(bastion && { bastion }) };
-  const way = parseProxyCommand(command)?.ssh;
-  if (way !== undefined) return way;
-  throw badInput(`${host}: its ProxyCommand is not understood here; only ssh -W %h:%p is`, {
+  const command = getSetting(config, 'proxycommand');
+  if (command === undefined) return { jump: getSetting(config, 'proxyjump') ?? 'none', ...(bastion && { bastion }) };
+  const jumpSettings = parseProxyCommand(command)?.ssh;
+  if (jumpSettings !== undefined) return jumpSettings;
+  throw badInput(`${host}: unsupported ProxyCommand; only ssh -W %h:%p is supported`, {
     fix: 'use ProxyJump in ssh_config, or ssh.jump',
   });
 }
 
-/** With /dev/null every key would be a new one, and a changed one would pass. */
-function remembering(files: readonly string[]): readonly string[] {
-  const kept = files.filter((file) => !isNullKnownHosts(file));
-  return kept.length > 0 ? kept : [join(homedir(), '.ssh/known_hosts')];
+/** Ignores /dev/null, with which every key would count as new and a changed key would be accepted. */
+function withoutNullFiles(files: readonly string[]): readonly string[] {
+  const realFiles = files.filter((file) => !isNullKnownHosts(file));
+  return realFiles.length > 0 ? realFiles : [join(homedir(), '.ssh/known_hosts')];
 }
 
-/** `[user@]host[:port]`, with brackets around an IPv6 address, or `ssh://…`: what ProxyJump holds. */
+/** Parses a ProxyJump entry: `[user@]host[:port]`, with brackets around an IPv6 address, or `ssh://…`. */
 export function parseJump(jump: string): { readonly host: string; readonly port?: number; readonly user?: string } {
-  const found = /^(?:ssh:\/\/)?(?:(?<user>.+)@)?(?:\[(?<six>[^\]@]+)\]|(?<host>[^:@]+))(?::(?<port>\d+))?\/?$/.exec(
+  const match = /^(?:ssh:\/\/)?(?:(?<user>.+)@)?(?:\[(?<ipv6>[^\]@]+)\]|(?<host>[^:@]+))(?::(?<port>\d+))?\/?$/.exec(
     jump,
   );
-  const { user, six, host, port } = found?.groups ?? {};
+  const { user, ipv6, host, port } = match?.groups ?? {};
   return {
-    host: six ?? host ?? jump,
+    host: ipv6 ?? host ?? jump,
     ...(port === undefined ? {} : { port: Number(port) }),
     ...(user === undefined ? {} : { user }),
   };
 }
 
-// sshd(8), SSH_KNOWN_HOSTS FILE FORMAT: another port than 22 is written with the name in brackets.
-function keyNameOf(name: string, port: number): string {
+// A port other than 22 is written as `[name]:port`; see SSH_KNOWN_HOSTS FILE FORMAT in sshd(8).
+function formatKeyName(name: string, port: number): string {
   return port === 22 ? name : `[${name}]:${port}`;
 }
 
-function agentOf(setting: string | undefined, expand: (path: string) => string): string | undefined {
+function resolveAgent(setting: string | undefined, expand: (path: string) => string): string | undefined {
   const fromEnvironment = process.env['SSH_AUTH_SOCK'];
   if (setting === undefined || setting === 'SSH_AUTH_SOCK') return fromEnvironment || undefined;
   if (setting === 'none') return undefined;
   return setting.startsWith('$') ? getOwn(process.env, setting.slice(1).replace(/^\{(.*)\}$/, '$1')) : expand(setting);
 }
 
-/** The tokens of ssh_config(5) that make sense in a file's name, or in that of a bastion (`%r@gate`). */
-function withTokens(text: string, { host, port, user }: Pick<SshHost, 'host' | 'port' | 'user'>): string {
+/** Expands the ssh_config(5) tokens that are useful in a file name or a bastion (`%r@gate`). */
+function expandTokens(text: string, { host, port, user }: Pick<SshHost, 'host' | 'port' | 'user'>): string {
   if (!text.includes('%')) return text;
   const tokens: Readonly<Record<string, string>> = {
     '%d': homedir(),
@@ -189,6 +192,6 @@ function withTokens(text: string, { host, port, user }: Pick<SshHost, 'host' | '
   return text.replaceAll(/%[dhpru%]/g, (token) => tokens[token] ?? token);
 }
 
-function one(answer: ReadonlyMap<string, readonly string[]>, key: string): string | undefined {
-  return answer.get(key)?.[0];
+function getSetting(config: ReadonlyMap<string, readonly string[]>, key: string): string | undefined {
+  return config.get(key)?.[0];
 }

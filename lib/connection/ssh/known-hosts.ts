@@ -1,29 +1,29 @@
 import { statSync } from 'node:fs';
-import { tryReadFile } from '../../core/paths.ts';
 import { memoize } from '../../core/memoize.ts';
+import { tryReadFile } from '../../core/paths.ts';
 import { runProgram } from '../local-program.ts';
 
 /**
- * The lines of a known_hosts file that speak of this name, as `ssh-keygen -F` finds them; sshd(8), SSH_KNOWN_HOSTS FILE FORMAT.
- * A file that is not there has none.
+ * Returns the lines of a known_hosts file that match `name`, like `ssh-keygen -F`, or '' if the file is missing. See
+ * SSH_KNOWN_HOSTS FILE FORMAT in sshd(8).
  */
 export async function findKnownHostsLines(name: string, file: string): Promise<string> {
-  const { byName } = indexOf(file);
+  const { byName } = loadIndex(file);
   if (byName !== undefined) return byName.get(name.toLowerCase()) ?? '';
   return (await runProgram(['ssh-keygen', '-F', name, '-f', file])).stdout;
 }
 
 interface Index {
-  /** undefined = the file has a line that is not plain, and is left to ssh-keygen */
+  /** Undefined if the file has a line that only ssh-keygen can interpret. */
   readonly byName?: ReadonlyMap<string, string>;
 }
 
-/** Neither hashed names nor patterns, and a key of a kind that every OpenSSH knows. */
+/** Matches a line without hashed names or patterns, and with a key type that every OpenSSH version supports. */
 const plainLine =
   /^(?:@revoked |@cert-authority )?([\w.:,[\]%-]+) (?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(?:256|384|521)) AAAA/;
 
-/** To start ssh-keygen costs as much as the whole login: a file that spells its names out is read once for all hosts. */
-const indexOf = memoize((file: string): Index => {
+/** Starting ssh-keygen costs as much as a login, so a file with plain names is indexed once for all hosts. */
+const loadIndex = memoize((file: string): Index => {
   const byName = new Map<string, string>();
   for (const line of (tryReadFile(file)?.toString('utf8') ?? '').split('\n')) {
     if (/^\s*(?:#|$)/.test(line)) continue;
@@ -32,10 +32,10 @@ const indexOf = memoize((file: string): Index => {
     for (const name of new Set(names.toLowerCase().split(','))) byName.set(name, `${byName.get(name) ?? ''}${line}\n`);
   }
   return { byName };
-}, versionOf);
+}, getFileVersion);
 
-/** Another one whenever the file has been written to. */
-function versionOf(file: string): string {
+/** Returns a cache key that changes whenever the file is written. */
+function getFileVersion(file: string): string {
   try {
     const { ino, size, ctimeMs } = statSync(file, { throwIfNoEntry: false }) ?? {};
     return `${ino} ${size} ${ctimeMs} ${file}`;

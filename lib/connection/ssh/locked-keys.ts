@@ -9,71 +9,72 @@ import { probeAgent } from './credentials.ts';
 import { resolveSshHost, type SshHost } from './host.ts';
 import { canDecryptKey, isEncrypted, readPublicKey } from './key-file.ts';
 
-/** A private key that a login needs and that nobody has opened yet. */
+/** An encrypted private key that a login needs. */
 export interface LockedKey {
   readonly file: string;
   readonly acceptsPassphrase: (passphrase: Secret<string>) => Promise<boolean>;
 }
 
 /**
- * The encrypted keys that these hosts and their bastions need, each once: those that the inventory or ssh_config names, and
- * ssh's own (`~/.ssh/id_…`) where there is no other way in. Not those that the agent has, or whose passphrase or whose
- * login's password the inventory has. Nothing is contacted but the agent.
+ * Returns the distinct encrypted keys that the targets and their bastions need: those named in the inventory or
+ * ssh_config, and the default keys (`~/.ssh/id_…`) if there is no other credential. A key is omitted if the agent holds
+ * it, or if the inventory has its passphrase or a login password. Contacts only the agent.
  */
 export async function findLockedKeys(
   targets: readonly Target[],
   options: ConnectOptions = {},
 ): Promise<readonly LockedKey[]> {
-  const ways = await Promise.all(targets.map((target) => waysOf(target, options)));
+  const hops = await Promise.all(targets.map((target) => resolveHops(target, options)));
   const agents = new Map<string, Promise<ReadonlySet<string>>>();
-  const found = new Map<string, LockedKey>();
-  for (const host of ways.flat()) {
-    const held = host.agent === undefined ? new Set<string>() : await keysOf(host.agent, agents);
-    for (const key of await lockedKeysOf(host, held)) found.set(key.file, key);
+  const keysByFile = new Map<string, LockedKey>();
+  for (const host of hops.flat()) {
+    const agentKeys = host.agent === undefined ? new Set<string>() : await getAgentKeys(host.agent, agents);
+    for (const key of await findHostLockedKeys(host, agentKeys)) keysByFile.set(key.file, key);
   }
-  return [...found.values()];
+  return [...keysByFile.values()];
 }
 
-/** The host itself and the bastions before it. */
-async function waysOf({ address, ssh }: Target, options: ConnectOptions): Promise<readonly SshHost[]> {
+/** Returns the host and its bastions. */
+async function resolveHops({ address, ssh }: Target, options: ConnectOptions): Promise<readonly SshHost[]> {
   const host = await resolveSshHost(address, ssh, options.sshConfig);
-  const ways = [host];
-  const behind = withBastionSettings(host, ssh);
-  // A circle of bastions is told when it is walked; here it only has to end.
-  for (let { jumps } = host; jumps.length > 0 && ways.length < 16; jumps = ways.at(-1)?.jumps ?? []) {
-    ways.push(await resolveBastion(jumps, behind, options));
+  const hops = [host];
+  const settings = withBastionSettings(host, ssh);
+  // A bastion cycle is reported when connecting; here the loop only needs to terminate.
+  for (let { jumps } = host; jumps.length > 0 && hops.length < 16; jumps = hops.at(-1)?.jumps ?? []) {
+    hops.push(await resolveBastion(jumps, settings, options));
   }
-  return ways;
+  return hops;
 }
 
-/** Public keys that the agent has, in base64. */
-function keysOf(agent: string, agents: Map<string, Promise<ReadonlySet<string>>>): Promise<ReadonlySet<string>> {
-  const keys = agents.get(agent) ?? listKeys(agent);
+/** Returns the agent's public keys in base64. */
+function getAgentKeys(agent: string, agents: Map<string, Promise<ReadonlySet<string>>>): Promise<ReadonlySet<string>> {
+  const keys = agents.get(agent) ?? listAgentKeys(agent);
   agents.set(agent, keys);
   return keys;
 }
 
-async function listKeys(agent: string): Promise<ReadonlySet<string>> {
+async function listAgentKeys(agent: string): Promise<ReadonlySet<string>> {
   if ((await probeAgent(agent)) === undefined) return new Set();
   const { stdout } = await runProgram(['env', `SSH_AUTH_SOCK=${agent}`, 'ssh-add', '-L']);
   return new Set(stdout.split('\n').flatMap((line) => line.split(' ')[1] ?? []));
 }
 
-async function lockedKeysOf(host: SshHost, held: ReadonlySet<string>): Promise<readonly LockedKey[]> {
+async function findHostLockedKeys(host: SshHost, agentKeys: ReadonlySet<string>): Promise<readonly LockedKey[]> {
   if (host.password !== undefined) return [];
   const locked: LockedKey[] = [];
-  let isOpen = held.size > 0;
-  for (const file of [host.identity, ...host.identities].filter((each) => each !== undefined)) {
+  let hasUsableKey = agentKeys.size > 0;
+  for (const file of [host.identity, ...host.identities].filter((path) => path !== undefined)) {
     const key = await readFile(file).catch(() => undefined);
     if (key === undefined) continue;
     const text = key.toString('latin1');
-    const half = isEncrypted(text) ? await readPublicKey(file, text) : undefined;
-    const isKnown = file === host.identity && host.passphrase !== undefined;
-    if (!isEncrypted(text) || isKnown || (half !== undefined && held.has(half))) isOpen = true;
+    const publicKey = isEncrypted(text) ? await readPublicKey(file, text) : undefined;
+    const hasPassphrase = file === host.identity && host.passphrase !== undefined;
+    if (!isEncrypted(text) || hasPassphrase || (publicKey !== undefined && agentKeys.has(publicKey)))
+      hasUsableKey = true;
     else locked.push({ file, acceptsPassphrase: (passphrase) => canDecryptKey(key, passphrase) });
   }
-  return isOpen ? locked.filter(({ file }) => !isDefault(file)) : locked;
+  return hasUsableKey ? locked.filter(({ file }) => !isDefaultKey(file)) : locked;
 }
 
-// Where ssh looks when nobody names a key (ssh_config(5), IdentityFile): that one lies there does not mean that it is for this.
-const isDefault = (file: string): boolean => file.startsWith(join(homedir(), '.ssh/id_'));
+// ssh tries these keys by default (IdentityFile in ssh_config(5)), so they may be unrelated to this host.
+const isDefaultKey = (file: string): boolean => file.startsWith(join(homedir(), '.ssh/id_'));

@@ -1,105 +1,113 @@
-import { KonvergeError, unreachable } from '../../core/errors.ts';
+import { type Diagnostic, KonvergeError, unreachable } from '../../core/errors.ts';
 import { getOwn } from '../../core/objects.ts';
 import type { SshHost } from './host.ts';
 import { fingerprint, type HostKeyStatus, keyType } from './host-keys.ts';
 
-/** What is known of a login when it fails. */
+/** The state of a login at the time it failed. */
 export interface LoginAttempt {
-  /** the inventory's name, or `bastion …` */
+  /** The inventory name, or `bastion …`. */
   readonly name: string;
   readonly host: SshHost;
   readonly timeoutMs: number;
   readonly tried: readonly string[];
-  readonly leftOut: readonly string[];
-  /** the host key that was shown and what is thought of it */
-  readonly shown: { readonly key: Buffer; readonly verdict: HostKeyStatus } | undefined;
+  readonly skipped: readonly string[];
+  /** The key that the host presented and the result of verifying it. */
+  readonly hostKey: { readonly key: Buffer; readonly status: HostKeyStatus } | undefined;
 }
 
-/** Any failure on the way in, as an Unreachable that says how to mend it. */
-export function toLoginError(thrown: unknown, attempt: LoginAttempt): KonvergeError {
-  if (thrown instanceof KonvergeError) return thrown;
-  const { name, host, shown } = attempt;
-  const fail = (message: string, fix: string): KonvergeError =>
-    unreachable(`${name}: ${message}`, { place: { host: name }, fix, touched: false, cause: thrown });
-  if (shown !== undefined && shown.verdict.kind !== 'known') {
-    const refusal = keyRefusal(shown.key, shown.verdict, host);
-    if (refusal !== undefined) return fail(...refusal);
-  }
-  const { level, code, message } = partsOf(thrown);
-  const where = `${host.host} port ${host.port}`;
+/** Converts any login failure into an Unreachable error with a fix. */
+export function toLoginError(error: unknown, attempt: LoginAttempt): KonvergeError {
+  if (error instanceof KonvergeError) return error;
+  const { message, fix } = diagnoseHostKey(attempt) ?? diagnoseLogin(error, attempt);
+  return unreachable(`${attempt.name}: ${message}`, {
+    place: { host: attempt.name },
+    fix,
+    touched: false,
+    cause: error,
+  });
+}
+
+function diagnoseLogin(error: unknown, attempt: LoginAttempt): Diagnostic {
+  const { host, port } = attempt.host;
+  const { level, code, message } = parseError(error);
+  const endpoint = `${host} port ${port}`;
   if (level === 'client-authentication' || /too many authentication/i.test(message)) {
-    return fail(...loginRefusal(attempt));
+    return diagnoseAuthentication(attempt);
   }
-  if (isDroppedBeforeHandshake(thrown)) return fail(...hungUp(where));
+  if (isDroppedBeforeHandshake(error)) {
+    return {
+      message: `${endpoint} closed the connection`,
+      fix: 'after failed logins, wait ten minutes (PerSourcePenalties); otherwise check the sshd log for MaxStartups, fail2ban or hosts.deny',
+    };
+  }
   if (level === 'client-timeout' || code === 'ETIMEDOUT') {
-    return fail(
-      `${where} gave no answer within ${attempt.timeoutMs / 1000} s`,
-      'see that the host is up and that no firewall drops the packets; a slow host: its `patience` in hosts.ts',
-    );
+    return {
+      message: `${endpoint} did not respond within ${attempt.timeoutMs / 1000} s`,
+      fix: 'check that the host is up and that no firewall drops the packets; for a slow host, raise `timeoutMultiplier` in hosts.ts',
+    };
   }
-  const known = getOwn(socketFailures, code);
-  if (known !== undefined) return fail(known[0].replace('WHERE', where), known[1]);
-  if (level === 'agent') return fail(`the agent did not sign: ${message}`, 'see `ssh-add -l`, or name the key');
-  return fail(`${where} does not complete the login: ${message}`, `try by hand: ssh -v -p ${host.port} ${host.host}`);
+  const socketError = getOwn(socketErrors, code);
+  if (socketError !== undefined) return { message: socketError[0].replace('ENDPOINT', endpoint), fix: socketError[1] };
+  if (level === 'agent') {
+    return { message: `the SSH agent failed to sign: ${message}`, fix: 'check `ssh-add -l`, or set ssh.identity' };
+  }
+  return { message: `SSH login to ${endpoint} failed: ${message}`, fix: `test the login: ssh -v -p ${port} ${host}` };
 }
 
 /**
- * The server hung up before it said a word, as sshd does when too many log in at once (MaxStartups), and since OpenSSH 9.8 for up to
- * ten minutes to an address from which logins had failed (PerSourcePenalties).
+ * Returns whether the server closed the connection before the handshake. sshd does so when too many clients log in at
+ * once (MaxStartups) and, since OpenSSH 9.8, for up to ten minutes after failed logins (PerSourcePenalties).
  */
-export function isDroppedBeforeHandshake(thrown: unknown): boolean {
-  const { code, message } = partsOf(thrown);
+export function isDroppedBeforeHandshake(error: unknown): boolean {
+  const { code, message } = parseError(error);
   return /lost before handshake|No response from server/i.test(message) || code === 'ECONNRESET' || code === 'EPIPE';
 }
 
-const socketFailures: Readonly<Record<string, readonly [string, string]>> = {
-  ECONNREFUSED: ['WHERE refuses the connection', 'see that sshd runs there and that the port is right (ssh.port)'],
-  EHOSTUNREACH: ['there is no way to WHERE', 'see the route and that the host is up'],
-  ENETUNREACH: ['there is no way to WHERE', 'see the network of this machine'],
-  ENOTFOUND: ['the name in WHERE is not known', 'correct the address in the inventory, or the name service'],
-  EAI_AGAIN: ['the name in WHERE cannot be looked up now', 'see the name service of this machine'],
+const socketErrors: Readonly<Record<string, readonly [message: string, fix: string]>> = {
+  ECONNREFUSED: ['ENDPOINT refused the connection', 'check that sshd is running and that ssh.port is correct'],
+  EHOSTUNREACH: ['no route to ENDPOINT', 'check the route and that the host is up'],
+  ENETUNREACH: ['no route to ENDPOINT', "check the controller's network"],
+  ENOTFOUND: ['cannot resolve ENDPOINT: unknown host name', 'correct the address in the inventory or in DNS'],
+  EAI_AGAIN: ['cannot resolve ENDPOINT: temporary DNS failure', "check the controller's DNS resolver"],
 };
 
-function hungUp(where: string): [string, string] {
-  return [
-    `${where} hung up`,
-    'after logins that failed wait ten minutes (PerSourcePenalties), else see sshd’s log there: MaxStartups, fail2ban and hosts.deny hang up like this',
-  ];
-}
-
-function keyRefusal(key: Buffer, verdict: HostKeyStatus, host: SshHost): [string, string] | undefined {
-  const shown = `${keyType(key)} ${fingerprint(key)}`;
-  if (verdict.kind === 'revoked') {
-    return [`the host shows a revoked key, ${shown}`, 'give the host a new host key; do not log in to it before'];
+function diagnoseHostKey({ hostKey, host }: LoginAttempt): Diagnostic | undefined {
+  if (hostKey === undefined || hostKey.status.kind === 'known') return undefined;
+  const { key, status } = hostKey;
+  const presented = `${keyType(key)} ${fingerprint(key)}`;
+  if (status.kind === 'revoked') {
+    return { message: `the host key is revoked: ${presented}`, fix: 'replace the host key before connecting again' };
   }
-  if (verdict.kind === 'changed') {
-    return [
-      `THE HOST KEY HAS CHANGED: ${host.keyName} shows ${shown}, ${verdict.file} has another`,
-      `if the host was set up anew: ssh-keygen -R '${host.keyName}' -f ${verdict.file}; if not, somebody is in between`,
-    ];
+  if (status.kind === 'changed') {
+    return {
+      message: `THE HOST KEY HAS CHANGED: ${host.keyName} presented ${presented}, which differs from ${status.file}`,
+      fix: `if the host was reinstalled, run ssh-keygen -R '${host.keyName}' -f ${status.file}; otherwise suspect a man-in-the-middle attack`,
+    };
   }
   if (host.hostKeys === 'accept-new') return undefined;
   const port = host.port === 22 ? '' : `-p ${host.port} `;
-  return [
-    `the host key of ${host.keyName} is not known: ${shown}`,
-    `compare it with \`ssh-keygen -l -f /etc/ssh/ssh_host_…_key.pub\` on the host, then: ` +
+  return {
+    message: `the host key of ${host.keyName} is not known: ${presented}`,
+    fix:
+      'compare it with `ssh-keygen -l -f /etc/ssh/ssh_host_…_key.pub` on the host, then run ' +
       `ssh-keyscan ${port}${host.host} >>${host.knownHosts[0] ?? '~/.ssh/known_hosts'}; or set ssh.hostKeys: accept-new`,
-  ];
+  };
 }
 
-function loginRefusal({ host, tried, leftOut }: LoginAttempt): [string, string] {
-  const ways = tried.length === 0 ? 'there was nothing to log in with' : `tried: ${tried.join(', ')}`;
-  const rest = leftOut.length === 0 ? '' : `; left out: ${leftOut.join('; ')}`;
-  return [
-    `${host.user} is not let in (${ways}${rest})`,
-    `put the right key into the agent (ssh-add), or set ssh.user, ssh.identity or ssh.password; ` +
-      `on the host the key belongs into ~${host.user}/.ssh/authorized_keys`,
-  ];
+function diagnoseAuthentication({ host, tried, skipped }: LoginAttempt): Diagnostic {
+  const triedText = tried.length === 0 ? 'no credentials available' : `tried: ${tried.join(', ')}`;
+  const skippedText = skipped.length === 0 ? '' : `; skipped: ${skipped.join('; ')}`;
+  return {
+    message: `authentication failed for ${host.user} (${triedText}${skippedText})`,
+    fix:
+      'add the key to the agent (ssh-add), or set ssh.user, ssh.identity or ssh.password; ' +
+      `the public key must be in ~${host.user}/.ssh/authorized_keys on the host`,
+  };
 }
 
-function partsOf(thrown: unknown): { level: string; code: string; message: string } {
-  if (!(thrown instanceof Error)) return { level: '', code: '', message: String(thrown) };
-  const level = 'level' in thrown && typeof thrown.level === 'string' ? thrown.level : '';
-  const code = 'code' in thrown && typeof thrown.code === 'string' ? thrown.code : '';
-  return { level, code, message: thrown.message };
+function parseError(error: unknown): { level: string; code: string; message: string } {
+  if (!(error instanceof Error)) return { level: '', code: '', message: String(error) };
+  const level = 'level' in error && typeof error.level === 'string' ? error.level : '';
+  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
+  return { level, code, message: error.message };
 }

@@ -1,45 +1,48 @@
 import type { ClientChannel } from 'ssh2';
 import { connectionLost } from '../../core/errors.ts';
-import { createStreamWriter } from '../shell/pipe-writer.ts';
 import { type ConnectOptions, defaultConnectTimeoutMs, defaultKeepalive, type Target } from '../target.ts';
-import type { Channel, Dialer, ExitStatus, Transport } from '../transport.ts';
+import {
+  type Channel,
+  createStreamWriter,
+  type Dialer,
+  type ExitStatus,
+  outputGraceMs,
+  type Transport,
+} from '../transport.ts';
 import { logInWithRetry, openRoute } from './bastion.ts';
 import type { SshClient } from './client.ts';
 import { resolveSshHost } from './host.ts';
 
-/** Output that is still on its way when a program ends. */
-const lastWordsMs = 300;
-
-/** A way to `target` by SSH, with OpenSSH's settings for it, over its bastions. */
-export function createSshDialer(target: Target, { onHostKey: answered, ...usual }: ConnectOptions): Dialer {
-  const { name, ssh: settings, patience = 1 } = target;
-  const timeoutMs = (target.connectTimeoutMs ?? defaultConnectTimeoutMs) * patience;
-  const { intervalMs, count } = usual.keepalive ?? defaultKeepalive;
-  const options = { ...usual, keepalive: { intervalMs, count: count * patience } };
+/** Returns a dialer that connects to `target` with its OpenSSH settings, through its bastions if it has any. */
+export function createSshDialer(target: Target, { onHostKey, ...sharedOptions }: ConnectOptions): Dialer {
+  const { name, ssh: settings, timeoutMultiplier = 1 } = target;
+  const timeoutMs = (target.connectTimeoutMs ?? defaultConnectTimeoutMs) * timeoutMultiplier;
+  const { intervalMs, count } = sharedOptions.keepalive ?? defaultKeepalive;
+  const options = { ...sharedOptions, keepalive: { intervalMs, count: count * timeoutMultiplier } };
   return async () => {
     const host = await resolveSshHost(target.address, settings, options.sshConfig);
     const route = await openRoute(host, { name, timeoutMs, options, settings });
     try {
-      const client = await logInWithRetry({ name, host, timeoutMs, options, answered, openStream: route.openStream });
+      const client = await logInWithRetry({ name, host, timeoutMs, options, onHostKey, openStream: route.openStream });
       void client.lost.then(() => route.release());
-      return linkOver(client);
-    } catch (thrown) {
+      return createTransport(client);
+    } catch (error) {
       await route.release();
-      throw thrown;
+      throw error;
     }
   };
 }
 
-function linkOver({ client, lost, close }: SshClient): Transport {
+function createTransport({ client, lost, close }: SshClient): Transport {
   const exec = (command: string): Promise<Channel> =>
     new Promise((resolve, reject) => {
-      const gone = (cause: unknown): void => reject(connectionLost('the connection broke', { cause }));
-      void lost.then(gone);
+      const rejectAsLost = (cause: unknown): void => reject(connectionLost('connection lost', { cause }));
+      void lost.then(rejectAsLost);
       try {
-        client.exec(command, (error, channel) => (error === undefined ? resolve(pipeOf(channel)) : reject(error)));
-      } catch (thrown) {
-        // ssh2 throws, and calls nobody back, where the connection is gone already.
-        gone(thrown);
+        client.exec(command, (error, channel) => (error === undefined ? resolve(wrapChannel(channel)) : reject(error)));
+      } catch (error) {
+        // If the connection is already closed, ssh2 throws instead of calling back.
+        rejectAsLost(error);
       }
     });
   return { exec, lost, close };
@@ -50,20 +53,19 @@ interface Listeners {
   readonly stderr: (chunk: Buffer) => void;
 }
 
-function pipeOf(channel: ClientChannel): Channel {
-  let heard: Listeners | undefined;
+function wrapChannel(channel: ClientChannel): Channel {
+  let listeners: Listeners | undefined;
   channel.on('error', () => undefined);
-  // ssh2 says `exit` with null for a signal, and does not say it at all when the connection broke.
-  let end: ExitStatus = { code: null, signal: null };
+  // ssh2 emits 'exit' with a null code after a signal, and does not emit it if the connection is lost.
+  let status: ExitStatus = { code: null, signal: null };
   const closed = new Promise<ExitStatus>((resolve) => {
-    channel.on('close', () => resolve(end));
+    channel.on('close', () => resolve(status));
     channel.on('exit', (code: number | null, signal?: string) => {
-      end = { code, signal: signal ?? null };
-      // What the program started may keep its output, and so the channel, open for ever.
+      status = { code, signal: signal ?? null };
       setTimeout(() => {
         channel.close();
-        resolve(end);
-      }, lastWordsMs).unref();
+        resolve(status);
+      }, outputGraceMs).unref();
     });
   });
   return {
@@ -72,12 +74,12 @@ function pipeOf(channel: ClientChannel): Channel {
     end: () => channel.end(),
     destroy: () => channel.destroy(),
     listen(stdout, stderr) {
-      const isFirst = heard === undefined;
-      heard = { stdout, stderr };
+      const isFirst = listeners === undefined;
+      listeners = { stdout, stderr };
       if (!isFirst) return;
-      // Not before somebody listens: the first output may come in the same packet as the word that the channel is open.
-      channel.on('data', (chunk: Buffer) => heard?.stdout(chunk));
-      channel.stderr.on('data', (chunk: Buffer) => heard?.stderr(chunk));
+      // Subscribe only now: the first output can arrive in the same packet as the channel confirmation.
+      channel.on('data', (chunk: Buffer) => listeners?.stdout(chunk));
+      channel.stderr.on('data', (chunk: Buffer) => listeners?.stderr(chunk));
     },
   };
 }

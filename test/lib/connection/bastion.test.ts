@@ -14,14 +14,14 @@ let knownHosts: string;
 
 beforeAll(async () => {
   prepareMachine();
-  // One login at a time and no more: a connection for each host would be hung up on.
+  // Allow one login at a time, so that a connection per host would be dropped.
   bastion = await startSshd({ config: 'MaxStartups 1:100:1\nMaxSessions 1' });
   host = await startSshd();
   folder = mkdtempSync(join(tmpdir(), 'konverge-bastion-'));
   knownHosts = join(folder, 'known_hosts');
   const lines = [host, bastion].map(({ port, hostKey }) => `[127.0.0.1]:${port},[localhost]:${port} ${hostKey}\n`);
   writeFileSync(knownHosts, lines.join(''));
-  // the bastion lets the host's key in
+  // The bastion accepts the same client key as the host.
   writeFileSync(join(bastion.folder, 'authorized_keys'), readFileSync(`${host.key}.pub`));
 }, 300_000);
 afterAll(async () => {
@@ -33,35 +33,35 @@ const jump = (): string => `${users.plain}@127.0.0.1:${bastion.port}`;
 const logins = (): number => bastion.sessions().filter((pid) => pid > 0).length;
 
 describe('a bastion', () => {
-  it('is logged into once for many hosts, and left with the last of them', async () => {
+  it('is shared by many hosts and closed with the last session', async () => {
     const sessions = await Promise.all(
       Array.from({ length: 6 }, () => connect(host.target({ jump: jump(), knownHosts }))),
     );
-    // sshd has one process for the login and, for a user that is not root, one more that has given up its rights
+    // For a non-root login, sshd runs a privileged and an unprivileged process.
     await expect.poll(logins).toBe(2);
-    const answers = await Promise.all(sessions.map((each) => each.run([sh`echo $SSH_CONNECTION`])));
-    expect(answers.every(([result]) => result?.code === 0)).toBe(true);
-    await Promise.all(sessions.map((each) => each.close()));
+    const results = await Promise.all(sessions.map((session) => session.run([sh`echo $SSH_CONNECTION`])));
+    expect(results.every(([result]) => result?.code === 0)).toBe(true);
+    await Promise.all(sessions.map((session) => session.close()));
     await expect.poll(logins).toBe(0);
   });
 
-  it('that breaks is logged into again, once, for all questions', async () => {
+  it('is reconnected once for all pending probes', async () => {
     const sessions = await Promise.all(
       Array.from({ length: 3 }, () => connect(host.target({ jump: jump(), knownHosts }))),
     );
-    // Nobody has an answer before the bastion has broken, however long the machine takes to find its processes.
+    // No probe finishes before the bastion is killed, however long that takes.
     const broken = join(folder, 'broken');
-    const question = sh`while [ ! -e ${broken} ]; do sleep 0.1; done; echo answer`;
-    const asked = sessions.map((each) => each.run([question], { repeatable: true }));
+    const probe = sh`while [ ! -e ${broken} ]; do sleep 0.1; done; echo answer`;
+    const pending = sessions.map((session) => session.run([probe], { repeatable: true }));
     await sleep(100);
     for (const pid of bastion.sessions()) kill(pid);
     writeFileSync(broken, '');
-    expect((await Promise.all(asked)).map(([result]) => String(result?.stdout))).toEqual(Array(3).fill('answer\n'));
+    expect((await Promise.all(pending)).map(([result]) => String(result?.stdout))).toEqual(Array(3).fill('answer\n'));
     await expect.poll(logins, { timeout: 10_000 }).toBe(2);
-    await Promise.all(sessions.map((each) => each.close()));
+    await Promise.all(sessions.map((session) => session.close()));
   });
 
-  it('may stand behind another', async () => {
+  it('can be chained behind another', async () => {
     const chain = `${jump()},root@localhost:${host.port}`;
     const session = await connect(host.target({ jump: chain, knownHosts }));
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
@@ -70,7 +70,7 @@ describe('a bastion', () => {
     await expect.poll(() => host.sessions().length + logins()).toBe(0);
   });
 
-  it('comes from ssh_config too', async () => {
+  it('can be configured in ssh_config', async () => {
     const sshConfig = join(folder, 'config');
     writeFileSync(
       sshConfig,
@@ -84,15 +84,15 @@ Host 127.0.0.1\n ProxyJump gate\nHost *\n UserKnownHostsFile ${knownHosts}\n`,
     await session.close();
   });
 
-  it('that refuses us is named', async () => {
-    const refused = connect(host.target({ jump: `nobody-here@127.0.0.1:${bastion.port}`, knownHosts }));
+  it('is named in the error if it rejects the login', async () => {
+    const refused = connect(host.target({ jump: `no-such-user@127.0.0.1:${bastion.port}`, knownHosts }));
     await expect(refused).rejects.toMatchObject({
       code: 'Unreachable',
-      message: expect.stringMatching(/^bastion nobody-here@\[127.0.0.1\]:\d+: nobody-here is not let in/),
+      message: expect.stringMatching(/^bastion no-such-user@\[127.0.0.1\]:\d+: authentication failed for no-such-user/),
     });
   });
 
-  it('that cannot reach the host says so', async () => {
+  it('reports that it cannot reach the host', async () => {
     const port = await freePort();
     await expect(connect(host.target({ jump: jump(), port, knownHosts }))).rejects.toMatchObject({
       code: 'Unreachable',
@@ -102,10 +102,10 @@ Host 127.0.0.1\n ProxyJump gate\nHost *\n UserKnownHostsFile ${knownHosts}\n`,
     await expect.poll(logins).toBe(0);
   });
 
-  it('that leads back to itself is refused instead of waited for', async () => {
+  it('cycle is rejected instead of deadlocking', async () => {
     const sshConfig = join(folder, 'circle');
     writeFileSync(sshConfig, 'Host a\n ProxyJump b\nHost b\n ProxyJump a\n');
     const target = { name: 'n1', address: 'a', ssh: {}, become: { method: 'auto' } } as const;
-    await expect(connect(target, { sshConfig })).rejects.toThrow(/lead in a circle: b, a, b/);
+    await expect(connect(target, { sshConfig })).rejects.toThrow(/form a cycle: b, a, b/);
   });
 });

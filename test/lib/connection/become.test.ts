@@ -6,14 +6,14 @@ import { sh } from '../../../lib/script/sh.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 import { sudoRs } from './sudo-rs.ts';
 
-const right = secret(password);
+const correctPassword = secret(password);
 
 beforeAll(prepareMachine, 300_000);
 
 describe.each([
   { program: 'sudo', folder: () => '/usr/bin' },
   { program: 'sudo-rs', folder: sudoRs },
-])('becoming root by $program', ({ folder }) => {
+])('becoming root with $program', ({ folder }) => {
   let sshd: Sshd;
   beforeAll(async () => {
     sshd = await startSshd({ config: `SetEnv PATH=${folder()}:/usr/bin:/bin` });
@@ -21,22 +21,22 @@ describe.each([
   afterAll(() => sshd.remove());
 
   it.each([
-    ['root needs nothing', 'root', { method: 'auto' }, 'root'],
-    ['root does not need its sudo either', 'root', { method: 'sudo', password: right }, 'root'],
+    ['root, without sudo', 'root', { method: 'auto' }, 'root'],
+    ['root, with sudo configured', 'root', { method: 'sudo', password: correctPassword }, 'root'],
     ['sudo without a password', users.trusted, { method: 'auto' }, 'root'],
-    ['a password that sudo does not ask for', users.trusted, { method: 'sudo', password: right }, 'root'],
-    ['sudo with the password', users.asking, { method: 'auto', password: right }, 'root'],
-    ['none: the login user', users.plain, { method: 'none' }, users.plain],
-  ] as const)('%s', async (_, user, become, expected) => {
+    ['a password that sudo does not ask for', users.trusted, { method: 'sudo', password: correctPassword }, 'root'],
+    ['sudo with the password', users.asking, { method: 'auto', password: correctPassword }, 'root'],
+    ['method none, as the login user', users.plain, { method: 'none' }, users.plain],
+  ] as const)('opens a shell: %s', async (_, user, become, expected) => {
     const session = await connect(sshd.target({ user }, become));
-    const [who, seen, history] = await session.run([
+    const [identity, processes, home] = await session.run([
       sh`id -un; pwd; echo $LC_ALL`,
       sh`cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' ' '`,
       sh`echo "$HOME"`,
     ]);
-    expect(String(who?.stdout)).toBe(`${expected}\n/\nC\n`);
-    expect(String(seen?.stdout)).not.toContain('right-Horse');
-    expect(String(history?.stdout)).toBe(expected === 'root' ? '/root\n' : `/home/${expected}\n`);
+    expect(String(identity?.stdout)).toBe(`${expected}\n/\nC\n`);
+    expect(String(processes?.stdout)).not.toContain('right-Horse');
+    expect(String(home?.stdout)).toBe(expected === 'root' ? '/root\n' : `/home/${expected}\n`);
     await session.close();
   });
 
@@ -45,12 +45,18 @@ describe.each([
       'a wrong password',
       users.asking,
       { method: 'sudo', password: secret('wrong-Horse') },
-      /refused the password/,
+      /rejected the password/,
       /become.password/,
     ],
-    ['no password where one is wanted', users.asking, { method: 'auto' }, /wants a password/, /NOPASSWD/],
-    ['a user that may not', users.plain, { method: 'auto', password: right }, /does not allow/, /sudoers/],
-  ] as const)('%s is refused with what to do, and never hangs', async (_, user, become, message, fix) => {
+    ['a missing password', users.asking, { method: 'auto' }, /requires a password/, /NOPASSWD/],
+    [
+      'a user without sudo rights',
+      users.plain,
+      { method: 'auto', password: correctPassword },
+      /does not allow/,
+      /sudoers/,
+    ],
+  ] as const)('%s fails with a fix instead of hanging', async (_, user, become, message, fix) => {
     const failed = connect(sshd.target({ user }, become), { becomeTimeoutMs: 8000 });
     await expect(failed).rejects.toMatchObject({
       code: 'BecomeFailed',
@@ -60,22 +66,22 @@ describe.each([
   });
 });
 
-describe('a login that gives no root shell', () => {
+describe('a login without a root shell', () => {
   it.each([
     ['a menu in place of a shell', 'ForceCommand echo only menus here; exit 1', { said: 'only menus here' }],
     ['a server that opens no session', 'MaxSessions 0', { fix: expect.stringContaining('MaxSessions') }],
-  ])('%s is a host that cannot be reached, with what it said', async (_, config, details) => {
-    const own = await startSshd({ config });
-    const error = asKonvergeError(await connect(own.target()).catch((thrown: unknown) => thrown));
-    await own.remove();
+  ])('%s makes the host unreachable, with details', async (_, config, details) => {
+    const server = await startSshd({ config });
+    const error = asKonvergeError(await connect(server.target()).catch((reason: unknown) => reason));
+    await server.remove();
     expect(isUnreachable(error, 'n1')).toBe(true);
     expect(error).toMatchObject({ details: { ...details, touched: false } });
   });
 
-  it('of a sudo that says nothing is given up', async () => {
+  it('times out if sudo does not respond', async () => {
     const sshd = await startSshd();
     onTestFinished(() => sshd.remove());
-    const failed = connect(sshd.target({ user: users.asking }, { method: 'sudo', password: right }), {
+    const failed = connect(sshd.target({ user: users.asking }, { method: 'sudo', password: correctPassword }), {
       becomeTimeoutMs: 1,
     });
     await expect(failed).rejects.toMatchObject({

@@ -6,12 +6,12 @@ import { listConnectionSettings } from '../../../lib/connection/index.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import type { BecomeSettings, SshSettings } from '../../../lib/inventory/types.ts';
 
-// How a host is reached, as --show-vars shows it.
+// Tests the connection settings that --show-vars prints.
 
 let folder: string;
 let sshConfig: string;
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'konverge-way-'));
+  folder = mkdtempSync(join(tmpdir(), 'konverge-settings-'));
   sshConfig = join(folder, 'config');
   writeFileSync(
     sshConfig,
@@ -20,20 +20,20 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-async function shown(
+async function listSettings(
   address: string,
   ssh: SshSettings = {},
   become: BecomeSettings = { method: 'auto' },
   local = false,
 ) {
-  const way = await listConnectionSettings({ address, ssh, become, local }, { sshConfig });
-  return Object.fromEntries(way.map(({ path, value, origin }) => [path, `${value} (${origin})`]));
+  const settings = await listConnectionSettings({ address, ssh, become, local }, { sshConfig });
+  return Object.fromEntries(settings.map(({ path, value, origin }) => [path, `${value} (${origin})`]));
 }
 
-describe('what is said of a way', () => {
+describe('listConnectionSettings', () => {
   it.each([
     [
-      'nothing at all',
+      'the defaults',
       '10.0.0.1',
       {},
       {
@@ -46,7 +46,7 @@ describe('what is said of a way', () => {
       },
     ],
     [
-      'all by ssh_config',
+      'values from ssh_config',
       '10.0.0.2',
       {},
       {
@@ -58,36 +58,38 @@ describe('what is said of a way', () => {
       },
     ],
     [
-      'more by the inventory',
+      'inventory overrides',
       '10.0.0.2',
       { port: 22, user: 'me' },
       { 'ssh.port': '22 (inventory)', 'ssh.user': 'me (inventory)' },
     ],
-    ['another name', '10.0.0.1', { host: 'gate' }, { address: '10.0.0.1 (inventory)', 'ssh.host': 'gate (inventory)' }],
+    ['ssh.host', '10.0.0.1', { host: 'gate' }, { address: '10.0.0.1 (inventory)', 'ssh.host': 'gate (inventory)' }],
     ['a bastion', '10.0.0.1', { jump: 'me@gate:23' }, { 'ssh.jump': 'me@gate:23 (inventory)' }],
     ['no bastion', '10.0.0.2', { jump: 'none' }, { 'ssh.jump': 'none (inventory)' }],
     ['a key', '10.0.0.1', { identity: '/k' }, { 'ssh.identity': '/k (inventory)' }],
-  ])('%s', async (_, address, ssh, expected) => {
-    expect(await shown(address, ssh)).toMatchObject(expected);
+  ])('reports %s', async (_, address, ssh, expected) => {
+    expect(await listSettings(address, ssh)).toMatchObject(expected);
   });
 
-  it('who one becomes', async () => {
-    expect(await shown('10.0.0.1', {}, { method: 'sudo' })).toMatchObject({ 'become.method': 'sudo (inventory)' });
+  it('reports the become method', async () => {
+    expect(await listSettings('10.0.0.1', {}, { method: 'sudo' })).toMatchObject({
+      'become.method': 'sudo (inventory)',
+    });
   });
 
-  it('the machine itself is not reached by SSH', async () => {
-    const way = await shown('10.0.0.1', {}, { method: 'none' }, true);
-    expect(Object.keys(way)).toEqual(['address', 'local', 'become.method']);
+  it('lists no SSH settings for a local host', async () => {
+    const settings = await listSettings('10.0.0.1', {}, { method: 'none' }, true);
+    expect(Object.keys(settings)).toEqual(['address', 'local', 'become.method']);
   });
 
-  it('a password is there, and not shown', async () => {
-    const hidden = { password: secret('open-sesame'), passphrase: secret('shut-sesame') };
-    const way = await shown('10.0.0.1', hidden, { method: 'sudo', password: secret('more-sesame') });
-    expect(way).toMatchObject({
+  it('masks passwords and passphrases', async () => {
+    const secrets = { password: secret('open-sesame'), passphrase: secret('shut-sesame') };
+    const settings = await listSettings('10.0.0.1', secrets, { method: 'sudo', password: secret('more-sesame') });
+    expect(settings).toMatchObject({
       'ssh.password': '••••• (inventory)',
       'ssh.passphrase': '••••• (inventory)',
       'become.password': '••••• (inventory)',
     });
-    expect(JSON.stringify(way)).not.toContain('sesame');
+    expect(JSON.stringify(settings)).not.toContain('sesame');
   });
 });

@@ -11,14 +11,14 @@ beforeAll(() => prepareMachine(), 300_000);
 
 const marker = '0123456789abcdef'.repeat(2);
 
-/** One frame through a real shell, fed as the session feeds it. */
-function through(shell: readonly string[], scripts: readonly string[], stdin?: Buffer, stream?: Buffer) {
+/** Runs one frame in a real shell, the way a session does. */
+function runFrame(shell: readonly string[], scripts: readonly string[], stdin?: Buffer, stream?: Buffer) {
   return new Promise<readonly (readonly [number, string, string])[]>((resolve, reject) => {
-    const [command = 'sh', ...words] = shell;
-    const child = spawn(command, words, { detached: true });
+    const [command = 'sh', ...args] = shell;
+    const child = spawn(command, args, { detached: true });
     const done = (results: readonly CommandResult[]): void => {
       child.stdin.end();
-      resolve(results.map((each) => [each.code, String(each.stdout), String(each.stderr)]));
+      resolve(results.map((result) => [result.code, String(result.stdout), String(result.stderr)]));
     };
     const collector = createCollector({
       marker,
@@ -40,32 +40,35 @@ function through(shell: readonly string[], scripts: readonly string[], stdin?: B
   });
 }
 
-/** stdout and stderr, as they came. */
-async function chunksOf([command = 'sh', ...words]: readonly string[], text: string): Promise<readonly string[][]> {
-  const child = spawn(command, words);
-  const heard = [child.stdout, child.stderr].map((stream) => {
+/** Returns the chunks of stdout and of stderr as they arrived. */
+async function readChunks([command = 'sh', ...args]: readonly string[], text: string): Promise<readonly string[][]> {
+  const child = spawn(command, args);
+  const outputs = [child.stdout, child.stderr].map((stream) => {
     const chunks: string[] = [];
     stream.on('data', (chunk) => chunks.push(String(chunk)));
     return chunks;
   });
   child.stdin.end(text);
   await once(child, 'close');
-  return heard;
+  return outputs;
 }
 
 describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame in %s', (shell) => {
-  it('in packets prints the same bytes on both streams, all at once', async () => {
+  it('prints the same bytes when buffered, in one chunk per stream', async () => {
     const frame = buildFrame(marker, ["printf 'a\\0'; echo e >&2; sleep 0.2", 'if then', 'echo b; sleep 0.2; exit 7'], {
       kind: 'none',
     });
-    const [plain, gathered] = await Promise.all([chunksOf(shell, frame), chunksOf(shell, bufferFrameOutput(frame))]);
+    const [plain, buffered] = await Promise.all([
+      readChunks(shell, frame),
+      readChunks(shell, bufferFrameOutput(frame)),
+    ]);
     expect(plain[0]?.length).toBeGreaterThan(1);
-    expect(gathered).toEqual(plain.map((chunks) => [chunks.join('')]));
+    expect(buffered).toEqual(plain.map((chunks) => [chunks.join('')]));
   });
 
   it('isolates scripts, reads stdin, survives syntax errors', async () => {
     const scripts = ["cat; echo 'e' >&2", 'if then', 'exit 7', "printf '%s' \"it's\""];
-    const results = await through(shell, scripts, Buffer.from('in'));
+    const results = await runFrame(shell, scripts, Buffer.from('in'));
     expect(results[0]).toEqual([0, 'in', 'e\n']);
     expect(results[1]?.[0]).toBeGreaterThan(0);
     expect(results.slice(2)).toEqual([
@@ -74,55 +77,57 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame
     ]);
   });
 
-  it('reads streamed stdin exactly, though the script leaves most of it', async () => {
+  it('consumes exactly the streamed stdin, even if the script reads only part of it', async () => {
     const bytes = Buffer.alloc(200_000, 'exit 9\n');
     const stream = Buffer.concat([bytes, Buffer.from(`${marker}\n`)]);
-    expect(await through(shell, ['wc -c'], undefined, stream)).toEqual([
+    expect(await runFrame(shell, ['wc -c'], undefined, stream)).toEqual([
       [0, expect.stringMatching(/^\s*200000\n$/), ''],
     ]);
-    expect(await through(shell, ['head -c 4; exit 5', 'echo b'], undefined, stream)).toEqual([
+    expect(await runFrame(shell, ['head -c 4; exit 5', 'echo b'], undefined, stream)).toEqual([
       [5, 'exit', ''],
       [0, 'b\n', ''],
     ]);
   });
 
-  it('kills the command when the stream is cut, so that half a file is never taken for a whole one', async () => {
-    const cut = Buffer.concat([Buffer.alloc(100_000, 'x'), Buffer.alloc(marker.length + 1, 'y')]);
-    await expect(through(shell, ['cat >/dev/null; echo whole'], undefined, cut)).rejects.toThrow('the shell ended');
+  it('kills the command if streamed stdin is truncated', async () => {
+    const truncated = Buffer.concat([Buffer.alloc(100_000, 'x'), Buffer.alloc(marker.length + 1, 'y')]);
+    await expect(runFrame(shell, ['cat >/dev/null; echo whole'], undefined, truncated)).rejects.toThrow(
+      'the shell ended',
+    );
   });
 
-  it('runs nothing of a frame that is cut', async () => {
+  it('runs nothing if the frame is truncated', async () => {
     const text = buildFrame(marker, ['echo ran'], { kind: 'none' });
-    const [command = 'sh', ...words] = shell;
-    const said = await new Promise<string>((resolve) => {
-      const child = spawn(command, words);
+    const [command = 'sh', ...args] = shell;
+    const output = await new Promise<string>((resolve) => {
+      const child = spawn(command, args);
       let out = '';
       child.stdout.on('data', (chunk) => (out += String(chunk)));
       child.on('close', () => resolve(out));
       child.stdin.end(text.slice(0, -4));
     });
-    expect(said).toBe('');
+    expect(output).toBe('');
   });
 });
 
 describe('splitting', () => {
-  const text = `out${marker}:0;${marker.slice(0, 30)}no mark${marker}:go;${marker}:12;tail${marker.slice(0, 5)}`;
+  const text = `out${marker}:0;${marker.slice(0, 30)}no mark${marker}:go;${marker}:12;suffix${marker.slice(0, 5)}`;
 
-  it.each([1, 2, 3, 31, 32, 33, 1000])('finds the marks in chunks of %i bytes', (size) => {
-    const seen: string[] = [];
+  it.each([1, 2, 3, 31, 32, 33, 1000])('finds the markers in chunks of %i bytes', (size) => {
+    const parts: string[] = [];
     let bytes = '';
     const feed = splitAtMarkers(marker, {
-      bytes: (part) => (bytes += part.toString()),
-      mark: (tail) => {
-        seen.push(bytes, tail);
+      onBytes: (part) => (bytes += part.toString()),
+      onMarker: (suffix) => {
+        parts.push(bytes, suffix);
         bytes = '';
       },
     });
     for (let at = 0; at < text.length; at += size) feed(Buffer.from(text.slice(at, at + size)));
-    expect([...seen, bytes]).toEqual(['out', ':0', `${marker.slice(0, 30)}no mark`, ':go', '', ':12', 'tail']);
+    expect([...parts, bytes]).toEqual(['out', ':0', `${marker.slice(0, 30)}no mark`, ':go', '', ':12', 'tail']);
   });
 
-  it('makes whole lines of chunks that cut through characters', () => {
+  it('reassembles lines from chunks that split characters', () => {
     const lines: string[] = [];
     const { feed, flush } = splitLines((line) => lines.push(line));
     const bytes = Buffer.from('€uro\r\n\nzwölf\nrest');
@@ -132,7 +137,7 @@ describe('splitting', () => {
     expect(lines).toEqual(['€uro', '', 'zwölf', 'rest']);
   });
 
-  it('refuses an answer that makes no sense', () => {
+  it('fails on a malformed marker', () => {
     const errors: string[] = [];
     const collector = createCollector({
       marker,

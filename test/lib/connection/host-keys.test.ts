@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect } from '../../../lib/connection/index.ts';
 import {
   fingerprint,
@@ -40,16 +40,16 @@ const name = (): string => `[127.0.0.1]:${sshd.port}`;
 const attempt = async (ssh: SshSettings): Promise<void> => (await connect(sshd.target(ssh))).close();
 
 describe('host keys', () => {
-  it('an unknown one is refused, with its fingerprint and what to do', async () => {
-    const shown = publicKey(join(sshd.folder, 'host_ed25519')).split(' ')[1] ?? '';
+  it('an unknown key is refused, with its fingerprint and a fix', async () => {
+    const presented = publicKey(join(sshd.folder, 'host_ed25519')).split(' ')[1] ?? '';
     await expect(attempt({ knownHosts: join(folder, 'absent') })).rejects.toMatchObject({
       code: 'Unreachable',
-      message: `n1: the host key of ${name()} is not known: ssh-ed25519 ${fingerprint(Buffer.from(shown, 'base64'))}`,
+      message: `n1: the host key of ${name()} is not known: ssh-ed25519 ${fingerprint(Buffer.from(presented, 'base64'))}`,
       details: { fix: expect.stringContaining(`ssh-keyscan -p ${sshd.port} 127.0.0.1 >>${folder}/absent`) },
     });
   });
 
-  it('a changed one is refused whatever the policy, with the exact mend', async () => {
+  it('a changed key is refused under every policy, with the ssh-keygen command in the fix', async () => {
     const file = knownHosts(`${name()} ${publicKey(join(folder, 'other'))}\n`);
     for (const hostKeys of ['yes', 'accept-new'] as const) {
       await expect(attempt({ knownHosts: file, hostKeys })).rejects.toMatchObject({
@@ -61,21 +61,17 @@ describe('host keys', () => {
     expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(2);
   });
 
-  it.each(['ed25519', 'ecdsa', 'rsa'])('the one key that is known, %s, is the one that is asked for', async (type) => {
+  it.each(['ed25519', 'ecdsa', 'rsa'])('the known key type %s is negotiated', async (type) => {
     const file = knownHosts(`${name()} ${publicKey(join(sshd.folder, `host_${type}`))}\n`);
     await expect(attempt({ knownHosts: file })).resolves.toBeUndefined();
   });
 
-  it('the host is not asked to sign with its other keys', async () => {
-    const log = join(folder, 'sshd.log');
-    const talkative = await startSshd({ config: 'LogLevel DEBUG1', hostKeyTypes: ['ed25519', 'rsa'], log });
-    onTestFinished(() => talkative.remove());
-    const session = await connect(talkative.target());
+  it('additional keys that the server announces after login are not recorded', async () => {
+    const file = knownHosts(`${name()} ${sshd.hostKey}\n`);
+    const session = await connect(sshd.target({ knownHosts: file, hostKeys: 'accept-new' }));
     await session.run([sh`true`]);
     await session.close();
-    const said = readFileSync(log, 'utf8');
-    expect(said).toContain('server_input_channel_req');
-    expect(said).not.toContain('hostkeys-prove');
+    expect(readFileSync(file, 'utf8')).toBe(`${name()} ${sshd.hostKey}\n`);
   });
 
   it('a hashed name is found', async () => {
@@ -85,13 +81,13 @@ describe('host keys', () => {
     await attempt({ knownHosts: file });
   });
 
-  it('a revoked one is refused', async () => {
+  it('a revoked key is refused', async () => {
     const file = knownHosts(`${name()} ${sshd.hostKey}\n@revoked * ${sshd.hostKey}\n`);
-    await expect(attempt({ knownHosts: file })).rejects.toThrow(/shows a revoked key/);
-    await expect(attempt({ knownHosts: file, hostKeys: 'accept-new' })).rejects.toThrow(/shows a revoked key/);
+    await expect(attempt({ knownHosts: file })).rejects.toThrow(/host key is revoked/);
+    await expect(attempt({ knownHosts: file, hostKeys: 'accept-new' })).rejects.toThrow(/host key is revoked/);
   });
 
-  it('accept-new records an unknown one, once, and trusts nothing else afterwards', async () => {
+  it('accept-new records an unknown key once, with mode 0600', async () => {
     const file = join(folder, 'new', 'known_hosts');
     await attempt({ knownHosts: file, hostKeys: 'accept-new' });
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -102,7 +98,7 @@ describe('host keys', () => {
     expect(found.stdout).toContain(sshd.hostKey);
   });
 
-  it('accept-new hashes the name where ssh_config says so, and minds a last line without its end', async () => {
+  it('accept-new hashes the name if HashKnownHosts is set, and handles a missing final newline', async () => {
     const file = knownHosts('elsewhere ssh-ed25519 AAAA');
     const sshConfig = join(folder, 'hashing');
     writeFileSync(sshConfig, 'HashKnownHosts yes\nStrictHostKeyChecking accept-new\n');
@@ -111,15 +107,15 @@ describe('host keys', () => {
     await attempt({ knownHosts: file });
   });
 
-  it('a key of a login that fails is not recorded', async () => {
+  it('the key is not recorded if the login fails', async () => {
     const file = join(folder, 'unused');
     const ssh = { knownHosts: file, hostKeys: 'accept-new', identity: join(folder, 'other') } as const;
-    await expect(attempt(ssh)).rejects.toThrow(/is not let in/);
+    await expect(attempt(ssh)).rejects.toThrow(/authentication failed/);
     expect(() => statSync(file)).toThrow('ENOENT');
   });
 });
 
-describe('the pure parts', () => {
+describe('host key verification', () => {
   const key = (type: string, text: string, revoked = false): KnownKey => ({
     revoked,
     type,
@@ -128,15 +124,15 @@ describe('the pure parts', () => {
   });
 
   it.each([
-    ['nothing is known', [], 'new'],
-    ['the very key', [key('ssh-ed25519', 'shown')], 'known'],
-    ['another of its kind', [key('ssh-ed25519', 'other')], 'changed'],
-    ['only one of another kind', [key('ssh-rsa', 'other')], 'changed'],
-    ['it among others', [key('ssh-rsa', 'other'), key('ssh-ed25519', 'shown')], 'known'],
-    ['it, but revoked', [key('ssh-ed25519', 'shown'), key('ssh-ed25519', 'shown', true)], 'revoked'],
-    ['another one revoked', [key('ssh-ed25519', 'other', true)], 'new'],
-  ] as const)('judges when %s', (_, known, verdict) => {
-    expect(verifyHostKey(known, Buffer.from('shown')).kind).toBe(verdict);
+    ['no key', [], 'new'],
+    ['the same key', [key('ssh-ed25519', 'shown')], 'known'],
+    ['another key of the same type', [key('ssh-ed25519', 'other')], 'changed'],
+    ['only a key of another type', [key('ssh-rsa', 'other')], 'changed'],
+    ['the key among others', [key('ssh-rsa', 'other'), key('ssh-ed25519', 'shown')], 'known'],
+    ['the key, revoked', [key('ssh-ed25519', 'shown'), key('ssh-ed25519', 'shown', true)], 'revoked'],
+    ['another key, revoked', [key('ssh-ed25519', 'other', true)], 'new'],
+  ] as const)('classifies a key when known_hosts has %s', (_, known, status) => {
+    expect(verifyHostKey(known, Buffer.from('shown')).kind).toBe(status);
   });
 
   it('prefers the algorithms of known keys', () => {
@@ -149,7 +145,7 @@ describe('the pure parts', () => {
     expect(preferredAlgorithms([])).toHaveLength(6);
   });
 
-  it('reads what ssh-keygen -F prints', () => {
+  it('parses the output of ssh-keygen -F', () => {
     const text = `# Host h found: line 1
 h ssh-ed25519 AAAA comment
 # Host h found: line 2 CA

@@ -11,7 +11,7 @@ beforeAll(async () => {
   prepareMachine();
   sshd = await startSshd();
 }, 300_000);
-afterEach(() => Promise.all(open.splice(0).map((each) => each.close())));
+afterEach(() => Promise.all(open.splice(0).map((session) => session.close())));
 afterAll(() => sshd.remove());
 
 const connectTo = async (target = sshd.target(), options: ConnectOptions = {}): Promise<Session> => {
@@ -20,34 +20,37 @@ const connectTo = async (target = sshd.target(), options: ConnectOptions = {}): 
   return session;
 };
 
-/** A number of seconds that no other process sleeps, so that it can be found. */
+/** Unique sleep durations make the processes identifiable. */
 let next = 400_000 + (process.pid % 1000) * 100;
 const unique = (): number => next++;
 
-describe('after a timeout nothing runs on', () => {
+describe('a timeout', () => {
   it.each([
     ['root', { method: 'auto' }],
     [users.trusted, { method: 'sudo' }],
     [users.asking, { method: 'sudo', password: secret(password) }],
     [users.plain, { method: 'none' }],
-  ] as const)('as %s: children, background jobs, pipes, orphans, signals ignored', async (user, become) => {
-    const session = await connectTo(sshd.target({ user }, become));
-    const n = unique();
-    const script = sh`trap '' TERM INT HUP
+  ] as const)(
+    'as %s kills children, background jobs, pipelines and orphans that ignore signals',
+    async (user, become) => {
+      const session = await connectTo(sshd.target({ user }, become));
+      const n = unique();
+      const script = sh`trap '' TERM INT HUP
 sh -c 'sleep ${n} & sleep ${n}' &
 ( ( sleep ${n} & ) & )
 nohup sleep ${n} >/dev/null 2>&1 &
 sleep ${n} | cat
 echo unreachable`;
-    const failed = session.run([script], { timeoutMs: 800 }).catch((thrown: unknown) => thrown);
-    await expect.poll(() => findPids(`sleep ${n}`).length).toBe(5);
-    expect(await failed).toMatchObject({ code: 'TimedOut', message: 'n1: no end within 0.8 s' });
-    expect(isRunning(`sleep ${n}`)).toBe(false);
-    const [result] = await session.run([sh`echo again`]);
-    expect(String(result?.stdout)).toBe('again\n');
-  });
+      const failed = session.run([script], { timeoutMs: 800 }).catch((error: unknown) => error);
+      await expect.poll(() => findPids(`sleep ${n}`).length).toBe(5);
+      expect(await failed).toMatchObject({ code: 'TimedOut', message: 'n1: command timed out after 0.8 s' });
+      expect(isRunning(`sleep ${n}`)).toBe(false);
+      const [result] = await session.run([sh`echo again`]);
+      expect(String(result?.stdout)).toBe('again\n');
+    },
+  );
 
-  it('even when the host opens one channel only', async () => {
+  it('kills the command even with MaxSessions 1', async () => {
     const strict = await startSshd({ config: 'MaxSessions 1' });
     const session = await connectTo(strict.target());
     const n = unique();
@@ -58,7 +61,7 @@ echo unreachable`;
     await strict.remove();
   });
 
-  it('and the time that a call waits for its turn does not count', async () => {
+  it('does not count time spent in the queue', async () => {
     const session = await connectTo();
     const slow = session.run([sh`sleep 0.8`]);
     const [result] = await session.run([sh`echo in time`], { timeoutMs: 700 });
@@ -68,13 +71,13 @@ echo unreachable`;
 });
 
 describe('interrupt', () => {
-  it('stops what runs, rejects it, and leaves what is queued', async () => {
+  it('kills and rejects the running call, and keeps queued calls', async () => {
     const session = await connectTo();
     const n = unique();
     const running = session.run([sh`sleep ${n}`]);
     const queued = session.run([sh`echo queued`]);
     await expect.poll(() => isRunning(`sleep ${n}`)).toBe(true);
-    const outcome = running.catch((thrown: unknown) => thrown);
+    const outcome = running.catch((error: unknown) => error);
     await session.interrupt();
     expect(isRunning(`sleep ${n}`)).toBe(false);
     expect(await outcome).toMatchObject({ code: 'Interrupted' });
@@ -87,10 +90,10 @@ describe('interrupt', () => {
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
   });
 
-  it('comes with close: nothing is left behind', async () => {
+  it('is implied by close, which leaves no process running', async () => {
     const session = await connect(sshd.target());
     const n = unique();
-    const outcome = session.run([sh`sleep ${n}`]).catch((thrown: unknown) => thrown);
+    const outcome = session.run([sh`sleep ${n}`]).catch((error: unknown) => error);
     await expect.poll(() => isRunning(`sleep ${n}`)).toBe(true);
     await session.close();
     expect(await outcome).toMatchObject({ code: 'Interrupted' });

@@ -19,7 +19,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** `K0` … `K2` stand for keys. */
+/** Writes a known_hosts file, replacing `K0` to `K2` with keys. */
 function knownHosts(text: string): string {
   const file = join(folder, `known_hosts${files++}`);
   writeFileSync(
@@ -29,41 +29,41 @@ function knownHosts(text: string): string {
   return file;
 }
 
-const inWords = (found: readonly KnownKey[]): readonly string[] =>
-  found.map(({ revoked, type, blob }) => `${revoked} ${type} ${fingerprint(blob)}`);
+const describeKeys = (knownKeys: readonly KnownKey[]): readonly string[] =>
+  knownKeys.map(({ revoked, type, blob }) => `${revoked} ${type} ${fingerprint(blob)}`);
 
 const names = ['a', 'A', 'b', 'ab', '[a]:2222', '10.0.0.1', '10.0.0.10', 'a.example'];
 
 it.each([
   ['names and addresses', 'a K0\nb,10.0.0.1 K1\nab K2\na K1\n10.0.0.10 K2', 6],
   ['ports', '[a]:2222 K0\n[a]:22222 K1\n', 1],
-  ['capitals', 'A.Example,B K0\n', 2],
+  ['upper case', 'A.Example,B K0\n', 2],
   ['a name twice', 'b,b K0\n', 1],
-  ['blanks, tabs and the line ends of Windows', '\n  b K0\r\n\tab\tK1\r\n \n', 2],
+  ['spaces, tabs and CRLF', '\n  b K0\r\n\tab\tK1\r\n \n', 2],
   ['comments', '# b K0\n #b K1\n# what? *\nb K2 of *!\n', 1],
   ['markers', '@revoked b K0\n@cert-authority b K1\nb K2\n', 2],
-  ['a marker that is none', '@what b K0\n', 0],
-  ['lines that end early', 'b\nb ssh-ed25519\n@revoked\nab K0\n', 1],
-  ['a kind of key that is none', 'b ssh-what AAAA\nab K0\n', 1],
+  ['an unknown marker', '@what b K0\n', 0],
+  ['truncated lines', 'b\nb ssh-ed25519\n@revoked\nab K0\n', 1],
+  ['an unknown key type', 'b ssh-what AAAA\nab K0\n', 1],
   ['patterns', '10.0.0.* K0\n?b K1\n', 3],
-  ['an exception', 'b,!b K0\nab K1\n', 1],
-])('finds what ssh-keygen finds: %s', async (_, text, least) => {
+  ['a negated pattern', 'b,!b K0\nab K1\n', 1],
+])('finds the same keys as ssh-keygen: %s', async (_, text, minMatches) => {
   const file = knownHosts(text);
-  const theirs = names.map((name) =>
+  const expected = names.map((name) =>
     parseKnownKeys(spawnSync('ssh-keygen', ['-F', name, '-f', file], { encoding: 'utf8' }).stdout, file),
   );
-  expect(theirs.flat().length).toBeGreaterThanOrEqual(least);
-  const ours = await Promise.all(names.map((name) => lookUpHostKeys(name, [file])));
-  expect(ours.map(inWords)).toEqual(theirs.map(inWords));
+  expect(expected.flat().length).toBeGreaterThanOrEqual(minMatches);
+  const actual = await Promise.all(names.map((name) => lookUpHostKeys(name, [file])));
+  expect(actual.map(describeKeys)).toEqual(expected.map(describeKeys));
 });
 
-it('sees what is written to the file meanwhile', async () => {
+it('finds a key that is appended after the first lookup', async () => {
   const file = knownHosts('a K0\n');
   expect(await lookUpHostKeys('b', [file])).toEqual([]);
   appendFileSync(file, `b ${keys[1]}\n`);
   expect(await lookUpHostKeys('b', [file])).toMatchObject([{ type: 'ecdsa-sha2-nistp256' }]);
 });
 
-it('a file that is not there, a folder and a path through a file know nothing', async () => {
+it('a missing file, a directory and an invalid path yield no keys', async () => {
   expect(await lookUpHostKeys('a', [join(folder, 'none'), folder, join(folder, 'key0/x')])).toEqual([]);
 });

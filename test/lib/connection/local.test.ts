@@ -8,19 +8,19 @@ import { spawnLocalCommand } from '../../../lib/connection/local-transport.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { findPids, isRunning, kill } from '../../support/sshd.ts';
 
-describe('a session with the controller itself', () => {
-  it('runs scripts like any other', async () => {
+describe('a local session', () => {
+  it('runs scripts like an SSH session', async () => {
     const session = await connectLocal({ name: 'controller' });
     expect(session.host).toBe('controller');
     const results = await session.run([sh`cat; echo err >&2; exit 3`, sh`pwd`], { stdin: Buffer.from('in\0') });
-    expect(results.map((each) => [each.code, String(each.stdout), String(each.stderr)])).toEqual([
+    expect(results.map((result) => [result.code, String(result.stdout), String(result.stderr)])).toEqual([
       [3, 'in\0', 'err\n'],
       [0, '/\n', ''],
     ]);
     await session.close();
   });
 
-  it('stops what timed out, and nothing else', async () => {
+  it('kills a command that times out, and stays usable', async () => {
     const session = await connectLocal();
     await expect(session.run([sh`sleep 27.18 & sleep 27.18`], { timeoutMs: 200 })).rejects.toMatchObject({
       code: 'TimedOut',
@@ -30,7 +30,7 @@ describe('a session with the controller itself', () => {
     await session.close();
   });
 
-  it('gets a new shell when the old one dies, though something keeps its output open', async () => {
+  it('replaces a dead shell even if a child keeps its output open', async () => {
     const session = await connectLocal();
     await expect(session.run([sh`sleep 27.18 & kill -9 $$`])).rejects.toMatchObject({ code: 'ConnectionLost' });
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
@@ -40,7 +40,7 @@ describe('a session with the controller itself', () => {
 
   it('stops on interrupt', async () => {
     const session = await connectLocal();
-    const outcome = session.run([sh`sleep 27.19`]).catch((thrown: unknown) => thrown);
+    const outcome = session.run([sh`sleep 27.19`]).catch((error: unknown) => error);
     await sleep(50);
     await session.interrupt();
     expect(await outcome).toMatchObject({ code: 'Interrupted' });
@@ -49,15 +49,15 @@ describe('a session with the controller itself', () => {
   });
 });
 
-it('programs start although the folder in which the first one started is gone', async () => {
-  const ended = async () => (await (await spawnLocalCommand('exit 3')).closed).code;
+it('local commands start after the working directory was deleted', async () => {
+  const runCommand = async () => (await (await spawnLocalCommand('exit 3')).closed).code;
   const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'konverge-gone-'))];
   process.chdir(folder);
   try {
-    expect(await ended()).toBe(3);
+    expect(await runCommand()).toBe(3);
   } finally {
     process.chdir(before);
     rmdirSync(folder);
   }
-  expect(await ended()).toBe(3);
+  expect(await runCommand()).toBe(3);
 });

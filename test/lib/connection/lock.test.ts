@@ -24,27 +24,27 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('the lock of a host', () => {
-  it('is held by one session, named, until that ends; no command inherits it', async () => {
+describe('the host lock', () => {
+  it('is held by one named session until it closes, and is not inherited by commands', async () => {
     const holder = "alice@laptop, playbooks/site.ts, since 12:00 ('quoted')";
     await first.lock(holder);
     await first.lock(holder);
     await expect(second.lock('bob')).rejects.toMatchObject({
       code: 'Refused',
-      message: `n1: another run works on this host: ${holder}`,
+      message: `n1: locked by another run: ${holder}`,
       details: { said: holder, fix: expect.stringContaining(`fuser ${folder}/lock`) },
     });
-    const [own, fed] = await first.run([sh`ls -l /proc/self/fd; cat`, sh`ls -l /proc/self/fd`], {
+    const [withStdin, withoutStdin] = await first.run([sh`ls -l /proc/self/fd; cat`, sh`ls -l /proc/self/fd`], {
       stdin: Buffer.alloc(40_000),
     });
-    expect(String(own?.stdout) + String(fed?.stdout)).not.toContain('lock');
+    expect(String(withStdin?.stdout) + String(withoutStdin?.stdout)).not.toContain('lock');
     await first.run([sh`nohup sleep 2 >/dev/null 2>&1 &`]);
     await first.close();
     await second.lock('bob');
     expect(String((await second.run([sh`cat ${join(folder, 'lock')}`]))[0]?.stdout)).toBe('bob\n');
   });
 
-  it('outlives a timeout: it is taken again with the new shell', async () => {
+  it('is reacquired by the new shell after a timeout', async () => {
     await expect(second.run([sh`sleep 5`], { timeoutMs: 100 })).rejects.toMatchObject({ code: 'TimedOut' });
     await second.run([sh`true`]);
     const third = await connectLocal({ lockFile: join(folder, 'lock') });
@@ -52,22 +52,22 @@ describe('the lock of a host', () => {
     await third.close();
   });
 
-  it('needs a file that can be written', async () => {
+  it('is refused if the lock file is not writable', async () => {
     const session = await connect(sshd.target({ user: users.plain }, { method: 'none' }), { lockFile: '/root/lock' });
     await expect(session.lock('me')).rejects.toMatchObject({
       code: 'Refused',
-      message: 'n1: the lock file /root/lock cannot be written',
+      message: 'n1: cannot write the lock file /root/lock',
     });
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
     await session.close();
   });
 
   it.each([
-    ['missing\n', 'there is no flock', 'install util-linux on the host'],
-    ['busy\n', 'it did not give its name', 'wait until that run has ended'],
-  ])('explains %j', (said, words, fix) => {
-    const refusal = parseLockResult('n1', '/run/lock', said);
-    expect(refusal?.message).toContain(words);
+    ['missing\n', 'flock is not installed', 'install util-linux on the host'],
+    ['busy\n', 'unknown holder', 'fuser /run/lock'],
+  ])('explains %j', (output, message, fix) => {
+    const refusal = parseLockResult('n1', '/run/lock', output);
+    expect(refusal?.message).toContain(message);
     expect(refusal?.details.fix).toContain(fix);
   });
 });

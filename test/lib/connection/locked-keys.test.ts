@@ -40,7 +40,7 @@ afterAll(async () => {
 });
 
 let configs = 0;
-function configOf(text: string): string {
+function writeConfig(text: string): string {
   const file = join(folder, `config${configs++}`);
   writeFileSync(file, text);
   return file;
@@ -51,63 +51,63 @@ const target = (ssh: SshSettings = {}, address = 'h.example'): Target => ({
   ssh,
   become: { method: 'none' },
 });
-const filesOf = async (targets: readonly Target[], config = ''): Promise<readonly string[]> =>
-  (await findLockedKeys(targets, { sshConfig: configOf(config) })).map(({ file }) => file.replace(`${folder}/`, ''));
-const inAgent = (key: string): void => {
+const findLockedFiles = async (targets: readonly Target[], config = ''): Promise<readonly string[]> =>
+  (await findLockedKeys(targets, { sshConfig: writeConfig(config) })).map(({ file }) => file.replace(`${folder}/`, ''));
+const addToAgent = (key: string): void => {
   process.env['SSH_AUTH_SOCK'] = agent.socket;
   expect(spawnSync('ssh-add', ['-q', key], { env: process.env }).status).toBe(0);
 };
 
-it('names each encrypted key once, of the inventory, of ssh_config and of bastions', async () => {
+it('lists each encrypted key once, from the inventory, ssh_config and bastions', async () => {
   const identity = join(folder, 'locked');
-  expect(await filesOf([target({ identity }), target({ identity }, 'other')])).toEqual(['locked']);
-  expect(await filesOf([target()], `IdentityFile ${folder}/pem\nIdentityFile ${folder}/open`)).toEqual(['pem']);
+  expect(await findLockedFiles([target({ identity }), target({ identity }, 'other')])).toEqual(['locked']);
+  expect(await findLockedFiles([target()], `IdentityFile ${folder}/pem\nIdentityFile ${folder}/open`)).toEqual(['pem']);
   const bastions = `Host jump\n IdentityFile ${folder}/pem\n ProxyJump none\nHost *\n IdentityFile ${folder}/open`;
-  expect(await filesOf([target({ jump: 'jump' })], bastions)).toEqual(['pem']);
-  expect(await filesOf([target({ jump: 'one,jump' })], bastions)).toEqual(['pem']);
+  expect(await findLockedFiles([target({ jump: 'jump' })], bastions)).toEqual(['pem']);
+  expect(await findLockedFiles([target({ jump: 'one,jump' })], bastions)).toEqual(['pem']);
 });
 
-it('ends where bastions lead in a circle', async () => {
+it('terminates on a bastion cycle', async () => {
   const config = `Host a\n ProxyJump b\nHost b\n ProxyJump a\nHost *\n IdentityFile ${folder}/locked`;
-  expect(await filesOf([target({}, 'a')], config)).toEqual(['locked']);
+  expect(await findLockedFiles([target({}, 'a')], config)).toEqual(['locked']);
 });
 
-it('asks for none that somebody else can open', async () => {
+it('omits keys that need no prompt', async () => {
   const identity = join(folder, 'locked');
-  expect(await filesOf([target({ identity, passphrase: secret('open-sesame') })])).toEqual([]);
-  expect(await filesOf([target({ identity, password: secret('of-the-login') })])).toEqual([]);
-  expect(await filesOf([target({ identity: join(folder, 'open') })])).toEqual([]);
-  expect(await filesOf([target({ identity: '/nowhere' })])).toEqual([]);
-  inAgent(sshd.key);
-  // The agent has this key; another one in it is of no use.
-  expect(await filesOf([target({ identity })])).toEqual([]);
-  expect(await filesOf([target({ identity: join(folder, 'pem') })])).toEqual(['pem']);
+  expect(await findLockedFiles([target({ identity, passphrase: secret('open-sesame') })])).toEqual([]);
+  expect(await findLockedFiles([target({ identity, password: secret('of-the-login') })])).toEqual([]);
+  expect(await findLockedFiles([target({ identity: join(folder, 'open') })])).toEqual([]);
+  expect(await findLockedFiles([target({ identity: '/nowhere' })])).toEqual([]);
+  addToAgent(sshd.key);
+  // The agent holds this key, but not the next one.
+  expect(await findLockedFiles([target({ identity })])).toEqual([]);
+  expect(await findLockedFiles([target({ identity: join(folder, 'pem') })])).toEqual(['pem']);
 });
 
-it('passes over ssh’s own keys where there is another way', async () => {
+it('skips the default keys if another credential is available', async () => {
   const home = join(folder, '.ssh/id_ed25519');
-  const config = (more: string) => `IdentityFile ${home}\n${more}`;
+  const config = (extraLines: string) => `IdentityFile ${home}\n${extraLines}`;
   spawnSync('install', ['-D', '-m', '600', join(folder, 'locked'), home]);
-  const outer = process.env['HOME'];
+  const originalHome = process.env['HOME'];
   process.env['HOME'] = folder;
   try {
-    expect(await filesOf([target()], config(''))).toEqual(['.ssh/id_ed25519']);
-    expect(await filesOf([target()], config(`IdentityFile ${folder}/open`))).toEqual([]);
-    inAgent(join(folder, 'open'));
-    expect(await filesOf([target()], config(''))).toEqual([]);
+    expect(await findLockedFiles([target()], config(''))).toEqual(['.ssh/id_ed25519']);
+    expect(await findLockedFiles([target()], config(`IdentityFile ${folder}/open`))).toEqual([]);
+    addToAgent(join(folder, 'open'));
+    expect(await findLockedFiles([target()], config(''))).toEqual([]);
   } finally {
-    process.env['HOME'] = outer;
+    process.env['HOME'] = originalHome;
   }
 });
 
-it.each(['locked', 'pem'])('%s: knows the right passphrase from a wrong one', async (name) => {
-  const [key] = await findLockedKeys([target({ identity: join(folder, name) })], { sshConfig: configOf('') });
+it.each(['locked', 'pem'])('%s: accepts only the correct passphrase', async (name) => {
+  const [key] = await findLockedKeys([target({ identity: join(folder, name) })], { sshConfig: writeConfig('') });
   expect(await key?.acceptsPassphrase(secret('open-sesame'))).toBe(true);
   expect(await key?.acceptsPassphrase(secret('open-sesam'))).toBe(false);
   expect(await key?.acceptsPassphrase(secret(''))).toBe(false);
 });
 
-it('logs in with the passphrase of the inventory, and says when it is wrong', async () => {
+it('logs in with the inventory passphrase, and reports a wrong one', async () => {
   const identity = join(folder, 'locked');
   const session = await connect(sshd.target({ identity, passphrase: secret('open-sesame') }));
   const [result] = await session.run([sh`id -un`]);
@@ -115,6 +115,6 @@ it('logs in with the passphrase of the inventory, and says when it is wrong', as
   expect(String(result?.stdout)).toBe('root\n');
   await expect(connect(sshd.target({ identity, passphrase: secret('wrong-canary') }))).rejects.toMatchObject({
     code: 'Unreachable',
-    message: `the passphrase that was given does not open the key file ${identity}`,
+    message: `incorrect passphrase for the key file ${identity}`,
   });
 });

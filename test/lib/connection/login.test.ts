@@ -47,32 +47,32 @@ const attempt = async (target: Target, options: ConnectOptions = {}): Promise<st
   await session.close();
   return String(result?.stdout).trim();
 };
-/** What ssh_config alone knows. */
+/** Returns a target without inventory settings. */
 const bare = (address: string): Target => ({ name: 'n1', address, ssh: {}, become: { method: 'none' } });
 
 describe('logging in', () => {
-  it('with ssh_config alone: HostName, Port, User, IdentityFile', async () => {
+  it('uses HostName, Port, User and IdentityFile from ssh_config', async () => {
     const text = `Host alias\n HostName 127.0.0.1\n Port ${sshd.port}\n User ${users.plain}\n IdentityFile ${sshd.key}`;
     expect(await attempt(bare('alias'), { sshConfig: config(`${text}\nHost *`) })).toBe(users.plain);
   });
 
-  it('with explicit settings over ssh_config’s', async () => {
+  it('prefers inventory settings to ssh_config', async () => {
     const sshConfig = config(`Host 127.0.0.1\n Port 1\n User nobody\n IdentityFile /nowhere\nHost *`);
     expect(await attempt(sshd.target(), { sshConfig })).toBe('root');
   });
 
-  it('as root where nothing names a user', async () => {
+  it('defaults to root', async () => {
     const sshConfig = config(`Port ${sshd.port}\nIdentityFile ${sshd.key}`);
     expect(await attempt(bare('127.0.0.1'), { sshConfig })).toBe('root');
   });
 
-  it('with a password', async () => {
+  it('uses a password', async () => {
     const sshConfig = config('');
     const ssh = { port: sshd.port, user: users.asking, password: secret(password) };
     expect(await attempt({ ...bare('127.0.0.1'), ssh }, { sshConfig })).toBe(users.asking);
   });
 
-  it('with the agent, of the environment or of ssh_config; one that is dead is passed over', async () => {
+  it('uses the agent from the environment or ssh_config, and skips a dead one', async () => {
     const socket = join(folder, 'agent');
     const started = spawnSync('ssh-agent', ['-s', '-a', socket], { encoding: 'utf8' });
     const pid = Number(/SSH_AGENT_PID=(\d+)/.exec(started.stdout)?.[1]);
@@ -84,72 +84,74 @@ describe('logging in', () => {
     expect(await attempt(target, { sshConfig: config('') })).toBe('root');
     kill(pid);
     expect(await attempt(target, { sshConfig: config(`IdentityFile ${sshd.key}`) })).toBe('root');
-    await expect(attempt(target, { sshConfig: config('') })).rejects.toThrow(/agent at .* does not answer/);
+    await expect(attempt(target, { sshConfig: config('') })).rejects.toThrow(/agent at .* is not responding/);
   });
 
-  it('with an encrypted key, if somebody knows its passphrase', async () => {
+  it('uses an encrypted key if the passphrase is provided', async () => {
     const target = sshd.target({ identity: join(folder, 'locked') });
-    const asked: string[] = [];
+    const prompted: string[] = [];
     const askPassphrase = (file: string): Promise<ReturnType<typeof secret<string>>> => {
-      asked.push(file);
+      prompted.push(file);
       return Promise.resolve(secret('open-sesame'));
     };
     expect(await attempt(target, { askPassphrase })).toBe('root');
-    expect(asked).toEqual([join(folder, 'locked')]);
+    expect(prompted).toEqual([join(folder, 'locked')]);
     await expect(attempt(target)).rejects.toMatchObject({
       code: 'Unreachable',
       message: expect.stringMatching(/locked is encrypted and no passphrase/),
-      details: { fix: `put it into the agent: ssh-add ${join(folder, 'locked')}` },
+      details: { fix: `add it to the agent: ssh-add ${join(folder, 'locked')}` },
     });
   });
 
-  it('an encrypted key is opened once for all hosts, and by its own passphrase alone', async () => {
-    const keyBy = async (word: string): Promise<unknown> => {
-      const settings = { identity: join(folder, 'locked'), passphrase: secret(word) };
+  it('decrypts a key once for all hosts, and only with the correct passphrase', async () => {
+    const loadKey = async (passphrase: string): Promise<unknown> => {
+      const settings = { identity: join(folder, 'locked'), passphrase: secret(passphrase) };
       const { usable } = await loadCredentials(buildSshHost(parseSettings('hostname h'), settings, 'me'), {});
       return usable.map(({ method }) => method.type === 'publickey' && method.key)[0];
     };
-    const key = await keyBy('open-sesame');
+    const key = await loadKey('open-sesame');
     expect(key).toMatchObject({ type: 'ssh-ed25519' });
-    expect(await keyBy('open-sesame')).toBe(key);
-    await expect(keyBy('another-word')).rejects.toThrow('does not open the key file');
+    expect(await loadKey('open-sesame')).toBe(key);
+    await expect(loadKey('another-word')).rejects.toThrow('incorrect passphrase');
   });
 
-  it('fails with all that was tried and what was left out', async () => {
+  it('lists the tried and skipped credentials on failure', async () => {
     const ssh = { identity: join(folder, 'stranger'), password: secret('wrong-password') };
     const sshConfig = config(`IdentityFile ${join(folder, 'locked')}`);
     await expect(attempt(sshd.target(ssh), { sshConfig })).rejects.toMatchObject({
       code: 'Unreachable',
-      message: expect.stringMatching(/^n1: root is not let in \(tried: key .*stranger, password; left out: .*locked/),
+      message: expect.stringMatching(
+        /^n1: authentication failed for root \(tried: key .*stranger, password; skipped: .*locked/,
+      ),
       details: { fix: expect.stringContaining('~root/.ssh/authorized_keys'), touched: false, place: { host: 'n1' } },
     });
     const absent = attempt(sshd.target({ identity: join(folder, 'absent') }));
     await expect(absent).rejects.toMatchObject({ details: { fix: expect.stringContaining('ssh.identity') } });
   });
 
-  it('fails at once at a port where nobody listens', async () => {
+  it('fails immediately on a closed port', async () => {
     const port = await freePort();
     await expect(attempt(sshd.target({ port }))).rejects.toMatchObject({
       code: 'Unreachable',
-      message: `n1: 127.0.0.1 port ${port} refuses the connection`,
-      details: { fix: expect.stringContaining('sshd runs') },
+      message: `n1: 127.0.0.1 port ${port} refused the connection`,
+      details: { fix: expect.stringContaining('ssh.port') },
     });
   });
 
-  it('fails in time at a host that says nothing, and at one that hangs up', async () => {
-    const mute = createServer(() => undefined);
-    const rude = createServer((socket) => socket.destroy());
+  it('fails on a silent server and on one that closes the connection', async () => {
+    const silentServer = createServer(() => undefined);
+    const closingServer = createServer((socket) => socket.destroy());
     const ports = [await freePort(), await freePort()];
-    mute.listen(ports[0], '127.0.0.1');
-    rude.listen(ports[1], '127.0.0.1');
+    silentServer.listen(ports[0], '127.0.0.1');
+    closingServer.listen(ports[1], '127.0.0.1');
     const target = (port = 0): Target => ({ ...sshd.target({ port }), connectTimeoutMs: 300 });
-    await expect(attempt(target(ports[0]))).rejects.toThrow(`port ${ports[0]} gave no answer within 0.3 s`);
-    await expect(attempt(target(ports[1]))).rejects.toThrow(`port ${ports[1]} hung up`);
-    mute.close();
-    rude.close();
+    await expect(attempt(target(ports[0]))).rejects.toThrow(`port ${ports[0]} did not respond within 0.3 s`);
+    await expect(attempt(target(ports[1]))).rejects.toThrow(`port ${ports[1]} closed the connection`);
+    silentServer.close();
+    closingServer.close();
   });
 
-  it('refuses what ssh refuses', async () => {
+  it('rejects an ssh_config that ssh rejects', async () => {
     const sshConfig = config('NoSuchWord yes');
     await expect(attempt(sshd.target(), { sshConfig })).rejects.toMatchObject({
       code: 'BadInput',
@@ -158,11 +160,11 @@ describe('logging in', () => {
   });
 });
 
-describe('the order of the ways in', () => {
+describe('authentication order', () => {
   const host = buildSshHost(parseSettings('hostname h'), { password: secret('pass-word') }, 'me');
   const agent = { label: 'agent', method: { type: 'agent', username: 'me', agent: '/a' } } as const;
 
-  it('passes over what the server does not accept, and ends', async () => {
+  it('skips methods that the server does not accept, then stops', async () => {
     const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
     const { next, tried } = createAuthHandler([agent, ...usable]);
     expect(next(null, null)).toMatchObject({ type: 'agent' });
@@ -171,7 +173,7 @@ describe('the order of the ways in', () => {
     expect(tried).toEqual(['agent', 'keyboard-interactive']);
   });
 
-  it('starts anew when the server wants a second factor', async () => {
+  it('starts over when the server requires a second factor', async () => {
     const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
     const { next } = createAuthHandler([...usable, agent]);
     expect(next(null, null)).toMatchObject({ type: 'password' });
@@ -179,19 +181,19 @@ describe('the order of the ways in', () => {
     expect(next(['password'], true)).toMatchObject({ type: 'password' });
   });
 
-  it('answers every hidden question with the password, and no other', async () => {
+  it('answers only hidden prompts with the password', async () => {
     const { usable } = await loadCredentials({ ...host, agent: undefined }, {});
-    const asking = usable.map(({ method }) => method).find(({ type }) => type === 'keyboard-interactive');
-    if (asking === undefined || !('prompt' in asking)) throw new Error('there is no such way');
+    const interactive = usable.map(({ method }) => method).find(({ type }) => type === 'keyboard-interactive');
+    if (interactive === undefined || !('prompt' in interactive)) throw new Error('keyboard-interactive is missing');
     const answers: string[][] = [];
     const prompts = [{ prompt: 'Password: ', echo: false }, { prompt: 'Name: ', echo: true }, { prompt: 'PIN: ' }];
-    asking.prompt('', '', '', prompts, (given) => answers.push([...given]));
+    interactive.prompt('', '', '', prompts, (responses) => answers.push([...responses]));
     expect(answers).toEqual([['pass-word', '', 'pass-word']]);
   });
 
   it('puts the agent last with IdentitiesOnly', async () => {
     const socket = join(folder, 'listening');
-    const server = createServer((each) => each.destroy());
+    const server = createServer((connection) => connection.destroy());
     await new Promise<void>((resolve) => server.listen(socket, resolve));
     const both = { ...host, password: undefined, agent: socket, identities: [sshd.key] };
     const labels = async (identitiesOnly: boolean): Promise<readonly string[]> =>
@@ -202,48 +204,48 @@ describe('the order of the ways in', () => {
   });
 });
 
-describe('failures in words', () => {
+describe('login errors', () => {
   const host = buildSshHost(parseSettings('hostname h.example\nport 22'), {}, 'root');
-  const told = (thrown: unknown): string =>
-    toLoginError(thrown, { name: 'n1', host, timeoutMs: 5000, tried: [], leftOut: [], shown: undefined }).message;
+  const describeError = (error: unknown): string =>
+    toLoginError(error, { name: 'n1', host, timeoutMs: 5000, tried: [], skipped: [], hostKey: undefined }).message;
 
   it.each([
-    ['ETIMEDOUT', 'gave no answer within 5 s'],
-    ['EHOSTUNREACH', 'there is no way to'],
-    ['ENETUNREACH', 'there is no way to'],
-    ['ENOTFOUND', 'is not known'],
-    ['EAI_AGAIN', 'cannot be looked up now'],
-    ['ECONNRESET', 'hung up'],
-    ['EODD', 'does not complete the login: oh'],
-  ])('%s', (code, words) => {
-    expect(told(Object.assign(new Error('oh'), { code }))).toContain(words);
+    ['ETIMEDOUT', 'did not respond within 5 s'],
+    ['EHOSTUNREACH', 'no route to h.example port 22'],
+    ['ENETUNREACH', 'no route to h.example port 22'],
+    ['ENOTFOUND', 'unknown host name'],
+    ['EAI_AGAIN', 'temporary DNS failure'],
+    ['ECONNRESET', 'closed the connection'],
+    ['EODD', 'h.example port 22 failed: oh'],
+  ])('explains %s', (code, expected) => {
+    expect(describeError(Object.assign(new Error('oh'), { code }))).toContain(expected);
   });
 
   it.each([
-    ['client-authentication', 'nothing to log in with'],
-    ['client-timeout', 'gave no answer'],
-    ['agent', 'the agent did not sign: oh'],
-  ])('level %s', (level, words) => {
-    expect(told(Object.assign(new Error('oh'), { level }))).toContain(words);
+    ['client-authentication', 'no credentials available'],
+    ['client-timeout', 'did not respond'],
+    ['agent', 'the SSH agent failed to sign: oh'],
+  ])('explains an ssh2 error of level %s', (level, expected) => {
+    expect(describeError(Object.assign(new Error('oh'), { level }))).toContain(expected);
   });
 
-  it('anything else, and what is not an error', () => {
-    expect(told('odd')).toContain('does not complete the login: odd');
+  it('handles a thrown value that is not an Error', () => {
+    expect(describeError('odd')).toContain('h.example port 22 failed: odd');
     expect(isDroppedBeforeHandshake('odd')).toBe(false);
   });
 });
 
-describe('the pure parts', () => {
+describe('SSH settings', () => {
   it.each([
     ['bastion', { host: 'bastion' }],
     ['me@bastion:2222', { host: 'bastion', port: 2222, user: 'me' }],
     ['me@[fe80::1]:22', { host: 'fe80::1', port: 22, user: 'me' }],
     ['ssh://me@bastion:22/', { host: 'bastion', port: 22, user: 'me' }],
-  ])('reads the jump %s', (jump, expected) => {
+  ])('parses the jump host %s', (jump, expected) => {
     expect(parseJump(jump)).toEqual(expected);
   });
 
-  it('reads what ssh -G prints', () => {
+  it('parses the output of ssh -G', () => {
     const text = `hostname h.example
 port 2200
 identityfile ~/.ssh/%h
@@ -276,7 +278,7 @@ globalknownhostsfile /etc/known
     );
     expect(agents).toEqual(['/run/agent', '/run/agent', '/a/me']);
     const command = parseSettings('hostname h\nproxycommand nc %h %p');
-    expect(() => buildSshHost(command, {}, 'me')).toThrow('its ProxyCommand is not understood here');
+    expect(() => buildSshHost(command, {}, 'me')).toThrow('unsupported ProxyCommand');
   });
 
   it.each([
@@ -285,15 +287,15 @@ globalknownhostsfile /etc/known
     ['proxycommand ssh -q -W %h:%p %r@gate', ['me@gate']],
     ['proxycommand ssh -W %h:%p -l %r gate', ['me@gate']],
     ['proxyjump 50%%@gate', ['50%@gate']],
-  ])('a bastion may be named by what is known of the host: %s', (way, jumps) => {
-    expect(buildSshHost(parseSettings(`hostname h\nport 2200\n${way}`), {}, 'me').jumps).toEqual(jumps);
+  ])('expands tokens in a bastion: %s', (setting, jumps) => {
+    expect(buildSshHost(parseSettings(`hostname h\nport 2200\n${setting}`), {}, 'me').jumps).toEqual(jumps);
   });
 
   it.each([
     ['-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n', true],
     ['-----BEGIN ENCRYPTED PRIVATE KEY-----\n', true],
     ['-----BEGIN RSA PRIVATE KEY-----\nMIIE\n', false],
-  ])('sees whether a key is encrypted', (text, expected) => {
+  ])('detects whether a key is encrypted', (text, expected) => {
     expect(isEncrypted(text)).toBe(expected);
   });
 });

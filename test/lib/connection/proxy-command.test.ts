@@ -10,34 +10,34 @@ import { groupVars } from '../../../lib/inventory/define.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { keygen, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 
-// Ways over a bastion as Ansible's inventories and ssh_config say them, gone with real sshds.
+// Tests bastion settings from Ansible inventories and ssh_config against real sshd servers.
 
 let host: Sshd;
-/** lets the host's key in */
-let gate: Sshd;
-/** lets another key in alone */
-let picky: Sshd;
+/** A bastion that accepts the host's client key. */
+let bastionServer: Sshd;
+/** A bastion that accepts only its own client key. */
+let keyedBastion: Sshd;
 let folder: string;
-const own = { groups: { controlPlane: [], workers: [] }, vars: groupVars('.', z.looseObject({})) };
+const inventoryOptions = { groups: { controlPlane: [], workers: [] }, vars: groupVars('.', z.looseObject({})) };
 
 beforeAll(async () => {
   prepareMachine();
-  [host, gate, picky] = await Promise.all([startSshd(), startSshd(), startSshd()]);
-  writeFileSync(join(gate.folder, 'authorized_keys'), readFileSync(`${host.key}.pub`));
+  [host, bastionServer, keyedBastion] = await Promise.all([startSshd(), startSshd(), startSshd()]);
+  writeFileSync(join(bastionServer.folder, 'authorized_keys'), readFileSync(`${host.key}.pub`));
   folder = mkdtempSync(join(tmpdir(), 'konverge-ways-'));
   mkdirSync(join(folder, '.ssh'));
 }, 300_000);
 afterAll(async () => {
-  await Promise.all([host, gate, picky].map((each) => each.remove()));
+  await Promise.all([host, bastionServer, keyedBastion].map((server) => server.remove()));
   rmSync(folder, { recursive: true });
 });
 
 const known = (...servers: readonly Sshd[]): string =>
   servers.map(({ port, hostKey }) => `[127.0.0.1]:${port} ${hostKey}\n`).join('');
 const knownHosts = (): string => join(folder, '.ssh/known_hosts');
-// ssh is asked about a file once.
+// `ssh -G` results are cached by file name, so each config needs a new file.
 let configs = 0;
-/** With these lines in ssh_config; without, it only says where host keys are. */
+/** Writes an ssh_config, which by default only sets the known_hosts file. */
 function configured(lines = `Host *\n UserKnownHostsFile ${knownHosts()}\n`): ConnectOptions {
   const sshConfig = join(folder, `config${configs++}`);
   writeFileSync(sshConfig, lines);
@@ -45,134 +45,147 @@ function configured(lines = `Host *\n UserKnownHostsFile ${knownHosts()}\n`): Co
 }
 beforeEach(() => {
   vi.stubEnv('HOME', folder);
-  writeFileSync(knownHosts(), known(host, gate, picky));
+  writeFileSync(knownHosts(), known(host, bastionServer, keyedBastion));
 });
 
-/** Whoever comes over a bastion is a process below its sshd. */
-async function expectPassage(over: Sshd, target: Parameters<typeof connect>[0], options = configured()): Promise<void> {
+/** Asserts that the connection uses the bastion, which shows as a child process of its sshd. */
+async function expectRoutedThrough(
+  via: Sshd,
+  target: Parameters<typeof connect>[0],
+  options = configured(),
+): Promise<void> {
   const session = await connect(target, options);
   try {
-    await expect.poll(() => over.sessions().length).toBeGreaterThan(0);
+    await expect.poll(() => via.sessions().length).toBeGreaterThan(0);
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
   } finally {
     await session.close();
   }
-  await expect.poll(() => over.sessions().length).toBe(0);
+  await expect.poll(() => via.sessions().length).toBe(0);
 }
 
-function targetOf(text: string) {
+function parseTarget(text: string) {
   const file = join(folder, 'hosts.ini');
   writeFileSync(file, text);
-  const { address, ssh = {} } = detectAnsibleInventory(file, own).hosts['n1'] ?? { address: '' };
+  const { address, ssh = {} } = detectAnsibleInventory(file, inventoryOptions).hosts['n1'] ?? { address: '' };
   return { name: 'n1', address, ssh, become: { method: 'auto' } } as const;
 }
 
 const line = (args: string): string =>
   `[kube_control_plane]\nn1 ansible_host=127.0.0.1 ansible_port=${host.port} ansible_user=root ansible_ssh_private_key_file=${host.key} ${args}\n[kube_node]\n`;
 
-describe('a ProxyCommand of an inventory', () => {
+describe('a ProxyCommand in an inventory', () => {
   it.each([
-    ['of every day', () => `ssh -W %h:%p -q -p ${gate.port} ${users.plain}@127.0.0.1`],
-    ['with brackets', () => `ssh -W [%h]:%p -l ${users.plain} -p ${gate.port} 127.0.0.1`],
-    ['with the agent', () => `ssh -A -W %h:%p -p ${gate.port} ${users.plain}@127.0.0.1`],
+    ['in its common form', () => `ssh -W %h:%p -q -p ${bastionServer.port} ${users.plain}@127.0.0.1`],
+    ['with brackets', () => `ssh -W [%h]:%p -l ${users.plain} -p ${bastionServer.port} 127.0.0.1`],
+    ['with the agent', () => `ssh -A -W %h:%p -p ${bastionServer.port} ${users.plain}@127.0.0.1`],
     [
-      'of a cloud',
+      'without host key checks',
       () =>
-        `ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -W %h:%p -q -p ${gate.port} ${users.plain}@127.0.0.1`,
+        `ssh -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -W %h:%p -q -p ${bastionServer.port} ${users.plain}@127.0.0.1`,
     ],
-    ['without ssh_config', () => `ssh -F /dev/null -W %h:%p -p ${gate.port} ${users.plain}@127.0.0.1`],
-    ['flags as options', () => `ssh -o Port=${gate.port} -o User=${users.plain} -W %h:%p 127.0.0.1`],
-  ])('%s', async (_, command) => {
-    await expectPassage(gate, targetOf(line(`ansible_ssh_common_args="-o ProxyCommand='${command()}'"`)));
+    ['without ssh_config', () => `ssh -F /dev/null -W %h:%p -p ${bastionServer.port} ${users.plain}@127.0.0.1`],
+    [
+      'with -o options instead of flags',
+      () => `ssh -o Port=${bastionServer.port} -o User=${users.plain} -W %h:%p 127.0.0.1`,
+    ],
+  ])('routes through the bastion %s', async (_, command) => {
+    await expectRoutedThrough(
+      bastionServer,
+      parseTarget(line(`ansible_ssh_common_args="-o ProxyCommand='${command()}'"`)),
+    );
   });
 
-  it('with a key of its own, which the host does not take', async () => {
-    const way = (key: string) => `ssh ${key} -W %h:%p -p ${picky.port} ${users.plain}@127.0.0.1`;
-    const args = (key: string) => line(`ansible_ssh_common_args="-o ProxyCommand='${way(key)}'"`);
-    await expectPassage(picky, targetOf(args(`-i ${picky.key}`)));
-    await expect(connect(targetOf(args('')), configured())).rejects.toThrow(/^bastion .* is not let in/);
+  it('uses its own key for the bastion', async () => {
+    const proxyCommand = (key: string) => `ssh ${key} -W %h:%p -p ${keyedBastion.port} ${users.plain}@127.0.0.1`;
+    const args = (key: string) => line(`ansible_ssh_common_args="-o ProxyCommand='${proxyCommand(key)}'"`);
+    await expectRoutedThrough(keyedBastion, parseTarget(args(`-i ${keyedBastion.key}`)));
+    await expect(connect(parseTarget(args('')), configured())).rejects.toThrow(/^bastion .* authentication failed/);
   });
 });
 
 it.each(['ansible_ssh_args', 'ansible_ssh_common_args', 'ansible_ssh_extra_args'])(
-  'a ProxyJump of %s',
+  'ProxyJump in %s routes through the bastion',
   async (name) => {
-    await expectPassage(gate, targetOf(line(`${name}='-o ProxyJump=${users.plain}@127.0.0.1:${gate.port}'`)));
+    await expectRoutedThrough(
+      bastionServer,
+      parseTarget(line(`${name}='-o ProxyJump=${users.plain}@127.0.0.1:${bastionServer.port}'`)),
+    );
   },
 );
 
-describe("Kubespray's group bastion", () => {
+describe("Kubespray's bastion group", () => {
   const bastion = (): string =>
-    `[bastion]\ngate ansible_host=127.0.0.1 ansible_port=${picky.port} ansible_user=${users.plain} ansible_ssh_private_key_file=${picky.key}\n`;
+    `[bastion]\ngate ansible_host=127.0.0.1 ansible_port=${keyedBastion.port} ansible_user=${users.plain} ansible_ssh_private_key_file=${keyedBastion.key}\n`;
 
-  it('is jumped through, with its own key', async () => {
-    await expectPassage(picky, targetOf(`${line('')}${bastion()}`));
+  it('is used as the jump host, with its own key', async () => {
+    await expectRoutedThrough(keyedBastion, parseTarget(`${line('')}${bastion()}`));
   });
 
-  it.each(['-o ProxyJump=none', '-o ProxyCommand=none'])('but not by a host that says %s', async (args) => {
-    const target = targetOf(`${line(`ansible_ssh_common_args='${args}'`)}${bastion()}`);
+  it.each(['-o ProxyJump=none', '-o ProxyCommand=none'])('is bypassed by a host with %s', async (args) => {
+    const target = parseTarget(`${line(`ansible_ssh_common_args='${args}'`)}${bastion()}`);
     const session = await connect(target, configured());
-    expect(picky.sessions()).toEqual([]);
+    expect(keyedBastion.sessions()).toEqual([]);
     await session.close();
   });
 });
 
-describe('a ProxyCommand of ssh_config', () => {
+describe('a ProxyCommand in ssh_config', () => {
   const config = (command: string): ConnectOptions =>
     configured(
       `Match host 127.0.0.1 exec "test %p = ${host.port}"\n ProxyCommand ${command}\nHost *\n UserKnownHostsFile ${knownHosts()}\n`,
     );
-  const target = () => targetOf(line(''));
+  const target = () => parseTarget(line(''));
 
-  it('is gone, with its key', async () => {
-    const command = `ssh -i ${picky.key} -W %h:%p -p ${picky.port} ${users.plain}@127.0.0.1`;
-    await expectPassage(picky, target(), config(command));
+  it('is used, with its key', async () => {
+    const command = `ssh -i ${keyedBastion.key} -W %h:%p -p ${keyedBastion.port} ${users.plain}@127.0.0.1`;
+    await expectRoutedThrough(keyedBastion, target(), config(command));
   });
 
-  it('is not gone where the inventory says none', async () => {
-    const direct = targetOf(line(`ansible_ssh_common_args='-o ProxyJump=none'`));
+  it('is ignored if the inventory sets ProxyJump=none', async () => {
+    const direct = parseTarget(line(`ansible_ssh_common_args='-o ProxyJump=none'`));
     const session = await connect(direct, config('false'));
-    expect(picky.sessions()).toEqual([]);
+    expect(keyedBastion.sessions()).toEqual([]);
     await session.close();
   });
 
-  it('that is another program is refused', async () => {
+  it('is refused if it is not ssh -W', async () => {
     await expect(connect(target(), config('nc %h %p'))).rejects.toMatchObject({
       code: 'BadInput',
-      message: expect.stringContaining('its ProxyCommand is not understood here'),
+      message: expect.stringContaining('unsupported ProxyCommand'),
     });
   });
 });
 
-describe('a changed host key does not pass', () => {
-  const lax = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
-  const viaGate = (): string => `ssh ${lax} -W %h:%p -p ${gate.port} ${users.plain}@127.0.0.1`;
-  const other = (): string => {
-    const file = join(folder, `other${Math.random()}`);
+describe('a changed host key is rejected', () => {
+  const noKeyChecks = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
+  const viaBastion = (): string => `ssh ${noKeyChecks} -W %h:%p -p ${bastionServer.port} ${users.plain}@127.0.0.1`;
+  const generateHostKey = (): string => {
+    const file = join(folder, `generateHostKey${Math.random()}`);
     keygen('ed25519', file);
     return readFileSync(`${file}.pub`, 'utf8').split(' ').slice(0, 2).join(' ');
   };
 
   it.each([
-    ['of the host', () => host, () => line(`ansible_ssh_common_args='${lax}'`)],
+    ['for the host', () => host, () => line(`ansible_ssh_common_args='${noKeyChecks}'`)],
     [
-      'of the host, by the switch',
+      'for the host, with ansible_host_key_checking=false',
       () => host,
       () => line(`ansible_host_key_checking=false ansible_ssh_extra_args='-o UserKnownHostsFile=/dev/null'`),
     ],
-    ['of the bastion', () => gate, () => line(`ansible_ssh_common_args="-o ProxyCommand='${viaGate()}'"`)],
-  ])('%s, though new ones do, and are remembered', async (_, server, text) => {
-    writeFileSync(knownHosts(), known(...[host, gate].filter((each) => each !== server())));
-    await (await connect(targetOf(text()), configured())).close();
+    ['for the bastion', () => bastionServer, () => line(`ansible_ssh_common_args="-o ProxyCommand='${viaBastion()}'"`)],
+  ])('%s, although a new key is accepted and recorded', async (_, server, text) => {
+    writeFileSync(knownHosts(), known(...[host, bastionServer].filter((sshd) => sshd !== server())));
+    await (await connect(parseTarget(text()), configured())).close();
     expect(readFileSync(knownHosts(), 'utf8')).toContain(server().hostKey);
-    writeFileSync(knownHosts(), known(host, gate).replace(server().hostKey, other()));
-    await expect(connect(targetOf(text()), configured())).rejects.toThrow(/THE HOST KEY HAS CHANGED/);
+    writeFileSync(knownHosts(), known(host, bastionServer).replace(server().hostKey, generateHostKey()));
+    await expect(connect(parseTarget(text()), configured())).rejects.toThrow(/THE HOST KEY HAS CHANGED/);
   });
 
-  it('where ssh_config or hosts.ts names /dev/null', async () => {
-    writeFileSync(knownHosts(), known(host).replace(host.hostKey, other()));
-    const forgetful = configured('StrictHostKeyChecking accept-new\nUserKnownHostsFile /dev/null\n');
-    await expect(connect(targetOf(line('')), forgetful)).rejects.toThrow(/THE HOST KEY HAS CHANGED/);
+  it('even if ssh_config or hosts.ts sets known_hosts to /dev/null', async () => {
+    writeFileSync(knownHosts(), known(host).replace(host.hostKey, generateHostKey()));
+    const nullKnownHosts = configured('StrictHostKeyChecking accept-new\nUserKnownHostsFile /dev/null\n');
+    await expect(connect(parseTarget(line('')), nullKnownHosts)).rejects.toThrow(/THE HOST KEY HAS CHANGED/);
     const ssh = { knownHosts: '/dev/null', hostKeys: 'accept-new' } as const;
     await expect(connect(host.target(ssh), configured())).rejects.toThrow(/THE HOST KEY HAS CHANGED/);
   });

@@ -20,7 +20,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'konverge-loss-'));
 });
 afterEach(async () => {
-  await Promise.all(open.splice(0).map((each) => each.close()));
+  await Promise.all(open.splice(0).map((session) => session.close()));
   rmSync(folder, { recursive: true });
 });
 afterAll(async () => {
@@ -28,12 +28,15 @@ afterAll(async () => {
   for (const pid of findPids('sleep 31.41')) kill(pid);
 });
 
-const connectTo = async (options: ConnectOptions = {}, patience = 1): Promise<Session> => {
-  const session = await connect({ ...sshd.target(), patience }, { lockFile: join(folder, 'lock'), ...options });
+const connectTo = async (options: ConnectOptions = {}, timeoutMultiplier = 1): Promise<Session> => {
+  const session = await connect(
+    { ...sshd.target(), timeoutMultiplier },
+    { lockFile: join(folder, 'lock'), ...options },
+  );
   open.push(session);
   return session;
 };
-const cut = (): void => {
+const dropConnections = (): void => {
   for (const pid of sshd.sessions()) kill(pid);
 };
 const freeze = (): readonly number[] => {
@@ -41,39 +44,39 @@ const freeze = (): readonly number[] => {
   for (const pid of pids) kill(pid, 'SIGSTOP');
   return pids;
 };
-/** Does not end when it is asked for the first time. */
+/** Returns a probe that hangs on its first run only. */
 const slowOnce = (log: string): Script =>
   sh`echo asked >>${log}; [ "$(wc -l <${log})" -gt 1 ] || sleep 31.41; echo answer`;
 const lines = (file: string): readonly string[] => readFileSync(join(folder, file), 'utf8').trim().split('\n');
 
-it('a connection that broke right after the login is told as that', async () => {
-  const link = await createSshDialer(sshd.target(), {})();
-  cut();
-  await link.lost;
-  await expect(link.exec('true')).rejects.toMatchObject({ code: 'ConnectionLost' });
+it('a connection lost right after login is reported as ConnectionLost', async () => {
+  const transport = await createSshDialer(sshd.target(), {})();
+  dropConnections();
+  await transport.lost;
+  await expect(transport.exec('true')).rejects.toMatchObject({ code: 'ConnectionLost' });
 });
 
-describe('a cut connection', () => {
-  it('is made again for a question, which is asked again', async () => {
+describe('a lost connection', () => {
+  it('is restored during a probe, which is rerun', async () => {
     const session = await connectTo();
     const log = join(folder, 'log');
-    const asked = session.run([slowOnce(log)], { repeatable: true });
+    const probe = session.run([slowOnce(log)], { repeatable: true });
     await expect.poll(() => existsSync(log)).toBe(true);
-    cut();
-    expect(String((await asked)[0]?.stdout)).toBe('answer\n');
+    dropConnections();
+    expect(String((await probe)[0]?.stdout)).toBe('answer\n');
     expect(lines('log')).toEqual(['asked', 'asked']);
     expect(isRunning('sleep 31.41')).toBe(false);
     expect(session.trips).toBe(2);
   });
 
-  it('is told at once for a change, which is not repeated; the next call waits for its end', async () => {
+  it('fails a change without rerunning it, and the next call waits for it to finish', async () => {
     const session = await connectTo();
     const log = join(folder, 'log');
     const end = join(folder, 'end');
     const work = sh`echo begun >>${log}; until [ -e ${end} ]; do sleep 0.05; done; echo ended >>${log}`;
     const change = session.run([work]);
     await expect.poll(() => existsSync(log)).toBe(true);
-    cut();
+    dropConnections();
     await expect(change).rejects.toMatchObject({ code: 'ConnectionLost', details: { place: { host: 'n1' } } });
     expect(lines('log')).toEqual(['begun']);
     const next = session.run([sh`cat ${log}`]);
@@ -82,26 +85,26 @@ describe('a cut connection', () => {
     expect(String((await next)[0]?.stdout)).toBe('begun\nended\n');
   });
 
-  it('says so when the change is still at work and does not end', async () => {
+  it('reports a change that is still running after the orphan timeout', async () => {
     const session = await connectTo({ orphanTimeoutMs: 300 });
     const change = session.run([sh`sleep 31.41`]);
     await expect.poll(() => isRunning('sleep 31.41')).toBe(true);
-    cut();
+    dropConnections();
     await expect(change).rejects.toMatchObject({ code: 'ConnectionLost' });
     await expect(session.run([sh`true`])).rejects.toMatchObject({
       code: 'ConnectionLost',
-      message: expect.stringMatching(/still at work there \(process \d+\)/),
+      message: expect.stringMatching(/still running \(process \d+\)/),
       details: { touched: true },
     });
-    kill(pidOf('sleep 31.41'));
+    kill(findPid('sleep 31.41'));
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
   });
 
-  it('keeps the host’s lock: it is taken again with the new shell', async () => {
+  it('reacquires the host lock', async () => {
     const session = await connectTo();
     const other = await connectTo();
     await session.lock('the first');
-    cut();
+    dropConnections();
     const [held] = await session.run([sh`cat ${join(folder, 'lock')}`], { repeatable: true });
     expect(String(held?.stdout)).toBe('the first\n');
     await expect(other.lock('the second')).rejects.toMatchObject({ code: 'Refused' });
@@ -112,39 +115,39 @@ describe('a cut connection', () => {
     await sshd.stop();
     await expect(session.run([sh`true`], { repeatable: true })).rejects.toMatchObject({
       code: 'ConnectionLost',
-      message: expect.stringMatching(/not back within 0.7 s: .*refuses the connection/),
+      message: expect.stringMatching(/not restored within 0.7 s: .*refused the connection/),
     });
     await sshd.start();
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
   });
 
-  it('is made again after a restart of sshd in the middle of a question', async () => {
+  it('is restored after sshd restarts during a probe', async () => {
     const session = await connectTo();
-    const asked = session.run([sh`sleep 0.3; echo answer`], { repeatable: true });
+    const probe = session.run([sh`sleep 0.3; echo answer`], { repeatable: true });
     await sleep(100);
     await sshd.stop();
     await sleep(300);
     await sshd.start();
-    expect(String((await asked)[0]?.stdout)).toBe('answer\n');
+    expect(String((await probe)[0]?.stdout)).toBe('answer\n');
   });
 
-  it('is not waited for by an interrupted call', async () => {
+  it('does not delay an interrupt', async () => {
     const session = await connectTo({ reconnectTimeoutMs: 5000 });
     await sshd.stop();
-    const outcome = session.run([sh`true`], { repeatable: true }).catch((thrown: unknown) => thrown);
+    const outcome = session.run([sh`true`], { repeatable: true }).catch((error: unknown) => error);
     await sleep(100);
     await session.interrupt();
     expect(await outcome).toMatchObject({ code: 'Interrupted' });
     await sshd.start();
   });
 
-  it('cuts an upload too, and the upload begins anew', async () => {
+  it('restarts an upload', async () => {
     const session = await connectTo();
     const bytes = Buffer.alloc(20_000_000, 'some bytes, ');
     writeFileSync(join(folder, 'original'), bytes);
     const done = session.upload(join(folder, 'original'), join(folder, 'copy'));
     await expect.poll(() => existsSync(join(folder, 'copy')), { interval: 5 }).toBe(true);
-    cut();
+    dropConnections();
     await done;
     expect(session.trips).toBe(2);
     expect(readFileSync(join(folder, 'copy')).equals(bytes)).toBe(true);
@@ -158,18 +161,18 @@ describe('a shell that dies', () => {
     expect((await session.run([sh`true`]))[0]?.code).toBe(0);
   });
 
-  it('is noticed although something keeps its output open', async () => {
+  it('is detected even if a child keeps its output open', async () => {
     const session = await connectTo();
     await expect(session.run([sh`sleep 31.41 & kill -9 $$`], { timeoutMs: 5000 })).rejects.toMatchObject({
       code: 'ConnectionLost',
     });
-    kill(pidOf('sleep 31.41'));
+    kill(findPid('sleep 31.41'));
   });
 
-  it('does not die for ever: a question that kills it is given up', async () => {
+  it('is reopened at most five times for a probe that kills it', async () => {
     const session = await connectTo();
-    const asked = session.run([sh`kill -9 $$`], { repeatable: true });
-    await expect(asked).rejects.toMatchObject({ code: 'ConnectionLost' });
+    const probe = session.run([sh`kill -9 $$`], { repeatable: true });
+    await expect(probe).rejects.toMatchObject({ code: 'ConnectionLost' });
     expect(session.trips).toBe(5);
   });
 });
@@ -177,16 +180,16 @@ describe('a shell that dies', () => {
 describe('a frozen host', () => {
   const keepalive = { intervalMs: 150, count: 2 };
 
-  it('is lost when it answers no question for a while, and does not end the process', async () => {
+  it('is lost after missed keepalives, without crashing the process', async () => {
     const session = await connectTo({ keepalive });
     const change = session.run([sh`sleep 31.41`]);
     await expect.poll(() => isRunning('sleep 31.41')).toBe(true);
     const frozen = freeze();
     await expect(change).rejects.toMatchObject({ code: 'ConnectionLost' });
-    for (const pid of [...frozen, pidOf('sleep 31.41')]) kill(pid);
+    for (const pid of [...frozen, findPid('sleep 31.41')]) kill(pid);
   });
 
-  it('is not lost yet when the inventory says that it is a slow one', async () => {
+  it('gets more time with timeoutMultiplier', async () => {
     const session = await connectTo({ keepalive }, 20);
     const change = session.run([sh`sleep 1; echo done`]);
     const frozen = freeze();
@@ -195,21 +198,21 @@ describe('a frozen host', () => {
     expect(String((await change)[0]?.stdout)).toBe('done\n');
   });
 
-  it('is reached anew for a question; what was asked before is killed', async () => {
+  it('is reconnected for a probe, and the earlier attempt is killed', async () => {
     const session = await connectTo({ keepalive });
     await session.lock('me');
     const log = join(folder, 'log');
-    const asked = session.run([slowOnce(log)], { repeatable: true });
+    const probe = session.run([slowOnce(log)], { repeatable: true });
     await expect.poll(() => isRunning('sleep 31.41')).toBe(true);
     const frozen = freeze();
-    expect(String((await asked)[0]?.stdout)).toBe('answer\n');
+    expect(String((await probe)[0]?.stdout)).toBe('answer\n');
     expect(isRunning('sleep 31.41')).toBe(false);
     for (const pid of frozen) kill(pid);
   });
 });
 
-function pidOf(command: string): number {
-  const found = findPids(command)[0];
-  if (found === undefined) throw new Error(`${command} does not run`);
-  return found;
+function findPid(command: string): number {
+  const pid = findPids(command)[0];
+  if (pid === undefined) throw new Error(`${command} is not running`);
+  return pid;
 }

@@ -29,8 +29,8 @@ const text = async (script: ReturnType<typeof sh>): Promise<string> => {
 
 describe('a session over a real sshd', () => {
   it('is root, in /, with the C locale, sbin in the PATH and umask 022', async () => {
-    const said = await text(sh`id -u; pwd; echo $LC_ALL; umask; case :$PATH: in *:/usr/sbin:*) echo sbin ;; esac`);
-    expect(said).toBe('0\n/\nC\n0022\nsbin\n');
+    const output = await text(sh`id -u; pwd; echo $LC_ALL; umask; case :$PATH: in *:/usr/sbin:*) echo sbin ;; esac`);
+    expect(output).toBe('0\n/\nC\n0022\nsbin\n');
   });
 
   it('keeps stdout, stderr and exit codes of many scripts apart, in one round trip', async () => {
@@ -41,7 +41,7 @@ describe('a session over a real sshd', () => {
       sh`printf four >&2; false`,
       sh`kill -9 $(sh -c 'echo $PPID')`,
     ]);
-    expect(results.map((each) => [each.code, String(each.stdout), String(each.stderr)])).toEqual([
+    expect(results.map((result) => [result.code, String(result.stdout), String(result.stderr)])).toEqual([
       [3, 'one\n', 'two\n'],
       [0, 'three', ''],
       [1, '', 'four'],
@@ -51,20 +51,20 @@ describe('a session over a real sshd', () => {
     expect(results.every(({ ms }) => ms > 0)).toBe(true);
   });
 
-  it('gives a slow host more time, and lets its scripts know', async () => {
-    const slow = await connect({ ...sshd.target(), patience: 10 });
+  it('applies timeoutMultiplier to the call and to timeouts in scripts', async () => {
+    const slow = await connect({ ...sshd.target(), timeoutMultiplier: 10 });
     const [limit] = await slow.run([sh`sleep 0.5; echo ${scaledTimeout(15)}`], { timeoutMs: 200 });
     await slow.close();
     expect(String(limit?.stdout)).toBe('150\n');
   });
 
-  it('runs nothing and makes no trip for no scripts', async () => {
+  it('runs nothing and makes no round trip for an empty list', async () => {
     const before = session.trips;
     expect(await session.run([])).toEqual([]);
     expect(session.trips).toBe(before);
   });
 
-  it('survives what ends a script: a syntax error, exit, exec, cd, a missing here-document end', async () => {
+  it('isolates syntax errors, exec, cd and an unterminated here-document', async () => {
     const results = await session.run([
       sh`if then`,
       sh`echo "unclosed`,
@@ -91,16 +91,16 @@ text`,
     expect(result?.stdout.equals(Buffer.from(Array.from({ length: 256 }, (_, i) => i)))).toBe(true);
   });
 
-  it('keeps 300 000 € signs whole', async () => {
-    const said = await text(sh`yes € | head -n 300000 | tr -d '\n'`);
-    expect(said).toBe('€'.repeat(300_000));
+  it('preserves 300,000 multibyte characters', async () => {
+    const output = await text(sh`yes € | head -n 300000 | tr -d '\n'`);
+    expect(output).toBe('€'.repeat(300_000));
   });
 
   it.each([
     ['nothing', Buffer.alloc(0)],
     ['a few bytes with NULs', Buffer.from([0, 10, 0, 39, 255, 13, 10, 0])],
-    ['just what fits inside the frame', Buffer.alloc(32 * 1024, 'a\0')],
-    ['one more', Buffer.alloc(32 * 1024 + 1, 'a\0')],
+    ['the largest inline input', Buffer.alloc(32 * 1024, 'a\0')],
+    ['the smallest streamed input', Buffer.alloc(32 * 1024 + 1, 'a\0')],
     ['whole blocks', Buffer.alloc(4 * 65_536, 'kill -9 $$\n')],
     ['megabytes', Buffer.alloc(3_000_001, 'x\n\0')],
   ])('gives %s on stdin to the first script only', async (_, stdin) => {
@@ -109,10 +109,10 @@ text`,
     expect(results[1]?.stdout).toHaveLength(0);
   });
 
-  it('throws away the stdin that a script does not read, instead of running it', async () => {
+  it('discards unread stdin instead of executing it', async () => {
     const stdin = Buffer.alloc(2_000_000, 'echo pwned; kill -9 $$\n');
     const results = await session.run([sh`head -c 5; exit 4`, sh`echo after`], { stdin });
-    expect(results.map((each) => [each.code, String(each.stdout)])).toEqual([
+    expect(results.map((result) => [result.code, String(result.stdout)])).toEqual([
       [4, 'echo '],
       [0, 'after\n'],
     ]);
@@ -132,27 +132,27 @@ text`,
     expect(lines.toSorted()).toEqual(['err', 'no newline at the end', '•••••']);
   });
 
-  it('tells which stream a line is of, and nothing of the scripts that only came along', async () => {
-    const told: string[] = [];
-    const onLine = (line: string, stream: string): void => void told.push(`${stream} ${line}`);
+  it('reports the stream of each line, for the first script only', async () => {
+    const lines: string[] = [];
+    const onLine = (line: string, stream: string): void => void lines.push(`${stream} ${line}`);
     await session.run([sh`echo out; echo err >&2`, sh`echo its state`], { onLine });
-    expect(told.toSorted()).toEqual(['stderr err', 'stdout out']);
+    expect(lines.toSorted()).toEqual(['stderr err', 'stdout out']);
   });
 
-  it('runs calls one after the other, in their order', async () => {
+  it('runs calls sequentially, in order', async () => {
     const calls = [0.05, 0, 0.02].map((pause) => session.run([sh`date +%s%N; sleep ${pause}; date +%s%N`]));
     const times = (await Promise.all(calls)).map(([result]) => String(result?.stdout));
     expect(times.join('').trim().split('\n')).toEqual(times.join('').trim().split('\n').toSorted());
   });
 
-  it('stops a command that prints without end, and goes on', async () => {
+  it('kills a command that exceeds the output limit, and stays usable', async () => {
     const small = await connect(sshd.target(), { maxOutput: 1024 * 1024 });
     await expect(small.run([sh`yes`])).rejects.toThrow(/more than 1 MiB/);
     expect((await small.run([sh`echo on`]))[0]?.code).toBe(0);
     await small.close();
   });
 
-  it('does not see what a login shell prints by itself', async () => {
+  it('ignores output from the login shell startup files', async () => {
     const noisy = await connect(sshd.target({ user: users.trusted }));
     const [result] = await noisy.run([sh`id -un`]);
     expect([String(result?.stdout), String(result?.stderr)]).toEqual(['root\n', '']);
@@ -167,10 +167,13 @@ text`,
 
   it('shows neither scripts nor stdin in the arguments of a process', async () => {
     const word = 'word-that-must-not-show';
-    const [, seen] = await session.run([sh`cat >/dev/null`, sh`cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' ' '`], {
-      stdin: Buffer.from(quote(word)),
-    });
-    expect(String(seen?.stdout)).toContain('sshd');
-    expect(String(seen?.stdout)).not.toContain(word);
+    const [, processes] = await session.run(
+      [sh`cat >/dev/null`, sh`cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\\0' ' '`],
+      {
+        stdin: Buffer.from(quote(word)),
+      },
+    );
+    expect(String(processes?.stdout)).toContain('sshd');
+    expect(String(processes?.stdout)).not.toContain(word);
   });
 });

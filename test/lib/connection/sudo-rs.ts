@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 
 const folder = '/usr/local/lib/konverge-test/sudo-rs';
 
-// Of Debian 13: 12 has none, and runs it.
+// Debian 12 has no sudo-rs package, but can run the one from Debian 13.
 const fetch = `
 set -eu
 [ ! -x ${folder}/sudo ] || exit 0
@@ -13,9 +13,9 @@ cd "$work" && APT_CONFIG=$work/apt.conf apt-get -q download sudo-rs && dpkg-deb 
 mkdir -p ${folder} && install -o root -m 4755 usr/bin/sudo-rs ${folder}/new && mv ${folder}/new ${folder}/sudo
 `;
 
-/** A folder where sudo is sudo-rs, as on Ubuntu since 25.10; made once on each machine. @throws Error saying what apt said */
+/** Returns a directory in which `sudo` is sudo-rs, as on Ubuntu since 25.10. Downloads it once per machine. */
 export function sudoRs(): string {
   const run = spawnSync('sh', ['-c', fetch], { encoding: 'utf8' });
-  if (run.status !== 0) throw new Error(`sudo-rs could not be had:\n${run.stdout}${run.stderr}`);
+  if (run.status !== 0) throw new Error(`cannot install sudo-rs:\n${run.stdout}${run.stderr}`);
   return folder;
 }

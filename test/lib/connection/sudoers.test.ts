@@ -7,7 +7,7 @@ import { secret } from '../../../lib/core/secret.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 
-/** What administrators write into sudoers, and what they have in place of sudo. */
+/** Tests unusual sudoers settings and replacements for sudo. */
 
 const [odd, onTerminal] = ['kv-odd', 'kv-terminal'];
 const prepare = `
@@ -35,41 +35,43 @@ afterAll(async () => {
   rmSync('/run/kv-odd', { recursive: true, force: true });
 });
 
-it('a terminal of its own, a log, a lecture, a question in German: bytes arrive as they were', async () => {
+it('bytes pass unchanged with use_pty, I/O logging, a lecture and a localized prompt', async () => {
   const target = sshd.target({ user: odd }, { method: 'auto', password: secret(password) });
   const session = await connect(target);
   const bytes = Buffer.from(Array.from({ length: 200_000 }, (_, i) => i % 256));
-  const [back, own] = await session.run([sh`cat`, sh`id -un; echo "$HOME"; umask; command -v sshd`], { stdin: bytes });
-  expect(back?.stdout.equals(bytes)).toBe(true);
-  expect(String(own?.stdout)).toBe('root\n/root\n0022\n/usr/sbin/sshd\n');
+  const [echoed, environment] = await session.run([sh`cat`, sh`id -un; echo "$HOME"; umask; command -v sshd`], {
+    stdin: bytes,
+  });
+  expect(echoed?.stdout.equals(bytes)).toBe(true);
+  expect(String(environment?.stdout)).toBe('root\n/root\n0022\n/usr/sbin/sshd\n');
   await session.close();
 });
 
-it('a wrong password there', async () => {
+it('a wrong password is detected with a localized prompt', async () => {
   const failed = connect(sshd.target({ user: odd }, { method: 'auto', password: secret('wrong') }));
-  await expect(failed).rejects.toThrow('sudo refused the password');
+  await expect(failed).rejects.toThrow('sudo rejected the password');
 });
 
 it('requiretty is refused', async () => {
   await expect(connect(sshd.target({ user: onTerminal }))).rejects.toMatchObject({
-    message: 'n1: sudo wants a terminal',
+    message: 'n1: sudo requires a terminal',
     details: { fix: expect.stringContaining('requiretty') },
   });
 });
 
 it.each([
-  ['no sudo', undefined, 'there is no sudo on the host'],
-  ['doas by the name of sudo', '/usr/bin/doas', 'what is called sudo on the host is doas'],
+  ['a host without sudo', undefined, 'sudo is not installed'],
+  ['doas installed as sudo', '/usr/bin/doas', 'alias for doas'],
 ])('%s is refused', async (_, program, message) => {
   const folder = join(sshd.folder, program === undefined ? 'none' : 'doas');
   mkdirSync(folder);
   for (const name of ['sh', 'id']) symlinkSync(`/bin/${name}`, join(folder, name));
   if (program !== undefined) symlinkSync(program, join(folder, 'sudo'));
-  const without = await startSshd({ config: `SetEnv PATH=${folder}` });
-  const failed = connect(without.target({ user: users.trusted }));
+  const server = await startSshd({ config: `SetEnv PATH=${folder}` });
+  const failed = connect(server.target({ user: users.trusted }));
   await expect(failed).rejects.toMatchObject({
     message: expect.stringContaining(message),
-    details: { fix: expect.stringContaining('doas is not enough') },
+    details: { fix: expect.stringContaining('install sudo') },
   });
-  await without.remove();
+  await server.remove();
 });

@@ -29,23 +29,23 @@ const local = (name: string, bytes: Buffer): string => {
   writeFileSync(join(folder, name), bytes);
   return join(folder, name);
 };
-const sum = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
+const sha256 = (file: string): string => createHash('sha256').update(readFileSync(file)).digest('hex');
 
 describe('upload', () => {
   it.each([
-    ['nothing', 0],
+    ['an empty file', 0],
     ['a byte', 1],
     ['a block', 65_536],
     ['20 MB', 20_000_003],
-  ])('%s, as a user that is not root, arrives as root’s, 0600', async (_, size) => {
+  ])('writes %s with owner root and mode 0600 for a non-root login', async (_, size) => {
     const from = local('from', randomBytes(size));
     const to = join(folder, `to ${size}`);
     await session.upload(from, to);
-    expect(sum(to)).toBe(sum(from));
+    expect(sha256(to)).toBe(sha256(from));
     expect([statSync(to).mode & 0o777, statSync(to).uid]).toEqual([0o600, 0]);
   });
 
-  it('replaces what is there and does not follow a link', async () => {
+  it('replaces a symlink instead of following it', async () => {
     const from = local('new', Buffer.from('new'));
     const victim = local('victim', Buffer.from('precious'));
     symlinkSync(victim, join(folder, 'link'));
@@ -53,7 +53,7 @@ describe('upload', () => {
     expect([readFileSync(victim, 'utf8'), readFileSync(join(folder, 'link'), 'utf8')]).toEqual(['precious', 'new']);
   });
 
-  it('fails with what the host said, and the session goes on', async () => {
+  it('fails with the remote error output, and the session stays usable', async () => {
     const from = local('big', Buffer.alloc(3_000_000));
     await expect(session.upload(from, join(folder, 'no', 'such', 'folder'))).rejects.toMatchObject({
       code: 'CommandFailed',
@@ -62,10 +62,10 @@ describe('upload', () => {
     expect(String((await session.run([sh`echo on`]))[0]?.stdout)).toBe('on\n');
   });
 
-  it('fails when the disk there is full', async () => {
+  it('fails when the remote disk is full', async () => {
     const mount = join(folder, 'small');
-    const [made] = await session.run([sh`mkdir ${mount} && mount -t tmpfs -o size=1m none ${mount}`]);
-    expect(made?.code).toBe(0);
+    const [mounted] = await session.run([sh`mkdir ${mount} && mount -t tmpfs -o size=1m none ${mount}`]);
+    expect(mounted?.code).toBe(0);
     const from = local('big', Buffer.alloc(9_000_000));
     await expect(session.upload(from, join(mount, 'f'))).rejects.toMatchObject({
       code: 'CommandFailed',
@@ -74,32 +74,32 @@ describe('upload', () => {
     expect((await session.run([sh`umount ${mount}`]))[0]?.code).toBe(0);
   });
 
-  it('needs a file to read', async () => {
+  it('rejects a missing local file', async () => {
     await expect(session.upload(join(folder, 'absent'), '/tmp/x')).rejects.toMatchObject({ code: 'BadInput' });
   });
 
-  it('from the controller to itself', async () => {
+  it('works in a local session', async () => {
     const self = await connectLocal();
     const from = local('self', randomBytes(300_000));
     await self.upload(from, join(folder, 'copy'));
-    expect(sum(join(folder, 'copy'))).toBe(sum(from));
+    expect(sha256(join(folder, 'copy'))).toBe(sha256(from));
     await self.close();
   });
 
-  it('is checked by its sha256', async () => {
+  it('detects a checksum mismatch', async () => {
     const upload = await prepareUpload('n1', local('checked', Buffer.from('x')), '/tmp/x');
     const result = { code: 0, stdout: Buffer.from('0000  -\n'), stderr: Buffer.alloc(0), ms: 1 };
-    expect(() => upload.check(result)).toThrow(/another sha256/);
+    expect(() => upload.check(result)).toThrow(/checksum mismatch after uploading \/tmp\/x/);
   });
 
-  it('gives the shell up when there are fewer bytes than promised', async () => {
-    let go: (chunk: Buffer) => void = () => undefined;
+  it('closes the shell if the source is shorter than its declared size', async () => {
+    let onStdout: (chunk: Buffer) => void = () => undefined;
     let destroyed = false;
     const shell = createShell(
       {
         write(bytes) {
           const marker = /printf '([0-9a-f]{32}):go/.exec(bytes.toString())?.[1];
-          if (marker !== undefined) setImmediate(() => go(Buffer.from(`${marker}:go;`)));
+          if (marker !== undefined) setImmediate(() => onStdout(Buffer.from(`${marker}:go;`)));
           return Promise.resolve();
         },
         end: () => undefined,
@@ -107,7 +107,7 @@ describe('upload', () => {
           destroyed = true;
         },
         listen(stdout) {
-          go = stdout;
+          onStdout = stdout;
         },
         closed: new Promise(() => undefined),
       },
@@ -116,7 +116,9 @@ describe('upload', () => {
     const chunks = (async function* () {
       yield Buffer.from('ab');
     })();
-    await expect(shell.run({ scripts: ['cat'], stdin: { size: 3, chunks } })).rejects.toThrow(/2 bytes now, and had 3/);
+    await expect(shell.run({ scripts: ['cat'], stdin: { size: 3, chunks } })).rejects.toThrow(
+      /expected 3 bytes, read 2/,
+    );
     expect(destroyed).toBe(true);
   });
 });

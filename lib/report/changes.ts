@@ -3,50 +3,53 @@ import { formatCount } from './format.ts';
 import { oneLine } from './printable.ts';
 import { truncateToWidth } from './width.ts';
 
-const longest = 60;
+const maxValueWidth = 60;
 
-/** A list of changes that is longer than this does not go on one line. */
+/** A longer list of changes is summarized instead of printed on one line. */
 const maxListLength = 160;
 
-/** `content, mode 0600 → 0644`, and what it depends on */
-export const formatChanges = (changes: readonly Change[]): string => changes.map(words).join(', ') + condition(changes);
+/** Returns, for example, `content differs, mode 0600 → 0644`, followed by the dependency if there is one. */
+export const formatChanges = (changes: readonly Change[]): string =>
+  changes.map(formatChange).join(', ') + formatDependency(changes);
 
 export interface ChangeList {
-  /** for the resource's own line */
+  /** The text for the resource's own line. */
   readonly summary: string;
-  /** one line for each change, where they are listed below it */
+  /** One line per change, if the changes are listed below the resource. */
   readonly details: readonly string[];
 }
 
-/** The changes for a terminal. A long list is counted and its first few are named; with `all`, each gets its own line. */
-export function summarizeChanges(changes: readonly Change[], all: boolean): ChangeList {
-  const each = changes.map(words);
-  if (each.length < 2 || each.join(', ').length <= maxListLength)
-    return { summary: formatChanges(changes), details: [] };
-  const total = formatCount(each.length, 'change');
-  if (all) return { summary: total + condition(changes), details: each };
-  const first = each.slice(0, 3).filter((_, i) => i === 0 || each.slice(0, i + 1).join(', ').length <= maxListLength);
-  const named = `${truncateToWidth(first.join(', '), maxListLength)} and ${each.length - first.length} more`;
-  return { summary: `${total}: ${named} (--diff lists all)${condition(changes)}`, details: [] };
+/** Formats changes for a terminal. A long list is reduced to a count and its first entries, unless `listAll` is set. */
+export function summarizeChanges(changes: readonly Change[], listAll: boolean): ChangeList {
+  const texts = changes.map(formatChange);
+  const fits = (count: number): boolean => texts.slice(0, count).join(', ').length <= maxListLength;
+  if (texts.length < 2 || fits(texts.length)) return { summary: formatChanges(changes), details: [] };
+  const total = formatCount(texts.length, 'change');
+  if (listAll) return { summary: total + formatDependency(changes), details: texts };
+  const first = texts.slice(0, 3).filter((_, i) => i === 0 || fits(i + 1));
+  const preview = `${truncateToWidth(first.join(', '), maxListLength)} and ${texts.length - first.length} more`;
+  return { summary: `${total}: ${preview} (--diff lists all)${formatDependency(changes)}`, details: [] };
 }
 
-function condition(changes: readonly Change[]): string {
-  const depends = findDependency(changes);
-  return depends === undefined ? '' : ` (depends on ${oneLine(depends)})`;
+function formatDependency(changes: readonly Change[]): string {
+  const dependency = findDependency(changes);
+  return dependency === undefined ? '' : ` (depends on ${oneLine(dependency)})`;
 }
 
-/** What decides whether a resource is changed at all: `unit containerd.service`; undefined = it is. */
+/** Returns what all of the changes depend on (`unit containerd.service`), or undefined if any change is certain. */
 export function findDependency(changes: readonly Change[]): string | undefined {
-  const reasons = changes.flatMap(({ dependsOn }) => dependsOn ?? []);
-  return reasons.length === changes.length ? [...new Set(reasons)].join(' and ') : undefined;
+  const dependencies = changes.flatMap(({ dependsOn }) => dependsOn ?? []);
+  return dependencies.length === changes.length ? [...new Set(dependencies)].join(' and ') : undefined;
 }
 
-function words({ path, from, to }: Change): string {
+/** Returns `PATH`, `PATH: TO`, `remove PATH (FROM)` or `PATH FROM → TO`, depending on which values are set. */
+function formatChange({ path, from, to }: Change): string {
   const name = oneLine(path);
-  // Two checksums say only that the contents differ, and the name says that already.
-  const isSum = [from, to].every((text) => text?.startsWith('sha256 '));
-  return isSum || (from === undefined && to === undefined) ? name : `${name} ${value(from)} → ${value(to)}`;
+  if (from === undefined) return to === undefined ? name : `${name}: ${formatValue(to)}`;
+  if (to === undefined) return `remove ${name} (${formatValue(from)})`;
+  // The checksums themselves are of no use to the reader.
+  if (from.startsWith('sha256 ') && to.startsWith('sha256 ')) return `${name} differs`;
+  return `${name} ${formatValue(from)} → ${formatValue(to)}`;
 }
 
-const value = (text: string | undefined): string =>
-  text === undefined ? 'absent' : truncateToWidth(oneLine(text), longest);
+const formatValue = (text: string): string => truncateToWidth(oneLine(text), maxValueWidth);

@@ -1,7 +1,7 @@
 import { printable } from './printable.ts';
 
-// Characters that XML 1.0 (2.2) has no place for even as references; HTML is none the poorer without them.
-const unfit = /[\ufffe\uffff]/g;
+// XML 1.0 (section 2.2) forbids these characters even as references, and HTML does not need them.
+const nonCharacters = /[\ufffe\uffff]/g;
 const entities: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
@@ -10,8 +10,8 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Text as it may stand in an element or a quoted attribute of HTML and XML. Half a surrogate pair becomes U+FFFD. */
+/** Escapes text for an HTML or XML element or quoted attribute. A lone surrogate becomes U+FFFD. */
 export function escapeMarkup(text: string): string {
-  const whole = Buffer.from(printable(text), 'utf8').toString('utf8').replaceAll(unfit, '');
-  return whole.replaceAll(/[&<>"']/g, (char) => entities[char] ?? char);
+  const wellFormed = Buffer.from(printable(text), 'utf8').toString('utf8').replaceAll(nonCharacters, '');
+  return wellFormed.replaceAll(/[&<>"']/g, (char) => entities[char] ?? char);
 }

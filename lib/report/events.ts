@@ -1,12 +1,12 @@
 import type { KonvergeError } from '../core/errors.ts';
 import type { Change } from '../resources/contract.ts';
 
-/** Version of the event schema that `--json` prints; raised when a field changes its meaning or goes. */
+/** The schema version that `--json` prints. Increment it when a field is removed or changes its meaning. */
 export const eventSchemaVersion = 1;
 
 export type ResourceStatus = 'ok' | 'changed' | 'would-change' | 'failed';
 
-/** Everything a run says, in order. Views only ever see events. Times are milliseconds since the run began. */
+/** An event of a run. Views receive nothing else. `at` is in milliseconds since the run started. */
 export type RunEvent =
   | { type: 'run-start'; playbook: string; check: boolean; hosts: readonly string[]; at: number }
   | { type: 'play-start'; play: string; hosts: readonly string[]; at: number }
@@ -16,7 +16,7 @@ export type RunEvent =
       type: 'resource';
       host: string;
       role: string;
-      /** the host that was worked on, when the role reached another one */
+      /** The target host, if the role delegated to another host. */
       on?: string;
       kind: string;
       id: string;
@@ -26,33 +26,42 @@ export type RunEvent =
       at: number;
     }
   | { type: 'note'; host: string; role: string; text: string; at: number }
-  /** what a role has established, for the end of the run */
+  /** A role's result, for the end of the run. */
   | { type: 'summary'; host: string; role: string; text: string; at: number }
-  /** a line of live output of a long command */
+  /** A line of live output from a long-running command. */
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
   | { type: 'role-end'; host: string; play: string; role: string; ms: number; trips: number; at: number }
   | { type: 'host-failed'; host: string; play?: string; error: KonvergeError; at: number }
   | { type: 'play-end'; play: string; ms: number; at: number }
-  /** the operator has interrupted the run: what happens now */
+  /** The operator interrupted the run; `text` explains what happens next. */
   | { type: 'stopping'; text: string; at: number }
   | { type: 'run-end'; recap: readonly Recap[]; exitCode: number; ms: number; at: number };
 
+export type EventOfType<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
+
 export interface Recap {
   readonly host: string;
-  /** resources found as wished */
+  /** Resources that were up to date. */
   readonly ok: number;
-  /** resources changed, or that would be (`--check`) */
+  /** Resources that changed, or would change under `--check`. */
   readonly changed: number;
   readonly failed: number;
   readonly unreachable: boolean;
-  /** roles that were not reached because the host failed before, were not wanted (`--step`) or were done (`--resume`) */
+  /** Roles not run because the host had failed, the operator declined (`--step`) or they were done (`--resume`). */
   readonly skipped: number;
   readonly ms: number;
+  /** Round trips to the host. */
   readonly trips: number;
 }
 
 export interface View {
   show(event: RunEvent): void;
-  /** Everything has been written; the terminal is as it was before. */
+  /** Flushes all output and restores the terminal. */
   close(): Promise<void>;
+}
+
+/** A report that collects events and is written to a file at the end of the run. */
+export interface ReportDocument {
+  show(event: RunEvent): void;
+  text(): string;
 }

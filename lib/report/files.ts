@@ -1,14 +1,51 @@
-import type { View } from './events.ts';
-import { createFileView } from './file-view.ts';
+import { appendFileSync, closeSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { badInput } from '../core/errors.ts';
+import { redact } from '../core/secret.ts';
+import type { ReportDocument, View } from './events.ts';
 import { createHtmlDocument } from './html/page.ts';
+import { createJsonView } from './json.ts';
 import { createJunitDocument } from './junit.ts';
+import { createOutputWriter } from './output.ts';
 
-// What most runs do not write: loaded when it is asked for.
+// Views that write files, loaded on demand. Each throws BadInput on creation if its file is not writable, so that a
+// long run does not fail at the very end.
 
-/** `--junit FILE`. @throws BadInput when the file cannot be written */
 export const createJunitView = (path: string): View => createFileView(path, createJunitDocument());
 
-/** `--report FILE.html`. @throws BadInput when the file cannot be written */
 export const createHtmlView = (path: string): View => createFileView(path, createHtmlDocument());
 
-export { createLogView } from './log-view.ts';
+/** Writes the document atomically when the view is closed. */
+export function createFileView(path: string, document: ReportDocument): View {
+  const tempPath = `${path}.part`;
+  assertWritable(path, () => {
+    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) throw new Error('it is a directory');
+    return openSync(tempPath, 'w');
+  });
+  return {
+    show: (event) => document.show(event),
+    close: async () => {
+      writeFileSync(tempPath, redact(document.text()));
+      renameSync(tempPath, path);
+    },
+  };
+}
+
+/** Appends each event as a JSON line immediately, so the log survives a killed run and can hold many runs. */
+export function createLogView(path: string): View {
+  // Mode 0600, because the log contains diffs of the operator's files.
+  assertWritable(path, () => openSync(path, 'a', 0o600));
+  const write = (text: string, done?: () => void): void => {
+    appendFileSync(path, text);
+    done?.();
+  };
+  return createJsonView(createOutputWriter({ write }));
+}
+
+function assertWritable(path: string, open: () => number): void {
+  try {
+    closeSync(open());
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw badInput(`cannot write '${path}': ${reason}`, { cause, fix: 'specify a file in an existing directory' });
+  }
+}

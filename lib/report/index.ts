@@ -1,17 +1,17 @@
+import { createLineFormatter, type LineFormatterOptions } from './event-lines.ts';
 import type { View } from './events.ts';
 import { createJsonView } from './json.ts';
 import { createLiveView } from './live/index.ts';
-import { createOutputWriter, type OutputStream } from './output.ts';
+import { createOutputWriter, type OutputStream, type OutputWriter } from './output.ts';
 import { createPainter } from './paint.ts';
-import { createPlainView } from './plain.ts';
+import { createRecapFormatter, type RecapFormatterOptions } from './recap.ts';
 
 export type { Recap, ResourceStatus, RunEvent, View } from './events.ts';
 export { eventSchemaVersion } from './events.ts';
 export { type FailureOptions, formatFailure } from './failure.ts';
 export type { OutputStream } from './output.ts';
 export { createPainter, type Paint } from './paint.ts';
-export { printable } from './printable.ts';
-export { printToStderr } from './tell.ts';
+export { printable, printToStderr } from './printable.ts';
 
 export interface ViewOptions {
   readonly json: boolean;
@@ -24,19 +24,32 @@ export interface ViewOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** JSON when asked for; rows on a terminal that can show them; lines everywhere else. */
+/** Selects JSON if requested, the live view on a capable terminal, and plain lines otherwise. */
 export function createView(options: ViewOptions): View {
   const { json, plain, verbose, diff, check, profile = false, stdout, env = process.env } = options;
-  const outlet = createOutputWriter(stdout);
-  if (json) return createJsonView(outlet);
-  const paint = createPainter(stdout, env);
-  const text = { paint, verbose, diff, profile };
+  const writer = createOutputWriter(stdout);
+  if (json) return createJsonView(writer);
+  const textOptions = { paint: createPainter(stdout, env), verbose, diff, profile };
   const canDraw = stdout.isTTY === true && (stdout.columns ?? 0) > 0 && env['TERM'] !== 'dumb';
-  if (plain || !canDraw) return createPlainView(outlet, text);
-  return createLiveView(stdout, outlet, { ...text, changes: verbose || diff || check });
+  if (plain || !canDraw) return createPlainView(writer, textOptions);
+  // The list of changes is the whole result of a dry run, so the live view prints it too.
+  return createLiveView(stdout, writer, { ...textOptions, changes: verbose || diff || check });
 }
 
-/** Every view is shown everything; closed when all are. */
+/** Prints lines in event order and then the recap, for logs and pipes. */
+function createPlainView(writer: OutputWriter, options: LineFormatterOptions & RecapFormatterOptions): View {
+  const formatLines = createLineFormatter(options);
+  const formatRecap = createRecapFormatter(options);
+  return {
+    show(event) {
+      for (const line of formatLines(event)) writer.write(`${line}\n`);
+      writer.write(formatRecap(event));
+    },
+    close: () => writer.drained(),
+  };
+}
+
+/** Returns a view that forwards every event to all of `views`. */
 export function combineViews(views: readonly View[]): View {
   return {
     show: (event) => {

@@ -5,25 +5,26 @@ import { eventSchemaVersion, type RunEvent, type View } from './events.ts';
 import type { ExecEvent } from './exec-events.ts';
 import type { OutputWriter } from './output.ts';
 
-/** One event a line (JSON Lines), each with the schema's version; see docs/events.md. */
-export function createJsonView(outlet: OutputWriter): View {
+/** Prints JSON Lines, one event per line, each with the schema version. */
+export function createJsonView(writer: OutputWriter): View {
   return {
-    show: (event) => outlet.write(`${serializeEvent(event)}\n`),
-    close: () => outlet.drained(),
+    show: (event) => writer.write(`${serializeEvent(event)}\n`),
+    close: () => writer.drained(),
   };
 }
 
-/** An event as one line of JSON. Strings are masked one by one: escaped, a secret would not be found in the line. */
+/** Serializes an event. Strings are redacted individually, because a JSON-escaped secret would no longer match. */
 export function serializeEvent(event: RunEvent | ExecEvent): string {
   const json = JSON.stringify({ v: eventSchemaVersion, ...event }, (_key, value: unknown) => {
-    if (value instanceof KonvergeError) return plainError(value);
+    if (value instanceof KonvergeError) return serializeError(value);
     return typeof value === 'string' ? redact(value) : value;
   });
   return printableJson(json);
 }
 
-function plainError({ code, message, details }: KonvergeError): object {
+function serializeError({ code, message, details }: KonvergeError): object {
   const { place, ran, said, fix, touched, cause } = details;
   const reason = cause instanceof Error ? cause.message : undefined;
+  // `mend` is the original name of `fix`, and remains part of the schema.
   return { code, message, place, ran, said, fix, mend: fix, touched, cause: reason };
 }

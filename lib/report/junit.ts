@@ -1,98 +1,96 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
 import { formatChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
-import type { RunEvent } from './events.ts';
+import type { EventOfType, ReportDocument } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
-import type { ReportDocument } from './file-view.ts';
+import { sumBy } from './format.ts';
 
-interface Case {
+interface TestCase {
   readonly name: string;
   readonly role: string;
   readonly ms: number;
   failed: boolean;
   error?: KonvergeError;
-  /** it failed because its host could not be reached */
   unreachable?: boolean;
-  readonly said?: string;
+  readonly output?: string | undefined;
 }
 
 /**
- * JUnit XML as CI systems read it (the schema of Jenkins' xunit plugin): a suite a host, a case a resource. A change is
- * a case that passed and says what changed; a host that could not be reached is an error, everything else a failure.
+ * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change is a
+ * passed case with output. An unreachable host is an `<error>`; any other problem is a `<failure>`.
  */
-export function createJunitDocument(began = new Date()): ReportDocument {
-  const hosts = new Map<string, Case[]>();
+export function createJunitDocument(startedAt = new Date()): ReportDocument {
+  const casesByHost = new Map<string, TestCase[]>();
   let name = 'konverge';
   let ms = 0;
-  const casesOf = (host: string): Case[] => {
-    const cases = hosts.get(host) ?? [];
-    hosts.set(host, cases);
+  const getCases = (host: string): TestCase[] => {
+    const cases = casesByHost.get(host) ?? [];
+    casesByHost.set(host, cases);
     return cases;
   };
   return {
     show(event) {
       ms = event.at;
       if (event.type === 'run-start') name = event.playbook;
-      if (event.type === 'run-start') for (const host of event.hosts) casesOf(host);
-      if (event.type === 'resource') casesOf(event.host).push(caseOf(event));
-      if (event.type === 'host-failed') fail(casesOf(event.host), event);
+      if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
+      if (event.type === 'resource') getCases(event.host).push(toTestCase(event));
+      if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
     },
     text() {
-      const suites = [...hosts].map(([host, cases]) => suite(host, cases, began));
-      const all = [...hosts.values()].flat();
+      const counts = formatCounts([...casesByHost.values()].flat());
       return [
         '<?xml version="1.0" encoding="UTF-8"?>',
-        `<testsuites name="${escapeMarkup(name)}" ${counts(all)} time="${seconds(ms)}">`,
-        ...suites,
+        `<testsuites name="${escapeMarkup(name)}" ${counts} time="${toSeconds(ms)}">`,
+        ...[...casesByHost].map(([host, cases]) => renderSuite(host, cases, startedAt)),
         '</testsuites>\n',
       ].join('\n');
     },
   };
 }
 
-function caseOf({ role, kind, id, ms, status, changes }: Extract<RunEvent, { type: 'resource' }>): Case {
-  const said =
-    status === 'changed' || status === 'would-change' ? { said: `${status}: ${formatChanges(changes)}` } : {};
-  return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', ...said };
+function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
+  const output = status === 'changed' || status === 'would-change' ? `${status}: ${formatChanges(changes)}` : undefined;
+  return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
 }
 
-/** The reason of a failed resource comes with `host-failed`; a host that failed elsewhere gets a case for it. */
-function fail(cases: Case[], { error, host, play = '' }: Extract<RunEvent, { type: 'host-failed' }>): void {
-  const located = error.at({ host });
-  const reached = { error: located, unreachable: isUnreachable(located, host) };
-  const last = cases.findLast((each) => each.failed && each.error === undefined);
-  if (last === undefined) cases.push({ name: located.code, role: play, ms: 0, failed: true, ...reached });
-  else Object.assign(last, reached);
+/** Attaches the error to the failed resource's case, or adds a case if the host failed outside a resource. */
+function recordFailure(cases: TestCase[], { error, host, play = '' }: EventOfType<'host-failed'>): void {
+  const hostError = error.at({ host });
+  const failure = { error: hostError, unreachable: isUnreachable(hostError, host) };
+  const failedCase = cases.findLast((testCase) => testCase.failed && testCase.error === undefined);
+  if (failedCase === undefined) cases.push({ name: error.code, role: play, ms: 0, failed: true, ...failure });
+  else Object.assign(failedCase, failure);
 }
 
-function suite(host: string, cases: readonly Case[], began: Date): string {
-  const stamp = began.toISOString().slice(0, 19);
-  const ms = cases.reduce((sum, each) => sum + each.ms, 0);
+function renderSuite(host: string, cases: readonly TestCase[], startedAt: Date): string {
+  const timestamp = startedAt.toISOString().slice(0, 19);
+  const time = toSeconds(sumBy(cases, ({ ms }) => ms));
   const name = escapeMarkup(host);
   return [
-    `  <testsuite name="${name}" hostname="${name}" timestamp="${stamp}" ${counts(cases)} time="${seconds(ms)}">`,
-    ...cases.map((each) => testcase(each, host)),
+    `  <testsuite name="${name}" hostname="${name}" timestamp="${timestamp}" ${formatCounts(cases)} time="${time}">`,
+    ...cases.map((testCase) => renderCase(testCase, host)),
     '  </testsuite>',
   ].join('\n');
 }
 
-function testcase({ name, role, ms, failed, error, unreachable, said }: Case, host: string): string {
-  const open = `    <testcase classname="${escapeMarkup(`${host}.${role}`)}" name="${escapeMarkup(name)}" time="${seconds(ms)}"`;
-  if (failed) return `${open}>${reason(error, unreachable)}</testcase>`;
-  return said === undefined ? `${open}/>` : `${open}><system-out>${escapeMarkup(said)}</system-out></testcase>`;
+function renderCase({ name, role, ms, failed, error, unreachable, output }: TestCase, host: string): string {
+  const className = escapeMarkup(`${host}.${role}`);
+  const open = `    <testcase classname="${className}" name="${escapeMarkup(name)}" time="${toSeconds(ms)}"`;
+  if (failed) return `${open}>${renderFailure(error, unreachable)}</testcase>`;
+  return output === undefined ? `${open}/>` : `${open}><system-out>${escapeMarkup(output)}</system-out></testcase>`;
 }
 
-function reason(error: KonvergeError | undefined, unreachable = false): string {
+function renderFailure(error: KonvergeError | undefined, unreachable = false): string {
   if (error === undefined) return '<failure/>';
   const tag = unreachable ? 'error' : 'failure';
   const attributes = `type="${escapeMarkup(error.code)}" message="${escapeMarkup(formatFailureLine(error))}"`;
-  return `<${tag} ${attributes}>${escapeMarkup(formatFailure(error, { verbose: false }))}</${tag}>`;
+  return `<${tag} ${attributes}>${escapeMarkup(formatFailure(error))}</${tag}>`;
 }
 
-function counts(cases: readonly Case[]): string {
-  const failed = cases.filter((each) => each.failed);
-  const errors = failed.filter((each) => each.unreachable === true).length;
-  return `tests="${cases.length}" failures="${failed.length - errors}" errors="${errors}" skipped="0"`;
+function formatCounts(cases: readonly TestCase[]): string {
+  const failures = cases.filter(({ failed }) => failed);
+  const errors = failures.filter(({ unreachable }) => unreachable === true).length;
+  return `tests="${cases.length}" failures="${failures.length - errors}" errors="${errors}" skipped="0"`;
 }
 
-const seconds = (ms: number): string => (ms / 1000).toFixed(3);
+const toSeconds = (ms: number): string => (ms / 1000).toFixed(3);

@@ -1,6 +1,6 @@
 import { redact } from '../core/secret.ts';
 
-/** Where a view writes: a terminal, a pipe or a file. */
+/** A terminal, pipe or file that a view writes to. */
 export interface OutputStream {
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;
@@ -12,31 +12,31 @@ export interface OutputStream {
 
 export interface OutputWriter {
   write(text: string): void;
-  /** All that was written has left; nothing is written after it. */
+  /** Resolves when all output has been flushed. Do not write afterwards. */
   drained(): Promise<void>;
 }
 
 /**
- * The last door before the terminal: known secrets are masked once more. A reader that has gone (`| head`) is no reason
- * to end a run in the middle of a change, so the rest is dropped.
+ * Wraps a stream and redacts known secrets as a last line of defense. After a stream error (`| head` closed the pipe),
+ * further output is dropped, because the run must not abort in the middle of a change.
  */
-export function createOutputWriter(out: OutputStream): OutputWriter {
-  let gone = false;
+export function createOutputWriter(stream: OutputStream): OutputWriter {
+  let isBroken = false;
   const onError = (): void => {
-    gone = true;
+    isBroken = true;
   };
-  out.on?.('error', onError);
+  stream.on?.('error', onError);
   return {
     write(text) {
-      if (!gone && text !== '') out.write(redact(text));
+      if (!isBroken && text !== '') stream.write(redact(text));
     },
     drained: async () => {
-      const isWell = await new Promise<boolean>((resolve) => {
-        if (gone) resolve(false);
-        else out.write('', (error) => resolve(!error));
+      const isFlushed = await new Promise<boolean>((resolve) => {
+        if (isBroken) resolve(false);
+        else stream.write('', (error) => resolve(!error));
       });
-      // Otherwise the event is still to come, and would end the process.
-      if (isWell) out.off?.('error', onError);
+      // After a failed write the listener must stay: the pending 'error' event would crash the process.
+      if (isFlushed) stream.off?.('error', onError);
     },
   };
 }

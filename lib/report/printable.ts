@@ -1,17 +1,23 @@
 import { redact } from '../core/secret.ts';
 import { stripControlCodes } from '../core/terminal.ts';
 
-/** Text from elsewhere as it may be shown: it cannot move the cursor, colour, hide or reveal anything. Newlines are kept. */
+/** Makes untrusted text safe for a terminal: redacts secrets and strips control codes. Keeps newlines. */
 export function printable(text: string): string {
   return stripControlCodes(redact(text));
 }
 
-/** One line of a program's output with its blanks: what it redraws with carriage returns is shown as it looked last. */
+/** Like `printable`, for one line of output. A line redrawn with carriage returns is reduced to its final state. */
 export function printableLine(line: string): string {
   return printable(line.trimEnd().split('\r').at(-1) ?? '');
 }
 
-/** The same with every run of blanks as one. */
+/** Like `printableLine`, and collapses each run of whitespace into one space. */
 export function oneLine(text: string): string {
   return printableLine(text).replaceAll(/\s+/g, ' ').trim();
+}
+
+/** Prints a message to stderr as complete lines, without secrets or control codes. */
+export function printToStderr(text: string): void {
+  const message = printable(text).trimEnd();
+  if (message !== '') process.stderr.write(`${message}\n`);
 }

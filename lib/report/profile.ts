@@ -1,5 +1,5 @@
-import type { RunEvent } from './events.ts';
-import { formatDuration } from './format.ts';
+import type { EventOfType, RunEvent } from './events.ts';
+import { formatDuration, sumBy } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { table } from './table.ts';
@@ -7,83 +7,69 @@ import type { Segment } from './width.ts';
 
 export interface Profiler {
   show(event: RunEvent): void;
-  /** The slowest resources, the roles, the connections. Begins and ends with a newline. */
+  /** Formats the slowest resources, the roles and the connections. Starts and ends with a newline. */
   text(paint: Paint): string;
 }
 
-interface RoleTime {
-  hosts: number;
-  ms: number;
-  slowest: number;
-  slowestHost: string;
-  trips: number;
-}
+type Rows = readonly (readonly string[])[];
 
-const shown = 10;
-
-/** Where the time of a run went. */
+/** Collects the timings for `--profile`. */
 export function createProfiler(): Profiler {
-  const resources: Extract<RunEvent, { type: 'resource' }>[] = [];
-  const roles = new Map<string, RoleTime>();
-  const trips = new Map<string, number>();
-  const connects = new Map<string, number>();
+  const resources: EventOfType<'resource'>[] = [];
+  const roleRuns: EventOfType<'role-end'>[] = [];
+  const roundTrips = new Map<string, number>();
+  const connectMs = new Map<string, number>();
   return {
     show(event) {
       if (event.type === 'resource') resources.push(event);
-      if (event.type === 'host-connected') connects.set(event.host, event.ms);
-      if (event.type === 'role-end') roles.set(event.role, added(roles.get(event.role), event));
-      // What a failed role took is in the recap only.
-      if (event.type === 'run-end') for (const each of event.recap) trips.set(each.host, each.trips);
+      if (event.type === 'host-connected') connectMs.set(event.host, event.ms);
+      if (event.type === 'role-end') roleRuns.push(event);
+      // Only the recap includes the round trips of failed roles.
+      if (event.type === 'run-end') for (const { host, trips } of event.recap) roundTrips.set(host, trips);
     },
     text(paint) {
-      const slowest = resources.toSorted((a, b) => b.ms - a.ms).slice(0, shown);
-      const blocks = [
-        [['slowest resources', 'status', 'time'], ...slowest.map((event) => resourceRow(event))],
-        [['role', 'hosts', 'round trips', 'slowest on', 'slowest', 'sum'], ...roleRows(roles)],
-        [['host', 'connect', 'round trips'], ...hostRows(trips, connects)],
+      const tables = [
+        [['slowest resources', 'status', 'time'], ...findSlowest(resources).map(buildResourceRow)],
+        [['role', 'hosts', 'round trips', 'slowest on', 'slowest', 'total'], ...buildRoleRows(roleRuns)],
+        [['host', 'connect', 'round trips'], ...buildHostRows(roundTrips, connectMs)],
       ];
-      return blocks.map((rows) => `\n${table(cells(rows), paint).join('\n')}\n`).join('');
+      return tables.map((rows) => `\n${table(toCells(rows), paint).join('\n')}\n`).join('');
     },
   };
 }
 
-function added(sum: RoleTime | undefined, event: Extract<RunEvent, { type: 'role-end' }>): RoleTime {
-  const { hosts, ms, slowest, slowestHost, trips } = sum ?? { hosts: 0, ms: 0, slowest: -1, slowestHost: '', trips: 0 };
-  const isSlowest = event.ms > slowest;
-  return {
-    hosts: hosts + 1,
-    ms: ms + event.ms,
-    slowest: isSlowest ? event.ms : slowest,
-    slowestHost: isSlowest ? event.host : slowestHost,
-    trips: trips + event.trips,
-  };
-}
+/** Returns the ten slowest entries, slowest first. */
+export const findSlowest = <T extends { readonly ms: number }>(entries: readonly T[]): readonly T[] =>
+  entries.toSorted((a, b) => b.ms - a.ms).slice(0, 10);
 
-const cells = (rows: readonly (readonly string[])[]): readonly (readonly Segment[])[] =>
+const toCells = (rows: Rows): readonly (readonly Segment[])[] =>
   rows.map((row, i) => row.map((text): Segment => (i === 0 ? { text, style: 'dim' } : { text })));
 
-const resourceRow = ({ host, role, kind, id, status, ms }: Extract<RunEvent, { type: 'resource' }>): string[] => [
-  `${host} · ${role} · ${kind} ${oneLine(id)}`,
-  status,
-  formatDuration(ms),
-];
+function buildResourceRow({ host, role, kind, id, status, ms }: EventOfType<'resource'>): readonly string[] {
+  return [`${host} · ${role} · ${kind} ${oneLine(id)}`, status, formatDuration(ms)];
+}
 
-const roleRows = (roles: ReadonlyMap<string, RoleTime>): readonly string[][] =>
-  [...roles]
-    .toSorted(([, a], [, b]) => b.ms - a.ms)
-    .map(([role, { hosts, ms, slowest, slowestHost, trips }]) => [
+function buildRoleRows(roleRuns: readonly EventOfType<'role-end'>[]): Rows {
+  return [...new Set(roleRuns.map(({ role }) => role))]
+    .map((role) => {
+      const runs = roleRuns.filter((run) => run.role === role);
+      return { role, runs, totalMs: sumBy(runs, ({ ms }) => ms), slowest: findSlowest(runs)[0] };
+    })
+    .toSorted((a, b) => b.totalMs - a.totalMs)
+    .map(({ role, runs, totalMs, slowest }) => [
       role,
-      String(hosts),
-      String(trips),
-      slowestHost,
-      formatDuration(slowest),
-      formatDuration(ms),
+      String(runs.length),
+      String(sumBy(runs, ({ trips }) => trips)),
+      slowest?.host ?? '',
+      formatDuration(slowest?.ms ?? 0),
+      formatDuration(totalMs),
     ]);
+}
 
-function hostRows(trips: ReadonlyMap<string, number>, connects: ReadonlyMap<string, number>): readonly string[][] {
-  const hosts = [...new Set([...connects.keys(), ...trips.keys()])].toSorted();
+function buildHostRows(roundTrips: ReadonlyMap<string, number>, connectMs: ReadonlyMap<string, number>): Rows {
+  const hosts = [...new Set([...connectMs.keys(), ...roundTrips.keys()])].toSorted();
   return hosts.map((host) => {
-    const ms = connects.get(host);
-    return [host, ms === undefined ? '' : formatDuration(ms), String(trips.get(host) ?? 0)];
+    const ms = connectMs.get(host);
+    return [host, ms === undefined ? '' : formatDuration(ms), String(roundTrips.get(host) ?? 0)];
   });
 }

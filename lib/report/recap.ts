@@ -1,11 +1,13 @@
 import type { KonvergeError } from '../core/errors.ts';
-import type { Recap } from './events.ts';
+import type { Recap, RunEvent } from './events.ts';
 import { formatFailure } from './failure.ts';
-import { formatCount, formatDuration } from './format.ts';
+import { formatCount, formatDuration, sumBy } from './format.ts';
 import { collapseHostRanges } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
+import { createProfiler } from './profile.ts';
 import { table } from './table.ts';
+import { groupByText } from './unified-diff.ts';
 import type { Segment } from './width.ts';
 
 export interface RunResult {
@@ -14,7 +16,7 @@ export interface RunResult {
   readonly check: boolean;
   readonly exitCode: number;
   readonly ms: number;
-  /** replaces "Nothing to do" */
+  /** Lines that replace "Nothing to do". */
   readonly summary?: readonly string[];
 }
 
@@ -23,105 +25,120 @@ export interface RecapOptions {
   readonly paint: Paint;
 }
 
-/** The end of a run as text: the table of hosts, every failure in full, one sentence. Ends with a newline. */
-export function formatRecap(given: RunResult, { verbose, paint }: RecapOptions): string {
-  const { compare } = byName();
-  const end = { ...given, recap: given.recap.toSorted((a, b) => compare(a.host, b.host)) };
-  const failures = alike(end.failures, verbose).flatMap(({ error, hosts }) => [
-    '',
-    formatFailure(error, {
-      verbose,
-      paint,
-      ...(hosts.length > 1 ? { hosts: collapseHostRanges(hosts).join(', ') } : {}),
-    }),
-  ]);
-  return ['', ...hostTable(end, paint), ...failures, '', sentence(end, paint), ''].join('\n');
+export interface RecapFormatterOptions extends RecapOptions {
+  readonly profile: boolean;
 }
 
-interface Alike {
-  readonly error: KonvergeError;
-  readonly hosts: readonly string[];
+/** Returns a function that takes every event. It returns the recap for `run-end` and '' for all other events. */
+export function createRecapFormatter(options: RecapFormatterOptions): (event: RunEvent) => string {
+  const failures: KonvergeError[] = [];
+  const profiler = options.profile ? createProfiler() : undefined;
+  const roles = new Set<string>();
+  const summaries = new Set<string>();
+  let check = false;
+  return (event) => {
+    profiler?.show(event);
+    if (event.type === 'run-start') check = event.check;
+    if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
+    if (event.type === 'role-start') roles.add(event.role);
+    if (event.type === 'summary') summaries.add(event.text);
+    if (event.type !== 'run-end') return '';
+    const summary = roles.size === 1 ? [...summaries] : [];
+    return (profiler?.text(options.paint) ?? '') + formatRecap({ ...event, failures, check, summary }, options);
+  };
 }
 
-/** What went wrong on thirty hosts in the same way is told once. With stacks to show, each is told by itself. */
-function alike(failures: readonly KonvergeError[], verbose: boolean): readonly Alike[] {
-  const found = new Map<string, Alike>();
-  for (const error of failures) {
-    const { host = '' } = error.details.place ?? {};
-    const key = verbose ? String(found.size) : withoutDuration(formatFailure(error, { hosts: '' }));
-    found.set(key, { error: found.get(key)?.error ?? error, hosts: [...(found.get(key)?.hosts ?? []), host] });
-  }
-  return [...found.values()].map(({ error, hosts }) => ({ error, hosts: hosts.toSorted(byName().compare) }));
+/** Formats the host table, every failure in full and the result line. Ends with a newline. */
+export function formatRecap(run: RunResult, { verbose, paint }: RecapOptions): string {
+  // Created on demand: the first Collator of a process takes longer than all of `--list-tasks`.
+  const { compare } = new Intl.Collator('en', { numeric: true });
+  const sorted = { ...run, recap: run.recap.toSorted((a, b) => compare(a.host, b.host)) };
+  const failures = groupFailures(run.failures, verbose).flatMap(([error, ...others]) => {
+    if (error === undefined) return [];
+    const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(compare);
+    const hosts = others.length > 0 ? { hosts: collapseHostRanges(names).join(', ') } : {};
+    return ['', formatFailure(error, { verbose, paint, ...hosts })];
+  });
+  return ['', ...formatHostTable(sorted, paint), ...failures, '', formatResultLine(sorted, paint), ''].join('\n');
 }
 
-/** The same command fails a little sooner or later on each host. */
-const withoutDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
+/** Groups failures that differ only in host and duration. Verbose output has stack traces and is not grouped. */
+function groupFailures(failures: readonly KonvergeError[], verbose: boolean): readonly (readonly KonvergeError[])[] {
+  if (verbose) return failures.map((error) => [error]);
+  const entries = failures.map((item) => ({ item, text: stripDuration(formatFailure(item, { hosts: '' })) }));
+  return groupByText(entries).map(({ items }) => items);
+}
 
-/** Not made before it is needed: the first one of a process takes longer than all that `--list-tasks` prints. */
-const byName = (): Intl.Collator => new Intl.Collator('en', { numeric: true });
+const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
 
-function hostTable({ recap, check, ms }: RunResult, paint: Paint): readonly string[] {
+/** Returns the column headers of the host table. */
+export function recapColumns(check: boolean): readonly string[] {
+  return ['host', 'ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped', 'time', 'round trips'];
+}
+
+function formatHostTable({ recap, check, ms }: RunResult, paint: Paint): readonly string[] {
   if (recap.length === 0) return [];
-  const names = ['host', 'ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped', 'time', 'trips'];
-  const head = names.map((text): Segment => ({ text, style: 'dim' }));
-  const total = recap.length > 1 ? [row({ ...sumOf(recap), ms }, 'dim')] : [];
-  return table([head, ...recap.map((each) => row(each, hostStyle(each))), ...total], paint);
+  const headers = recapColumns(check).map((text): Segment => ({ text, style: 'dim' }));
+  // The total row shows the duration of the run, not the sum over hosts.
+  const total = recap.length > 1 ? [buildRow({ ...sumRecaps(recap), host: 'total', ms }, 'dim')] : [];
+  return table([headers, ...recap.map((host) => buildRow(host, hostStyle(host))), ...total], paint);
 }
 
-/** A host, or all of them: then the time is the run's own and not the sum. */
-type Line = Omit<Recap, 'unreachable'> & { readonly unreachable: boolean | number };
+type TableRow = Omit<Recap, 'unreachable'> & { readonly unreachable: boolean | number };
 
-function row(line: Line, style: Style): readonly Segment[] {
+function buildRow(row: TableRow, style: Style): readonly Segment[] {
   return [
-    { text: line.host, style },
-    number(line.ok, 'green'),
-    number(line.changed, 'yellow'),
-    number(line.failed, 'red'),
-    number(Number(line.unreachable), 'red'),
-    number(line.skipped, 'cyan'),
-    { text: formatDuration(line.ms) },
-    { text: String(line.trips) },
+    { text: row.host, style },
+    countCell(row.ok, 'green'),
+    countCell(row.changed, 'yellow'),
+    countCell(row.failed, 'red'),
+    countCell(Number(row.unreachable), 'red'),
+    countCell(row.skipped, 'cyan'),
+    { text: formatDuration(row.ms) },
+    { text: String(row.trips) },
   ];
 }
 
-const number = (value: number, style: Style): Segment => ({ text: String(value), style: value === 0 ? 'dim' : style });
+const countCell = (value: number, style: Style): Segment => ({ text: `${value}`, style: value === 0 ? 'dim' : style });
 
 const hostStyle = ({ failed, unreachable, changed }: Recap): Style =>
   failed > 0 || unreachable ? 'red' : changed > 0 ? 'yellow' : 'green';
 
-function sumOf(recap: readonly Recap[]): Omit<Line, 'ms'> {
-  const sum = (pick: (each: Recap) => number): number => recap.reduce((all, each) => all + pick(each), 0);
+type Counter = Exclude<keyof Recap, 'host' | 'ms'>;
+
+/** Adds up each counter over all hosts. */
+export function sumRecaps(recap: readonly Recap[]): Readonly<Record<Counter, number>> {
+  const sum = (counter: Counter): number => sumBy(recap, (host) => Number(host[counter]));
   return {
-    host: 'total',
-    ok: sum((each) => each.ok),
-    changed: sum((each) => each.changed),
-    failed: sum((each) => each.failed),
-    unreachable: sum((each) => Number(each.unreachable)),
-    skipped: sum((each) => each.skipped),
-    trips: sum((each) => each.trips),
+    ok: sum('ok'),
+    changed: sum('changed'),
+    failed: sum('failed'),
+    unreachable: sum('unreachable'),
+    skipped: sum('skipped'),
+    trips: sum('trips'),
   };
 }
 
-/** More names than this nobody reads; `--resume` knows them. */
-const mostNamed = 20;
+/** With more failed hosts than this, the `--limit` hint is omitted; `--resume` retries them without a list. */
+const maxHostsInHint = 20;
 
-/** What the whole table says, in one sentence, with what to type next when something failed. */
-function sentence({ recap, check, exitCode, ms, summary = [] }: RunResult, paint: Paint): string {
+/** Summarizes the run in one line, with a retry hint if hosts failed. */
+function formatResultLine({ recap, check, exitCode, ms, summary = [] }: RunResult, paint: Paint): string {
   const hosts = formatCount(recap.length, 'host');
-  const lost = recap.filter((each) => each.failed > 0 || each.unreachable);
-  const changed = recap.filter((each) => each.changed > 0);
-  const changes = recap.reduce((all, each) => all + each.changed, 0);
-  const what = `${formatCount(changes, 'change')}${check ? ' to be made' : ''} on ${changed.length} of ${hosts}`;
-  const took = `in ${formatDuration(ms)}`;
-  if (exitCode === 130) return paint('red', `Interrupted after ${formatDuration(ms)}: ${what}.`);
-  if (lost.length > 0) {
-    const again = `; again on these alone: --limit '${lost.map((each) => each.host).join(',')}'`;
-    const isShort = lost.length <= mostNamed;
-    return paint('red', `${lost.length} of ${hosts} failed, ${what}, ${took}${isShort ? again : '.'}`);
+  const failed = recap.filter((host) => host.failed > 0 || host.unreachable).map(({ host }) => host);
+  const changedHosts = recap.filter((host) => host.changed > 0).length;
+  const { changed } = sumRecaps(recap);
+  const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}`;
+  const time = formatDuration(ms);
+  if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
+  if (failed.length > 0) {
+    const hint = failed.length <= maxHostsInHint ? `; retry with --limit '${failed.join(',')}'` : '.';
+    return paint('red', `${failed.length} of ${hosts} failed, ${changes}, in ${time}${hint}`);
   }
-  if (exitCode !== 0 && exitCode !== 5)
-    return paint('red', `The run failed (exit code ${exitCode}), ${what}, ${took}.`);
-  if (changes > 0) return paint('yellow', `${what}, ${took}.`);
-  if (summary.length > 0) return [`Checked ${hosts} ${took}.`, ...summary.map(oneLine)].join('\n');
-  return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} as wished, ${took}.`);
+  if (exitCode !== 0 && exitCode !== 5) {
+    return paint('red', `The run failed (exit code ${exitCode}), ${changes}, in ${time}.`);
+  }
+  if (changed > 0) return paint('yellow', `${changes}, in ${time}.`);
+  if (summary.length > 0) return [`Checked ${hosts} in ${time}.`, ...summary.map(oneLine)].join('\n');
+  return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} up to date, in ${time}.`);
 }

@@ -1,13 +1,13 @@
 import { formatCount } from './format.ts';
 
-// Picks the lines of a failed command's output that explain the failure. Callers mask secrets first: a secret that was cut
-// in two would no longer be recognised.
+// Selects the lines of a failed command's output that explain the failure. Callers must redact secrets first, because a
+// truncated secret would no longer match.
 
-/** One failed check of kubeadm's preflight. These lines are the whole explanation, so nothing else is shown with them. */
+/** A failed kubeadm preflight check. These lines fully explain the failure, so no others are shown with them. */
 const failedCheck = /^\s*\[ERROR [^\]]+\]: /;
 
-/** How programs mark an error, the most specific first. */
-const errorMarks: readonly RegExp[] = [
+/** Patterns of error lines, most specific first. */
+const errorPatterns: readonly RegExp[] = [
   failedCheck,
   /^\s*(E: |(\S+: )?(error|fatal|panic)\b|FATA\[|\[ALERT\]|The \S+ "[^"]*" is invalid)/i,
   /\b(error|failed|cannot|can't|could not|unable to|denied|refused|not found|no such|no space left|timed out)\b/i,
@@ -21,51 +21,58 @@ const headLines = 3;
 const maxLineLength = 300;
 const maxCauseLength = 200;
 
-/** The lines that carry the most specific error mark found in the output. */
-function errorLines(lines: readonly string[]): readonly string[] {
+/** Returns the lines that match the most specific error pattern found in the output. */
+function findErrorLines(lines: readonly string[]): readonly string[] {
   const candidates = lines.filter((line) => !warning.test(line));
-  const mark = errorMarks.find((pattern) => candidates.some((line) => pattern.test(line)));
-  return mark === undefined ? [] : candidates.filter((line) => mark.test(line));
+  const errorPattern = errorPatterns.find((pattern) => candidates.some((line) => pattern.test(line)));
+  return errorPattern === undefined ? [] : candidates.filter((line) => errorPattern.test(line));
 }
 
-/** The line that names the cause; undefined when no line stands out. */
+/** Returns the line that names the cause, or undefined if no line stands out. */
 export function findCause(lines: readonly string[]): string | undefined {
-  const [first = lines.length === 1 ? lines[0] : undefined, ...others] = errorLines(lines);
+  const [first = lines.length === 1 ? lines[0] : undefined, ...others] = findErrorLines(lines);
   if (first === undefined) return undefined;
   const more = failedCheck.test(first) && others.length > 0 ? ` (and ${formatCount(others.length, 'more error')})` : '';
   return truncateMiddle(first.replace(failedCheck, '').trim().replace(/[.:]$/, ''), maxCauseLength) + more;
 }
 
-/** At most 20 lines of the output, in their order, with a note wherever some are left out. */
+/** Returns at most 20 lines of output in their original order, with a note at each gap. */
 export function selectRelevantLines(lines: readonly string[]): readonly string[] {
   const checks = lines.filter((line) => failedCheck.test(line)).slice(0, maxLines);
   if (checks.length > 0) {
     const rest = lines.length - checks.length;
-    return [...checks.map((line) => truncateMiddle(line.trim(), maxLineLength)), ...(rest > 0 ? [omitted(rest)] : [])];
+    return [
+      ...checks.map((line) => truncateMiddle(line.trim(), maxLineLength)),
+      ...(rest > 0 ? [formatGap(rest)] : []),
+    ];
   }
-  const kept = keptIndexes(lines);
-  return kept.flatMap((index, i) => {
-    const gap = index - (kept[i - 1] ?? -1) - 1;
-    return [...(gap > 0 ? [omitted(gap)] : []), truncateMiddle(lines[index] ?? '', maxLineLength)];
+  const selected = selectIndexes(lines);
+  return selected.flatMap((index, i) => {
+    const gap = index - (selected[i - 1] ?? -1) - 1;
+    return [...(gap > 0 ? [formatGap(gap)] : []), truncateMiddle(lines[index] ?? '', maxLineLength)];
   });
 }
 
-/** The start (stderr comes first), the errors, and as much of the end as fits. */
-function keptIndexes(lines: readonly string[]): readonly number[] {
-  const errors = new Set(errorLines(lines));
+/** Selects the first lines (stderr comes first), the error lines, and as many of the last lines as fit. */
+function selectIndexes(lines: readonly string[]): readonly number[] {
+  const errors = new Set(findErrorLines(lines));
   const indexes = [...lines.keys()];
-  const marked = indexes.filter((index) => errors.has(lines[index] ?? '')).slice(0, maxErrorLines);
-  const byPriority = new Set([...indexes.slice(0, headLines), ...marked, ...indexes.slice(-maxLines).toReversed()]);
+  const errorIndexes = indexes.filter((index) => errors.has(lines[index] ?? '')).slice(0, maxErrorLines);
+  const byPriority = new Set([
+    ...indexes.slice(0, headLines),
+    ...errorIndexes,
+    ...indexes.slice(-maxLines).toReversed(),
+  ]);
   return [...byPriority].slice(0, maxLines).toSorted((a, b) => a - b);
 }
 
-const omitted = (lines: number): string => `(${formatCount(lines, 'more line')}, see --verbose)`;
+const formatGap = (lines: number): string => `(${formatCount(lines, 'more line')}, see --verbose)`;
 
-/** Cuts out the middle: wrapped errors name the operation first and the reason last. */
+/** Removes the middle of a long line, because wrapped errors name the operation first and the reason last. */
 export function truncateMiddle(line: string, length: number): string {
   if (line.length <= length) return line;
   const half = Math.floor((length - 3) / 2);
-  // Neither end may hold half of a surrogate pair.
+  // Do not split a surrogate pair.
   const start = line.slice(0, half).replace(/[\uD800-\uDBFF]$/, '');
   const end = line.slice(-half).replace(/^[\uDC00-\uDFFF]/, '');
   return `${start} … ${end}`;

@@ -1,8 +1,7 @@
 import type { Paint } from './paint.ts';
-import type { Segment } from './width.ts';
-import { displayWidth, fitSegments, padEnd, padStart } from './width.ts';
+import { displayWidth, fitSegments, padEnd, padStart, type Segment } from './width.ts';
 
-/** Rows as aligned lines: the first column to the left, the others to the right, two blanks between. */
+/** Formats rows as a table: the first column left-aligned, the others right-aligned, two spaces apart. */
 export function table(rows: readonly (readonly Segment[])[], paint: Paint): readonly string[] {
   const widths: number[] = [];
   for (const row of rows)

@@ -1,7 +1,7 @@
 import measure from 'fast-string-truncated-width';
 import { noPaint, type Paint, type Style } from './paint.ts';
 
-/** A stretch of text in one colour. */
+/** A run of text in one style. */
 export interface Segment {
   readonly text: string;
   readonly style?: Style;
@@ -9,21 +9,21 @@ export interface Segment {
 
 const isAscii = (text: string): boolean => /^[ -~]*$/.test(text);
 
-/** Columns that a text without control characters takes on a terminal. Rows are measured ten times a second. */
+/** Returns the terminal width of text without control characters. The ASCII fast path matters for the live view. */
 export const displayWidth = (text: string): number => (isAscii(text) ? text.length : measure(text).width);
 
-/** More code units than that no sign has that anybody writes: a family of four with skins has 19. */
-const longestSign = 40;
+/** An upper bound on the code units of a realistic grapheme; a four-person family emoji with skin tones has 19. */
+const maxGraphemeLength = 40;
 
-/** The text within this many columns, with … where it was cut. */
+/** Truncates text to `columns`, ending with … if anything was removed. */
 export function truncateToWidth(text: string, columns: number): string {
   if (displayWidth(text) <= columns) return text;
   if (columns <= 0) return '';
-  // Made here, as the first one takes 20 ms. A sign is what a reader takes for one, however many characters make it.
-  const signs = new Intl.Segmenter();
+  // Created on demand, because the first Segmenter of a process takes 20 ms.
+  const graphemes = new Intl.Segmenter();
   let width = 0;
   let end = 0;
-  for (const { segment, index } of signs.segment(text.slice(0, columns * longestSign))) {
+  for (const { segment, index } of graphemes.segment(text.slice(0, columns * maxGraphemeLength))) {
     width += displayWidth(segment);
     if (width >= columns) break;
     end = index + segment.length;
@@ -31,14 +31,14 @@ export function truncateToWidth(text: string, columns: number): string {
   return `${text.slice(0, end)}…`;
 }
 
-/** Segments one after the other, painted, within this many columns. */
+/** Joins and paints segments, truncated to `columns`. */
 export function fitSegments(segments: readonly Segment[], columns: number, paint: Paint = noPaint): string {
-  let left = columns;
+  let remaining = columns;
   let line = '';
   for (const { text, style } of segments) {
-    const shown = truncateToWidth(text, left);
-    left -= displayWidth(shown);
-    line += style === undefined ? shown : paint(style, shown);
+    const visible = truncateToWidth(text, remaining);
+    remaining -= displayWidth(visible);
+    line += style === undefined ? visible : paint(style, visible);
   }
   return line;
 }

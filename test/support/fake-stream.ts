@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import type { OutputStream } from '../../lib/report/output.ts';
 
-/** A terminal or pipe that remembers what was written. */
+/** A stub terminal or pipe that records its output. */
 export interface FakeStream extends OutputStream {
   emit(event: 'error', error: Error): boolean;
   readonly text: () => string;
@@ -22,15 +22,15 @@ export function fakeStream(settings: { isTTY?: boolean; columns?: number; rows?:
 }
 
 /**
- * What a terminal shows after `text`, as far as the live view needs it: cursor up, erase line, erase below, carriage
- * return, newline. Fails on any other control sequence but colours, cursor and wrap modes.
+ * Returns the lines that a terminal would show after `text`. Interprets cursor up, erase line, erase below, carriage
+ * return and newline, and ignores colors and private modes.
  */
 export function renderTerminal(text: string): readonly string[] {
   const lines: string[] = [''];
   let row = 0;
-  // Escape as the sign that stands for it.
-  const signs = text.replaceAll('\u001b', '␛');
-  for (const [part, up, plain] of signs.matchAll(/␛\[(?:(\d+)A|[\d;]*m|\?\d+[hl]|2K|0J)|\r|\n|([^␛\r\n]+)/g)) {
+  // Use a visible symbol for ESC to keep control characters out of the pattern.
+  const visible = text.replaceAll('\u001b', '␛');
+  for (const [part, up, plain] of visible.matchAll(/␛\[(?:(\d+)A|[\d;]*m|\?\d+[hl]|2K|0J)|\r|\n|([^␛\r\n]+)/g)) {
     if (up !== undefined) row -= Number(up);
     else if (part.endsWith('[2K')) lines[row] = '';
     else if (part.endsWith('[0J')) lines.splice(row);

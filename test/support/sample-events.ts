@@ -14,7 +14,7 @@ export const confChange: Change = {
 
 type Resource = Extract<RunEvent, { type: 'resource' }>;
 
-export const resourceEvent = (host: string, over: Partial<Resource> = {}): Resource => ({
+export const resourceEvent = (host: string, overrides: Partial<Resource> = {}): Resource => ({
   type: 'resource',
   host,
   role: 'chrony',
@@ -24,10 +24,10 @@ export const resourceEvent = (host: string, over: Partial<Resource> = {}): Resou
   changes: [],
   ms: 12,
   at: 400,
-  ...over,
+  ...overrides,
 });
 
-export const hostRecap = (host: string, over: Partial<Recap> = {}): Recap => ({
+export const hostRecap = (host: string, overrides: Partial<Recap> = {}): Recap => ({
   host,
   ok: 4,
   changed: 0,
@@ -36,7 +36,7 @@ export const hostRecap = (host: string, over: Partial<Recap> = {}): Recap => ({
   skipped: 0,
   ms: 2345,
   trips: 7,
-  ...over,
+  ...overrides,
 });
 
 export const validationError = commandFailed('validation failed', {
@@ -47,7 +47,7 @@ export const validationError = commandFailed('validation failed', {
   touched: false,
 });
 
-/** Three hosts: mn01 fails, wn01 is changed, wn02 cannot be reached. */
+/** Returns a run in which mn01 fails, wn01 changes and wn02 is unreachable. */
 export function sampleRun(check = false): readonly RunEvent[] {
   const changed: Partial<Resource> = { status: check ? 'would-change' : 'changed', changes: [confChange], ms: 210 };
   const play = 'Every node';

@@ -1,12 +1,13 @@
 import type { KonvergeError } from '../../core/errors.ts';
 import { formatChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
-import type { Recap, RunEvent } from '../events.ts';
+import type { EventOfType, Recap, RunEvent } from '../events.ts';
+import { findSlowest } from '../profile.ts';
 import { groupByText } from '../unified-diff.ts';
 
-type Event<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
+type ResourceEvent = EventOfType<'resource'>;
 
-/** One role on one host, from when to when. */
+/** The time span of one role on one host. */
 export interface Bar {
   readonly role: string;
   readonly play: string;
@@ -22,33 +23,34 @@ export interface Lane {
   readonly bars: Bar[];
 }
 
-/** One change, and every host that it was the same on. */
+/** A change and all hosts on which it was identical. */
 export interface ChangeGroup {
   readonly role: string;
   readonly title: string;
-  readonly words: string;
+  readonly summary: string;
   readonly diff: string;
   readonly hosts: readonly string[];
 }
 
-export interface Model {
+interface RunInfo {
   playbook: string;
   check: boolean;
   ms: number;
-  /** undefined: the run was cut off before its end */
+  /** Undefined if the run never finished. */
   exitCode: number | undefined;
   recap: readonly Recap[];
+}
+
+export interface Model extends RunInfo {
   readonly lanes: readonly Lane[];
   readonly plays: readonly { readonly play: string; readonly from: number; to: number }[];
   readonly failures: readonly KonvergeError[];
   readonly changes: readonly ChangeGroup[];
-  readonly notes: readonly Event<'note'>[];
-  readonly slowest: readonly Event<'resource'>[];
+  readonly notes: readonly EventOfType<'note'>[];
+  readonly slowest: readonly ResourceEvent[];
 }
 
-const shownSlowest = 10;
-
-/** What the page shows, gathered from events. */
+/** Collects the data of the HTML report from events. */
 export interface ModelBuilder {
   show(event: RunEvent): void;
   model(): Model;
@@ -58,47 +60,46 @@ export function createModelBuilder(): ModelBuilder {
   const lanes = new Map<string, Lane>();
   const plays: Model['plays'][number][] = [];
   const failures: KonvergeError[] = [];
-  const resources: Event<'resource'>[] = [];
-  const notes: Event<'note'>[] = [];
-  const run = { playbook: '', check: false, ms: 0, exitCode: undefined, recap: [] };
-  const head: Pick<Model, 'playbook' | 'check' | 'ms' | 'exitCode' | 'recap'> = run;
+  const resources: ResourceEvent[] = [];
+  const notes: EventOfType<'note'>[] = [];
+  const run: RunInfo = { playbook: '', check: false, ms: 0, exitCode: undefined, recap: [] };
   return {
     show(event) {
-      head.ms = Math.max(head.ms, event.at);
-      if (event.type === 'run-start') Object.assign(head, { playbook: event.playbook, check: event.check });
-      if (event.type === 'run-start') for (const host of event.hosts) laneOf(lanes, host);
+      run.ms = Math.max(run.ms, event.at);
+      if (event.type === 'run-start') Object.assign(run, { playbook: event.playbook, check: event.check });
+      if (event.type === 'run-start') for (const host of event.hosts) getLane(lanes, host);
       if (event.type === 'play-start') plays.push({ play: event.play, from: event.at, to: event.at });
       if (event.type === 'play-end') endPlay(plays, event);
       if (event.type === 'note') notes.push(event);
       if (event.type === 'resource') resources.push(event);
       if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
-      if (event.type === 'run-end') Object.assign(head, { recap: event.recap, exitCode: event.exitCode });
-      if ('host' in event) onHost(laneOf(lanes, event.host), event);
+      if (event.type === 'run-end') Object.assign(run, { recap: event.recap, exitCode: event.exitCode });
+      if ('host' in event) updateLane(getLane(lanes, event.host), event);
     },
     model: () => ({
-      ...head,
+      ...run,
       lanes: [...lanes.values()],
       plays,
       failures,
-      changes: changeGroups(resources),
+      changes: groupChanges(resources),
       notes,
-      slowest: resources.toSorted((a, b) => b.ms - a.ms).slice(0, shownSlowest),
+      slowest: findSlowest(resources),
     }),
   };
 }
 
-function laneOf(lanes: Map<string, Lane>, host: string): Lane {
+function getLane(lanes: Map<string, Lane>, host: string): Lane {
   const lane = lanes.get(host) ?? { host, bars: [] };
   lanes.set(host, lane);
   return lane;
 }
 
-function endPlay(plays: Model['plays'], { play, at }: Event<'play-end'>): void {
-  const last = plays.findLast((each) => each.play === play);
-  if (last !== undefined) last.to = at;
+function endPlay(plays: Model['plays'], event: EventOfType<'play-end'>): void {
+  const latest = plays.findLast(({ play }) => play === event.play);
+  if (latest !== undefined) latest.to = event.at;
 }
 
-function onHost({ bars }: Lane, event: Extract<RunEvent, { host: string }>): void {
+function updateLane({ bars }: Lane, event: Extract<RunEvent, { host: string }>): void {
   const { at } = event;
   if (event.type === 'role-start') {
     bars.push({ role: event.role, play: event.play, from: at, to: at, status: 'ok', changes: 0, trips: 0 });
@@ -111,22 +112,18 @@ function onHost({ bars }: Lane, event: Extract<RunEvent, { host: string }>): voi
   if (event.type === 'host-failed') Object.assign(bar, { status: 'failed', to: at });
 }
 
-const isChange = ({ status }: Event<'resource'>): boolean => status === 'changed' || status === 'would-change';
+const isChange = ({ status }: ResourceEvent): boolean => status === 'changed' || status === 'would-change';
 
-/** Changes that are the same on several hosts, in the order in which they first came. */
-function changeGroups(resources: readonly Event<'resource'>[]): readonly ChangeGroup[] {
-  const each = resources.filter(isChange).map((event) => {
+/** Groups changes that are identical on several hosts, in order of first appearance. */
+function groupChanges(resources: readonly ResourceEvent[]): readonly ChangeGroup[] {
+  const entries = resources.filter(isChange).map((event) => {
     const { role, kind, id, changes } = event;
-    const group = {
-      role,
-      title: `${kind} ${id}`,
-      words: formatChanges(changes),
-      diff: formatResourceDiffs(event).join('\n'),
-    };
-    return { text: JSON.stringify(group), of: { group, host: event.on ?? event.host } };
+    const diff = formatResourceDiffs(event).join('\n');
+    const change = { role, title: `${kind} ${id}`, summary: formatChanges(changes), diff };
+    return { text: JSON.stringify(change), item: { change, host: event.on ?? event.host } };
   });
-  return groupByText(each).flatMap(({ of }) => {
-    const [first] = of;
-    return first === undefined ? [] : [{ ...first.group, hosts: [...new Set(of.map(({ host }) => host))] }];
+  return groupByText(entries).flatMap(({ items }) => {
+    const [first] = items;
+    return first === undefined ? [] : [{ ...first.change, hosts: [...new Set(items.map(({ host }) => host))] }];
   });
 }

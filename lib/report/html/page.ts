@@ -1,24 +1,30 @@
-import type { ReportDocument } from '../file-view.ts';
+import type { ReportDocument } from '../events.ts';
 import { formatCount, formatDuration } from '../format.ts';
+import { sumRecaps } from '../recap.ts';
 import { html, type Markup } from './markup.ts';
 import { createModelBuilder, type Model } from './model.ts';
-import { changes, failures, hosts, notes, roles, slowest } from './sections.ts';
+import { renderChanges, renderFailures, renderHosts, renderNotes, renderRoles, renderSlowest } from './sections.ts';
 import { style } from './style.ts';
-import { timeline } from './timeline.ts';
+import { renderTimeline } from './timeline.ts';
 
-/** The run as one page: no script, nothing fetched, readable on a phone and in the dark. */
-export function createHtmlDocument(began = new Date()): ReportDocument {
-  const gathered = createModelBuilder();
+/** Builds a self-contained report page: no scripts, no external requests, responsive, with a dark mode. */
+export function createHtmlDocument(startedAt = new Date()): ReportDocument {
+  const builder = createModelBuilder();
   return {
-    show: (event) => gathered.show(event),
-    text: () => page(gathered.model(), began).text,
+    show: (event) => builder.show(event),
+    text: () => renderPage(builder.model(), startedAt).text,
   };
 }
 
-function page(model: Model, began: Date): Markup {
-  const { tone, text } = verdict(model);
-  const sections = [failures, timeline, changes, hosts, roles, notes, slowest].map((section) => section(model));
-  // The only way in for markup that is not ours would be the style sheet, so the policy allows nothing else.
+const sections = [renderFailures, renderTimeline, renderChanges, renderHosts, renderRoles, renderNotes, renderSlowest];
+
+// The style sheet is a constant and must not be escaped.
+const styleSheet: Markup = { ...html``, text: style };
+
+function renderPage(model: Model, startedAt: Date): Markup {
+  const { tone, text } = describeResult(model);
+  const timestamp = startedAt.toISOString();
+  // The page needs only inline styles, so the Content Security Policy forbids everything else.
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -26,17 +32,17 @@ function page(model: Model, began: Date): Markup {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>${model.playbook}: ${text}</title>
-<style>${sheet}</style>
+<style>${styleSheet}</style>
 </head>
 <body>
 <header>
 <h1>${model.playbook}</h1>
-<p class="when"><time datetime="${began.toISOString()}">${began.toISOString().slice(0, 16).replace('T', ' ')} UTC</time>, ${formatDuration(model.ms)}</p>
-<p class="verdict ${tone}">${text}</p>
-${tiles(model)}
+<p class="started"><time datetime="${timestamp}">${timestamp.slice(0, 16).replace('T', ' ')} UTC</time>, ${formatDuration(model.ms)}</p>
+<p class="result ${tone}">${text}</p>
+${renderTotals(model)}
 </header>
 <main>
-${sections.filter((section) => section !== undefined)}
+${sections.flatMap((render) => render(model) ?? [])}
 </main>
 <footer>konverge</footer>
 </body>
@@ -44,34 +50,30 @@ ${sections.filter((section) => section !== undefined)}
 `;
 }
 
-// Ours, without a character that HTML would take for its own.
-const sheet: Markup = { ...html``, text: style };
-
-interface Verdict {
+interface Result {
   readonly tone: 'ok' | 'changed' | 'failed';
   readonly text: string;
 }
 
-function verdict({ exitCode, failures: lost, recap, check }: Model): Verdict {
-  const changed = recap.reduce((sum, each) => sum + each.changed, 0);
-  if (exitCode === undefined) return { tone: 'failed', text: '✖ The run was cut off before its end' };
+function describeResult({ exitCode, failures, recap, check }: Model): Result {
+  const { changed } = sumRecaps(recap);
+  if (exitCode === undefined) return { tone: 'failed', text: '✖ The run did not finish' };
   if (exitCode === 130) return { tone: 'failed', text: '✖ Interrupted' };
-  if (lost.length > 0) return { tone: 'failed', text: `✖ ${formatCount(lost.length, 'failure')}` };
+  if (failures.length > 0) return { tone: 'failed', text: `✖ ${formatCount(failures.length, 'failure')}` };
   if (exitCode !== 0 && exitCode !== 5) return { tone: 'failed', text: `✖ Failed (exit code ${exitCode})` };
-  if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: everything as wished' };
+  if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: all hosts are up to date' };
   return { tone: 'changed', text: `± ${formatCount(changed, 'change')}${check ? ' to be made' : ''}` };
 }
 
-function tiles({ recap, lanes, check }: Model): Markup {
-  const sum = (pick: (each: Model['recap'][number]) => number): number =>
-    recap.reduce((all, each) => all + pick(each), 0);
-  const all: readonly (readonly [number, string])[] = [
+function renderTotals({ recap, lanes, check }: Model): Markup {
+  const totals = sumRecaps(recap);
+  const tiles: readonly (readonly [number, string])[] = [
     [lanes.length, 'hosts'],
-    [sum((each) => each.ok), 'as wished'],
-    [sum((each) => each.changed), check ? 'would change' : 'changed'],
-    [sum((each) => each.failed), 'failed'],
-    [sum((each) => Number(each.unreachable)), 'unreachable'],
-    [sum((each) => each.trips), 'round trips'],
+    [totals.ok, 'up to date'],
+    [totals.changed, check ? 'would change' : 'changed'],
+    [totals.failed, 'failed'],
+    [totals.unreachable, 'unreachable'],
+    [totals.trips, 'round trips'],
   ];
-  return html`<ul class="tiles">${all.map(([number, name]) => html`<li><b>${number}</b><span>${name}</span></li>`)}</ul>`;
+  return html`<ul class="tiles">${tiles.map(([count, label]) => html`<li><b>${count}</b><span>${label}</span></li>`)}</ul>`;
 }

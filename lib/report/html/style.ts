@@ -1,4 +1,4 @@
-/** The page's only style sheet. Colours are in pairs for light and dark; nothing is told by colour alone. */
+/** The report's style sheet. Every color has a light and a dark value, and color is never the only indicator. */
 export const style = `
 :root { color-scheme: light dark; --ink: #1c2128; --dim: #5b6470; --page: #f6f7f9; --card: #ffffff; --line: #d9dde3;
   --ok: #cfe8d5; --ok-ink: #14532d; --changed: #fbe3a6; --changed-ink: #653c00; --failed: #f9c9c5; --failed-ink: #8c1311;
@@ -15,8 +15,8 @@ header { padding-top: 24px; }
 h1 { font-size: 24px; margin: 0 0 4px; overflow-wrap: anywhere; }
 h2 { font-size: 18px; margin: 32px 0 8px; }
 h3 { font-size: 15px; margin: 0; overflow-wrap: anywhere; }
-.when { color: var(--dim); margin: 0 0 16px; }
-.verdict { margin: 0 0 16px; padding: 10px 14px; border-radius: 8px; font-weight: 600; }
+.started { color: var(--dim); margin: 0 0 16px; }
+.result { margin: 0 0 16px; padding: 10px 14px; border-radius: 8px; font-weight: 600; }
 .tiles { display: grid; grid-template-columns: repeat(auto-fit, minmax(96px, 1fr)); gap: 8px; margin: 0; padding: 0; }
 .tiles li { list-style: none; background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 8px 12px; }
 .tiles b { display: block; font-size: 22px; line-height: 1.3; font-variant-numeric: tabular-nums; }
@@ -40,14 +40,14 @@ h3 { font-size: 15px; margin: 0; overflow-wrap: anywhere; }
 .key { padding: 2px 8px; border-radius: 4px; white-space: nowrap; }
 article + article { margin-top: 8px; }
 .failure { border-left: 4px solid var(--failed-ink); }
-dl { display: grid; grid-template-columns: 44px minmax(0, 1fr); gap: 4px 8px; margin: 8px 0 0; }
+dl { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 4px 8px; margin: 8px 0 0; }
 dt { color: var(--dim); }
 dd { margin: 0; }
 pre { margin: 0; font: 13px/1.5 ui-monospace, monospace; white-space: pre-wrap; overflow-wrap: anywhere; }
 .role ul, .notes { margin: 6px 0 0; padding: 0; list-style: none; }
 .role li { padding: 4px 0; border-top: 1px solid var(--line); overflow-wrap: anywhere; }
 summary { cursor: pointer; }
-.words { color: var(--dim); }
+.summary { color: var(--dim); }
 .host { display: inline-block; max-width: 100%; overflow-wrap: anywhere; font-size: 13px; background: var(--band); border-radius: 4px; padding: 1px 6px; }
 .diff { margin-top: 6px; padding: 8px; background: var(--page); border-radius: 6px; white-space: pre; overflow-x: auto; }
 .diff code { font: inherit; }
@@ -65,7 +65,7 @@ tr.ok, tr.changed, tr.failed { background: none; color: inherit; }
 tr.changed th { color: var(--changed-ink); }
 tr.failed th { color: var(--failed-ink); }
 footer { max-width: 1200px; margin: 24px auto; padding: 0 16px; color: var(--dim); font-size: 13px; }
-/* A splinter of a word says less than none; the bar's title has it all. */
+/* Hide labels that would be cut to a few letters; the bar's tooltip has the full text. */
 @container (max-width: 22px) { .bars span { display: none; } }
 @media (max-width: 500px) { th, td { padding: 5px 7px; font-size: 13px; } }
 @media (min-width: 700px) {

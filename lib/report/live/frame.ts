@@ -1,91 +1,105 @@
 import { formatCount, formatElapsed } from '../format.ts';
 import type { Paint, Style } from '../paint.ts';
 import { displayWidth, fitSegments, padEnd, padStart, type Segment } from '../width.ts';
-import { type Board, type HostState, isLost, type Row } from './tasks.ts';
+import type { ScreenSize } from './screen.ts';
 
-export interface FrameSize {
-  readonly columns: number;
-  /** lines of the frame at most */
-  readonly lines: number;
+/** In order of priority, for when not all hosts fit on the screen. */
+const states = ['failed', 'unreachable', 'running', 'waiting', 'done', 'skipped'] as const;
+type HostState = (typeof states)[number];
+
+export interface HostRow {
+  readonly host: string;
+  readonly state: HostState;
+  readonly ok: number;
+  readonly changed: number;
+  readonly failed: number;
+  /** When the current role started, in milliseconds since the run started. */
+  readonly startedAt: number;
+  /** The role, and its latest resource or running command. */
+  readonly activity: string;
+  /** The latest line of live output, or the error. */
+  readonly detail: string;
+}
+
+export interface PlayStatus {
+  readonly title: string;
+  readonly rows: readonly HostRow[];
 }
 
 const spinner = '⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏';
 const symbols: Readonly<Record<HostState, readonly [string, Style]>> = {
-  waiting: ['·', 'dim'],
-  running: ['', 'cyan'],
-  done: ['✔', 'green'],
   failed: ['✖', 'red'],
   unreachable: ['✖', 'red'],
+  running: ['', 'cyan'],
+  waiting: ['·', 'dim'],
+  done: ['✔', 'green'],
+  skipped: ['-', 'dim'],
 };
-/** What is shown when not all hosts fit, and in which order. */
-const rank: Readonly<Record<HostState, number>> = { failed: 0, unreachable: 0, running: 1, waiting: 2, done: 3 };
 
-/** The picture of a run at `now` (milliseconds on the events' clock): a title, labels, one line a host, failures first. */
-export function renderFrame(board: Board, now: number, size: FrameSize, paint: Paint): readonly string[] {
-  const rows = [...board.rows.values()];
-  const room = Math.max(1, size.lines) - 2;
-  const shown = choose(rows, room);
-  const widest = Math.max(4, ...shown.map(({ host }) => displayWidth(host)));
-  const lines = [
-    title(board, rows, now),
-    ...(room > 0 ? [labels(widest)] : []),
-    ...shown.map((row) => line(row, widest, now)),
-    ...(room > 0 && shown.length < rows.length ? [rest(rows, shown)] : []),
-  ];
+const hasFailed = ({ state }: HostRow): boolean => state === 'failed' || state === 'unreachable';
+
+/** Renders a title, column headers and one line per host, failures first. `now` is milliseconds since the run started. */
+export function renderFrame(play: PlayStatus, now: number, size: ScreenSize, paint: Paint): readonly string[] {
+  const capacity = Math.max(1, size.lines) - 2;
+  const visible = selectRows(play.rows, capacity);
+  const hostWidth = Math.max(4, ...visible.map(({ host }) => displayWidth(host)));
+  const headers = `  ${padEnd('host', hostWidth)}    ok    ±  ✖      time  role · resource`;
+  const lines: (readonly Segment[])[] = [renderTitle(play, now)];
+  if (capacity > 0) lines.push([{ text: headers, style: 'dim' }]);
+  lines.push(...visible.map((row) => renderRow(row, hostWidth, now)));
+  if (capacity > 0 && visible.length < play.rows.length) lines.push(renderOverflow(play.rows, new Set(visible)));
   return lines.map((segments) => fitSegments(segments, size.columns, paint));
 }
 
-function choose(rows: readonly Row[], room: number): readonly Row[] {
-  const lost = rows.filter((row) => isLost(row));
-  if (rows.length <= room) return [...lost, ...rows.filter((row) => !isLost(row))];
-  // One line is left for what is not shown. The lost hosts come first, and leave half of it to those still at work.
-  const most = Math.max(0, room - 1);
-  const others = rows.filter((row) => !isLost(row)).toSorted((a, b) => rank[a.state] - rank[b.state]);
-  return [...lost.slice(0, Math.max(Math.ceil(most / 2), most - others.length)), ...others].slice(0, most);
+function selectRows(rows: readonly HostRow[], capacity: number): readonly HostRow[] {
+  const failed = rows.filter(hasFailed);
+  const others = rows.filter((row) => !hasFailed(row));
+  if (rows.length <= capacity) return [...failed, ...others];
+  // One line is reserved for the overflow count. Failed hosts take at most half of the rest, unless there is space.
+  const limit = Math.max(0, capacity - 1);
+  const byPriority = others.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state));
+  return [...failed.slice(0, Math.max(Math.ceil(limit / 2), limit - others.length)), ...byPriority].slice(0, limit);
 }
 
-function title({ play }: Board, rows: readonly Row[], now: number): readonly Segment[] {
-  const done = rows.filter((row) => row.state === 'done').length;
-  const lost = rows.filter((row) => isLost(row)).length;
+function renderTitle({ title, rows }: PlayStatus, now: number): readonly Segment[] {
+  const total = rows.length - countRows(rows, 'skipped');
+  const failed = rows.filter(hasFailed).length;
   return [
-    { text: play, style: 'bold' },
-    { text: `  ${done} of ${formatCount(rows.length, 'host')} done` },
-    { text: lost > 0 ? `  ${lost} failed` : '', style: 'red' },
+    { text: title, style: 'bold' },
+    { text: `  ${countRows(rows, 'done')} of ${formatCount(total, 'host')} done` },
+    { text: failed > 0 ? `  ${failed} failed` : '', style: 'red' },
     { text: `  ${formatElapsed(now)}`, style: 'dim' },
   ];
 }
 
-const labels = (widest: number): readonly Segment[] => [
-  { text: `  ${padEnd('host', widest)}    ok    ±  ✖      time  role · resource`, style: 'dim' },
-];
-
-function line(row: Row, widest: number, now: number): readonly Segment[] {
+function renderRow(row: HostRow, hostWidth: number, now: number): readonly Segment[] {
   const [symbol, style] = symbols[row.state];
   const isRunning = row.state === 'running';
-  const time = isRunning ? formatElapsed(now - row.since) : '';
-  const turning = spinner[Math.floor(now / 100) % spinner.length] ?? '';
   return [
-    { text: isRunning ? turning : symbol, style },
-    { text: ` ${padEnd(row.host, widest)}`, ...(isLost(row) ? { style } : {}) },
-    number(row.ok, 6, 'green'),
-    number(row.changed, 5, 'yellow'),
-    number(row.failed, 3, 'red'),
-    { text: padStart(time, 10), style: 'dim' },
-    { text: `  ${[row.role, row.what].filter((part) => part !== '').join(' · ')}` },
-    { text: row.line === '' ? '' : `  ${row.line}`, style: isLost(row) ? 'red' : 'dim' },
+    { text: isRunning ? spinner.charAt(Math.floor(now / 100) % spinner.length) : symbol, style },
+    { text: ` ${padEnd(row.host, hostWidth)}`, ...(hasFailed(row) ? { style } : {}) },
+    renderCount(row.ok, 6, 'green'),
+    renderCount(row.changed, 5, 'yellow'),
+    renderCount(row.failed, 3, 'red'),
+    { text: padStart(isRunning ? formatElapsed(now - row.startedAt) : '', 10), style: 'dim' },
+    { text: row.activity === '' ? '' : `  ${row.activity}` },
+    { text: row.detail === '' ? '' : `  ${row.detail}`, style: hasFailed(row) ? 'red' : 'dim' },
   ];
 }
 
-const number = (value: number, columns: number, style: Style): Segment => ({
+const renderCount = (value: number, columns: number, style: Style): Segment => ({
   text: padStart(String(value), columns),
   style: value === 0 ? 'dim' : style,
 });
 
-function rest(rows: readonly Row[], shown: readonly Row[]): readonly Segment[] {
-  const hidden = rows.filter((row) => !shown.includes(row));
-  const states = (['failed', 'unreachable', 'running', 'waiting', 'done'] as const).flatMap((state) => {
-    const many = hidden.filter((row) => row.state === state).length;
-    return many === 0 ? [] : [`${many} ${state}`];
+const countRows = (rows: readonly HostRow[], state: HostState): number =>
+  rows.filter((row) => row.state === state).length;
+
+function renderOverflow(rows: readonly HostRow[], visible: ReadonlySet<HostRow>): readonly Segment[] {
+  const hidden = rows.filter((row) => !visible.has(row));
+  const counts = states.flatMap((state) => {
+    const count = countRows(hidden, state);
+    return count === 0 ? [] : [`${count} ${state}`];
   });
-  return [{ text: `  … ${formatCount(hidden.length, 'more host')}: ${states.join(', ')}`, style: 'dim' }];
+  return [{ text: `  … ${formatCount(hidden.length, 'more host')}: ${counts.join(', ')}`, style: 'dim' }];
 }

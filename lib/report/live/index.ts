@@ -1,52 +1,52 @@
-import { ending } from '../ending.ts';
-import { createLineFormatter } from '../event-lines.ts';
+import { createLineFormatter, type LineFormatterOptions } from '../event-lines.ts';
 import type { View } from '../events.ts';
 import type { OutputStream, OutputWriter } from '../output.ts';
-import { picture } from '../picture.ts';
-import type { TextOptions } from '../plain.ts';
-import { tickUntil } from './renderer.ts';
+import { createRecapFormatter, type RecapFormatterOptions } from '../recap.ts';
+import { LiveRenderer } from './renderer.ts';
+import { createScreen } from './screen.ts';
+import { createPlayTasks, type LiveTask } from './tasks.ts';
 
-export interface LiveOptions extends TextOptions {
-  /** tell every change above the rows, as a run that only checks has nothing else to show */
-  readonly changes: boolean;
-}
+type LiveOptions = LineFormatterOptions & RecapFormatterOptions;
 
-/** One row a host at the bottom of a terminal, redrawn ten times a second; at the end the recap in its place. */
-export function createLiveView(out: OutputStream, outlet: OutputWriter, options: LiveOptions): View {
-  const drawn = picture(out, outlet, options.paint);
-  const tell = createLineFormatter(options);
-  const end = ending(options);
-  const over = signal();
-  let ticking = Promise.resolve();
-  const restore = (): void => {
-    drawn.close();
-    process.off('exit', restore);
-    over.give();
+/** Shows one row per host at the bottom of the terminal, and replaces the rows with the recap at the end. */
+export function createLiveView(stream: OutputStream, writer: OutputWriter, options: LiveOptions): View {
+  const screen = createScreen(stream, writer);
+  const formatLines = createLineFormatter(options);
+  const formatRecap = createRecapFormatter(options);
+  let clockOffset = 0;
+  const now = (): number => performance.now() - clockOffset;
+  const runPlay = async (play: LiveTask): Promise<void> => {
+    // Loading listr2 takes 40 ms, so runs without a terminal skip it.
+    const { Listr, ListrEventType } = await import('listr2');
+    await new Listr([play], {
+      // listr2's SIGINT handler would exit with 127 before connections are closed and the recap is printed.
+      registerSignalListeners: false,
+      renderer: LiveRenderer,
+      rendererOptions: { screen, paint: options.paint, now, refreshEvent: ListrEventType.SHOULD_REFRESH_RENDER },
+    }).run();
+  };
+  let running = Promise.resolve();
+  const tasks = createPlayTasks((play) => {
+    running = running.then(() => runPlay(play));
+  });
+  const restoreTerminal = (): void => {
+    tasks.end();
+    screen.close();
+    process.off('exit', restoreTerminal);
   };
   return {
     show(event) {
-      drawn.show(event);
-      for (const line of tell(event)) drawn.tell(`${line}\n`);
-      const recap = end(event);
-      if (event.type === 'run-start') {
-        process.once('exit', restore);
-        ticking = tickUntil(over.given, event.hosts, () => drawn.tick());
-      }
-      if (event.type === 'run-end') restore();
-      outlet.write(recap);
+      clockOffset = performance.now() - event.at;
+      tasks.show(event);
+      for (const line of formatLines(event)) screen.print(`${line}\n`);
+      if (event.type === 'run-start') process.once('exit', restoreTerminal);
+      if (event.type === 'run-end') restoreTerminal();
+      writer.write(formatRecap(event));
     },
     async close() {
-      restore();
-      await ticking;
-      await outlet.drained();
+      restoreTerminal();
+      await running;
+      await writer.drained();
     },
   };
-}
-
-function signal(): { readonly given: Promise<void>; readonly give: () => void } {
-  let give: () => void = () => undefined;
-  const given = new Promise<void>((resolve) => {
-    give = resolve;
-  });
-  return { given, give };
 }

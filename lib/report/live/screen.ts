@@ -1,47 +1,59 @@
-// Control sequences of ECMA-48 and the DEC private modes 25 (cursor) and 7 (wrap), as in xterm's ctlseqs.
-const esc = '\u001b[';
-const begin = `${esc}?25l${esc}?7l`;
-const end = `${esc}?7h${esc}?25h`;
+import type { OutputStream, OutputWriter } from '../output.ts';
 
-/** The lines at the bottom of a terminal that are drawn again and again, below text that stays. */
+// ECMA-48 control sequences and the DEC private modes 25 (cursor) and 7 (wrap); see xterm's ctlseqs.
+const csi = '\u001b[';
+const hideCursorAndWrap = `${csi}?25l${csi}?7l`;
+const restoreCursorAndWrap = `${csi}?7h${csi}?25h`;
+
+export interface ScreenSize {
+  readonly columns: number;
+  /** The maximum height of a frame. */
+  readonly lines: number;
+}
+
+/** A redrawable region at the bottom of the terminal, below text that scrolls normally. */
 export interface Screen {
-  /** Puts `above` over the lines for good, and draws what differs from the lines before. Nothing new, nothing written. */
-  draw(lines: readonly string[], above?: string): void;
-  /** Forgets what is on the screen, as after a change of its size: the next draw writes every line. */
-  forget(): void;
-  /** The lines are gone, the cursor is visible, long lines wrap. May be called any number of times. */
+  /** Queues newline-terminated text, which the next draw prints above the region. */
+  print(text: string): void;
+  /** Renders a frame for the current size and writes only the lines that changed. */
+  draw(render: (size: ScreenSize) => readonly string[]): void;
+  /** Erases the region, restores the terminal and prints the queued text. Idempotent; later draws are ignored. */
   close(): void;
 }
 
-export function createScreen(write: (text: string) => void): Screen {
-  let shown: readonly string[] = [];
-  let stale = false;
-  let isOpen = false;
-  const home = (): string => (shown.length === 0 ? '' : `${esc}${shown.length}A\r`);
+export function createScreen(stream: OutputStream, writer: Pick<OutputWriter, 'write'>): Screen {
+  let previous: readonly string[] = [];
+  let previousSize = readSize(stream);
+  let queued = '';
+  let state: 'new' | 'open' | 'closed' = 'new';
+  const moveToTop = (): string => (previous.length === 0 ? '' : `${csi}${previous.length}A\r`);
   return {
-    draw(lines, above = '') {
-      const fresh = stale || above !== '' || lines.length < shown.length;
-      const same = !fresh && lines.length === shown.length && lines.every((line, i) => line === shown[i]);
-      if (same) return;
-      const start = isOpen ? '' : begin;
-      // Text that stays may be longer than the terminal is wide, so it wraps.
-      const clear = fresh ? `${home()}${esc}0J${above === '' ? '' : `${esc}?7h${inRows(above)}${esc}?7l`}` : home();
-      const body = lines.map((line, i) => (!fresh && line === shown[i] ? '\r\n' : `${esc}2K${line}\r\n`));
-      isOpen = true;
-      stale = false;
-      shown = lines;
-      write(`${start}${clear}${body.join('')}`);
+    print(text) {
+      queued += text;
     },
-    forget() {
-      stale = true;
+    draw(render) {
+      if (state === 'closed') return;
+      const size = readSize(stream);
+      const lines = render(size);
+      const isResized = size.columns !== previousSize.columns || size.lines !== previousSize.lines;
+      const redrawAll = isResized || queued !== '' || lines.length < previous.length;
+      if (!redrawAll && lines.every((line, i) => line === previous[i])) return;
+      // Printed text may be wider than the terminal, so wrapping is enabled for it.
+      const printed = queued === '' ? '' : `${csi}?7h${queued.replaceAll('\n', '\r\n')}${csi}?7l`;
+      const head = `${state === 'new' ? hideCursorAndWrap : ''}${moveToTop()}${redrawAll ? `${csi}0J${printed}` : ''}`;
+      const body = lines.map((line, i) => (!redrawAll && line === previous[i] ? '\r\n' : `${csi}2K${line}\r\n`));
+      [state, previous, previousSize, queued] = ['open', lines, size, ''];
+      writer.write(`${head}${body.join('')}`);
     },
     close() {
-      if (!isOpen) return;
-      write(`${home()}${esc}0J${end}`);
-      shown = [];
-      isOpen = false;
+      if (state === 'open') writer.write(`${moveToTop()}${csi}0J${restoreCursorAndWrap}`);
+      if (queued !== '') writer.write(queued);
+      [state, queued] = ['closed', ''];
     },
   };
 }
 
-const inRows = (text: string): string => text.replaceAll('\n', '\r\n');
+/** Keeps two lines free so that the frame never scrolls. Assumes 80×24 if the terminal reports no size. */
+function readSize({ columns = 0, rows = 0 }: OutputStream): ScreenSize {
+  return { columns: columns > 0 ? columns : 80, lines: (rows > 0 ? rows : 24) - 2 };
+}

@@ -1,97 +1,135 @@
+import type { ListrTask, ListrTaskWrapper } from 'listr2';
 import { isUnreachable } from '../../core/errors.ts';
-import type { RunEvent } from '../events.ts';
-import { withCause, withoutHost } from '../failure.ts';
+import type { EventOfType, RunEvent } from '../events.ts';
+import { appendCause, stripHostPrefix } from '../failure.ts';
 import { oneLine } from '../printable.ts';
+import { emptyStats, type HostStats, type LiveRenderer } from './renderer.ts';
 
-export type HostState = 'waiting' | 'running' | 'done' | 'failed' | 'unreachable';
+// Each play is a listr2 task, with a subtask per host and below it a subtask per role. The engine does the work; the
+// tasks follow its events. A task's output has two lines: the current activity, and live output or the error.
 
-/** How one host stands. */
-export interface Row {
-  readonly host: string;
-  state: HostState;
+export type LiveTask = ListrTask<unknown, typeof LiveRenderer, typeof LiveRenderer>;
+type TaskHandle = ListrTaskWrapper<unknown, typeof LiveRenderer, typeof LiveRenderer>;
+
+interface HostProgress {
+  readonly stats: HostStats;
+  /** The host's events in the current play. `undefined` marks the end of the play. */
+  events: Queue<RunEvent | undefined>;
   role: string;
-  /** the resource that was reached last, or the long command that runs */
-  what: string;
-  ok: number;
-  changed: number;
-  failed: number;
-  /** when the current role began, on the events' clock */
-  since: number;
-  /** the last line of live output, or why the host failed */
-  line: string;
+  /** The output of a failed host, which stays failed in later plays. */
+  failure?: string;
 }
 
-/** How a run stands: the model of the live view. */
-export interface Board {
-  play: string;
-  readonly rows: ReadonlyMap<string, Row>;
+export interface PlayTasks {
   show(event: RunEvent): void;
+  /** Completes the tasks of the current play. */
+  end(): void;
 }
 
-export function board(): Board {
-  const rows = new Map<string, Row>();
-  const row = (host: string): Row => {
-    const known = rows.get(host) ?? newRow(host);
-    rows.set(host, known);
-    return known;
+/** Turns the events of a run into listr2 tasks. `onPlay` receives each play's task and must run it. */
+export function createPlayTasks(onPlay: (play: LiveTask) => void): PlayTasks {
+  const hosts = new Map<string, HostProgress>();
+  const end = (): void => {
+    for (const { events } of hosts.values()) events.push(undefined);
   };
-  const made: Board = {
-    play: '',
-    rows,
+  const startPlay = (title: string, names: readonly string[]): void => {
+    end();
+    for (const name of names) if (!hosts.has(name)) hosts.set(name, createHostProgress());
+    for (const host of hosts.values()) Object.assign(host, { events: new Queue(), role: '' });
+    const inPlay = new Set(names);
+    const subtasks = [...hosts].map(([name, host]) => createHostTask(name, host, inPlay.has(name)));
+    onPlay({ title, task: (_, play) => play.newListr(subtasks, { concurrent: true, exitOnError: false }) });
+  };
+  return {
+    end,
     show(event) {
-      if (event.type === 'run-start') for (const host of event.hosts) row(host);
-      if (event.type === 'play-start') made.play = oneLine(event.play);
-      if (event.type === 'play-start') for (const host of event.hosts) begin(row(host));
-      if (event.type === 'play-end') for (const each of rows.values()) finish(each);
-      if ('host' in event) onHost(row(event.host), event);
-      if (event.type === 'resource') tally(row(event.on ?? event.host), event.status);
+      // An untitled play lists the hosts until the first real play starts.
+      if (event.type === 'run-start') startPlay('', event.hosts);
+      if (event.type === 'play-start') startPlay(oneLine(event.play), event.hosts);
+      if (event.type === 'play-end') end();
+      if (event.type === 'resource') countResource(hosts.get(event.on ?? event.host)?.stats, event);
+      const host = 'host' in event ? hosts.get(event.host) : undefined;
+      if (host === undefined) return;
+      if (event.type === 'role-start') host.role = event.role;
+      if (event.type === 'host-failed') recordFailure(host, event);
+      host.events.push(event);
     },
   };
-  return made;
 }
 
-const newRow = (host: string): Row => ({
-  host,
-  state: 'waiting',
-  role: '',
-  what: '',
-  ok: 0,
-  changed: 0,
-  failed: 0,
-  since: 0,
-  line: '',
-});
-
-const set = (row: Row, news: Partial<Row>): Row => Object.assign(row, news);
-
-function begin(row: Row): void {
-  if (isLost(row)) return;
-  set(row, { state: 'waiting', role: '', what: '', line: '' });
+function createHostProgress(): HostProgress {
+  return { stats: { ...emptyStats }, events: new Queue(), role: '' };
 }
 
-function finish(row: Row): void {
-  if (row.state === 'running' || row.state === 'waiting') set(row, { state: 'done', line: '', what: '' });
+function countResource(stats: HostStats | undefined, { status }: EventOfType<'resource'>): void {
+  if (stats === undefined) return;
+  if (status === 'ok') stats.ok += 1;
+  if (status === 'changed' || status === 'would-change') stats.changed += 1;
 }
 
-function onHost(row: Row, event: Extract<RunEvent, { host: string }>): void {
-  if (event.type === 'role-start') {
-    set(row, { state: 'running', role: event.role, what: '', line: '', since: event.at });
+function recordFailure(host: HostProgress, { host: name, error }: EventOfType<'host-failed'>): void {
+  const location = [host.role, oneLine(error.details.place?.resource ?? '')].filter(Boolean).join(' · ');
+  host.failure = `${location}\n${appendCause(stripHostPrefix(oneLine(error.message), name), error.details)}`;
+  host.stats.failed += 1;
+  host.stats.unreachable = isUnreachable(error, name);
+}
+
+/** Returns the host's next event, or undefined at the end of the play. Rejects when the host fails. */
+type NextEvent = () => Promise<RunEvent | undefined>;
+
+function createHostTask(name: string, host: HostProgress, isInPlay: boolean): LiveTask {
+  const { events, failure: earlierFailure } = host;
+  const run: LiveTask['task'] = (_, task) => {
+    const fail = (): never => {
+      task.output = host.failure ?? '';
+      throw new Error(`${name} failed`);
+    };
+    if (earlierFailure !== undefined) return fail();
+    if (!isInPlay) return task.skip();
+    return startNextRole(task, async () => {
+      const event = await events.shift();
+      if (event === undefined) events.push(undefined);
+      return event?.type === 'host-failed' ? fail() : event;
+    });
+  };
+  return { title: name, rendererOptions: { stats: host.stats }, task: run };
+}
+
+/**
+ * Waits for a role to start and returns its task. A listr2 list is fixed once it runs and events name one role at a
+ * time, so the remaining roles are nested under an untitled second task.
+ */
+async function startNextRole(parent: TaskHandle, next: NextEvent): Promise<unknown> {
+  for (let event = await next(); event !== undefined; event = await next()) {
+    if (event.type !== 'role-start') continue;
+    const subtasks: LiveTask[] = [
+      { title: event.role, rendererOptions: { startedAt: event.at }, task: (_, role) => followRole(role, next) },
+      { task: (_, remaining) => startNextRole(remaining, next) },
+    ];
+    return parent.newListr(subtasks, { concurrent: false, exitOnError: true });
   }
-  if (event.type === 'resource') set(row, { what: `${event.kind} ${oneLine(event.id)}`, line: '' });
-  if (event.type === 'output') set(row, { what: oneLine(event.what), line: oneLine(event.line) });
-  // Done, unless the next role begins, which it does at once.
-  if (event.type === 'role-end') set(row, { state: 'done', what: '', line: '' });
-  if (event.type === 'host-failed') {
-    const lost = isUnreachable(event.error, event.host);
-    const { place: { resource = '' } = {} } = event.error.details;
-    const line = withCause(withoutHost(oneLine(event.error.message), event.host), event.error.details);
-    set(row, { state: lost ? 'unreachable' : 'failed', what: oneLine(resource), line, failed: row.failed + 1 });
+  return undefined;
+}
+
+async function followRole(role: TaskHandle, next: NextEvent): Promise<void> {
+  for (let event = await next(); event !== undefined && event.type !== 'role-end'; event = await next()) {
+    if (event.type === 'resource') role.output = `${event.kind} ${oneLine(event.id)}`;
+    if (event.type === 'output') role.output = `${oneLine(event.what)}\n${oneLine(event.line)}`;
   }
 }
 
-function tally(row: Row, status: Extract<RunEvent, { type: 'resource' }>['status']): void {
-  if (status === 'ok') row.ok += 1;
-  if (status === 'changed' || status === 'would-change') row.changed += 1;
-}
+/** An unbounded FIFO queue for one consumer. */
+class Queue<T> {
+  readonly #items: T[] = [];
+  #wake: (() => void) | undefined;
 
-export const isLost = (row: Row): boolean => row.state === 'failed' || row.state === 'unreachable';
+  push(item: T): void {
+    this.#items.push(item);
+    this.#wake?.();
+  }
+
+  async shift(): Promise<T | undefined> {
+    if (this.#items.length === 0) await new Promise<void>((resolve) => (this.#wake = resolve));
+    return this.#items.shift();
+  }
+}

@@ -8,8 +8,8 @@ import { hostRecap, resourceEvent } from '../../support/sample-events.ts';
 
 const canary = 'c4n4ry-7f3a"quoted"';
 
-/** A careless role puts the secret everywhere it can. */
-const careless: readonly RunEvent[] = [
+/** Events with the secret in every field that can hold text. */
+const events: readonly RunEvent[] = [
   { type: 'run-start', playbook: 'site', check: false, hosts: ['a'], at: 0 },
   { type: 'play-start', play: `play ${canary}`, hosts: ['a'], at: 0 },
   { type: 'role-start', host: 'a', play: 'p', role: 'r', at: 0 },
@@ -20,7 +20,7 @@ const careless: readonly RunEvent[] = [
   }),
   resourceEvent('a', { id: canary }),
   { type: 'note', host: 'a', role: 'r', text: canary, at: 0 },
-  { type: 'output', host: 'a', role: 'r', what: canary, line: `it says ${canary}`, at: 0 },
+  { type: 'output', host: 'a', role: 'r', what: canary, line: `output ${canary}`, at: 0 },
   {
     type: 'host-failed',
     host: 'a',
@@ -40,16 +40,16 @@ test.each([
   { json: true, plain: false, isTTY: false },
   { json: false, plain: true, isTTY: false },
   { json: false, plain: false, isTTY: true },
-])('no view ever shows a secret: %j', async ({ isTTY, ...view }) => {
+])('no view ever shows a secret: %j', async ({ isTTY, ...options }) => {
   secret(canary);
   const stdout = fakeStream({ isTTY, columns: 200 });
-  const made = createView({ ...view, verbose: true, diff: true, check: false, profile: true, stdout, env: {} });
-  for (const event of careless) {
-    made.show(event);
-    // The live view draws ten times a second.
+  const view = createView({ ...options, verbose: true, diff: true, check: false, profile: true, stdout, env: {} });
+  for (const event of events) {
+    view.show(event);
+    // Lets the live view draw a frame for each event.
     if (isTTY) await new Promise((resolve) => setTimeout(resolve, 110));
   }
-  await made.close();
+  await view.close();
   expect(stdout.text()).not.toContain('c4n4ry');
   expect(stdout.text()).toContain('•••••');
 });

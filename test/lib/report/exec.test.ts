@@ -16,19 +16,19 @@ const exit = (host: string, code = 0): ExecEvent => ({ type: 'exec-exit', host, 
 const begin = (...hosts: readonly string[]): ExecEvent => ({ type: 'exec-start', hosts, at: 0 });
 const end = (exitCode = 0): ExecEvent => ({ type: 'exec-end', exitCode, ms: 9, at: 9 });
 
-async function shown(
+async function render(
   events: readonly ExecEvent[],
-  over: { fold?: boolean; json?: boolean; env?: NodeJS.ProcessEnv } = {},
+  overrides: { fold?: boolean; json?: boolean; env?: NodeJS.ProcessEnv } = {},
 ) {
   const stdout = fakeStream();
   const stderr = fakeStream();
-  const view = createExecView({ json: false, fold: false, verbose: false, env: {}, ...over, stdout, stderr });
+  const view = createExecView({ json: false, fold: false, verbose: false, env: {}, ...overrides, stdout, stderr });
   for (const event of events) view.show(event);
   await view.close();
   return { stdout: stdout.text(), stderr: stderr.text() };
 }
 
-test('names in one column; blanks stay, nothing moves the cursor', async () => {
+test('host names are aligned, spaces are kept and control codes are stripped', async () => {
   const events = [
     begin('a', 'long'),
     line('a', '  x  y'),
@@ -36,15 +36,17 @@ test('names in one column; blanks stay, nothing moves the cursor', async () => {
     line('a', '\u001b[2J\u001b[1mz'),
     line('a', ''),
   ];
-  expect(await shown([...events, end()])).toMatchObject({ stdout: 'a    |   x  y\nlong | 2%\na    | z\na    |\n' });
+  expect(await render([...events, end()])).toMatchObject({ stdout: 'a    |   x  y\nlong | 2%\na    | z\na    |\n' });
 });
 
-test('colours, where they are wanted', async () => {
-  const { stdout } = await shown([begin('a'), line('a', 'x', 'stderr'), line('a', 'y')], { env: { FORCE_COLOR: '1' } });
+test('FORCE_COLOR enables colors', async () => {
+  const { stdout } = await render([begin('a'), line('a', 'x', 'stderr'), line('a', 'y')], {
+    env: { FORCE_COLOR: '1' },
+  });
   expect(stdout).toBe('\u001b[36ma\u001b[39m \u001b[31m!\u001b[39m \u001b[31mx\u001b[39m\n\u001b[36ma\u001b[39m | y\n');
 });
 
-test('equal outputs once: with the same exit code, whatever the order of the two streams', async () => {
+test('--fold groups hosts with the same output and exit code, regardless of stream interleaving', async () => {
   const events: ExecEvent[] = [
     begin('a', 'b', 'c', 'd', 'e', 'f'),
     line('a', 'out'),
@@ -62,7 +64,7 @@ test('equal outputs once: with the same exit code, whatever the order of the two
     { type: 'host-failed', host: 'f', error: commandFailed('too much'), at: 3 },
     end(2),
   ];
-  const { stdout, stderr } = await shown(events, { fold: true });
+  const { stdout, stderr } = await render(events, { fold: true });
   expect(stdout).toBe(
     'a, b\n  | out\n  ! err\n\nc (exit 3)\n  | out\n  ! err\n\nd\n  (no output)\n\nf (no exit code)\n  | half\n',
   );
@@ -72,7 +74,7 @@ exit 0         a, b, d
 exit 3         c
 Unreachable    e
 CommandFailed  f
-3 of 6 hosts failed, in 9 ms; again on these alone: --limit 'c,e,f'
+3 of 6 hosts failed, in 9 ms; retry with --limit 'c,e,f'
 `);
 });
 
@@ -83,11 +85,11 @@ test.each([
     [begin('a', 'b'), exit('a'), { type: 'host-failed', host: 'b', error: interrupted('stopped'), at: 1 }, end(130)],
     'exit 0       a\nInterrupted  b\nInterrupted after 9 ms.\n',
   ],
-] satisfies [ExecEvent[], string][])('the end %#', async (events, text) => {
-  expect(await shown(events)).toEqual({ stdout: '', stderr: text });
+] satisfies [ExecEvent[], string][])('the summary goes to stderr: case %#', async (events, text) => {
+  expect(await render(events)).toEqual({ stdout: '', stderr: text });
 });
 
-test.each([{}, { fold: true }, { json: true }])('no secret is shown: %j', async (over) => {
+test.each([{}, { fold: true }, { json: true }])('no secret is shown: %j', async (overrides) => {
   secret('canary "of" exec');
   const error = commandFailed('canary "of" exec', { said: 'canary "of" exec' });
   const events: ExecEvent[] = [
@@ -96,7 +98,7 @@ test.each([{}, { fold: true }, { json: true }])('no secret is shown: %j', async 
     { type: 'host-failed', host: 'a', error, at: 1 },
     end(2),
   ];
-  const { stdout, stderr } = await shown(events, over);
+  const { stdout, stderr } = await render(events, overrides);
   expect(`${stdout}${stderr}`).not.toContain('canary');
   expect(stdout).toContain('it is •••••');
 });

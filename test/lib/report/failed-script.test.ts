@@ -5,13 +5,13 @@ import { secret } from '../../../lib/core/secret.ts';
 import { suggestScriptFix } from '../../../lib/engine/script-fix.ts';
 import { formatFailure, formatFailureLine } from '../../../lib/report/failure.ts';
 import { serializeEvent } from '../../../lib/report/json.ts';
-import { board } from '../../../lib/report/live/tasks.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { formatRecap } from '../../../lib/report/recap.ts';
 import { findCause, selectRelevantLines, truncateMiddle } from '../../../lib/report/relevant-output.ts';
 import { command } from '../../../lib/resources/command.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { converge } from '../../support/resource-harness.ts';
+import { failedRow } from './live-frame.ts';
 
 /** The layout of kubeadm 1.34's preflight output. */
 const preflight = (...errors: readonly string[]): string =>
@@ -26,9 +26,9 @@ const preflight = (...errors: readonly string[]): string =>
 const forwarding =
   'FileContent--proc-sys-net-ipv4-ip_forward]: /proc/sys/net/ipv4/ip_forward contents are not set to 1';
 
-async function failureOf(run: Script, what: string): Promise<KonvergeError> {
-  const ended = await converge('dash', command('x', { run, what, unless: sh`false` })).catch(asKonvergeError);
-  if (ended instanceof Error) return ended;
+async function runFailing(run: Script, what: string): Promise<KonvergeError> {
+  const outcome = await converge('dash', command('x', { run, what, unless: sh`false` })).catch(asKonvergeError);
+  if (outcome instanceof Error) return outcome;
   throw new Error('the script should have failed');
 }
 
@@ -37,8 +37,8 @@ describe('a failed script', () => {
 printf '%s\n' ${preflight(forwarding, 'Port-6443]: Port 6443 is in use').split('\n')} >&2
 exit 1`;
 
-  it('leads with the cause, and shows one line for the command, the errors and their fixes', async () => {
-    const text = formatFailure(await failureOf(run, 'kubeadm init'));
+  it('is reported with its cause, a one-line command, the errors and their fixes', async () => {
+    const text = formatFailure(await runFailing(run, 'kubeadm init'));
     expect(text.replace(/[\d.]+ s\)/, '0.1 s)')).toMatchInlineSnapshot(`
       "✖ command x: kubeadm init failed (exit 1, 0.1 s): /proc/sys/net/ipv4/ip_forward contents are not set to 1 (and 1 more error)
         command: kubeadm init (script of 3 lines, see --verbose)
@@ -51,23 +51,27 @@ exit 1`;
   });
 
   it('has the script and the whole output in --verbose and in JSON', async () => {
-    const error = await failureOf(run, 'kubeadm init');
+    const error = await runFailing(run, 'kubeadm init');
     const text = formatFailure(error, { verbose: true });
     expect(text).toContain('\n  output:  [preflight] Running pre-flight checks\n');
     expect(text).toMatch(/\n {2}fix: [^]*\n {2}script: {2}: our own shell\n/);
     const { error: json } = JSON.parse(serializeEvent({ type: 'host-failed', host: 'a', at: 0, error }));
-    expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'fix', 'touched']);
+    expect(Object.keys(json)).toEqual(['code', 'message', 'place', 'ran', 'said', 'fix', 'mend', 'touched']);
     expect(json.ran).toBe(run.text);
   });
 
-  it('has its cause in the row of its host', async () => {
-    const rows = board();
-    rows.show({ type: 'host-failed', host: 'a', at: 0, error: await failureOf(run, 'kubeadm init') });
-    expect(rows.rows.get('a')?.line).toContain('ip_forward contents are not set to 1');
+  it('shows its cause in the live view', async () => {
+    const row = await failedRow({
+      type: 'host-failed',
+      host: 'a',
+      at: 0,
+      error: await runFailing(run, 'kubeadm init'),
+    });
+    expect(row?.detail).toContain('ip_forward contents are not set to 1');
   });
 
-  it('names the program that is missing', async () => {
-    const text = formatFailure(await failureOf(sh`no-such-program --version`, 'version check'));
+  it('names the missing command', async () => {
+    const text = formatFailure(await runFailing(sh`no-such-program --version`, 'version check'));
     expect(text).toContain('\n  command: no-such-program --version\n');
     expect(text).toContain('\n  fix:     install no-such-program on the host');
   });
@@ -83,7 +87,7 @@ exit 1`;
     expect(text.match(/^✖.*/gm)).toEqual(['✖ h0, h1: x failed (exit 1, 0.1 s): no']);
   });
 
-  it('shows no part of a secret where a line is cut or a word is quoted', () => {
+  it('leaks no part of a secret in truncated lines or quoted words', () => {
     secret(`${'canary'.repeat(60)}: tail-of-secret`);
     const said = `sh: 1: ${'canary'.repeat(60)}: tail-of-secret: not found`;
     const error = commandFailed('x failed (exit 127)', { said, ran: said, fix: suggestScriptFix(127, said) });
@@ -98,7 +102,7 @@ it.each([
   ['error execution phase preflight:\n\t[ERROR Mem]: too little RAM', 'too little RAM'],
   ['the only line.', 'the only line'],
   ['one\ntwo', undefined],
-])('the cause in %j', (said, cause) => {
+])('finds the cause in %j', (said, cause) => {
   expect(findCause(said.split('\n'))).toBe(cause);
   expect(formatFailureLine(commandFailed('x failed (exit 1)', { said }))).toBe(
     `x failed (exit 1)${cause ? `: ${cause}` : ''}`,
@@ -129,21 +133,21 @@ it('an error in the middle of a long output is shown', () => {
   ]);
 });
 
-it('every line of an output is shown or counted, and what is shown is short', () => {
+it('every output line is either shown or counted, within the limits', () => {
   const line = fc.oneof(fc.string(), fc.constantFrom('error: x', '[ERROR A]: x', 'x'.repeat(2000)));
   fc.assert(
     fc.property(fc.array(line, { maxLength: 80, size: 'max' }), (lines) => {
-      const shown = selectRelevantLines(lines);
-      const omitted = shown.flatMap((each) => /^\((\d+) more lines?, see/.exec(each)?.[1] ?? []).map(Number);
-      expect(shown.length - omitted.length).toBeLessThanOrEqual(20);
-      expect(omitted.reduce((sum, n) => sum + n, shown.length - omitted.length)).toBe(lines.length);
-      expect(shown.filter((each) => each.length > 300)).toEqual([]);
+      const selected = selectRelevantLines(lines);
+      const omitted = selected.flatMap((text) => /^\((\d+) more lines?, see/.exec(text)?.[1] ?? []).map(Number);
+      expect(selected.length - omitted.length).toBeLessThanOrEqual(20);
+      expect(omitted.reduce((sum, n) => sum + n, selected.length - omitted.length)).toBe(lines.length);
+      expect(selected.filter((text) => text.length > 300)).toEqual([]);
     }),
     { seed: 1 },
   );
 });
 
-it('a long line keeps both ends, and whole characters', () => {
+it('truncateMiddle keeps both ends and does not split characters', () => {
   expect(truncateMiddle(`pull ${'x'.repeat(100)} refused`, 21)).toBe('pull xxxx … x refused');
   expect(truncateMiddle('😀'.repeat(20), 13)).toBe('😀😀 … 😀😀');
 });

@@ -3,9 +3,9 @@ import { commandFailed, KonvergeError, unreachable } from '../../../lib/core/err
 import { formatFailure, formatFailureLine } from '../../../lib/report/failure.ts';
 import { validationError } from '../../support/sample-events.ts';
 
-test('a failure shows where, what, the command, its output, the source line and the fix', () => {
+test('a failure shows the location, message, command, output, source line and fix', () => {
   expect(formatFailure(validationError)).toMatchInlineSnapshot(`
-    "✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
+    "✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
       from:    roles/chrony/index.ts:22
@@ -27,12 +27,12 @@ test.each([
   [unreachable('wn01: no route', { place: { host: 'wn01', role: 'chrony' } }), 'wn01 · chrony: no route'],
   [unreachable('wn02: no route', { place: { host: 'wn01' } }), 'wn01: wn02: no route'],
   [new KonvergeError('Odd', ''), 'Odd'],
-] satisfies [KonvergeError, string][])('%s: %s', (error, line) => {
+] satisfies [KonvergeError, string][])('formats %s as %s', (error, line) => {
   expect(formatFailureLine(error)).toBe(line);
   expect(formatFailure(error)).toBe(`✖ ${line}`);
 });
 
-test('of a long output the start and the end are shown, with --verbose all of it', () => {
+test('long output is reduced to its start and end, except with --verbose', () => {
   const said = Array.from({ length: 30 }, (_, i) => `line ${i}`).join('\n');
   const short = formatFailure(commandFailed('failed', { said })).split('\n');
   expect(short.slice(1, 6).map((line) => line.trim())).toEqual([
@@ -63,7 +63,7 @@ test('--verbose adds the stack and its causes, no more than five deep', () => {
   );
 });
 
-test('a host cannot move the cursor, colour the text or reverse it', () => {
+test('control codes and bidi overrides from a host are stripped', () => {
   const text = formatFailure(commandFailed('a\u001b[2J\u202eb', { said: '\u001b]0;title\u0007x\u0008y\r\nz' }));
   expect(text).toBe('✖ ab\n  output:  xy\n           z');
 });

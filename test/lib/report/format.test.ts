@@ -30,16 +30,16 @@ test('a running clock shows whole seconds', () => {
 
 test.each([
   [{ path: 'mode', from: '0600', to: '0644' }, 'mode 0600 → 0644'],
-  [{ path: 'package', to: 'chrony-4.5' }, 'package absent → chrony-4.5'],
-  [{ path: 'path', from: 'file' }, 'path file → absent'],
+  [{ path: 'package', to: 'chrony-4.5' }, 'package: chrony-4.5'],
+  [{ path: 'chrony', from: '4.5' }, 'remove chrony (4.5)'],
   [{ path: 'content (secret)' }, 'content (secret)'],
-  [{ path: 'content', from: 'sha256 ab', to: 'sha256 cd' }, 'content'],
-  [{ path: 'motd', to: `two\nlines ${'x'.repeat(99)}` }, `motd absent → two lines ${'x'.repeat(49)}…`],
-])('%j: %s', (change, words) => {
-  expect(formatChanges([change])).toBe(words);
+  [{ path: 'content', from: 'sha256 ab', to: 'sha256 cd' }, 'content differs'],
+  [{ path: 'motd', to: `two\nlines ${'x'.repeat(99)}` }, `motd: two lines ${'x'.repeat(49)}…`],
+])('formats the change %j as %s', (change, expected) => {
+  expect(formatChanges([change])).toBe(expected);
 });
 
-test('several changes', () => {
+test('several changes are joined with commas', () => {
   expect(formatChanges([{ path: 'content' }, { path: 'mode', from: '0600', to: '0644' }])).toBe(
     'content, mode 0600 → 0644',
   );
@@ -56,7 +56,7 @@ test.each([
   expect(displayWidth(text)).toBe(columns);
 });
 
-test('cutting, filling, fitting', () => {
+test('truncation, padding and fitting use display width', () => {
   expect(truncateToWidth('abcdef', 6)).toBe('abcdef');
   expect(truncateToWidth('abcdefg', 6)).toBe('abcde…');
   expect(truncateToWidth('日本語', 4)).toBe('日…');
@@ -71,7 +71,7 @@ test('cutting, filling, fitting', () => {
   expect(marked).toBe('<abc>de…');
 });
 
-test('colours only where someone sees them and has not refused', () => {
+test('colors follow the TTY, NO_COLOR, FORCE_COLOR and TERM', () => {
   const red = (isTTY: boolean, env: NodeJS.ProcessEnv): boolean => createPainter({ isTTY }, env)('red', 'x') !== 'x';
   expect(red(true, {})).toBe(true);
   expect(red(true, { NO_COLOR: '' })).toBe(true);
@@ -85,7 +85,7 @@ test('colours only where someone sees them and has not refused', () => {
   expect(noPaint('red', 'x')).toBe('x');
 });
 
-test('text from a host', () => {
+test('untrusted text is redacted and stripped of control codes', () => {
   secret('a-canary-in-text');
   expect(printable('a\tb\nc a-canary-in-text \u001b[31mred\u001b[0m\u0007')).toBe('a\tb\nc ••••• red');
   expect(oneLine('  10 %\r  50 %\r 100 %  \n')).toBe('100 %');

@@ -12,22 +12,22 @@ import { createHtmlDocument } from '../../../lib/report/html/page.ts';
 import { hostRecap, resourceEvent, sampleRun } from '../../support/sample-events.ts';
 import { siteRun } from './site-sample.ts';
 
-function pageOf(events: readonly RunEvent[]): string {
+function renderPage(events: readonly RunEvent[]): string {
   const document = createHtmlDocument(new Date('2026-03-04T05:06:07Z'));
   for (const event of events) document.show(event);
   return document.text();
 }
 
-const page = pageOf(siteRun());
-/** what a reader reads, one element a line */
-const words = (text: string): string[] =>
+const page = renderPage(siteRun());
+/** Returns the visible text, one entry per element. */
+const extractText = (text: string): string[] =>
   text
     .replace(/<style>[\s\S]*<\/style>/, '')
     .split(/<[^>]*>/)
     .map((part) => part.trim())
     .filter((part) => part !== '');
 
-test('one file: no script, nothing that would be fetched', () => {
+test('the page is self-contained, without scripts or external resources', () => {
   expect(page).toMatch(/^<!doctype html>\n<html lang="en">/);
   expect(page).not.toMatch(/<script|<link|<img|<iframe|\ssrc=|\shref=|url\(|@import|\son[a-z]+=/i);
   expect(page).toContain(`content="default-src 'none'; style-src 'unsafe-inline'"`);
@@ -35,8 +35,8 @@ test('one file: no script, nothing that would be fetched', () => {
   expect(page).toContain('@media (prefers-color-scheme: dark)');
 });
 
-test('the verdict, the failure with its mend, every section', () => {
-  expect(words(page).slice(0, 6)).toEqual([
+test('the page shows the result, the failure with its fix, and every section', () => {
+  expect(extractText(page).slice(0, 6)).toEqual([
     'site: ✖ 1 failure',
     'site',
     '2026-03-04 05:06 UTC',
@@ -44,8 +44,8 @@ test('the verdict, the failure with its mend, every section', () => {
     '✖ 1 failure',
     '5',
   ]);
-  expect(page).toContain('<dt>fix</dt><dd><pre>see what the kubelet says on the host: journalctl');
-  expect(page.match(/<section id="[a-z]+">/g)?.map((each) => each.slice(13, -2))).toEqual([
+  expect(page).toContain('<dt>fix:</dt><dd><pre>check the kubelet log on the host: journalctl');
+  expect(page.match(/<section id="[a-z]+">/g)?.map((tag) => tag.slice(13, -2))).toEqual([
     'failures',
     'timeline',
     'changes',
@@ -56,7 +56,7 @@ test('the verdict, the failure with its mend, every section', () => {
   ]);
 });
 
-test('elements nest', () => {
+test('elements are properly nested', () => {
   const body = page.slice(page.indexOf('<body>')).replace('</html>', '');
   const open: string[] = [];
   for (const [, slash, name = ''] of body.matchAll(/<(\/?)([a-z0-9]+)[^>]*>/g)) {
@@ -67,27 +67,27 @@ test('elements nest', () => {
   expect(open).toEqual([]);
 });
 
-test('a bar a role and host, at its place in time', () => {
+test('the timeline has a bar per role and host, within the run time', () => {
   const bars = [...page.matchAll(/<li class="(ok|changed|failed)" style="left:([\d.]+)%;width:([\d.]+)%"/g)];
   expect(bars).toHaveLength(5 * 11);
   expect(bars.filter(([, status]) => status === 'failed')).toHaveLength(1);
   expect(bars.filter(([, , left, width]) => Number(left) + Number(width) > 100)).toEqual([]);
   expect(page.match(/title="kubeadm-join on k8s-wn02[^"]*/)?.[0]).toBe(
-    'title="kubeadm-join on k8s-wn02: failed, 10.3 s, 0 changes, 0 round trips (The cluster)',
+    'title="kubeadm-join on k8s-wn02: failed, 10.3 s, 0 changes, 0 round trips (Build the cluster)',
   );
 });
 
-test('equal changes of several hosts are told once', () => {
+test('identical changes on several hosts are listed once', () => {
   const changes = page.slice(page.indexOf('id="changes"'), page.indexOf('<section id="hosts"'));
-  expect(words(changes).slice(1)).toEqual([
-    'What changed',
+  expect(extractText(changes).slice(1)).toEqual([
+    'Changes',
     'sysctl',
     '± sysctls 90-kubernetes.conf',
     'net.ipv4.ip_forward 0 → 1',
     'all 5 hosts',
     'chrony',
     '± file /etc/chrony.conf',
-    'content',
+    'content differs',
     'k8s-mn01',
     'k8s-mn02',
     'k8s-wn01',
@@ -98,7 +98,7 @@ test('equal changes of several hosts are told once', () => {
     'server ntp0.example.org iburst\n server ntp1.example.org iburst',
     '+server ntp2.example.org iburst',
     '± file /etc/chrony.conf',
-    'content',
+    'content differs',
     'k8s-mn03',
     '--- before: /etc/chrony.conf',
     '+++ after: /etc/chrony.conf',
@@ -118,18 +118,18 @@ const end = (exitCode: number, changed = 0): RunEvent => ({
 });
 
 test.each([
-  [[], '✖ The run was cut off before its end'],
-  [[end(0)], '✔ Nothing to do: everything as wished'],
+  [[], '✖ The run did not finish'],
+  [[end(0)], '✔ Nothing to do: all hosts are up to date'],
   [[end(0, 2)], '± 2 changes'],
   [[end(1)], '✖ Failed (exit code 1)'],
   [[end(130)], '✖ Interrupted'],
   [siteRun({ check: true }), '± 10 changes to be made'],
-] satisfies [readonly RunEvent[], string][])('the verdict %#: %s', (events, verdict) => {
-  expect(pageOf(events)).toMatch(new RegExp(`<p class="verdict [a-z]+">${verdict.replace(/[()]/g, '\\$&')}</p>`));
+] satisfies [readonly RunEvent[], string][])('the result banner, case %#: %s', (events, result) => {
+  expect(renderPage(events)).toMatch(new RegExp(`<p class="result [a-z]+">${result.replace(/[()]/g, '\\$&')}</p>`));
 });
 
-test('a host that was never reached has an empty lane, a removed line is marked', () => {
-  const text = pageOf([
+test('an unreachable host has an empty lane, and removed lines are marked', () => {
+  const text = renderPage([
     ...sampleRun(),
     resourceEvent('mn01', {
       status: 'changed',
@@ -141,37 +141,42 @@ test('a host that was never reached has an empty lane, a removed line is marked'
   expect(text).toContain('<tr class="failed">\n<th scope="row">wn02</th>');
 });
 
-test('a play that ended twice or never', () => {
-  const gathered = createModelBuilder();
-  gathered.show({ type: 'play-end', play: 'none', ms: 1, at: 1 });
-  gathered.show({ type: 'play-start', play: 'p', hosts: [], at: 2 });
-  gathered.show({ type: 'host-connected', host: 'late', ms: 1, at: 9 });
-  expect(gathered.model().plays).toEqual([{ play: 'p', from: 2, to: 2 }]);
-  expect(pageOf([{ type: 'play-start', play: 'p', hosts: [], at: 2 }])).toContain('title="p: 0 ms"');
+test('unmatched play-start and play-end events are tolerated', () => {
+  const builder = createModelBuilder();
+  builder.show({ type: 'play-end', play: 'none', ms: 1, at: 1 });
+  builder.show({ type: 'play-start', play: 'p', hosts: [], at: 2 });
+  builder.show({ type: 'host-connected', host: 'late', ms: 1, at: 9 });
+  expect(builder.model().plays).toEqual([{ play: 'p', from: 2, to: 2 }]);
+  expect(renderPage([{ type: 'play-start', play: 'p', hosts: [], at: 2 }])).toContain('title="p: 0 ms"');
 });
 
-test('nothing in a run can become markup, and no secret is shown', () => {
-  const evil = `"><script>alert('x')</script>`;
+test('event text is escaped and secrets are redacted', () => {
+  const injection = `"><script>alert('x')</script>`;
   secret('canary-on-a-page');
-  const text = pageOf([
-    { type: 'run-start', playbook: evil, check: false, hosts: [evil], at: 0 },
-    { type: 'play-start', play: evil, hosts: [evil], at: 0 },
-    { type: 'role-start', host: evil, play: evil, role: evil, at: 0 },
-    resourceEvent(evil, {
-      id: evil,
-      role: evil,
+  const text = renderPage([
+    { type: 'run-start', playbook: injection, check: false, hosts: [injection], at: 0 },
+    { type: 'play-start', play: injection, hosts: [injection], at: 0 },
+    { type: 'role-start', host: injection, play: injection, role: injection, at: 0 },
+    resourceEvent(injection, {
+      id: injection,
+      role: injection,
       status: 'changed',
-      changes: [{ path: evil, text: { before: '', after: evil } }],
+      changes: [{ path: injection, text: { before: '', after: injection } }],
     }),
-    { type: 'note', host: evil, role: evil, text: `canary-on-a-page ${evil}`, at: 1 },
-    { type: 'host-failed', host: evil, error: commandFailed(evil, { said: `${evil} canary-on-a-page` }), at: 1 },
+    { type: 'note', host: injection, role: injection, text: `canary-on-a-page ${injection}`, at: 1 },
+    {
+      type: 'host-failed',
+      host: injection,
+      error: commandFailed(injection, { said: `${injection} canary-on-a-page` }),
+      at: 1,
+    },
   ]);
   expect(text).not.toContain('<script');
   expect(text).not.toContain('canary-on-a-page');
   expect(text).toContain('&lt;script&gt;alert(&#39;x&#39;)');
 });
 
-test('markup', () => {
+test('html escapes values and inserts markup unchanged', () => {
   expect(html`<p>${'<'}${1}${undefined}${html`<b>`}${[html`<i>`, html`</i>`]}</p>`.text).toBe('<p>&lt;1<b><i></i></p>');
 });
 

@@ -5,7 +5,7 @@ import { serializeEvent } from '../../../lib/report/json.ts';
 import { fakeStream } from '../../support/fake-stream.ts';
 import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
 
-test('one event a line, whatever the terminal, nothing else', async () => {
+test('the JSON view prints only one versioned event per line, even on a terminal', async () => {
   const stdout = fakeStream({ isTTY: true });
   const view = createView({ json: true, plain: false, verbose: true, diff: true, check: false, stdout });
   for (const event of sampleRun()) view.show(event);
@@ -20,12 +20,13 @@ test('one event a line, whatever the terminal, nothing else', async () => {
 const isVersioned = (event: unknown): boolean =>
   typeof event === 'object' && event !== null && 'v' in event && event.v === 1 && 'type' in event;
 
-test('a failure has what the text view shows of it, and no stack', () => {
+test('an error has its details, including `mend` and `said`, but no stack', () => {
+  const { details } = validationError;
   expect(JSON.parse(serializeEvent({ type: 'host-failed', host: 'mn01', error: validationError, at: 5 }))).toEqual({
     v: 1,
     type: 'host-failed',
     host: 'mn01',
-    error: { code: 'CommandFailed', message: 'validation failed', ...validationError.details },
+    error: { code: 'CommandFailed', message: 'validation failed', ...details, said: details.said, mend: details.fix },
     at: 5,
   });
 });

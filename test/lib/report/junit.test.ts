@@ -5,11 +5,11 @@ import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { escapeMarkup } from '../../../lib/report/escape.ts';
-import { createFileView } from '../../../lib/report/file-view.ts';
+import { createFileView } from '../../../lib/report/files.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
 import { resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
-test('a suite a host, a case a resource', () => {
+test('JUnit output has a suite per host and a case per resource', () => {
   const document = createJunitDocument(new Date('2026-03-04T05:06:07Z'));
   for (const event of sampleRun()) document.show(event);
   expect(document.text()).toMatchInlineSnapshot(`
@@ -36,7 +36,7 @@ test('a suite a host, a case a resource', () => {
   `);
 });
 
-test('a failed resource without a reason, a failure without a resource, awkward names', () => {
+test('handles a failed resource without an error, an error without a resource, and special characters', () => {
   const document = createJunitDocument();
   document.show(resourceEvent('a', { status: 'failed', id: `<&"'>\u0001\ud800\uffff` }));
   document.show(resourceEvent('b', { status: 'would-change', changes: [{ path: 'mode', from: '1', to: '2' }] }));
@@ -48,7 +48,7 @@ test('a failed resource without a reason, a failure without a resource, awkward 
   expect(text).toContain('<testsuites name="konverge" tests="3" failures="2" errors="0" skipped="0" time="0.007">');
 });
 
-test('it is well-formed: elements nest, attributes are quoted, nothing is left bare', () => {
+test('the XML is well-formed: elements nest and attributes are quoted and escaped', () => {
   const document = createJunitDocument();
   for (const event of sampleRun()) document.show(event);
   document.show(resourceEvent('x', { id: ']]> &amp; <b>\u000b' }));
@@ -64,7 +64,7 @@ test('it is well-formed: elements nest, attributes are quoted, nothing is left b
   expect(open).toEqual([]);
 });
 
-test('the file is there when the view is closed, whole, and without secrets', async () => {
+test('the file is written atomically on close, with secrets redacted', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'junit-'));
   const path = join(dir, 'out.xml');
   secret('canary-in-a-file');
@@ -84,6 +84,6 @@ test('a file that cannot be written is refused before the run', () => {
   );
 });
 
-test('escape', () => {
+test('escapeMarkup strips control codes and escapes markup', () => {
   expect(escapeMarkup('a\u001b[31m<b>\u001b[0m')).toBe('a&lt;b&gt;');
 });

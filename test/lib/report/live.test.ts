@@ -5,125 +5,146 @@ import type { RunEvent } from '../../../lib/report/events.ts';
 import { createView } from '../../../lib/report/index.ts';
 import { renderFrame } from '../../../lib/report/live/frame.ts';
 import { createScreen } from '../../../lib/report/live/screen.ts';
-import { board } from '../../../lib/report/live/tasks.ts';
 import { noPaint } from '../../../lib/report/paint.ts';
 import { fakeStream, renderTerminal } from '../../support/fake-stream.ts';
 import { resourceEvent, sampleRun, validationError } from '../../support/sample-events.ts';
+import { playAfter } from './live-frame.ts';
 
 const flags = { json: false, plain: false, verbose: false, diff: false, check: false, env: {} };
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-function frameAfter(events: readonly RunEvent[], lines = 20, columns = 80): readonly string[] {
-  const state = board();
-  for (const event of events) state.show(event);
-  return renderFrame(state, 61_000, { columns, lines }, noPaint);
+async function frameAfter(events: readonly RunEvent[], lines = 20, columns = 80): Promise<readonly string[]> {
+  return renderFrame((await playAfter(events)).status, 61_000, { columns, lines }, noPaint);
 }
 
-test('one row a host, failures first', () => {
-  expect(frameAfter(sampleRun().slice(0, 14)).join('\n')).toMatchInlineSnapshot(`
+test('the play, its hosts and their roles are listr2 tasks that follow the events', async () => {
+  const { task: play } = await playAfter(sampleRun().slice(0, 14));
+  expect(play).toMatchObject({ title: 'Every node', state: 'STARTED' });
+  expect(play?.subtasks).toMatchObject([
+    { title: 'mn01', state: 'FAILED', subtasks: [{ title: 'chrony', state: 'FAILED' }, {}] },
+    {
+      title: 'wn01',
+      state: 'STARTED',
+      subtasks: [{ title: 'chrony', state: 'STARTED', output: 'service chronyd' }, {}],
+    },
+    { title: 'wn02', state: 'FAILED', output: '\nno route to host' },
+  ]);
+  const { task: finished } = await playAfter(sampleRun());
+  expect([finished?.state, finished?.subtasks[1]?.state]).toEqual(['COMPLETED', 'COMPLETED']);
+});
+
+test('the frame has one row per host, failures first', async () => {
+  expect((await frameAfter(sampleRun().slice(0, 14))).join('\n')).toMatchInlineSnapshot(`
     "Every node  0 of 3 hosts done  2 failed  1 m 01 s
       host    ok    ±  ✖      time  role · resource
     ✖ mn01     1    0  1            chrony · file /etc/chrony.conf  validation fail…
-    ✖ wn02     0    0  1              no route to host
+    ✖ wn02     0    0  1            no route to host
     ⠋ wn01     1    1  0  1 m 00 s  chrony · service chronyd"
   `);
-  expect(frameAfter(sampleRun()).join('\n')).toMatchInlineSnapshot(`
+  expect((await frameAfter(sampleRun())).join('\n')).toMatchInlineSnapshot(`
     "Every node  1 of 3 hosts done  2 failed  1 m 01 s
       host    ok    ±  ✖      time  role · resource
     ✖ mn01     1    0  1            chrony · file /etc/chrony.conf  validation fail…
-    ✖ wn02     0    0  1              no route to host
+    ✖ wn02     0    0  1            no route to host
     ✔ wn01     1    1  0            chrony"
   `);
 });
 
-test('a host that has done its last role is done, before the play ends', () => {
-  expect(frameAfter(sampleRun().slice(0, 15)).at(-1)).toMatch(/^✔ wn01 /);
-  expect(frameAfter(sampleRun().slice(0, 15))[0]).toContain('1 of 3 hosts done');
+test('a host is done after its role ends, and runs again when the next role starts', async () => {
+  const events = sampleRun().slice(0, 15);
+  const frame = await frameAfter(events);
+  expect(frame.at(-1)).toMatch(/^✔ wn01 /);
+  expect(frame[0]).toContain('1 of 3 hosts done');
+  const nextRole: RunEvent = { type: 'role-start', host: 'wn01', play: 'p', role: 'swap', at: 58_000 };
+  expect((await frameAfter([...events, nextRole])).at(-1)).toMatch(/^⠋ wn01 .* 3 s {2}swap$/);
 });
 
-test('live output is shown until the next resource', () => {
+test('live output is shown until the next resource', async () => {
   const events = sampleRun().slice(0, 11);
-  expect(frameAfter(events).join('\n')).toMatch(/chrony · chronyc waitsync {2}try: 1, refid: 0$/m);
-  expect(frameAfter([...events, resourceEvent('mn01')]).join('\n')).not.toContain('refid');
+  expect((await frameAfter(events)).join('\n')).toMatch(/chrony · chronyc waitsync {2}try: 1, refid: 0$/m);
+  expect((await frameAfter([...events, resourceEvent('mn01')])).join('\n')).not.toContain('refid');
 });
 
-test('a host that was lost stays lost in the next play; what is done elsewhere counts there', () => {
+test('a failed host stays failed in the next play, and delegated work counts for its target', async () => {
   const next: RunEvent = { type: 'play-start', play: 'Next', hosts: ['mn01', 'wn01'], at: 700 };
-  const rows = frameAfter([...sampleRun().slice(0, -1), next, resourceEvent('wn01', { on: 'wn02' })]);
+  const rows = await frameAfter([...sampleRun().slice(0, -1), next, resourceEvent('wn01', { on: 'wn02' })]);
   expect(rows[0]).toBe('Next  0 of 3 hosts done  2 failed  1 m 01 s');
   expect(rows.slice(2).map((row) => row.slice(0, 27).trimEnd())).toEqual([
     '✖ mn01     1    0  1',
     '✖ wn02     1    0  1',
     '· wn01     1    1  0',
   ]);
+  expect(rows[3]).toContain('no route to host');
 });
 
-const many = Array.from({ length: 30 }, (_, i) => `h${i}`);
-const start: RunEvent = { type: 'run-start', playbook: 'p', check: false, hosts: many, at: 0 };
+const hosts = Array.from({ length: 30 }, (_, i) => `h${i}`);
+const start: RunEvent = { type: 'run-start', playbook: 'p', check: false, hosts, at: 0 };
+const failure = (host: string): RunEvent => ({ type: 'host-failed', host, error: validationError, at: 0 });
 
-test('what does not fit is counted; failures, then running hosts come first', () => {
+test('hosts outside the play are skipped and not counted', async () => {
+  const rows = await frameAfter([start, { type: 'play-start', play: 'One', hosts: ['h9'], at: 0 }], 5);
+  expect(rows[0]).toContain('0 of 1 host done');
+  expect(rows.slice(2).map((row) => row.slice(0, 4))).toEqual(['· h9', '- h0', '  … ']);
+});
+
+test('hosts that do not fit are counted; failed and running hosts come first', async () => {
   const events: RunEvent[] = [
     start,
     { type: 'role-start', host: 'h7', play: 'p', role: 'chrony', at: 0 },
-    { type: 'host-failed', host: 'h29', error: validationError, at: 0 },
+    failure('h29'),
   ];
-  const rows = frameAfter(events, 6);
+  const rows = await frameAfter(events, 6);
   expect(rows).toHaveLength(6);
   expect(rows.slice(2, 5).map((row) => row.slice(0, 5).trim())).toEqual(['✖ h29', '⠋ h7', '· h0']);
   expect(rows[5]).toBe('  … 27 more hosts: 27 waiting');
-  expect(frameAfter(events, 1)).toHaveLength(1);
-  expect(frameAfter(events, 3)).toHaveLength(3);
+  expect(await frameAfter(events, 1)).toHaveLength(1);
+  expect(await frameAfter(events, 3)).toHaveLength(3);
 });
 
-test('failures leave half of the rows to the hosts still at work', () => {
-  const failed = many
-    .slice(0, 20)
-    .map((host): RunEvent => ({ type: 'host-failed', host, error: validationError, at: 0 }));
-  const symbols = frameAfter([start, ...failed], 9)
-    .slice(2, 8)
-    .map((row) => row[0]);
-  expect(symbols.join('')).toBe('✖✖✖···');
-  const lost = many.map((host): RunEvent => ({ type: 'host-failed', host, error: validationError, at: 0 }));
-  expect(frameAfter([start, ...lost], 9).filter((row) => row.startsWith('✖'))).toHaveLength(6);
+test('failures leave half of the rows to the other hosts', async () => {
+  const some = await frameAfter([start, ...hosts.slice(0, 20).map(failure)], 9);
+  expect(some.slice(2, 8).map((row) => row[0])).toEqual(['✖', '✖', '✖', '·', '·', '·']);
+  const all = await frameAfter([start, ...hosts.map(failure)], 9);
+  expect(all.filter((row) => row.startsWith('✖'))).toHaveLength(6);
 });
 
-test.each([20, 40, 80])('no line is wider than %d columns', (columns) => {
-  const rows = frameAfter(sampleRun().slice(0, 13), 20, columns);
+test.each([20, 40, 80])('no line is wider than %d columns', async (columns) => {
+  const rows = await frameAfter(sampleRun().slice(0, 13), 20, columns);
   expect(Math.max(...rows.map((row) => row.length))).toBeLessThanOrEqual(columns);
 });
 
-test('only what differs is written', () => {
+test('the screen writes only changed lines, and all lines after a resize', () => {
   const written: string[] = [];
-  const drawn = createScreen((text) => written.push(text));
-  drawn.draw(['a', 'b']);
-  drawn.draw(['a', 'b']);
-  drawn.draw(['a', 'c']);
+  const stream = fakeStream();
+  const screen = createScreen(stream, { write: (text) => written.push(text) });
+  screen.draw(() => ['a', 'b']);
+  screen.draw(() => ['a', 'b']);
+  screen.draw(() => ['a', 'c']);
   expect(written).toHaveLength(2);
   expect(written[1]).not.toContain('a');
-  drawn.draw(['a', 'c'], 'above\n');
-  drawn.draw(['a']);
-  drawn.forget();
-  drawn.draw(['a']);
+  screen.print('above\n');
+  screen.draw(() => ['a', 'c']);
+  screen.draw(() => ['a']);
+  stream.columns = 60;
+  screen.draw(() => ['a']);
   expect(renderTerminal(written.join(''))).toEqual(['above', 'a', '']);
-  drawn.close();
-  drawn.close();
+  screen.close();
+  screen.close();
+  screen.draw(() => ['late']);
   expect(renderTerminal(written.join(''))).toEqual(['above', '']);
   expect(written).toHaveLength(6);
 });
 
-test('in a terminal: rows while it runs, then the recap in their place and the cursor back', async () => {
+test('a terminal shows rows during the run, then the recap in their place, with the cursor restored', async () => {
   const stdout = fakeStream({ isTTY: true, rows: 10 });
   const view = createView({ ...flags, stdout });
   const events = sampleRun();
   for (const event of events.slice(0, 13)) view.show(event);
-  // The first tick after the first frame waits for listr2 to be loaded.
   await expect.poll(() => renderTerminal(stdout.text()).join('\n')).toContain('✖ mn01     1    0  1');
   expect(stdout.text()).toContain('\u001b[?25l');
   expect(renderTerminal(stdout.text())[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
   stdout.columns = 60;
-  await pause(150);
+  await expect.poll(() => renderTerminal(stdout.text())[3]).toHaveLength(60);
   for (const event of events.slice(13)) view.show(event);
-  await pause(150);
   await view.close();
   const last = renderTerminal(stdout.text());
   expect(last[0]).toBe('ℹ wn01 · chrony: the clock was 3 s behind');
@@ -133,24 +154,24 @@ test('in a terminal: rows while it runs, then the recap in their place and the c
   expect(stdout.text().lastIndexOf('\u001b[?7h')).toBeGreaterThan(stdout.text().lastIndexOf('\u001b[?7l'));
 });
 
-test('a check tells every change, as there is nothing else to see of it', async () => {
+test('a dry run prints every change above the rows', async () => {
   const stdout = fakeStream({ isTTY: true });
   const view = createView({ ...flags, check: true, stdout });
   for (const event of sampleRun(true)) view.show(event);
   await view.close();
   expect(renderTerminal(stdout.text()).join('\n')).toContain(
-    '± wn01 · chrony · file /etc/chrony.conf: would change: content',
+    '± wn01 · chrony · file /etc/chrony.conf: would change: content differs',
   );
 });
 
-test('closed before the run began, or in the middle of it', async () => {
+test('closing before or during the run leaves the terminal restored', async () => {
   const before = fakeStream({ isTTY: true });
   await createView({ ...flags, stdout: before }).close();
   expect(before.text()).toBe('');
   const stdout = fakeStream({ isTTY: true });
   const view = createView({ ...flags, stdout });
   view.show(start);
-  await pause(20);
+  await expect.poll(stdout.text).toContain('h0');
   await view.close();
   expect(stdout.text()).toMatch(/\[\?25l[\s\S]*\[\?25h$/);
 });
@@ -159,7 +180,7 @@ test.each([
   [{ columns: 0 }, {}],
   [{ isTTY: false }, {}],
   [{}, { TERM: 'dumb' }],
-])('plain lines where rows cannot be drawn: %j %j', async (settings, env) => {
+])('falls back to plain lines if rows cannot be drawn: %j %j', async (settings, env) => {
   const stdout = fakeStream({ isTTY: true, ...settings });
   const view = createView({ ...flags, stdout, env });
   for (const event of sampleRun()) view.show(event);
@@ -168,24 +189,23 @@ test.each([
   expect(stdout.text()).not.toContain('\u001b[?');
 });
 
-test('a terminal that forgets its size in the middle is drawn as 80×24', async () => {
+test('a terminal that stops reporting its size is treated as 80×24', async () => {
   const stdout = fakeStream({ isTTY: true });
   const view = createView({ ...flags, stdout });
   stdout.columns = 0;
   stdout.rows = 0;
   view.show(start);
-  await pause(20);
-  expect(renderTerminal(stdout.text())).toHaveLength(23);
+  await expect.poll(() => renderTerminal(stdout.text())).toHaveLength(23);
   await view.close();
 });
 
-test('the cursor is back even when the process ends in the middle', async () => {
+test('the cursor is restored if the process crashes', async () => {
   const script = `
     import { viewFor } from ${JSON.stringify(join(import.meta.dirname, '../../../lib/report/index.ts'))};
     const stdout = Object.assign(process.stdout, { isTTY: true, columns: 80, rows: 24 });
     const view = viewFor({ json: false, plain: false, verbose: false, diff: false, check: false, stdout });
     view.show({ type: 'run-start', playbook: 'p', check: false, hosts: ['a'], at: 0 });
-    setTimeout(() => { throw new Error('a bug'); }, 50);
+    setInterval(() => { if (stdout.bytesWritten > 0) throw new Error('a bug'); }, 10);
   `;
   const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script], {
     stdio: ['ignore', 'pipe', 'ignore'],

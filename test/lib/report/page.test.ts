@@ -10,33 +10,33 @@ import { createHtmlView } from '../../../lib/report/files.ts';
 import { type OpenBrowser, openBrowser, prepareChromium } from './browser/chromium.ts';
 import { failures, richHosts, richRun } from './rich-sample.ts';
 
-// The page of a run as a browser shows it: on a phone and on a screen, by day and by night.
+// Tests the HTML report in Chromium, at phone and desktop widths, in light and dark mode.
 
 const measure = readFileSync(join(import.meta.dirname, 'browser/measure.js'), 'utf8');
-const seen = z.object({
+const metricsSchema = z.object({
   dark: z.boolean(),
   pageWidth: z.number(),
   viewWidth: z.number(),
   texts: z.number(),
-  faint: z.array(z.string()),
-  hanging: z.array(z.string()),
-  small: z.array(z.string()),
+  lowContrast: z.array(z.string()),
+  overflowing: z.array(z.string()),
+  tooSmall: z.array(z.string()),
 });
 
 let folder: string;
-let open: OpenBrowser;
+let chromium: OpenBrowser;
 
 beforeAll(async () => {
   prepareChromium();
   folder = mkdtempSync(join(tmpdir(), 'konverge-page-'));
-  open = await openBrowser();
+  chromium = await openBrowser();
 }, 600_000);
 afterAll(async () => {
-  await open.close();
+  await chromium.close();
   rmSync(folder, { recursive: true });
 });
 
-async function written(name: string, events: readonly RunEvent[]): Promise<string> {
+async function writeReport(name: string, events: readonly RunEvent[]): Promise<string> {
   const file = join(folder, `${name}.html`);
   const view = createHtmlView(file);
   for (const event of events) view.show(event);
@@ -44,15 +44,15 @@ async function written(name: string, events: readonly RunEvent[]): Promise<strin
   return pathToFileURL(file).href;
 }
 
-/** Opens the page; `complaints` are console errors and requests that leave the file. */
-async function shown(url: string, width: number, colorScheme: 'light' | 'dark') {
-  const page: Page = await open.browser.newPage({ viewport: { width, height: 844 }, colorScheme });
-  const complaints: string[] = [];
-  page.on('console', (message) => message.type() === 'error' && complaints.push(message.text()));
-  page.on('pageerror', (error) => complaints.push(error.message));
-  page.on('request', (request) => request.url() === url || complaints.push(request.url()));
+/** Opens the page. `problems` collects console errors and external requests. */
+async function openPage(url: string, width: number, colorScheme: 'light' | 'dark') {
+  const page: Page = await chromium.browser.newPage({ viewport: { width, height: 844 }, colorScheme });
+  const problems: string[] = [];
+  page.on('console', (message) => message.type() === 'error' && problems.push(message.text()));
+  page.on('pageerror', (error) => problems.push(error.message));
+  page.on('request', (request) => request.url() === url || problems.push(request.url()));
   await page.goto(url);
-  return { page, complaints };
+  return { page, problems };
 }
 
 describe.each([
@@ -64,39 +64,39 @@ describe.each([
     [390, 'dark'],
     [1280, 'light'],
     [1280, 'dark'],
-  ] as const)('%d px wide, %s: fits, can be read, fetches nothing', async (width, scheme) => {
-    const { page, complaints } = await shown(await written(name, events), width, scheme);
-    const said = seen.parse(await page.evaluate(measure));
+  ] as const)('%d px wide, %s: fits the viewport, is legible and makes no requests', async (width, scheme) => {
+    const { page, problems } = await openPage(await writeReport(name, events), width, scheme);
+    const metrics = metricsSchema.parse(await page.evaluate(measure));
     await page.close();
-    expect(said).toMatchObject({ dark: scheme === 'dark', viewWidth: width, pageWidth: width });
-    expect(said).toMatchObject({ faint: [], hanging: [], small: [] });
-    // else there was nothing to measure
-    expect(said.texts).toBeGreaterThan(300);
-    expect(complaints).toEqual([]);
+    expect(metrics).toMatchObject({ dark: scheme === 'dark', viewWidth: width, pageWidth: width });
+    expect(metrics).toMatchObject({ lowContrast: [], overflowing: [], tooSmall: [] });
+    // Guards against measuring an empty page.
+    expect(metrics.texts).toBeGreaterThan(300);
+    expect(problems).toEqual([]);
   });
 });
 
-it('shows each failure with its mend, and a lane a host with a bar a role', async () => {
-  const { page } = await shown(await written('failures', richRun()), 390, 'light');
+it('shows each failure with its fix, a lane per host and a bar per role', async () => {
+  const { page } = await openPage(await writeReport('failures', richRun()), 390, 'light');
   for (const { error } of failures) {
-    const fix = page.locator('.failure dd', { hasText: error.details.fix?.split('\n')[0] ?? 'no mend' });
+    const fix = page.locator('.failure dd', { hasText: error.details.fix?.split('\n')[0] ?? 'no fix' });
     expect(await fix.isVisible()).toBe(true);
   }
   expect(await page.locator('.lane').count()).toBe(richHosts.length);
-  const wide = await page
+  const barCount = await page
     .locator('.lane')
     .first()
     .locator('.bars li')
     .evaluateAll((bars) => bars.length);
-  expect(wide).toBe(14);
+  expect(barCount).toBe(14);
   const box = await page.locator('.bars li').first().boundingBox();
   expect(Math.min(box?.width ?? 0, box?.height ?? 0)).toBeGreaterThan(2);
-  expect(await page.locator('.verdict').innerText()).toBe('✖ 3 failures');
+  expect(await page.locator('.result').innerText()).toBe('✖ 3 failures');
   await page.close();
 });
 
-it('opens and closes a diff by keyboard, and shows where one is', async () => {
-  const { page } = await shown(await written('keys', richRun()), 390, 'dark');
+it('opens and closes a diff by keyboard, with a visible focus ring', async () => {
+  const { page } = await openPage(await writeReport('keys', richRun()), 390, 'dark');
   await page.keyboard.press('Tab');
   const isFocused = (): Promise<unknown> =>
     page.evaluate("document.activeElement?.matches('details:has(.diff) > summary') === true");
@@ -111,7 +111,7 @@ it('opens and closes a diff by keyboard, and shows where one is', async () => {
   }
   expect(states).toEqual([false, true, false, true, false]);
   await page.keyboard.press('Enter');
-  const said = seen.parse(await page.evaluate(measure));
-  expect(said).toMatchObject({ pageWidth: 390, faint: [], hanging: [] });
+  const metrics = metricsSchema.parse(await page.evaluate(measure));
+  expect(metrics).toMatchObject({ pageWidth: 390, lowContrast: [], overflowing: [] });
   await page.close();
 });

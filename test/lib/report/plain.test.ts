@@ -8,16 +8,16 @@ import { confChange, hostRecap, resourceEvent, sampleRun } from '../../support/s
 
 const flags = { json: false, plain: true, verbose: false, diff: false, check: false, env: {} };
 
-async function shown(events: readonly RunEvent[], over: Partial<typeof flags & { profile: boolean }> = {}) {
+async function render(events: readonly RunEvent[], overrides: Partial<typeof flags & { profile: boolean }> = {}) {
   const stdout = fakeStream({ isTTY: false });
-  const view = createView({ ...flags, ...over, stdout });
+  const view = createView({ ...flags, ...overrides, stdout });
   for (const event of events) view.show(event);
   await view.close();
   return stdout.text();
 }
 
-test('headings, changes, notes, failures, the recap', async () => {
-  expect(await shown(sampleRun())).toMatchInlineSnapshot(`
+test('the plain view prints headings, changes, notes, failures and the recap', async () => {
+  expect(await render(sampleRun())).toMatchInlineSnapshot(`
     "site: 3 hosts
 
     Every node (3 hosts)
@@ -42,12 +42,12 @@ test('headings, changes, notes, failures, the recap', async () => {
       from:    roles/chrony/index.ts:22
       fix:     fix the template and run again: npx konverge site --tags chrony --limit mn01
 
-    2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms; again on these alone: --limit 'mn01,wn02'
+    2 of 3 hosts failed, 1 change on 1 of 3 hosts, in 662 ms; retry with --limit 'mn01,wn02'
     "
   `);
 });
 
-test('what went wrong on many hosts in the same way is told once at the end, with a sentence that can be read', async () => {
+test('identical failures are printed once in the recap, and a long --limit hint is omitted', async () => {
   const hosts = Array.from({ length: 30 }, (_, i) => `wn${String(i + 1).padStart(2, '0')}`);
   const failed = hosts.map((host): RunEvent => {
     const said = host === 'wn30' ? 'E: another thing' : 'E: no such package';
@@ -60,7 +60,7 @@ test('what went wrong on many hosts in the same way is told once at the end, wit
     };
   });
   const recap = hosts.map((host) => ({ ...hostRecap(host), failed: 1 }));
-  const text = await shown([...failed, { type: 'run-end', at: 6, exitCode: 2, ms: 6, recap }]);
+  const text = await render([...failed, { type: 'run-end', at: 6, exitCode: 2, ms: 6, recap }]);
   expect(text.slice(text.lastIndexOf('\ntotal'))).toMatch(
     /^\ntotal[^\n]*\n\n✖ wn01–wn29 · chrony · package chrony: apt-get failed\n/,
   );
@@ -68,8 +68,8 @@ test('what went wrong on many hosts in the same way is told once at the end, wit
   expect(text).toMatch(/\n30 of 30 hosts failed, [^;\n]*\.\n$/);
 });
 
-test('--check --diff', async () => {
-  const text = await shown(sampleRun(true), { check: true, diff: true });
+test('--check --diff prints pending changes with their diffs', async () => {
+  const text = await render(sampleRun(true), { check: true, diff: true });
   expect(text.split('\n\nhost')[0]).toMatchInlineSnapshot(`
     "site: 3 hosts, check only: nothing is changed
 
@@ -92,7 +92,7 @@ test('--check --diff', async () => {
 });
 
 test.each([
-  [[{ path: 'enabled', to: 'yes', dependsOn: 'unit x' }], 'may change: enabled absent → yes (depends on unit x)'],
+  [[{ path: 'enabled', to: 'yes', dependsOn: 'unit x' }], 'may change: enabled: yes (depends on unit x)'],
   [
     [
       { path: 'a', dependsOn: 'x' },
@@ -101,8 +101,8 @@ test.each([
     'may change: a, b (depends on x)',
   ],
   [[{ path: 'a', dependsOn: 'x' }, { path: 'b' }], 'would change: a, b'],
-])('--check tells apart what depends on something before: %j', async (changes, words) => {
-  const given = {
+])('--check marks changes that depend on an earlier step: %j', async (changes, expected) => {
+  const event = {
     type: 'resource',
     host: 'a',
     role: 'r',
@@ -111,23 +111,25 @@ test.each([
     status: 'would-change',
     changes,
   } as const;
-  expect(await shown([{ ...given, at: 0, ms: 0 }], { check: true })).toContain(`± a · r · k i: ${words}\n`);
+  expect(await render([{ ...event, at: 0, ms: 0 }], { check: true })).toContain(`± a · r · k i: ${expected}\n`);
 });
 
-test('--verbose tells what was found as wished, connections and live output too', async () => {
-  const quiet = new Set((await shown(sampleRun())).split('\n'));
-  const more = (await shown(sampleRun(), { verbose: true })).split('\n').filter((line) => !quiet.has(line));
-  expect(more.filter((line) => !/^ +(stack:|at) /.test(line)).join('\n')).toMatchInlineSnapshot(`
+test('--verbose also prints unchanged resources, connections and live output', async () => {
+  const defaultLines = new Set((await render(sampleRun())).split('\n'));
+  const extraLines = (await render(sampleRun(), { verbose: true }))
+    .split('\n')
+    .filter((line) => !defaultLines.has(line));
+  expect(extraLines.filter((line) => !/^ +(stack:|at) /.test(line)).join('\n')).toMatchInlineSnapshot(`
     "  mn01: connected (90 ms)
       wn01: connected (95 ms)
-    ✔ mn01 · chrony · package chrony: as wished (12 ms)
+    ✔ mn01 · chrony · package chrony: up to date (12 ms)
       mn01 · chrony · chronyc waitsync | try: 1, refid: 0
-    ✔ wn01 · chrony · service chronyd: as wished (12 ms)"
+    ✔ wn01 · chrony · service chronyd: up to date (12 ms)"
   `);
 });
 
-test('--profile', async () => {
-  const text = await shown(sampleRun(), { profile: true });
+test('--profile prints the timings of resources, roles and connections', async () => {
+  const text = await render(sampleRun(), { profile: true });
   expect(text.slice(text.indexOf('slowest'), text.indexOf('\nhost   ok'))).toMatchInlineSnapshot(`
     "slowest resources                       status    time
     wn01 · chrony · file /etc/chrony.conf  changed  210 ms
@@ -157,34 +159,36 @@ const changed = (host: string, count = 3): RunEvent =>
     changes: [{ ...confChange, text: { before: '', after: 'x\n'.repeat(count) } }],
   });
 
-test('equal diffs of several hosts are shown once, as soon as every host is past the role', async () => {
+test('identical diffs are printed once, as soon as every host has finished the role', async () => {
   const stdout = fakeStream();
   const view = createView({ ...flags, diff: true, stdout });
-  const say = (...events: readonly RunEvent[]): number => {
+  const countDiffs = (...events: readonly RunEvent[]): number => {
     const before = stdout.text().length;
     for (const event of events) view.show(event);
     return stdout.text().slice(before).split('--- before').length - 1;
   };
-  expect(say(role('a', 'role-start'), role('b', 'role-start', 'sysctl'), changed('a'), role('a', 'role-end'))).toBe(0);
-  expect(say(role('b', 'role-end', 'sysctl'), role('b', 'role-start'), changed('b'))).toBe(0);
-  expect(say(role('b', 'role-end'))).toBe(1);
+  expect(
+    countDiffs(role('a', 'role-start'), role('b', 'role-start', 'sysctl'), changed('a'), role('a', 'role-end')),
+  ).toBe(0);
+  expect(countDiffs(role('b', 'role-end', 'sysctl'), role('b', 'role-start'), changed('b'))).toBe(0);
+  expect(countDiffs(role('b', 'role-end'))).toBe(1);
   expect(stdout.text()).toContain('  a, b\n    --- before: /etc/chrony.conf\n');
-  // A host that fails holds nobody up, and what it had changed is shown.
-  expect(say(role('a', 'role-start', 'etcd'), role('b', 'role-start', 'etcd'))).toBe(0);
-  expect(say(changed('c', 1), changed('d', 2), { type: 'play-end', play: 'p', ms: 1, at: 2 })).toBe(2);
-  const gone: RunEvent = { type: 'host-failed', host: 'a', error: commandFailed('x'), at: 2 };
-  expect(say(role('a', 'role-start'), changed('a'), gone)).toBe(1);
-  expect(say(role('b', 'role-start'), changed('b'))).toBe(0);
-  expect(say({ type: 'run-end', recap: [], exitCode: 2, ms: 2, at: 2 })).toBe(1);
+  // A failed host does not delay the diffs, and its own diffs are printed.
+  expect(countDiffs(role('a', 'role-start', 'etcd'), role('b', 'role-start', 'etcd'))).toBe(0);
+  expect(countDiffs(changed('c', 1), changed('d', 2), { type: 'play-end', play: 'p', ms: 1, at: 2 })).toBe(2);
+  const failure: RunEvent = { type: 'host-failed', host: 'a', error: commandFailed('x'), at: 2 };
+  expect(countDiffs(role('a', 'role-start'), changed('a'), failure)).toBe(1);
+  expect(countDiffs(role('b', 'role-start'), changed('b'))).toBe(0);
+  expect(countDiffs({ type: 'run-end', recap: [], exitCode: 2, ms: 2, at: 2 })).toBe(1);
   await view.close();
 });
 
-test('a new file, one that goes, one part of a file, a change without text', () => {
-  const change = (over: object): { id: string; changes: (typeof confChange)[] } => ({
+test('diff headers reflect created and removed content, and a change without text has no diff', () => {
+  const change = (overrides: object): { id: string; changes: (typeof confChange)[] } => ({
     id: '/etc/hosts: konverge',
-    changes: [{ path: 'block', ...over }],
+    changes: [{ path: 'block', ...overrides }],
   });
-  expect(formatResourceDiffs(change({ to: 'as wished', text: { before: '', after: 'x\n' } }))[0]).toMatch(
+  expect(formatResourceDiffs(change({ to: 'x', text: { before: '', after: 'x\n' } }))[0]).toMatch(
     /^--- before\n\+\+\+ after: \/etc\/hosts\n/,
   );
   expect(formatResourceDiffs(change({ from: 'x', text: { before: 'x\n', after: '' } }))[0]).toMatch(
@@ -194,59 +198,59 @@ test('a new file, one that goes, one part of a file, a change without text', () 
   expect(formatResourceDiffs(change({ from: 'x', to: 'y', text: { before: 'x', after: 'x' } }))).toEqual([]);
 });
 
-const ended = (over: Partial<Extract<RunEvent, { type: 'run-end' }>>): RunEvent => ({
+const runEnd = (overrides: Partial<Extract<RunEvent, { type: 'run-end' }>>): RunEvent => ({
   type: 'run-end',
   recap: [hostRecap('mn10'), hostRecap('mn9')],
   exitCode: 0,
   ms: 8000,
   at: 8000,
-  ...over,
+  ...overrides,
 });
 
 test.each([
-  [ended({}), 'Nothing to do: all 2 hosts as wished, in 8.0 s.'],
-  [ended({ recap: [hostRecap('a')] }), 'Nothing to do: 1 host as wished, in 8.0 s.'],
-  [ended({ recap: [hostRecap('a', { changed: 3 }), hostRecap('b')] }), '3 changes on 1 of 2 hosts, in 8.0 s.'],
-  [ended({ exitCode: 130 }), 'Interrupted after 8.0 s: 0 changes on 0 of 2 hosts.'],
-  [ended({ exitCode: 1 }), 'The run failed (exit code 1), 0 changes on 0 of 2 hosts, in 8.0 s.'],
-  [ended({ exitCode: 5, recap: [hostRecap('a', { changed: 1 })] }), '1 change on 1 of 1 host, in 8.0 s.'],
+  [runEnd({}), 'Nothing to do: all 2 hosts up to date, in 8.0 s.'],
+  [runEnd({ recap: [hostRecap('a')] }), 'Nothing to do: 1 host up to date, in 8.0 s.'],
+  [runEnd({ recap: [hostRecap('a', { changed: 3 }), hostRecap('b')] }), '3 changes on 1 of 2 hosts, in 8.0 s.'],
+  [runEnd({ exitCode: 130 }), 'Interrupted after 8.0 s: 0 changes on 0 of 2 hosts.'],
+  [runEnd({ exitCode: 1 }), 'The run failed (exit code 1), 0 changes on 0 of 2 hosts, in 8.0 s.'],
+  [runEnd({ exitCode: 5, recap: [hostRecap('a', { changed: 1 })] }), '1 change on 1 of 1 host, in 8.0 s.'],
   [
-    ended({ exitCode: 2, recap: [hostRecap('b', { failed: 1 }), hostRecap('a', { unreachable: true })] }),
-    "2 of 2 hosts failed, 0 changes on 0 of 2 hosts, in 8.0 s; again on these alone: --limit 'a,b'",
+    runEnd({ exitCode: 2, recap: [hostRecap('b', { failed: 1 }), hostRecap('a', { unreachable: true })] }),
+    "2 of 2 hosts failed, 0 changes on 0 of 2 hosts, in 8.0 s; retry with --limit 'a,b'",
   ],
-])('the last sentence %#', async (event, sentence) => {
-  expect((await shown([event])).trimEnd().split('\n').at(-1)).toBe(sentence);
+])('the result line summarizes the run: case %#', async (event, expected) => {
+  expect((await render([event])).trimEnd().split('\n').at(-1)).toBe(expected);
 });
 
-test('hosts are sorted as a person counts', async () => {
-  expect((await shown([ended({})])).match(/^mn\d+/gm)).toEqual(['mn9', 'mn10']);
+test('hosts are sorted in natural order', async () => {
+  expect((await render([runEnd({})])).match(/^mn\d+/gm)).toEqual(['mn9', 'mn10']);
 });
 
-test('a role that reaches another host says so', async () => {
+test('a delegated change names its target host', async () => {
   const event = resourceEvent('mn02', { on: 'mn01', status: 'changed', changes: [{ path: 'token' }] });
-  expect(await shown([event])).toBe('± mn02 · chrony · on mn01 · file /etc/chrony.conf: token (12 ms)\n');
+  expect(await render([event])).toBe('± mn02 · chrony · on mn01 · file /etc/chrony.conf: token (12 ms)\n');
 });
 
-test('a reader that has gone does not end the run', async () => {
+test('a closed pipe does not abort the run', async () => {
   const stdout = fakeStream();
   const view = createView({ ...flags, stdout });
-  view.show(ended({}));
+  view.show(runEnd({}));
   const before = stdout.text().length;
   expect(before).toBeGreaterThan(0);
   Object.assign(stdout, { write: () => expect.unreachable('nothing more is written') });
   stdout.emit('error', new Error('EPIPE'));
-  view.show(ended({}));
+  view.show(runEnd({}));
   await view.close();
   expect(stdout.text()).toHaveLength(before);
 });
 
-test('tee shows everything to everyone', async () => {
-  const outs = [fakeStream(), fakeStream()];
-  const view = combineViews(outs.map((stdout) => createView({ ...flags, json: true, stdout })));
-  view.show(ended({}));
+test('combineViews forwards every event to every view', async () => {
+  const streams = [fakeStream(), fakeStream()];
+  const view = combineViews(streams.map((stdout) => createView({ ...flags, json: true, stdout })));
+  view.show(runEnd({}));
   await view.close();
-  expect(outs[0]?.text()).toBe(outs[1]?.text());
-  expect(outs[0]?.text()).toContain('"run-end"');
+  expect(streams[0]?.text()).toBe(streams[1]?.text());
+  expect(streams[0]?.text()).toContain('"run-end"');
 });
 
 test('a long list of changes is counted; --diff, --verbose and JSON have every change', async () => {
@@ -255,11 +259,11 @@ test('a long list of changes is counted; --diff, --verbose and JSON have every c
   const applied = sampleRun().find((event) => event.type === 'resource' && event.status === 'changed');
   if (start === undefined || applied?.type !== 'resource') throw new Error('the sample run has changed');
   const events = [start, { ...applied, kind: 'manifest', id: 'calico', changes }];
-  expect((await shown(events)).split('\n')[1]).toMatchInlineSnapshot(
-    `"± wn01 · chrony · manifest calico: 40 changes: ConfigMap kube-system/c0 absent → created, ConfigMap kube-system/c1 absent → created, ConfigMap kube-system/c2 absent → created and 37 more (--diff lists all) (210 ms)"`,
+  expect((await render(events)).split('\n')[1]).toMatchInlineSnapshot(
+    `"± wn01 · chrony · manifest calico: 40 changes: ConfigMap kube-system/c0: created, ConfigMap kube-system/c1: created, ConfigMap kube-system/c2: created and 37 extraLines (--diff lists all) (210 ms)"`,
   );
-  const listed = changes.map(({ path }) => `    ${path} absent → created\n`).join('');
-  expect(await shown(events, { diff: true })).toContain(`manifest calico: 40 changes (210 ms)\n${listed}`);
-  expect(await shown(events, { verbose: true })).toContain(listed);
-  expect(await shown(events, { json: true })).toContain(JSON.stringify(changes));
+  const listed = changes.map(({ path }) => `    ${path}: created\n`).join('');
+  expect(await render(events, { diff: true })).toContain(`manifest calico: 40 changes (210 ms)\n${listed}`);
+  expect(await render(events, { verbose: true })).toContain(listed);
+  expect(await render(events, { json: true })).toContain(JSON.stringify(changes));
 });

@@ -2,7 +2,7 @@ import { commandFailed, refused, unreachable } from '../../../lib/core/errors.ts
 import type { RunEvent } from '../../../lib/report/events.ts';
 import { hostRecap, resourceEvent } from '../../support/sample-events.ts';
 
-/** A run with everything that makes a page hard to draw: many hosts, long names, words, lines and diffs, and failures. */
+/** Sample data that stresses the layout: many hosts, long names, long lines, diffs and failures. */
 export const richHosts: readonly string[] = [
   'k8s-mn01',
   'control-plane-with-a-very-long-name-02.rack-17.frankfurt.datacentre.example.internal',
@@ -27,7 +27,7 @@ const change = {
 export const failures = [
   {
     host: long,
-    error: commandFailed('validation failed, /etc/chrony.conf is as it was', {
+    error: commandFailed('validation failed, /etc/chrony.conf is unchanged', {
       place: { host: long, role: 'chrony', resource: 'file /etc/chrony.conf', at: 'roles/chrony/index.ts:22' },
       ran: `chronyd -p -f ${longWord}`,
       said: Array.from({ length: 30 }, (_, i) => `line ${i}: Could not parse directive 'servr' ${'…'.repeat(i)}`).join(
@@ -39,15 +39,15 @@ export const failures = [
   },
   {
     host: longest,
-    error: unreachable(`${longest}: no answer within 15 s`, {
-      fix: 'host up, firewall, route: see that ssh reaches it',
+    error: unreachable(`${longest}: no response within 15 s`, {
+      fix: 'check that the host is reachable over SSH',
     }),
   },
   {
     host: 'k8s-wn07',
     error: refused('this host is a member of another cluster', {
       place: { role: 'kubeadm-join', resource: `command ${longWord}` },
-      fix: 'take it out of that cluster first, or out of the inventory',
+      fix: 'remove it from that cluster first, or from the inventory',
       touched: true,
     }),
   },
@@ -55,37 +55,39 @@ export const failures = [
 
 const roles = ['preflight', 'hostname', 'package-repos', 'sysctl', 'chrony', 'containerd', 'kubeadm-join'];
 
-/** `interrupted`: the operator stops it in the middle of the second play. */
+/** With `interrupted`, the run is stopped during the second play. */
 export function richRun({ interrupted = false } = {}): readonly RunEvent[] {
   const events: RunEvent[] = [{ type: 'run-start', playbook: 'site', check: false, hosts: richHosts, at: 0 }];
   let from = 100;
-  for (const play of ['Every host is prepared', 'Every worker is in a cluster whose name is rather long']) {
+  for (const play of ['Prepare hosts', 'Join the worker nodes to a cluster with a rather long name']) {
     events.push({ type: 'play-start', play, hosts: richHosts, at: from });
-    const left = richHosts.filter((host) => !isLost(host, events));
-    const ends = left.map((host, h) => hostEvents(events, host, play, from + h * 11));
+    const activeHosts = richHosts.filter((host) => !hasFailed(host, events));
+    const ends = activeHosts.map((host, h) => hostEvents(events, host, play, from + h * 11));
     from = Math.max(...ends) + 50;
-    const isLast = interrupted && play.startsWith('Every worker');
+    const isLast = interrupted && play.startsWith('Join');
     if (!isLast) events.push({ type: 'play-end', play, ms: 1, at: from });
   }
-  const lost = new Set(failures.map(({ host }) => host));
-  const recap = richHosts.map((host) => hostRecap(host, { changed: 3, failed: lost.has(host) ? 1 : 0, skipped: 1 }));
+  const failedHosts = new Set(failures.map(({ host }) => host));
+  const recap = richHosts.map((host) =>
+    hostRecap(host, { changed: 3, failed: failedHosts.has(host) ? 1 : 0, skipped: 1 }),
+  );
   return [...events, { type: 'run-end', recap, exitCode: interrupted ? 130 : 4, ms: from, at: from }];
 }
 
-const isLost = (host: string, events: readonly RunEvent[]): boolean =>
+const hasFailed = (host: string, events: readonly RunEvent[]): boolean =>
   events.some((event) => event.type === 'host-failed' && event.host === host);
 
 function hostEvents(events: RunEvent[], host: string, play: string, from: number): number {
   let at = from;
-  const failure = failures.find((each) => each.host === host);
+  const failure = failures.find((entry) => entry.host === host);
   for (const [r, role] of roles.entries()) {
     const ms = 300 + ((host.length * 7 + r * 5) % 6) * 900 + (role === 'containerd' ? 12_000 : 0);
     events.push({ type: 'role-start', host, play, role, at });
-    const about = { role, at: at + ms / 2, ms: ms / 3 };
-    events.push(resourceEvent(host, { ...about, kind: 'package', id: role }));
+    const common = { role, at: at + ms / 2, ms: ms / 3 };
+    events.push(resourceEvent(host, { ...common, kind: 'package', id: role }));
     if (role === 'chrony')
-      events.push(resourceEvent(host, { ...about, id: longWord, status: 'changed', changes: [change] }));
-    if (role === 'sysctl') events.push(...sysctls(host, about));
+      events.push(resourceEvent(host, { ...common, id: longWord, status: 'changed', changes: [change] }));
+    if (role === 'sysctl') events.push(...sysctls(host, common));
     if (role === 'chrony' && host === first) events.push({ type: 'note', host, role, text: `see ${longWord}`, at });
     at += ms;
     if (failure !== undefined && r === 4) {
@@ -97,8 +99,8 @@ function hostEvents(events: RunEvent[], host: string, play: string, from: number
   return at;
 }
 
-function sysctls(host: string, about: { role: string; at: number; ms: number }): readonly RunEvent[] {
-  // Different on every host, so that many changes stand below each other.
+function sysctls(host: string, common: { role: string; at: number; ms: number }): readonly RunEvent[] {
+  // The change differs on each host, so the list of changes is long.
   const changes = [{ path: `net.${host}`, from: '0', to: longWord }];
-  return [resourceEvent(host, { ...about, kind: 'sysctls', id: '90-kubernetes.conf', status: 'changed', changes })];
+  return [resourceEvent(host, { ...common, kind: 'sysctls', id: '90-kubernetes.conf', status: 'changed', changes })];
 }

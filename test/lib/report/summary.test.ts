@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { ending } from '../../../lib/report/ending.ts';
+import { createRecapFormatter } from '../../../lib/report/recap.ts';
 
-function endOf(roles: readonly string[]): string {
-  const hear = ending({ paint: (_, text) => text, verbose: false, profile: false });
+function recapAfter(roles: readonly string[]): string {
+  const format = createRecapFormatter({ paint: (_, text) => text, verbose: false, profile: false });
   const recap = ['a', 'b'].map((host) => {
-    for (const role of roles) hear({ type: 'role-start', host, play: 'p', role, at: 0 });
-    hear({ type: 'summary', host, role: 'verify', text: 'Verified: DNS', at: 0 });
+    for (const role of roles) format({ type: 'role-start', host, play: 'p', role, at: 0 });
+    format({ type: 'summary', host, role: 'verify', text: 'Verified: DNS', at: 0 });
     return { host, ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, ms: 1, trips: 1 };
   });
-  return hear({ type: 'run-end', recap, exitCode: 0, ms: 5, at: 5 });
+  return format({ type: 'run-end', recap, exitCode: 0, ms: 5, at: 5 });
 }
 
 test('a run of one role ends with its summary, each line once', () => {
-  expect(endOf(['verify'])).toMatch(/\nChecked 2 hosts in .*\.\nVerified: DNS\n$/);
+  expect(recapAfter(['verify'])).toMatch(/\nChecked 2 hosts in .*\.\nVerified: DNS\n$/);
 });
 
-test('a run of several roles does not', () => {
-  expect(endOf(['chrony', 'verify'])).not.toContain('Verified');
+test('a run of several roles prints no summary', () => {
+  expect(recapAfter(['chrony', 'verify'])).not.toContain('Verified');
 });

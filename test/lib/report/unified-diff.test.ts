@@ -8,7 +8,7 @@ import { groupByText, unifiedDiff } from '../../../lib/report/unified-diff.ts';
 const lines = (count: number, word: string): string =>
   Array.from({ length: count }, (_, i) => `${word} ${i}\n`).join('');
 
-test('a change, with three lines around it', () => {
+test('a change has three lines of context by default', () => {
   const before = lines(9, 'line');
   const after = before.replace('line 4', 'line four');
   expect(unifiedDiff('/etc/a.conf', { before, after })).toMatchInlineSnapshot(`
@@ -27,32 +27,32 @@ test('a change, with three lines around it', () => {
   expect(unifiedDiff('/etc/a.conf', { before, after }, { context: 0 })).toContain('@@ -5 +5 @@\n-line 4\n+line four');
 });
 
-test('a new file, one that goes, and none', () => {
+test('diffs a created, a removed and an unchanged file', () => {
   expect(unifiedDiff('/n', { after: 'x\ny\n' })).toBe('--- before\n+++ after: /n\n@@ -0,0 +1,2 @@\n+x\n+y');
   expect(unifiedDiff('/n', { before: 'x\n' })).toBe('--- before: /n\n+++ after\n@@ -1 +0,0 @@\n-x');
   expect(unifiedDiff('/n', { before: 'x\n', after: 'x\n' })).toBe('');
 });
 
-test('a missing newline at the end is said', () => {
+test('a missing final newline is marked', () => {
   expect(unifiedDiff('/n', { before: 'x\n', after: 'x' })).toBe(
     '--- before: /n\n+++ after: /n\n@@ -1 +1 @@\n-x\n+x\n\\ No newline at end of file',
   );
 });
 
-test('what cannot or should not be shown is counted', () => {
+test('binary, oversized and very different content is summarized', () => {
   const sizes = '8 → 4 characters';
-  expect(unifiedDiff('/n', { before: 'ab\0c\nd\n\n', after: 'abc\n' })).toContain(`(not text: ${sizes})`);
+  expect(unifiedDiff('/n', { before: 'ab\0c\nd\n\n', after: 'abc\n' })).toContain(`(binary content: ${sizes})`);
   expect(unifiedDiff('/n', { before: 'abcdefg\n', after: 'abc\n' }, { maxSize: 11 })).toContain(
     `(too large to show: ${sizes})`,
   );
   expect(unifiedDiff('/n', { before: lines(900, 'a'), after: lines(900, 'b') })).toMatch(
     /\(more than 800 lines differ: .*\)$/,
   );
-  const cut = unifiedDiff('/n', { after: lines(3000, 'new') }, { maxLines: 3 });
-  expect(cut.split('\n').slice(2)).toEqual(['@@ -0,0 +1,3000 @@', '+new 0', '+new 1', '(… 2998 more lines)']);
+  const truncated = unifiedDiff('/n', { after: lines(3000, 'new') }, { maxLines: 3 });
+  expect(truncated.split('\n').slice(2)).toEqual(['@@ -0,0 +1,3000 @@', '+new 0', '+new 1', '(… 2998 more lines)']);
 });
 
-test('git-apply(1) makes the new text of the old one with it', () => {
+test('git-apply(1) accepts the diff and produces the new text', () => {
   const dir = mkdtempSync(join(tmpdir(), 'diff-'));
   const before = `${lines(40, 'same')}old\n${lines(40, 'more')}gone\nend`;
   const after = `first\n${lines(40, 'same')}new\n${lines(40, 'more')}end\n`;
@@ -64,15 +64,15 @@ test('git-apply(1) makes the new text of the old one with it', () => {
   rmSync(dir, { recursive: true });
 });
 
-test('equal diffs of several hosts become one', () => {
+test('groupByText groups items with identical text', () => {
   const entries = [
-    { text: 'A', of: 'mn01' },
-    { text: 'B', of: 'mn02' },
-    { text: 'A', of: 'mn03' },
+    { text: 'A', item: 'mn01' },
+    { text: 'B', item: 'mn02' },
+    { text: 'A', item: 'mn03' },
   ];
   expect(groupByText(entries)).toEqual([
-    { text: 'A', of: ['mn01', 'mn03'] },
-    { text: 'B', of: ['mn02'] },
+    { text: 'A', items: ['mn01', 'mn03'] },
+    { text: 'B', items: ['mn02'] },
   ]);
   expect(groupByText([])).toEqual([]);
 });

@@ -1,20 +1,20 @@
-// Runs in the page: what a reader would see of it.
+// Runs in the page and measures legibility.
 (() => {
   /** [red, green, blue, alpha], each 0 to 1 */
-  const colour = (text) => {
+  const parseColor = (text) => {
     const [r, g, b, a = 1] = text.match(/[\d.]+/g).map(Number);
     return [r / 255, g / 255, b / 255, a];
   };
-  const over = ([r, g, b, a], [R, G, B]) => [r * a + R * (1 - a), g * a + G * (1 - a), b * a + B * (1 - a), 1];
+  const blend = ([r, g, b, a], [R, G, B]) => [r * a + R * (1 - a), g * a + G * (1 - a), b * a + B * (1 - a), 1];
 
-  const behind = (element) => {
+  const findBackground = (element) => {
     const layers = [];
-    for (let each = element; each !== null; each = each.parentElement) {
-      const layer = colour(getComputedStyle(each).backgroundColor);
+    for (let node = element; node !== null; node = node.parentElement) {
+      const layer = parseColor(getComputedStyle(node).backgroundColor);
       layers.unshift(layer);
       if (layer[3] === 1) break;
     }
-    return layers.reduce((under, layer) => over(layer, under), [1, 1, 1, 1]);
+    return layers.reduce((under, layer) => blend(layer, under), [1, 1, 1, 1]);
   };
 
   // WCAG 2.1, relative luminance and contrast ratio.
@@ -23,9 +23,9 @@
     return 0.2126 * r + 0.7152 * g + 0.0722 * b;
   };
   const contrast = (element) => {
-    const ground = behind(element);
-    const ink = over(colour(getComputedStyle(element).color), ground);
-    const [light, dark] = [luminance(ink), luminance(ground)].toSorted((a, b) => b - a);
+    const background = findBackground(element);
+    const foreground = blend(parseColor(getComputedStyle(element).color), background);
+    const [light, dark] = [luminance(foreground), luminance(background)].toSorted((a, b) => b - a);
     return (light + 0.05) / (dark + 0.05);
   };
 
@@ -39,16 +39,16 @@
     pageWidth: page.scrollWidth,
     viewWidth: page.clientWidth,
     texts: visible.length,
-    faint: visible
+    lowContrast: visible
       .map((element) => ({ text: element.textContent.trim().slice(0, 40), contrast: contrast(element) }))
-      .filter((each) => each.contrast < 4.5)
-      .map((each) => `${each.text}: ${each.contrast.toFixed(2)}`),
-    /** what hangs out of the page on the right, its own scrolling boxes apart */
-    hanging: visible
+      .filter((sample) => sample.contrast < 4.5)
+      .map((sample) => `${sample.text}: ${sample.contrast.toFixed(2)}`),
+    /** Text that overflows the page on the right, outside scrollable containers. */
+    overflowing: visible
       .filter((element) => element.closest('.scroll, .diff, .bars, .plays, .axis') === null)
       .filter((element) => element.getBoundingClientRect().right > page.clientWidth + 0.5)
       .map((element) => element.textContent.trim().slice(0, 40)),
-    small: visible
+    tooSmall: visible
       .filter((element) => Number.parseFloat(getComputedStyle(element).fontSize) < 12)
       .map((element) => element.textContent.trim().slice(0, 40)),
   };

@@ -111,7 +111,7 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('a frame
 });
 
 describe('splitting', () => {
-  const text = `out${marker}:0;${marker.slice(0, 30)}no mark${marker}:go;${marker}:12;suffix${marker.slice(0, 5)}`;
+  const text = `out${marker}:0;${marker.slice(0, 30)}no mark${marker}:go;${marker}:12;tail${marker.slice(0, 5)}`;
 
   it.each([1, 2, 3, 31, 32, 33, 1000])('finds the markers in chunks of %i bytes', (size) => {
     const parts: string[] = [];

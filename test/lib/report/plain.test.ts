@@ -23,20 +23,20 @@ test('the plain view prints headings, changes, notes, failures and the recap', a
     Every node (3 hosts)
     ✖ wn02: no route to host
     — chrony
-    ± wn01 · chrony · file /etc/chrony.conf: content (210 ms)
+    ± wn01 · chrony · file /etc/chrony.conf: content differs (210 ms)
     ℹ wn01 · chrony: the clock was 3 s behind
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
 
-    host   ok  changed  failed  unreachable  skipped    time  trips
-    mn01    1        0       1            0        0  401 ms      3
-    wn01    1        1       0            0        0  560 ms      4
-    wn02    0        0       0            1        1    0 ms      0
-    total   2        1       1            1        1  662 ms      7
+    host   ok  changed  failed  unreachable  skipped    time  round trips
+    mn01    1        0       1            0        0  401 ms            3
+    wn01    1        1       0            0        0  560 ms            4
+    wn02    0        0       0            1        1    0 ms            0
+    total   2        1       1            1        1  662 ms            7
 
     ✖ wn02: no route to host
       fix:     is it up?
 
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
       from:    roles/chrony/index.ts:22
@@ -71,14 +71,14 @@ test('identical failures are printed once in the recap, and a long --limit hint 
 test('--check --diff prints pending changes with their diffs', async () => {
   const text = await render(sampleRun(true), { check: true, diff: true });
   expect(text.split('\n\nhost')[0]).toMatchInlineSnapshot(`
-    "site: 3 hosts, check only: nothing is changed
+    "site: 3 hosts, dry run: no changes are made
 
     Every node (3 hosts)
     ✖ wn02: no route to host
     — chrony
-    ± wn01 · chrony · file /etc/chrony.conf: would change: content
+    ± wn01 · chrony · file /etc/chrony.conf: would change: content differs
     ℹ wn01 · chrony: the clock was 3 s behind
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, it changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
       wn01
         --- before: /etc/chrony.conf
         +++ after: /etc/chrony.conf
@@ -137,7 +137,7 @@ test('--profile prints the timings of resources, roles and connections', async (
     mn01 · chrony · file /etc/chrony.conf   failed   12 ms
     wn01 · chrony · service chronyd             ok   12 ms
 
-    role    hosts  round trips  slowest on  slowest     sum
+    role    hosts  round trips  slowest on  slowest   total
     chrony      1            4        wn01   560 ms  560 ms
 
     host  connect  round trips
@@ -260,7 +260,7 @@ test('a long list of changes is counted; --diff, --verbose and JSON have every c
   if (start === undefined || applied?.type !== 'resource') throw new Error('the sample run has changed');
   const events = [start, { ...applied, kind: 'manifest', id: 'calico', changes }];
   expect((await render(events)).split('\n')[1]).toMatchInlineSnapshot(
-    `"± wn01 · chrony · manifest calico: 40 changes: ConfigMap kube-system/c0: created, ConfigMap kube-system/c1: created, ConfigMap kube-system/c2: created and 37 extraLines (--diff lists all) (210 ms)"`,
+    `"± wn01 · chrony · manifest calico: 40 changes: ConfigMap kube-system/c0: created, ConfigMap kube-system/c1: created, ConfigMap kube-system/c2: created and 37 more (--diff lists all) (210 ms)"`,
   );
   const listed = changes.map(({ path }) => `    ${path}: created\n`).join('');
   expect(await render(events, { diff: true })).toContain(`manifest calico: 40 changes (210 ms)\n${listed}`);

@@ -201,9 +201,9 @@ test('a terminal that stops reporting its size is treated as 80×24', async () =
 
 test('the cursor is restored if the process crashes', async () => {
   const script = `
-    import { viewFor } from ${JSON.stringify(join(import.meta.dirname, '../../../lib/report/index.ts'))};
+    import { createView } from ${JSON.stringify(join(import.meta.dirname, '../../../lib/report/index.ts'))};
     const stdout = Object.assign(process.stdout, { isTTY: true, columns: 80, rows: 24 });
-    const view = viewFor({ json: false, plain: false, verbose: false, diff: false, check: false, stdout });
+    const view = createView({ json: false, plain: false, verbose: false, diff: false, check: false, stdout });
     view.show({ type: 'run-start', playbook: 'p', check: false, hosts: ['a'], at: 0 });
     setInterval(() => { if (stdout.bytesWritten > 0) throw new Error('a bug'); }, 10);
   `;

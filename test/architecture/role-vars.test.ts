@@ -47,17 +47,17 @@ async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 
 /** Vars that a playbook sets itself: group names, and the options of single playbooks. */
 const setByPlaybook =
-  /Group$|: (upgrade|before|renewBelow|leaving|drainSeconds|deleteAlone|passedUp|step)$|^restore: (from|sha256|id)$/;
+  /Group$|: (upgrade|before|renewBelow|leaving|drainSeconds|deleteUnmanagedPods|givenUp|step)$|^restore: (from|sha256|id)$/;
 
 test('every role var can be set in group_vars or is derived from the inventory', async () => {
   const passed = await passedVars();
-  const unrkeyable: string[] = [];
+  const unreachable: string[] = [];
   for (const role of roleNames()) {
     const name = camelCase(role);
     const missing = schemaKeys(await loadRoleSchema(role)).filter(
       (key) => passed.get(name)?.has(key) !== true && !setByPlaybook.test(`${role}: ${key}`),
     );
-    unrkeyable.push(...missing.map((key) => `${role}: ${key}`));
+    unreachable.push(...missing.map((key) => `${role}: ${key}`));
   }
-  expect(unrkeyable).toEqual([]);
+  expect(unreachable).toEqual([]);
 });

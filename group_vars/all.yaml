@@ -50,7 +50,7 @@ mirror: aliyun
 # An HTTP proxy for packages, downloads and images. Cluster traffic bypasses it.
 # proxy:
 #   http: http://proxy.example.internal:3128
-# authorities: |                # CA certificates of your mirrors and registries
+# trustedCAs: |                 # CA certificates of your mirrors and registries
 #   -----BEGIN CERTIFICATE-----
 
 # sha256 of versions that are not in the catalogue. Nothing is installed without a checksum.

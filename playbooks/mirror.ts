@@ -11,7 +11,7 @@ export const mirrorPlaybook = playbook<typeof inventory, 'etcd'>(
     const vars = roleVars(group);
     return [
       play('Set up the bundle mirror', bundleHosts(all), [
-        bundleVerify.for(vars.bundleWhole),
+        bundleVerify.for(vars.bundleVerify),
         packageRepos.for(vars.packageRepos),
         mirror.for(vars.mirror),
       ]),

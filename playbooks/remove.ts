@@ -23,8 +23,8 @@ export const remove = (options: z.output<typeof flags>) =>
     'remove',
     ({ all, group, leaving }) => {
       const vars = roleVars(group);
-      const deleteAlone = options['delete-unmanaged-pods'] === true || options['delete-alone'] === true;
-      const removal = { leaving: leavingHosts(leaving), drainSeconds: options.wait, deleteAlone };
+      const deleteUnmanagedPods = options['delete-unmanaged-pods'] === true || options['delete-alone'] === true;
+      const removal = { leaving: leavingHosts(leaving), drainSeconds: options.wait, deleteUnmanagedPods };
       return [
         play('Remove leaving nodes from haproxy', group('controlPlane'), [haproxy.for(vars.haproxy)]),
         // A failure is fatal: a host that still claims the VIP must stay in its peers' keepalived configuration.

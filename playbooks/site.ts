@@ -64,7 +64,7 @@ export const site = playbook<typeof inventory, 'etcd'>(
 
       play('Configure the operating system', all, [
         hostname.for(vars.hostname),
-        proxyAndCa.for(vars.wayOut),
+        proxyAndCa.for(vars.proxyAndCa),
         packageRepos.for(vars.packageRepos),
         firewalld.for(vars.firewalld),
         selinux.for(vars.selinux),

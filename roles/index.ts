@@ -46,3 +46,4 @@ export * from './swap/index.ts';
 export * from './sysctl/index.ts';
 export * from './upgrade-preflight/index.ts';
 export * from './verify/index.ts';
+export * from '../lib/compat/exports/roles.ts';

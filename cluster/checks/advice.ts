@@ -113,7 +113,7 @@ export function checkAdvice(hosts: readonly HostView<ClusterVars>[]): readonly P
     const insecure = Object.entries(vars.containerd.registries).flatMap(([registry, { skipVerify }]) => {
       const path = ['containerd', 'registries', registry, 'skipVerify'];
       const message = 'without TLS verification, a man in the middle can replace images';
-      const fix = 'remove it and add the CA certificate of the registry to authorities';
+      const fix = 'remove it and add the CA certificate of the registry to trustedCAs';
       return skipVerify ? [{ path, message, fix }] : [];
     });
     const isIdle = !groups.some((group) => ['controlPlane', 'workers', 'etcd'].includes(group)) && !servesBundle(entry);

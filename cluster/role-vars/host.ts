@@ -3,7 +3,7 @@ import { resolveMirror } from '../artifacts/mirrors.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../artifacts/sources.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { listHostPorts } from './ports.ts';
-import { buildProxyVars } from './proxy.ts';
+import { buildProxyVars, getTrustedCAs } from './proxy.ts';
 import { buildKernelConfig, getRequirements } from './requirements.ts';
 
 /** Lists the artifacts that a host needs but that have no checksum for `arch`. Workers do not need the etcd binaries. */
@@ -13,6 +13,9 @@ function listUnavailableArtifacts(host: ClusterHost, arch: 'amd64' | 'arm64'): s
     .filter((name) => artifactSources(name, host.vars)[arch] === undefined)
     .map((name) => checksumKey(name, host.vars));
 }
+
+const proxyAndCa = ({ vars }: ClusterHost) => ({ proxy: buildProxyVars(vars), trustedCAs: getTrustedCAs(vars) });
+const bundleVerify = () => ({ folder: bundleFolder });
 
 /** Returns the vars builders of the roles that prepare a host. `controlPlane` is the first control-plane node. */
 export const hostRoleVars = (controlPlane: ClusterHost | undefined) => ({
@@ -32,8 +35,12 @@ export const hostRoleVars = (controlPlane: ClusterHost | undefined) => ({
     const { name, vip } = vars.cluster.endpoint;
     return name === undefined ? {} : { endpoint: { name, vip } };
   },
-  wayOut: ({ vars }: ClusterHost) => ({ proxy: buildProxyVars(vars), authorities: vars.authorities }),
-  bundleWhole: () => ({ folder: bundleFolder }),
+  proxyAndCa,
+  bundleVerify,
+  /** @deprecated Use `proxyAndCa`. */
+  wayOut: proxyAndCa,
+  /** @deprecated Use `bundleVerify`. */
+  bundleWhole: bundleVerify,
   mirror: (host: ClusterHost) => ({ folder: bundleFolder, port: bundlePort(host) }),
   packageRepos: (host: ClusterHost) => ({
     ...resolveMirror(host.vars).packageMirror,

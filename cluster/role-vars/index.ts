@@ -45,7 +45,7 @@ export function roleVars(group: GroupLookup, folder = '.') {
     upgradePreflight: (host: ClusterHost) => ({
       ...kubeadm(host),
       containerd: host.vars.versions.containerd,
-      evenAlone: host.vars.drain.evenAlone,
+      deleteUnmanagedPods: runtimeRoleVars.nodeDrained(host).deleteUnmanagedPods,
     }),
     kubeadmUpgrade: kubeadm,
     kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), ...host.vars.certificates }),

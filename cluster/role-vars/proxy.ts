@@ -28,5 +28,7 @@ export function buildProxyVars(vars: ClusterVars) {
 }
 
 /** Hashes the trusted CA certificates, so that containerd can detect a change. */
-export const hashCertificates = (authorities: string | undefined): string | undefined =>
-  authorities === undefined ? undefined : createHash('sha256').update(authorities).digest('hex');
+export const hashCertificates = (pem: string | undefined): string | undefined =>
+  pem === undefined ? undefined : createHash('sha256').update(pem).digest('hex');
+
+export const getTrustedCAs = (vars: ClusterVars): string | undefined => vars.trustedCAs ?? vars.authorities;

@@ -3,7 +3,7 @@ import { artifactSources, packageRepositories, pauseImage } from '../artifacts/s
 import type { ClusterVars } from '../schema/index.ts';
 import type { ClusterHost } from '../topology.ts';
 import { buildEndpointVars } from './kubeadm.ts';
-import { buildProxyVars, hashCertificates } from './proxy.ts';
+import { buildProxyVars, getTrustedCAs, hashCertificates } from './proxy.ts';
 
 /** Makes the bundle the default mirror of every registry. containerd falls back to the registry itself. */
 function bundledRegistries(vars: ClusterVars): Record<string, { mirrors: string[] }> {
@@ -18,7 +18,7 @@ export const runtimeRoleVars = {
     ...vars.containerd,
     registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
     proxy: buildProxyVars(vars),
-    authorities: hashCertificates(vars.authorities),
+    trustedCAsChecksum: hashCertificates(getTrustedCAs(vars)),
     version: vars.versions.containerd,
     source: artifactSources('containerd', vars),
     sandboxImage: pauseImage(vars),
@@ -36,7 +36,8 @@ export const runtimeRoleVars = {
   kubePackages: ({ vars }: ClusterHost) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
   kubeadmPackage: ({ vars }: ClusterHost) => ({ version: vars.versions.kubernetes, ...packageRepositories(vars) }),
   nodeDrained: ({ vars }: ClusterHost) => ({
-    ...vars.drain,
+    seconds: vars.drain.seconds,
+    deleteUnmanagedPods: vars.drain.deleteUnmanagedPods || vars.drain.evenAlone,
     version: vars.versions.kubernetes,
     containerd: vars.versions.containerd,
     runc: vars.versions.runc,

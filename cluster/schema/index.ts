@@ -1,3 +1,4 @@
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
 import { fields } from '../../lib/index.ts';
@@ -30,7 +31,7 @@ import { cluster } from './cluster.ts';
 import { checksums, kubernetesKeyUrl, mirror } from './mirror.ts';
 import { network } from './network.ts';
 import { calico } from './plugins.ts';
-import { authorities, proxy } from './proxy.ts';
+import { proxy, trustedCAs } from './proxy.ts';
 import { versions } from './versions.ts';
 
 /**
@@ -44,7 +45,8 @@ export const clusterVars = z.strictObject({
   kubernetesKeyUrl,
   checksums,
   proxy,
-  authorities,
+  trustedCAs,
+  authorities: renamedVar(trustedCAs.unwrap(), 'authorities', 'trustedCAs').optional(),
   network,
   preflight: preflightSettings.prefault({}),
   packages: packagesSettings.prefault({}),

@@ -16,7 +16,7 @@ export const proxy = z
   .optional()
   .describe('HTTP proxy for packages, downloads and images; cluster traffic bypasses it');
 
-export const authorities = z
+export const trustedCAs = z
   .string()
   .superRefine((text, context) => {
     const problem = findPemProblem(text);

@@ -11,7 +11,8 @@ import {
   type ParsedInventory,
   type Vars,
 } from './parsed-inventory.ts';
-import { parseIniValue, splitWords } from './python-syntax.ts';
+import { parseIniValue } from './python-syntax.ts';
+import { splitWords } from '../core/shell-words.ts';
 
 interface Section {
   readonly group: ParsedGroup;

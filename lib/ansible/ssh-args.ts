@@ -1,5 +1,5 @@
 import type { SshSettings } from '../inventory/types.ts';
-import { splitWords } from './python-syntax.ts';
+import { splitWords } from '../core/shell-words.ts';
 
 interface SshArgs {
   readonly ssh: SshSettings;

@@ -1,3 +1,4 @@
+import { withCurrentRoleNames } from '../compat/role-names.ts';
 import { parse } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { closest } from '../core/suggest.ts';
@@ -56,8 +57,9 @@ async function runSelection<G extends string, V>(
   inventory: LoadedInventory<G, V>,
   { program, inventoryFile, definition }: PlaybookContext<G, V>,
 ): Promise<number> {
-  const { plan, lastRun, selection } = resolveSelection(book.name, flags, inventoryFile);
+  const { plan, lastRun, selection: requested } = resolveSelection(book.name, flags, inventoryFile);
   const plays = book.build(createCluster(inventory, book.optional));
+  const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
   const hosts = resolveLimit(selection.limit, inventory);
   validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });

@@ -18,3 +18,7 @@ export const deprecatedVar = <S extends ZodType>(schema: S, what: string, fix: s
       return value;
     })
     .meta({ deprecated: true, description: `deprecated: ${fix}` });
+
+/** The former name of a var. Code that reads the var must read both names. */
+export const renamedVar = <S extends ZodType>(schema: S, formerName: string, name: string): S =>
+  deprecatedVar(schema, `the var ${formerName}`, `write ${name}`);

@@ -4,6 +4,8 @@ import { isAtLeast } from '../core/version.ts';
 import type { HostView } from '../inventory/types.ts';
 import { checkHostInGroup } from '../kubernetes/control-planes.ts';
 import { decideJoin, type JoinState, type JoinStep } from '../kubernetes/decide-join.ts';
+import { drainedNode, drainPrecondition } from '../kubernetes/drain/drain.ts';
+import type { ApiServer } from '../kubernetes/kubectl.ts';
 import { checkVersionSkew } from '../kubernetes/upgrade/skew.ts';
 import type { ClusterVersions } from '../kubernetes/upgrade/versions.ts';
 import * as fields from '../schema/fields.ts';
@@ -34,3 +36,15 @@ export function atLeast(version: string, minimum: `${number}.${number}`): boolea
   if (!fields.version('1.29.6').safeParse(version).success) throw new TypeError(`not a Kubernetes version: ${version}`);
   return isAtLeast(version, minimum);
 }
+
+export interface DrainOptions {
+  readonly why: string;
+  readonly seconds: number;
+  readonly evenAlone: boolean;
+}
+
+export const drained = (node: string, via: ApiServer, { evenAlone, ...options }: DrainOptions) =>
+  drainedNode(node, via, { ...options, deleteUnmanagedPods: evenAlone });
+
+export const drainable = (node: string, via: ApiServer, { evenAlone }: Pick<DrainOptions, 'evenAlone'>) =>
+  drainPrecondition(node, via, { deleteUnmanagedPods: evenAlone });

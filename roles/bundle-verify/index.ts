@@ -8,7 +8,7 @@ export const bundleVerifyVars = z.strictObject({
 
 /** Verifies the checksums of the offline bundle on the host. Changes nothing. */
 export const bundleVerify = defineRole({
-  name: 'bundle-whole',
+  name: 'bundle-verify',
   vars: bundleVerifyVars,
   run: async ({ ensure }, { folder }) => void (await ensure(intactBundle(folder))),
 });
@@ -54,10 +54,3 @@ exit 0`,
     },
   });
 }
-
-export {
-  /** @deprecated Use `bundleVerify`. */
-  bundleVerify as bundleWhole,
-  /** @deprecated Use `bundleVerifyVars`. */
-  bundleVerifyVars as bundleWholeVars,
-};

@@ -57,7 +57,7 @@ export const containerd = defineRole({
       content: template('containerd.service.ejs', {
         openFiles: vars.openFiles,
         proxy: vars.proxy,
-        authorities: vars.authorities,
+        trustedCAsChecksum: vars.trustedCAsChecksum ?? vars.authorities,
       }),
     });
     await ensure(

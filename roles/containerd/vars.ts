@@ -1,3 +1,4 @@
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import { artifact, fields, secretString } from '../../lib/index.ts';
 
@@ -34,7 +35,8 @@ export const containerdVars = containerdSettings.extend({
     .strictObject({ http: fields.baseUrl, https: fields.baseUrl, except: z.array(z.string()) })
     .optional()
     .describe('HTTP proxy for image pulls, and the hosts that bypass it'),
-  authorities: fields.sha256
+  authorities: renamedVar(fields.sha256, 'authorities of role containerd', 'trustedCAsChecksum').optional(),
+  trustedCAsChecksum: fields.sha256
     .optional()
     .describe('checksum of the extra trusted CAs; containerd reads them only at startup, so a change restarts it'),
   sandboxImage: fields.taggedImage.describe('pause image; must match the one that kubeadm uses'),

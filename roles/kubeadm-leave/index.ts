@@ -1,3 +1,4 @@
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import {
   asKonvergeError,
@@ -44,10 +45,11 @@ export const kubeadmLeaveVars = z.strictObject({
     .array(z.strictObject({ name: z.string(), address: z.string(), groups: z.array(z.string()) }))
     .describe('hosts to remove, including those that no longer exist'),
   drainSeconds: z.int().positive().default(300).describe('drain timeout for each host, in seconds'),
-  deleteAlone: z
+  deleteUnmanagedPods: z
     .boolean()
     .default(false)
     .describe('also delete pods that have no controller; otherwise they block the removal'),
+  deleteAlone: renamedVar(z.boolean(), 'deleteAlone', 'deleteUnmanagedPods').default(false),
 });
 
 type KubeadmLeaveVars = z.output<typeof kubeadmLeaveVars>;
@@ -114,7 +116,7 @@ async function removeHost(context: Context, via: HostHandle, host: LeavingHost, 
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   // Check the preconditions now, rather than fail with the host partly removed.
   if (decision.steps.includes('drain')) {
-    await via.ensure(drainPrecondition(host.name, api, { evenAlone: vars.deleteAlone }));
+    await via.ensure(drainPrecondition(host.name, api, { deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone }));
   }
   await handle?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
   for (const note of decision.notes) context.note(note);
@@ -156,7 +158,7 @@ async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<voi
         drainedNode(host.name, api, {
           why: 'leaves the cluster',
           seconds: vars.drainSeconds,
-          evenAlone: vars.deleteAlone,
+          deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone,
         }),
         waitForVolumeDetach(host.name, leaveContext),
       );

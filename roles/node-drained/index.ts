@@ -1,3 +1,4 @@
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import { type Context, defineRole, fields } from '../../lib/index.ts';
 import { clusterShape, drainedNode, hostApiServer, requireControlPlane } from '../../lib/kubernetes/internal.ts';
@@ -7,10 +8,11 @@ export const drainSettings = z.strictObject({
   seconds: fields.seconds
     .default(600)
     .describe('how long to wait for PodDisruptionBudgets and terminating pods, in seconds'),
-  evenAlone: z
+  deleteUnmanagedPods: z
     .boolean()
     .default(false)
     .describe('also delete pods that have no controller; otherwise they block the drain'),
+  evenAlone: renamedVar(z.boolean(), 'evenAlone', 'deleteUnmanagedPods').default(false),
 });
 
 export const nodeDrainedVars = drainSettings.extend({
@@ -36,12 +38,11 @@ async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<v
   if (reasons.length === 0) return;
   note(reasons.join(', '));
   const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');
-  const { seconds, evenAlone } = vars;
   await via.ensure(
     drainedNode(host.name, hostApiServer(via.host, vars), {
       why: `upgrade: ${reasons.join(', ')}`,
-      seconds,
-      evenAlone,
+      seconds: vars.seconds,
+      deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
     }),
   );
 }

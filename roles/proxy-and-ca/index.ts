@@ -1,3 +1,4 @@
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import {
   type AnyResource,
@@ -23,10 +24,11 @@ type Proxy = z.output<typeof proxySchema>;
 
 export const proxyAndCaVars = z.strictObject({
   proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),
-  authorities: z
+  trustedCAs: z
     .string()
     .optional()
     .describe('CA certificates (PEM) to trust in addition to those of the distribution'),
+  authorities: renamedVar(z.string(), 'authorities', 'trustedCAs').optional(),
 });
 
 /**
@@ -34,10 +36,10 @@ export const proxyAndCaVars = z.strictObject({
  * variables, because kubectl and kubeadm would then send API requests to the proxy.
  */
 export const proxyAndCa = defineRole({
-  name: 'way-out',
+  name: 'proxy-and-ca',
   vars: proxyAndCaVars,
-  async run({ ensure, facts, inventory }, { proxy, authorities }) {
-    await ensure(...trustStoreResources(facts, authorities), ...proxyResources({ facts, inventory }, proxy));
+  async run({ ensure, facts, inventory }, { proxy, authorities, trustedCAs = authorities }) {
+    await ensure(...trustStoreResources(facts, trustedCAs), ...proxyResources({ facts, inventory }, proxy));
   },
 });
 
@@ -58,13 +60,13 @@ const trustStores = {
  * Adds the PEM certificates to the system trust store as one file, or removes that file. See update-ca-certificates(8)
  * and update-ca-trust(8).
  */
-function trustStoreResources({ os }: Pick<Facts, 'os'>, authorities: string | undefined): readonly AnyResource[] {
+function trustStoreResources({ os }: Pick<Facts, 'os'>, trustedCAs: string | undefined): readonly AnyResource[] {
   const { folder, update, list: caBundle } = trustStores[os.family];
   const path = `${folder}/konverge.crt`;
   // In a reproducibly built image, all files have the same modification time.
   const isUnmodified = sh`{ [ -e ${caBundle} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${caBundle} ]; }`;
   return [
-    authorities === undefined ? absent(path) : file(path, { content: `${authorities.trim()}\n` }),
+    trustedCAs === undefined ? absent(path) : file(path, { content: `${trustedCAs.trim()}\n` }),
     command('system trust store', {
       changes: [{ path: `run ${update}` }],
       // Adding, replacing or removing a file makes the directory newer than the CA bundle.
@@ -114,10 +116,3 @@ function renderAptConfig({ http, https, except }: Proxy): string {
     '',
   ].join('\n');
 }
-
-export {
-  /** @deprecated Use `proxyAndCa`. */
-  proxyAndCa as wayOut,
-  /** @deprecated Use `proxyAndCaVars`. */
-  proxyAndCaVars as wayOutVars,
-};

@@ -74,11 +74,11 @@ async function checkDrain(
       `PodDisruptionBudget ${blocking.join(', ')} currently allows no disruption: the drain of ${host.name} will wait for it`,
     );
   }
-  if (vars.evenAlone || unmanaged.length === 0) return [];
+  if (vars.deleteUnmanagedPods || vars.evenAlone || unmanaged.length === 0) return [];
   return [
     {
       message: `the upgrade would delete pods without a controller on ${host.name}: ${unmanaged.join(', ')}`,
-      fix: 'delete the pods, move them to a Deployment, or set drain.evenAlone: true',
+      fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true',
     },
   ];
 }

@@ -5,6 +5,7 @@ import { drainSettings } from '../node-drained/index.ts';
 
 export const upgradePreflightVars = z.strictObject({
   ...clusterShape,
+  deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
   evenAlone: drainSettings.shape.evenAlone,
   containerd: fields.version('1.7.2').describe('target containerd version'),
 });

@@ -84,7 +84,7 @@ it('the host trusts an additional CA only while the vars include it', async () =
   const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
   const download = async () => (await runOn('dash', sh`curl -s -m 5 ${url}`, box.environment)).stdout.toString();
   expect(await download()).toBe('');
-  await applyTwice(box, { authorities: read('ca.crt') });
+  await applyTwice(box, { trustedCAs: read('ca.crt') });
   expect(await download()).toBe('here');
   await applyTwice(box, {});
   expect(await download()).toBe('');

@@ -64,12 +64,6 @@ export {
 } from '../../kubernetes/drain/cordon.ts';
 export {
   /** @deprecated Internal. */
-  type DrainOptions,
-  /** @deprecated Internal. */
-  drainedNode as drained,
-  /** @deprecated Internal. */
-  drainPrecondition as drainable,
-  /** @deprecated Internal. */
   drainPreviewProbe as drainOutlook,
 } from '../../kubernetes/drain/drain.ts';
 export {
@@ -339,4 +333,10 @@ export {
   onlyIn,
   /** @deprecated Internal. */
   skewHindrances,
+  /** @deprecated Internal. */
+  type DrainOptions,
+  /** @deprecated Internal. */
+  drained,
+  /** @deprecated Internal. */
+  drainable,
 } from '../kubernetes.ts';

@@ -19,7 +19,7 @@ export interface DrainOptions {
   /** How long to wait for PodDisruptionBudgets and terminating pods. */
   readonly seconds: number;
   /** Also delete pods that have no controller. Otherwise they block the drain. */
-  readonly evenAlone: boolean;
+  readonly deleteUnmanagedPods: boolean;
 }
 
 /** The cordon state and pods of a Node, or undefined if the Node does not exist. */
@@ -60,7 +60,7 @@ export function drainedNode(node: string, via: ApiServer, options: DrainOptions)
 export const drainPrecondition = (
   node: string,
   via: ApiServer,
-  options: Pick<DrainOptions, 'evenAlone'>,
+  options: Pick<DrainOptions, 'deleteUnmanagedPods'>,
 ): Resource<DrainState> => precondition('drainable', node, guardUnmanagedPods(node, via, options));
 
 export interface DrainPreview {
@@ -80,10 +80,10 @@ export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPrev
   },
 });
 
-const guardUnmanagedPods = (node: string, via: ApiServer, { evenAlone }: Pick<DrainOptions, 'evenAlone'>) => ({
+const guardUnmanagedPods = (node: string, via: ApiServer, { deleteUnmanagedPods }: Pick<DrainOptions, 'deleteUnmanagedPods'>) => ({
   probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
   refuse(state: DrainState) {
-    const unmanaged = evenAlone ? [] : (state?.pods.filter(isUnmanaged) ?? []);
+    const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
     return unmanaged.length === 0 ? undefined : unmanagedPodsError(node, unmanaged);
   },
 });
@@ -124,10 +124,10 @@ function describeEviction(pod: PodSummary, budgets: readonly Budget[]): string {
 }
 
 /** Returns the error to throw if pods remain, or undefined if the Node is drained. */
-async function evict(host: Writer, node: string, via: ApiServer, { seconds, evenAlone }: DrainOptions) {
+async function evict(host: Writer, node: string, via: ApiServer, { seconds, deleteUnmanagedPods }: DrainOptions) {
   // kubectl retries every 5 s while a budget blocks an eviction, until its own timeout.
   const drain = sh`${defineKubectl(via, seconds + 30)}
-k drain ${node} --ignore-daemonsets --delete-emptydir-data ${evenAlone ? ['--force'] : []} --timeout=${`${seconds}s`}`;
+k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods ? ['--force'] : []} --timeout=${`${seconds}s`}`;
   const { code, stderr } = await host.run(drain, {
     what: `drain ${node}`,
     timeout: seconds + 60,

@@ -3,7 +3,8 @@ import { expandHosts } from '../../../lib/ansible/host-range.ts';
 import { parseIniInventory } from '../../../lib/ansible/ini.ts';
 import { resolveMembership } from '../../../lib/ansible/membership.ts';
 import type { ParsedInventory } from '../../../lib/ansible/parsed-inventory.ts';
-import { parseIniValue, splitWords } from '../../../lib/ansible/python-syntax.ts';
+import { parseIniValue } from '../../../lib/ansible/python-syntax.ts';
+import { splitWords } from '../../../lib/core/shell-words.ts';
 import { parseYamlInventory } from '../../../lib/ansible/yaml.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
 

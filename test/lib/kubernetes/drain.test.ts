@@ -7,7 +7,7 @@ import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../suppor
 import { stubCommands } from '../../support/stub-commands.ts';
 
 const via = { address: '10.0.0.11', port: 6443 };
-const options = { why: 'removal', seconds: 60, evenAlone: false };
+const options = { why: 'removal', seconds: 60, deleteUnmanagedPods: false };
 
 interface World {
   /** what kubectl prints of the Node: unschedulable, annotation */
@@ -96,7 +96,7 @@ test('a pod that nothing makes anew is a reason to refuse before anything is don
   const { surroundings, calls } = await cluster({ pods: [['default', 'debug', 'Running', '', '', '']] });
   await expect(converge('dash', drainedNode('wn01', via, options), surroundings)).rejects.toThrow('default/debug');
   expect(await calls()).toEqual([]);
-  await converge('dash', drainedNode('wn01', via, { ...options, evenAlone: true }), surroundings);
+  await converge('dash', drainedNode('wn01', via, { ...options, deleteUnmanagedPods: true }), surroundings);
   expect(await calls()).toEqual(['cordon', 'drain']);
 });
 

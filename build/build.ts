@@ -3,7 +3,7 @@ import { basename, join, relative, resolve } from 'node:path';
 import { build, type Plugin, transformSync } from 'esbuild';
 import { isUpToDate, loadBundle } from './load.ts';
 
-// Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/engine.md.
+// Builds dist/, from which the package's entry points load, if it is older than the sources. See docs/internals.md.
 
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');

@@ -1,4 +1,4 @@
-// Runs from dist/ and loads either the bundle or the sources. See docs/engine.md.
+// Runs from dist/ and loads either the bundle or the sources. See docs/internals.md.
 // getBuiltinModule avoids `import`, which costs a round trip to tsx's loader thread for each module.
 const { existsSync, readdirSync, readFileSync, statSync } = process.getBuiltinModule('node:fs');
 const { createRequire } = process.getBuiltinModule('node:module');

@@ -113,6 +113,6 @@ export {
 export { noConflictingPackages } from './resources/packages/conflicting.ts';
 export { precondition } from './resources/precondition.ts';
 export * as fields from './schema/fields.ts';
-export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';
 export { concurrentProbe } from './script/batch.ts';
+export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';
 export { scaledTimeout } from './script/timeout.ts';

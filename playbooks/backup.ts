@@ -4,7 +4,7 @@ import { roleVars } from 'konverge/cluster';
 import { backup } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** Downloads everything needed to restore the cluster. See docs/backup.md. */
+/** Downloads everything needed to restore the cluster. See docs/operations/backup-restore.md. */
 export const backupPlaybook = playbook<typeof inventory, 'etcd'>(
   'backup',
   ({ group, folder }) => [

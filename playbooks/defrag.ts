@@ -6,7 +6,7 @@ import type { inventory } from '../hosts.ts';
 
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** Reclaims unused space in the etcd database and clears a NOSPACE alarm. See docs/defrag.md. */
+/** Reclaims unused space in the etcd database and clears a NOSPACE alarm. See docs/operations/etcd-maintenance.md. */
 export const defrag = playbook<typeof inventory, 'etcd'>(
   'defrag',
   ({ group }) => {

@@ -4,7 +4,7 @@ import { bundleHosts, roleVars } from 'konverge/cluster';
 import { bundleVerify, mirror, packageRepos } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** Serves an offline bundle from one host, so that the others can install from it. See docs/bundle.md. */
+/** Serves an offline bundle from one host, so that the others can install from it. See docs/operations/air-gapped.md. */
 export const mirrorPlaybook = playbook<typeof inventory, 'etcd'>(
   'mirror',
   ({ all, group }) => {

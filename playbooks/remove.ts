@@ -17,7 +17,7 @@ const flags = z.strictObject({
   'delete-alone': z.boolean().optional().describe('deprecated alias of --delete-unmanaged-pods'),
 });
 
-/** Removes the hosts with `state: 'leaving'` from the cluster and resets them. See docs/remove.md. */
+/** Removes the hosts with `state: 'leaving'` from the cluster and resets them. See docs/operations/add-remove-nodes.md. */
 export const remove = (options: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'remove',

@@ -10,7 +10,7 @@ type Host = HostView<ClusterVars>;
 const renewalThreshold = ({ vars }: Host): number => Math.max(90, vars.certificates.days);
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** Renews the cluster's certificates for a year and restarts the components that use them. See docs/renew.md. */
+/** Renews the cluster's certificates for a year and restarts the components that use them. See docs/operations/certificates.md. */
 export const renew = playbook<typeof inventory, 'etcd'>(
   'renew',
   ({ group }) => {

@@ -8,7 +8,7 @@ const flags = z.strictObject({
   'whole-cluster': z.boolean().default(false).describe('destroy the whole cluster, including the etcd data'),
 });
 
-/** Removes Kubernetes and its data from the selected hosts. See docs/remove.md. */
+/** Removes Kubernetes and its data from the selected hosts. See docs/operations/add-remove-nodes.md. */
 export const reset = (options: z.output<typeof flags>) =>
   playbook<typeof inventory, 'etcd'>(
     'reset',

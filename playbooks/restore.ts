@@ -4,7 +4,7 @@ import { isEtcdMember, roleVars } from 'konverge/cluster';
 import { resolveBackupFile, restore, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
-/** Restores a backup on all etcd members. `id` identifies the restore unless one is resumed. See docs/backup.md. */
+/** Restores a backup on all etcd members. `id` identifies the restore unless one is resumed. See docs/operations/backup-restore.md. */
 export const restorePlaybook = (file: string, id: string) =>
   playbook<typeof inventory, 'etcd'>(
     'restore',

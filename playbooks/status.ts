@@ -7,7 +7,7 @@ const flags = z.strictObject({
   prom: z.boolean().default(false).describe('print metrics in the Prometheus text format'),
 });
 
-/** Reports the cluster's health. Read-only, and works while hosts or the API are down. See docs/status.md. */
+/** Reports the cluster's health. Read-only, and works while hosts or the API are down. See docs/operations/status.md. */
 export const statusCommand = {
   about: 'Show the cluster health, including unreachable hosts. Changes nothing.',
   flags,

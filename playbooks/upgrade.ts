@@ -27,7 +27,7 @@ import type { inventory } from '../hosts.ts';
 
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** Upgrades an existing cluster to the versions in the vars. See docs/upgrade.md. */
+/** Upgrades an existing cluster to the versions in the vars. See docs/operations/upgrade.md. */
 export const upgrade = playbook<typeof inventory, 'etcd'>(
   'upgrade',
   ({ group, folder }) => {

@@ -1,4 +1,6 @@
 // Re-exports all roles. Importing this one module is faster than importing each role separately.
+
+export * from '../lib/compat/exports/roles.ts';
 export * from './backup/index.ts';
 export * from './backup-schedule/index.ts';
 export * from './buildkit/index.ts';
@@ -46,4 +48,3 @@ export * from './swap/index.ts';
 export * from './sysctl/index.ts';
 export * from './upgrade-preflight/index.ts';
 export * from './verify/index.ts';
-export * from '../lib/compat/exports/roles.ts';

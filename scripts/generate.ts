@@ -42,9 +42,12 @@ const unsupportedTable = markdownTable([
 ]);
 
 export const generatedFiles: readonly GeneratedFile[] = [
-  { path: 'docs/vars.md', update: (page) => replaceSection(page, 'vars', groupVarsTables(clusterVars.shape)) },
   {
-    path: 'docs/from-kubespray.md',
+    path: 'docs/reference/variables.md',
+    update: (page) => replaceSection(page, 'vars', groupVarsTables(clusterVars.shape)),
+  },
+  {
+    path: 'docs/migrating/kubespray.md',
     update: (page) => replaceSection(replaceSection(page, 'mappings', mappingsTable), 'unsupported', unsupportedTable),
   },
   ...roleNames().map((role) => ({

@@ -1,6 +1,6 @@
-import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
 import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { fields } from '../../lib/index.ts';
 import { kubeadmSettings } from '../../lib/kubernetes/internal.ts';
 import { backupSettings } from '../../roles/backup/index.ts';

@@ -1,11 +1,11 @@
 import { isIPv6 } from 'node:net';
 import { secret } from '../core/secret.ts';
+import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin } from '../inventory/tree.ts';
 import type { BecomeSettings, HostEntry, SshSettings } from '../inventory/types.ts';
 import { findUnsupportedValue } from './jinja.ts';
 import { isTruthy } from './kubespray/converters.ts';
 import { addProblem, type Diagnostics, type Vars } from './parsed-inventory.ts';
-import { mergeSshSettings, parseSshArgs } from './ssh-args.ts';
 
 /** The supported connection vars. The first name in each list takes precedence over its older aliases. */
 const varNames = {

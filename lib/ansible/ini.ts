@@ -1,3 +1,4 @@
+import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Origin, VarTree } from '../inventory/tree.ts';
 import { resolveEnvTag } from '../inventory/yaml-tree.ts';
@@ -12,7 +13,6 @@ import {
   type Vars,
 } from './parsed-inventory.ts';
 import { parseIniValue } from './python-syntax.ts';
-import { splitWords } from '../core/shell-words.ts';
 
 interface Section {
   readonly group: ParsedGroup;

@@ -38,7 +38,7 @@ export const bundleFlags = {
 export const bundleHelp = formatHelp({
   usage: 'npx konverge bundle DIR --for SYSTEM/ARCH',
   description: `Download everything the hosts need into DIR, for an air-gapped installation.
-Run it again to resume an interrupted download. See docs/bundle.md.`,
+Run it again to resume an interrupted download. See docs/operations/air-gapped.md.`,
   options: { Options: bundleFlags },
   exitCodes: `  0 success   1 unexpected error or failed download
   2 --verify found damaged files   3 invalid input`,

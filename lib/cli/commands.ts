@@ -32,7 +32,7 @@ export const importKubespray: typeof runImport = async (meta, options) =>
 export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./adhoc/read-command.ts')).createReadCommand(command));
 
-/** Creates or verifies an offline bundle. See docs/bundle.md. */
+/** Creates or verifies an offline bundle. See docs/operations/air-gapped.md. */
 export const runBundleCommand = <G extends string, V>(meta: ImportMeta, options: BundleOptions<G, V>): Promise<void> =>
   runLazily(meta, async () => (await import('./bundle.ts')).bundleCommand(options));
 

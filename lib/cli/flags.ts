@@ -86,7 +86,7 @@ export const playbookFlagGroups = {
     profile: { type: 'boolean', about: 'print the slowest resources and round-trip counts' },
     report: { ...fileFlag, example: '--report run.html', about: 'write an HTML report' },
     junit: { ...fileFlag, example: '--junit run.xml', about: 'write a JUnit XML report' },
-    log: { ...fileFlag, example: '--log run.jsonl', about: 'append all events to a file (docs/events.md)' },
+    log: { ...fileFlag, example: '--log run.jsonl', about: 'append all events to a file (docs/reference/events.md)' },
     verbose: { ...commonFlags.verbose, about: 'also print unchanged resources and stack traces' },
     help: commonFlags.help,
   },

@@ -46,7 +46,10 @@ export const connectionFlags = {
   'ask-become-pass': { type: 'boolean', short: 'K', about: 'prompt for the sudo password (Enter reuses -k)' },
 } as const satisfies FlagSpecs;
 
-export const eventsFlag = { type: 'boolean', about: 'print one JSON event per line (docs/events.md)' } as const;
+export const eventsFlag = {
+  type: 'boolean',
+  about: 'print one JSON event per line (docs/reference/events.md)',
+} as const;
 
 /** The flags of every command that connects to hosts. */
 export const hostFlags = {

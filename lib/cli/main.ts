@@ -1,5 +1,5 @@
-import { withCurrentRoleNames } from '../compat/role-names.ts';
 import { parse } from 'node:path';
+import { withCurrentRoleNames } from '../compat/role-names.ts';
 import { badInput } from '../core/errors.ts';
 import { closest } from '../core/suggest.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';

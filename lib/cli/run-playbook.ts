@@ -1,9 +1,9 @@
+import { createEmitter, type Emit } from '../engine/emit.ts';
 import { createHostPool, type HostPool, type HostPoolOptions } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
-import { createEmitter, type Emit } from '../engine/emit.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host, HostView } from '../inventory/types.ts';

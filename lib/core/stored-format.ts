@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Diagnostic } from './errors.ts';
 import { konvergeVersion } from './package-version.ts';
 
-/** The version of each format that konverge writes, which is also the newest that it reads. See docs/formats.md. */
+/** The version of each format that konverge writes, which is also the newest that it reads. See docs/reference/formats.md. */
 export const formatVersions = { plan: 1, journal: 1, backup: 1, bundle: 1 } as const;
 
 type Format = keyof typeof formatVersions;

@@ -86,7 +86,7 @@ function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readon
   if (isSecret(vars)) {
     if (tree.kind !== 'leaf' || !isCommandLineLiteral(tree)) return [];
     const message = 'is a secret, and every user of this machine can read the command line';
-    const fix = `pass it in a file with -e @FILE, or in the environment with -e '${path.join('.')}=!env NAME' (node_modules/konverge/docs/secrets.md)`;
+    const fix = `pass it in a file with -e @FILE, or in the environment with -e '${path.join('.')}=!env NAME' (node_modules/konverge/docs/operations/secrets.md)`;
     return [{ origin: tree.origin, path, message, fix }];
   }
   if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];

@@ -26,7 +26,8 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
 }
 
 function checkSecret(text: unknown, { min = 1, max = Infinity }: SecretLimits): Diagnostic | undefined {
-  const fix = 'set it to a string, encrypted or from the environment: see node_modules/konverge/docs/secrets.md';
+  const fix =
+    'set it to a string, encrypted or from the environment: see node_modules/konverge/docs/operations/secrets.md';
   if (text === undefined) return { message: 'is missing', fix };
   if (typeof text === 'number') return { message: 'expected a string, got a number', fix: 'quote it' };
   if (typeof text !== 'string') return { message: 'must be a string', fix };

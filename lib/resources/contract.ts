@@ -78,7 +78,7 @@ export interface RestartTrigger {
   readonly digest: string;
 }
 
-/** A piece of desired state on a host. See docs/writing-a-resource.md. */
+/** A piece of desired state on a host. See docs/extending/resources.md. */
 export interface Resource<State, Out = void> {
   /** The resource type, such as `file` or `service`. */
   readonly kind: string;

@@ -42,7 +42,7 @@ export interface PackageRepoOptions {
   readonly rpm?: DnfRepository;
 }
 
-/** The artifacts that a resource downloads. An air-gapped bundle contains all of them; see docs/bundle.md. */
+/** The artifacts that a resource downloads. An air-gapped bundle contains all of them; see docs/operations/air-gapped.md. */
 export interface Needs {
   readonly files?: readonly Source[];
   readonly packages?: readonly NeededPackage[];

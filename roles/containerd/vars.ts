@@ -1,5 +1,5 @@
-import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { artifact, fields, secretString } from '../../lib/index.ts';
 
 const registry = z.strictObject({

@@ -1,5 +1,5 @@
-import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import {
   asKonvergeError,
   type Context,
@@ -116,7 +116,9 @@ async function removeHost(context: Context, via: HostHandle, host: LeavingHost, 
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   // Check the preconditions now, rather than fail with the host partly removed.
   if (decision.steps.includes('drain')) {
-    await via.ensure(drainPrecondition(host.name, api, { deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone }));
+    await via.ensure(
+      drainPrecondition(host.name, api, { deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone }),
+    );
   }
   await handle?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
   for (const note of decision.notes) context.note(note);

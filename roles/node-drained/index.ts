@@ -1,5 +1,5 @@
-import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { type Context, defineRole, fields } from '../../lib/index.ts';
 import { clusterShape, drainedNode, hostApiServer, requireControlPlane } from '../../lib/kubernetes/internal.ts';
 import { listDrainReasons, nodeVersionsProbe } from './reasons.ts';

@@ -1,5 +1,5 @@
-import { renamedVar } from '../../lib/compat/deprecation.ts';
 import { z } from 'zod';
+import { renamedVar } from '../../lib/compat/deprecation.ts';
 import {
   type AnyResource,
   absent,
@@ -24,10 +24,7 @@ type Proxy = z.output<typeof proxySchema>;
 
 export const proxyAndCaVars = z.strictObject({
   proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),
-  trustedCAs: z
-    .string()
-    .optional()
-    .describe('CA certificates (PEM) to trust in addition to those of the distribution'),
+  trustedCAs: z.string().optional().describe('CA certificates (PEM) to trust in addition to those of the distribution'),
   authorities: renamedVar(z.string(), 'authorities', 'trustedCAs').optional(),
 });
 

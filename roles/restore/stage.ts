@@ -63,7 +63,7 @@ cd ${workFolder} && tar -xzf ${archive} snapshot.db about.json pki/ca.crt || exi
 grep -qF ${`"cluster":${JSON.stringify(vars.cluster)}`} about.json ||
   { echo ${`the backup belongs to a cluster other than ${vars.cluster}:`} >&2; cat about.json >&2; exit 1; }
 [ ! -e ${caFile} ] || cmp -s pki/ca.crt ${caFile} ||
-  { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/backup.md)' >&2; exit 1; }
+  { echo 'the backup has a different cluster CA than this host: restore its pki directory first (see node_modules/konverge/docs/operations/backup-restore.md)' >&2; exit 1; }
 ${verifySnapshotChecksum('snapshot.db')}
 manifest=${etcdManifest}
 [ -e "$manifest" ] || manifest=${parked}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../node_modules/konverge/group_vars/schema.json
 #
-# Settings for all hosts. Everything else has a default; see node_modules/konverge/docs/vars.md
+# Settings for all hosts. Everything else has a default; see node_modules/konverge/docs/reference/variables.md
 
 cluster:
   nodeNetwork: 192.0.2.0/24 # the network of your machines

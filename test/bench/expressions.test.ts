@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sourceDirs, read, sources } from '../architecture/imports.ts';
+import { read, sourceDirs, sources } from '../architecture/imports.ts';
 
 /** Their text has a bound, or is our own. */
 const bounded = new Set([

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { expandHosts } from '../../lib/ansible/host-range.ts';
 import { parseIniInventory } from '../../lib/ansible/ini.ts';
 import { parseIniValue } from '../../lib/ansible/python-syntax.ts';
-import { parseSshArgs } from '../../lib/ansible/ssh-args.ts';
+import { parseSshArgs } from '../../lib/inventory/ssh-args.ts';
 import { parseFlags } from '../../lib/cli/flags.ts';
 import { parseJump } from '../../lib/connection/ssh/host.ts';
 import { isEncrypted } from '../../lib/connection/ssh/key-file.ts';

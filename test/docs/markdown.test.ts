@@ -78,10 +78,10 @@ it('--help names flags that exist', () => {
 });
 
 it('there are pages, with flags and links in them', () => {
-  expect(pages()).toContain('docs/from-ansible.md');
+  expect(pages()).toContain('docs/migrating/ansible.md');
   expect(pages()).toContain('roles/containerd/README.md');
-  expect(flagsIn(textOf('docs/from-ansible.md'))).toContain('--exit-code');
-  expect(linksIn(textOf('docs/from-ansible.md'))).toContain('vars.md');
+  expect(flagsIn(textOf('docs/migrating/ansible.md'))).toContain('--exit-code');
+  expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('vars.md');
 });
 
 it('commands are found, without comments, as one where they go on', () => {

@@ -8,7 +8,7 @@ import { converge } from '../support/resource-harness.ts';
 import { sandbox } from '../support/sandbox.ts';
 import { textOf } from './markdown.ts';
 
-const page = textOf('docs/troubleshooting.md');
+const page = textOf('docs/operations/troubleshooting.md');
 const code = sources(['lib', 'roles']).map(read).join('\n');
 
 it('explains every code that a failure can have, and no other', () => {

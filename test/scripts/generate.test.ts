@@ -14,10 +14,10 @@ test.each(generatedFiles)('$path is up to date', async (file) => {
 
 test('the generated pages list every group var and the Kubespray vars', () => {
   for (const name of Object.keys(clusterVars.shape)) {
-    expect(read('docs/vars.md')).toMatch(new RegExp(`^\\| \`${name}[.\`*]`, 'm'));
+    expect(read('docs/reference/variables.md')).toMatch(new RegExp(`^\\| \`${name}[.\`*]`, 'm'));
   }
-  expect(read('docs/from-kubespray.md')).toMatch(/^\| `kube_version` +\| `versions\.kubernetes` +\|/m);
-  expect(read('docs/from-kubespray.md')).toMatch(/^\| `metallb_enabled` +\|/m);
+  expect(read('docs/migrating/kubespray.md')).toMatch(/^\| `kube_version` +\| `versions\.kubernetes` +\|/m);
+  expect(read('docs/migrating/kubespray.md')).toMatch(/^\| `metallb_enabled` +\|/m);
   expect(generatedFiles.map(({ path }) => path)).toContain('roles/cni-plugins/README.md');
 });
 

@@ -6,7 +6,7 @@ const recipientOptions = { Options: { recipient: secretsFlags.recipient } };
 export const formatOverview = (program: string): string =>
   formatHelp({
     usage: `${program} COMMAND [options]`,
-    description: `Encrypt secrets in vars files with age. See docs/secrets.md.
+    description: `Encrypt secrets in vars files with age. See docs/operations/secrets.md.
 
   keygen [FILE]            create an identity and print its public key
   encrypt                  prompt for a value and print it as encrypted YAML

@@ -326,17 +326,17 @@ export {
   /** @deprecated Internal. */
   type Decision,
   /** @deprecated Internal. */
+  type DrainOptions,
+  /** @deprecated Internal. */
   decide,
+  /** @deprecated Internal. */
+  drainable,
+  /** @deprecated Internal. */
+  drained,
   /** @deprecated Internal. */
   type Hindrance,
   /** @deprecated Internal. */
   onlyIn,
   /** @deprecated Internal. */
   skewHindrances,
-  /** @deprecated Internal. */
-  type DrainOptions,
-  /** @deprecated Internal. */
-  drained,
-  /** @deprecated Internal. */
-  drainable,
 } from '../kubernetes.ts';

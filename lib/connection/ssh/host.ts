@@ -1,10 +1,10 @@
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isNullKnownHosts, parseProxyCommand } from '../../ansible/ssh-args.ts';
 import { badInput } from '../../core/errors.ts';
 import { getOwn } from '../../core/objects.ts';
 import type { Secret } from '../../core/secret.ts';
+import { isNullKnownHosts, parseProxyCommand } from '../../inventory/ssh-args.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import { runProgram } from '../local-program.ts';
 

@@ -80,7 +80,11 @@ export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPrev
   },
 });
 
-const guardUnmanagedPods = (node: string, via: ApiServer, { deleteUnmanagedPods }: Pick<DrainOptions, 'deleteUnmanagedPods'>) => ({
+const guardUnmanagedPods = (
+  node: string,
+  via: ApiServer,
+  { deleteUnmanagedPods }: Pick<DrainOptions, 'deleteUnmanagedPods'>,
+) => ({
   probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
   refuse(state: DrainState) {
     const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);

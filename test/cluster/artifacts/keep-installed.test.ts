@@ -13,7 +13,9 @@ import { baseVars, loadFixture } from '../../support/inventory.ts';
 
 const load = (versions = '', more = '') =>
   loadFixture({
-    files: { 'all.yaml': `${baseVars.replace(/^versions:\n(?: .*\n)+/m, '')}versions: { kubernetes: "1.34.3", ${versions} }\n${more}` },
+    files: {
+      'all.yaml': `${baseVars.replace(/^versions:\n(?: .*\n)+/m, '')}versions: { kubernetes: "1.34.3", ${versions} }\n${more}`,
+    },
   });
 
 function checksum(key: string): string {

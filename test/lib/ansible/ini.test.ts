@@ -4,8 +4,8 @@ import { parseIniInventory } from '../../../lib/ansible/ini.ts';
 import { resolveMembership } from '../../../lib/ansible/membership.ts';
 import type { ParsedInventory } from '../../../lib/ansible/parsed-inventory.ts';
 import { parseIniValue } from '../../../lib/ansible/python-syntax.ts';
-import { splitWords } from '../../../lib/core/shell-words.ts';
 import { parseYamlInventory } from '../../../lib/ansible/yaml.ts';
+import { splitWords } from '../../../lib/core/shell-words.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
 
 // The expected values are the output of ansible-inventory --list (ansible-core 2.14) for the same input.

@@ -20,7 +20,7 @@ import { textOf } from '../../docs/markdown.ts';
 import { type CommandOutput, runInProcess } from '../../support/in-process.ts';
 import { type RejectingServer, startRejectingServer } from '../../support/rejecting-server.ts';
 
-// docs/flags.md gives an example, a mistake and the expected hint for every flag. These tests run all of them.
+// docs/reference/cli.md gives an example, a mistake and the expected hint for every flag. These tests run all of them.
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -32,7 +32,7 @@ interface Row {
   readonly hint: string;
 }
 
-const page = textOf('docs/flags.md');
+const page = textOf('docs/reference/cli.md');
 
 function readRows(section: string): readonly Row[] {
   const [, text = ''] = page.split(`\n## ${section}`);

@@ -2,9 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { caCertHash } from '../../../lib/kubernetes/kubeadm/config.ts';
-import { buildInitConfig, buildJoinConfig } from '../../../lib/kubernetes/kubeadm/config.ts';
 import { atLeast } from '../../../lib/compat/kubernetes.ts';
+import { buildInitConfig, buildJoinConfig, caCertHash } from '../../../lib/kubernetes/kubeadm/config.ts';
 import { clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 
 type Plain = Record<string, unknown>;

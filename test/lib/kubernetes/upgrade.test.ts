@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
   type ClusterVersions,
+  checkVersionSkew,
   clusterVersionsProbe,
   decideUpgradeStep,
   needsAddonUpgrade,
-  checkVersionSkew,
 } from '../../../lib/kubernetes/internal.ts';
 
 interface Runs {

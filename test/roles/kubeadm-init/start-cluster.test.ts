@@ -120,7 +120,11 @@ test.each<[string, Partial<InitState>, string]>([
     { ...empty, local: { ...bare, files: withoutEtcd, api: 'failing' } },
     'refuse',
   ],
-  ['a reset of ours died here', { ...empty, local: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
+  [
+    'a reset of ours died here',
+    { ...empty, local: { ...bare, files: certs, resetUnfinished: true } },
+    'reset-and-init',
+  ],
   [
     'a reset died here, and etcd holds a cluster',
     { ...held, local: { ...bare, files: withoutEtcd, resetUnfinished: true } },
@@ -248,7 +252,8 @@ describe('the role', () => {
     const over = (externalEtcdHasCluster: string, options: RunOptions = {}): Promise<RunResult> => {
       const made = fakeHosts({
         hosts: inventory,
-        answer: (_, script) => (script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? externalEtcdHasCluster : ''),
+        answer: (_, script) =>
+          script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? externalEtcdHasCluster : '',
       });
       return made.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };

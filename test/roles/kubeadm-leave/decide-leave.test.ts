@@ -54,7 +54,12 @@ test.each<[string, LeaveState, string]>([
   ],
   [
     'a run died before its end',
-    { ...alive, local: { sameCluster: undefined, isKubeletRunning: false }, node: undefined, members: [member(1), member(2)] },
+    {
+      ...alive,
+      local: { sameCluster: undefined, isKubeletRunning: false },
+      node: undefined,
+      members: [member(1), member(2)],
+    },
     'release-vip reset-host delete-node',
   ],
   [

@@ -4,7 +4,7 @@ import { backup } from '../../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
-import { nodeVersionsProbe, listDrainReasons } from '../../../roles/node-drained/reasons.ts';
+import { listDrainReasons, nodeVersionsProbe } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';

@@ -1,5 +1,5 @@
-import type { SshSettings } from '../inventory/types.ts';
 import { splitWords } from '../core/shell-words.ts';
+import type { SshSettings } from './types.ts';
 
 interface SshArgs {
   readonly ssh: SshSettings;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildHostEntry } from '../../../lib/ansible/connection-vars.ts';
-import { parseProxyCommand, parseSshArgs } from '../../../lib/ansible/ssh-args.ts';
 import type { LocatedNote } from '../../../lib/inventory/problems.ts';
+import { parseProxyCommand, parseSshArgs } from '../../../lib/inventory/ssh-args.ts';
 
 describe('parseSshArgs', () => {
   it.each([

@@ -59,6 +59,7 @@ export {
   playbook,
   type VarsOf,
 } from './play/play.ts';
+export type { RoleContext } from './play/role.ts';
 export {
   type Context,
   type HostFacts,

@@ -24,7 +24,6 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
-export type { RoleContext } from './play/role.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { archiveReceipts } from './resources/files/archive.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import type { RoleContext } from '../../lib/index.ts';
 import { defineRole } from '../../lib/index.ts';
-import type { RoleContext } from '../../lib/internal.ts';
 import {
   clusterShape,
   controlPlaneTarget,

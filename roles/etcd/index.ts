@@ -1,5 +1,6 @@
+import type { RoleContext } from '../../lib/index.ts';
 import { defineRole } from '../../lib/index.ts';
-import { parseVersion, type RoleContext } from '../../lib/internal.ts';
+import { parseVersion } from '../../lib/internal.ts';
 import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
 import { etcdCaProbe } from './ca.ts';
 import { reservedEtcdFlags } from './flags.ts';

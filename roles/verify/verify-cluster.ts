@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { RoleContext } from '../../lib/index.ts';
 import {
   asKonvergeError,
   type Context,
@@ -8,7 +9,6 @@ import {
   refused,
   type Script,
 } from '../../lib/index.ts';
-import type { RoleContext } from '../../lib/internal.ts';
 import {
   awaitBoth,
   controlPlaneTarget,

@@ -12,7 +12,7 @@ export function systemDirectory<State extends { readonly type: string }>(
     ...directory,
     diff: (state, seen) => (state.type === 'directory' ? [] : directory.diff(state, seen)),
     async apply(host) {
-      await host.run(sh`create directory ${path}`, { what: `make directory ${path}` });
+      await host.run(sh`umask 022 && mkdir -p ${path}`, { what: `create directory ${path}` });
     },
   };
 }

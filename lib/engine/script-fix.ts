@@ -16,7 +16,7 @@ export function suggestScriptFix(code: number, rawOutput: string): string {
 }
 
 function missingProgram(output: string): string | undefined {
-  const program = /: ([^\s:]+): (?:command )?not entry$/m.exec(output)?.[1];
+  const program = /: ([^\s:]+): (?:command )?not found$/m.exec(output)?.[1];
   return program === undefined ? undefined : `install ${program} on the host, or add its directory to root's PATH`;
 }
 

@@ -39,17 +39,12 @@ async function run(context: Context, vars: BackupVars): Promise<void> {
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  archiveName,
-  /** @deprecated Internal. */
-  archiveScript,
-  /** @deprecated Internal. */
-  verifySnapshotChecksum as sumHolds,
+  /** @deprecated Internal. */ archiveName,
+  /** @deprecated Internal. */ archiveScript,
+  /** @deprecated Internal. */ verifySnapshotChecksum as sumHolds,
 } from './archive-script.ts';
 export {
-  /** @deprecated Internal. */
-  isBackupOf,
-  /** @deprecated Internal. */
-  parseBackupTime as backupTime,
+  /** @deprecated Internal. */ isBackupOf,
+  /** @deprecated Internal. */ parseBackupTime as backupTime,
 } from './files.ts';
 export { backupSettings, backupVars } from './vars.ts';

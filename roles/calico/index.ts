@@ -75,9 +75,7 @@ k get ippools.crd.projectcalico.org -o 'jsonpath={.items[*].spec.cidr}' 2>/dev/n
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  calicoPorts,
-  /** @deprecated Internal. */
-  calicoWorkloads,
+  /** @deprecated Internal. */ calicoPorts,
+  /** @deprecated Internal. */ calicoWorkloads,
 } from './network.ts';
 export { calicoSettings, calicoVars } from './vars.ts';

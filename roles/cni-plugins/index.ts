@@ -22,6 +22,5 @@ export const cniPlugins = defineRole({
 export {
   cniPluginsSettings,
   cniPluginsVars,
-  /** @deprecated Internal. */
-  listReleasePlugins as pluginsOf,
+  /** @deprecated Internal. */ listReleasePlugins as pluginsOf,
 } from './vars.ts';

@@ -72,40 +72,30 @@ function findBootstrapHost(
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  etcdCaProbe as authorityState,
+  /** @deprecated Internal. */ etcdCaProbe as authorityState,
 } from './ca.ts';
 export {
-  /** @deprecated Internal. */
-  signedCertificate as certificate,
+  /** @deprecated Internal. */ signedCertificate as certificate,
 } from './certificate.ts';
 export {
-  /** @deprecated Internal. */
-  signingProbe as signed,
+  /** @deprecated Internal. */ signingProbe as signed,
 } from './certificate-scripts.ts';
 export {
-  /** @deprecated Internal. */
-  etcdKubeletDropInAbsent as kubeletFreed,
+  /** @deprecated Internal. */ etcdKubeletDropInAbsent as kubeletFreed,
 } from './install.ts';
 export {
-  /** @deprecated Internal. */
-  localEtcdctl as ownEtcdctl,
+  /** @deprecated Internal. */ localEtcdctl as ownEtcdctl,
 } from './member-state.ts';
 export {
-  /** @deprecated Internal. */
-  account as etcdAccount,
+  /** @deprecated Internal. */ account as etcdAccount,
 } from './paths.ts';
 export {
-  /** @deprecated Internal. */
-  etcdHosts,
-  /** @deprecated Internal. */
-  probeEtcdPeers as askPeers,
+  /** @deprecated Internal. */ etcdHosts,
+  /** @deprecated Internal. */ probeEtcdPeers as askPeers,
 } from './peers.ts';
 export {
-  /** @deprecated Internal. */
-  certificateDays,
+  /** @deprecated Internal. */ certificateDays,
   etcdSettings,
   etcdVars,
-  /** @deprecated Internal. */
-  renewBelow,
+  /** @deprecated Internal. */ renewBelow,
 } from './vars.ts';

@@ -62,6 +62,5 @@ export const firewalld = defineRole({
 export {
   firewalldSettings,
   firewalldVars,
-  /** @deprecated Internal. */
-  firewallMode,
+  /** @deprecated Internal. */ firewallMode,
 } from './vars.ts';

@@ -81,8 +81,6 @@ const connectAny = command('SELinux boolean haproxy_connect_any', {
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  returnToService as backInService,
-  /** @deprecated Internal. */
-  takeOutOfService as outOfService,
+  /** @deprecated Internal. */ returnToService as backInService,
+  /** @deprecated Internal. */ takeOutOfService as outOfService,
 } from './out-of-service.ts';

@@ -98,8 +98,7 @@ function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: 
 // Exported by earlier releases.
 export { placeOf } from '../../lib/compat/keepalived.ts';
 export {
-  /** @deprecated Internal. */
-  keepalivedPriority,
+  /** @deprecated Internal. */ keepalivedPriority,
   keepalivedSettings,
   keepalivedVars,
 } from './vars.ts';

@@ -18,7 +18,6 @@ export const kubePackages = defineRole({
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  nodePackages,
+  /** @deprecated Internal. */ nodePackages,
 } from './node-packages.ts';
 export { kubePackagesVars } from './vars.ts';

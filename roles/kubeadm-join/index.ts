@@ -40,10 +40,8 @@ export const kubeadmJoin = defineRole({
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  bootstrapToken,
-  /** @deprecated Internal. */
-  revokeJoinCredentials as joinDataRevoked,
+  /** @deprecated Internal. */ bootstrapToken,
+  /** @deprecated Internal. */ revokeJoinCredentials as joinDataRevoked,
 } from './credentials.ts';
 
 /** Joins the host from any state. A healthy worker takes one round trip. */

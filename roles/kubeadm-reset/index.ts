@@ -31,6 +31,5 @@ export const kubeadmReset = defineRole({
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  resetNode as putBack,
+  /** @deprecated Internal. */ resetNode as putBack,
 } from './reset-node.ts';

@@ -84,8 +84,7 @@ function debianMirror({ facts, note, template }: Context, vars: PackageReposVars
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  packageMirror,
+  /** @deprecated Internal. */ packageMirror,
   packageReposVars,
   packagesSettings,
 } from './vars.ts';

@@ -43,9 +43,7 @@ export const preflight = defineRole({
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Use `Diagnostic` from 'konverge'. */
-  type Complaint,
-  /** @deprecated Internal. */
-  refuse,
+  /** @deprecated Use `Diagnostic` from 'konverge'. */ type Complaint,
+  /** @deprecated Internal. */ refuse,
 } from '../../lib/compat/preflight.ts';
 export { preflightSettings, preflightVars } from './vars.ts';

@@ -76,7 +76,6 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
 // Exported by earlier releases.
 export {
   resolveBackupFile,
-  /** @deprecated Use `resolveBackupFile`. */
-  resolveBackupFile as backupAt,
+  /** @deprecated Use `resolveBackupFile`. */ resolveBackupFile as backupAt,
 } from './backup-file.ts';
 export { restoreVars } from './vars.ts';

@@ -26,7 +26,6 @@ export const selinux = defineRole({
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  selinuxMode,
+  /** @deprecated Internal. */ selinuxMode,
   selinuxVars,
 } from './vars.ts';

@@ -40,10 +40,8 @@ unmanaged-devices+=interface-name:cali*;interface-name:tunl*;interface-name:vxla
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  kernelModules,
+  /** @deprecated Internal. */ kernelModules,
   kernelSettings,
-  /** @deprecated Internal. */
-  networkManager,
+  /** @deprecated Internal. */ networkManager,
   sysctlVars,
 } from './vars.ts';

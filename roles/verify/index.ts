@@ -11,31 +11,22 @@ export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verify
 
 // Exported by earlier releases.
 export {
-  /** @deprecated Internal. */
-  certificateExpiryProbe as expiries,
-  /** @deprecated Internal. */
-  type Expiry,
+  /** @deprecated Internal. */ certificateExpiryProbe as expiries,
+  /** @deprecated Internal. */ type Expiry,
 } from './certificates.ts';
 export {
-  /** @deprecated Internal. */
-  type ClusterState,
-  /** @deprecated Internal. */
-  clusterStateProbe as clusterState,
-  /** @deprecated Internal. */
-  type PodView,
-  /** @deprecated Internal. */
-  podFindings,
+  /** @deprecated Internal. */ type ClusterState,
+  /** @deprecated Internal. */ clusterStateProbe as clusterState,
+  /** @deprecated Internal. */ type PodView,
+  /** @deprecated Internal. */ podFindings,
 } from './cluster-state.ts';
 export {
-  /** @deprecated Internal. */
-  checkDataPlane,
+  /** @deprecated Internal. */ checkDataPlane,
 } from './data-plane/check.ts';
 export {
-  /** @deprecated Internal. */
-  type DataPlaneReport,
+  /** @deprecated Internal. */ type DataPlaneReport,
 } from './data-plane/diagnose.ts';
 export {
-  /** @deprecated Internal. */
-  hasAddressProbe as holds,
+  /** @deprecated Internal. */ hasAddressProbe as holds,
 } from './host-checks.ts';
 export { verifySettings, verifyVars } from './vars.ts';

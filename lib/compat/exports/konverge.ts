@@ -1,163 +1,111 @@
 // Names that a release exported from 'konverge' and that have since been renamed or made internal.
 
 export {
-  /** @deprecated Internal. */
-  type DebianArchives,
-  /** @deprecated Internal. */
-  type Sources as BundleSources,
+  /** @deprecated Internal. */ type DebianArchives,
+  /** @deprecated Internal. */ type Sources as BundleSources,
 } from '../../bundle/index.ts';
 export {
-  /** @deprecated Internal. */
-  manifestKinds,
+  /** @deprecated Internal. */ manifestKinds,
 } from '../../bundle/manifest-kinds.ts';
 export {
-  /** @deprecated Use `ReadCommand`. */
-  type ReadCommand as Look,
-  /** @deprecated Use `ReadContext`. */
-  type ReadContext as Eyes,
-  /** @deprecated Use `runBundleCommand`. */
-  runBundleCommand as bundles,
-  /** @deprecated Use `runReadCommand`. */
-  runReadCommand as lookAtHosts,
+  /** @deprecated Use `ReadCommand`. */ type ReadCommand as Look,
+  /** @deprecated Use `ReadContext`. */ type ReadContext as Eyes,
+  /** @deprecated Use `runBundleCommand`. */ runBundleCommand as bundles,
+  /** @deprecated Use `runReadCommand`. */ runReadCommand as lookAtHosts,
 } from '../../cli/commands.ts';
 export {
-  /** @deprecated Internal. */
-  addressAt,
-  /** @deprecated Internal. */
-  type Cidr,
-  /** @deprecated Internal. */
-  cidrContains as contains,
-  /** @deprecated Internal. */
-  cidrsOverlap as overlap,
-  /** @deprecated Internal. */
-  formatAddress,
-  /** @deprecated Internal. */
-  formatNetwork as networkOf,
-  /** @deprecated Internal. */
-  isReservedAddress as isReservedIn,
-  /** @deprecated Internal. */
-  parseAddress,
-  /** @deprecated Internal. */
-  parseCidr,
+  /** @deprecated Internal. */ addressAt,
+  /** @deprecated Internal. */ type Cidr,
+  /** @deprecated Internal. */ cidrContains as contains,
+  /** @deprecated Internal. */ cidrsOverlap as overlap,
+  /** @deprecated Internal. */ formatAddress,
+  /** @deprecated Internal. */ formatNetwork as networkOf,
+  /** @deprecated Internal. */ isReservedAddress as isReservedIn,
+  /** @deprecated Internal. */ parseAddress,
+  /** @deprecated Internal. */ parseCidr,
 } from '../../core/cidr.ts';
 export {
-  /** @deprecated Use `ErrorDetails`. */
-  type ErrorDetails as Details,
-  /** @deprecated Use `ErrorLocation`. */
-  type ErrorLocation as Place,
-  /** @deprecated Internal. */
-  isHostError as isOfTheHost,
+  /** @deprecated Use `ErrorDetails`. */ type ErrorDetails as Details,
+  /** @deprecated Use `ErrorLocation`. */ type ErrorLocation as Place,
+  /** @deprecated Internal. */ isHostError as isOfTheHost,
 } from '../../core/errors.ts';
 export {
-  /** @deprecated Internal. */
-  memoize as lately,
+  /** @deprecated Internal. */ memoize as lately,
 } from '../../core/memoize.ts';
 export {
-  /** @deprecated Internal. */
-  closest,
-  /** @deprecated Internal. */
-  didYouMean,
+  /** @deprecated Internal. */ closest,
+  /** @deprecated Internal. */ didYouMean,
 } from '../../core/suggest.ts';
 export {
-  /** @deprecated Internal. */
-  createCluster as clusterOf,
-  /** @deprecated Internal. */
-  withoutLeavingHosts as staying,
+  /** @deprecated Internal. */ createCluster as clusterOf,
+  /** @deprecated Internal. */ withoutLeavingHosts as staying,
 } from '../../inventory/cluster.ts';
 export {
-  /** @deprecated Internal. */
-  varsJsonSchema as jsonSchemaOf,
+  /** @deprecated Internal. */ varsJsonSchema as jsonSchemaOf,
 } from '../../inventory/json-schema.ts';
 export {
-  /** @deprecated Internal. */
-  parseOverrides,
+  /** @deprecated Internal. */ parseOverrides,
 } from '../../inventory/overrides.ts';
 export {
-  /** @deprecated Use `HostHandle`. */
-  type HostHandle as Reach,
+  /** @deprecated Use `HostHandle`. */ type HostHandle as Reach,
 } from '../../play/role.ts';
 export {
-  /** @deprecated Use `createPainter`. */
-  createPainter as painter,
+  /** @deprecated Use `createPainter`. */ createPainter as painter,
 } from '../../report/index.ts';
 export {
-  /** @deprecated Internal. */
-  table,
+  /** @deprecated Internal. */ table,
 } from '../../report/table.ts';
 export {
-  /** @deprecated Use `PriorChanges`. */
-  type PriorChanges as Seen,
-  /** @deprecated Use `RestartTrigger`. */
-  type RestartTrigger as Evidence,
+  /** @deprecated Use `PriorChanges`. */ type PriorChanges as Seen,
+  /** @deprecated Use `RestartTrigger`. */ type RestartTrigger as Evidence,
 } from '../../resources/contract.ts';
 export {
-  /** @deprecated Internal. */
-  oldestSupportedRelease as oldestRelease,
+  /** @deprecated Internal. */ oldestSupportedRelease as oldestRelease,
 } from '../../resources/facts/os.ts';
 export {
-  /** @deprecated Internal. */
-  pullImages,
+  /** @deprecated Internal. */ pullImages,
 } from '../../resources/image.ts';
 export {
-  /** @deprecated Internal. */
-  imageName,
-  /** @deprecated Use `waitFor`. */
-  waitFor as gate,
+  /** @deprecated Internal. */ imageName,
+  /** @deprecated Use `waitFor`. */ waitFor as gate,
 } from '../../resources/index.ts';
 export {
-  /** @deprecated Internal. */
-  manifestDocuments,
+  /** @deprecated Internal. */ manifestDocuments,
 } from '../../resources/manifests/documents.ts';
 export {
-  /** @deprecated Internal. */
-  findMismatchedVersion as otherVersion,
+  /** @deprecated Internal. */ findMismatchedVersion as otherVersion,
 } from '../../resources/packages/package.ts';
 export {
-  /** @deprecated Internal. */
-  aptConflictsScript as aptRivals,
-  /** @deprecated Internal. */
-  dnfConflictsScript as dnfRivals,
-  /** @deprecated Internal. */
-  repoConflictError as rivalry,
+  /** @deprecated Internal. */ aptConflictsScript as aptRivals,
+  /** @deprecated Internal. */ dnfConflictsScript as dnfRivals,
+  /** @deprecated Internal. */ repoConflictError as rivalry,
 } from '../../resources/packages/repo-conflicts.ts';
 export {
-  /** @deprecated Internal. */
-  planned,
+  /** @deprecated Internal. */ planned,
 } from '../../resources/planned.ts';
 export {
-  /** @deprecated Internal. */
-  startedAfter,
+  /** @deprecated Internal. */ startedAfter,
 } from '../../resources/services/service-probe.ts';
 export {
-  /** @deprecated Internal. */
-  sameSysctl,
-  /** @deprecated Internal. */
-  sysctlKey,
+  /** @deprecated Internal. */ sameSysctl,
+  /** @deprecated Internal. */ sysctlKey,
 } from '../../resources/system/sysctl-values.ts';
 export {
-  /** @deprecated Internal. */
-  batchable as kindOf,
-  /** @deprecated Use `concurrentProbe`. */
-  concurrentProbe as sideBySide,
-  /** @deprecated Internal. */
-  splitOutput as answersApart,
+  /** @deprecated Internal. */ batchable as kindOf,
+  /** @deprecated Use `concurrentProbe`. */ concurrentProbe as sideBySide,
+  /** @deprecated Internal. */ splitOutput as answersApart,
 } from '../../script/batch.ts';
 export {
-  /** @deprecated Internal. */
-  type ProbeBatch as Joint,
+  /** @deprecated Internal. */ type ProbeBatch as Joint,
 } from '../../script/sh.ts';
 export {
-  /** @deprecated Use `scaledTimeout`. */
-  scaledTimeout as patiently,
+  /** @deprecated Use `scaledTimeout`. */ scaledTimeout as patiently,
 } from '../../script/timeout.ts';
 export {
-  /** @deprecated Internal. */
-  readEncrypted as readSealed,
-  /** @deprecated Internal. */
-  writeEncrypted as writeSealed,
+  /** @deprecated Internal. */ readEncrypted as readSealed,
+  /** @deprecated Internal. */ writeEncrypted as writeSealed,
 } from '../../secrets/index.ts';
 export type { Fault } from '../mend.ts';
 export {
-  /** @deprecated Internal. */
-  mountPoint,
+  /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

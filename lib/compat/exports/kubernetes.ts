@@ -1,342 +1,200 @@
 // Names that a release exported from 'konverge/kubernetes' and that have since been renamed or made internal.
 
 export {
-  /** @deprecated Internal. */
-  compareVersions as compareReleases,
-  /** @deprecated Internal. */
-  minorVersion as minorOf,
+  /** @deprecated Internal. */ compareVersions as compareReleases,
+  /** @deprecated Internal. */ minorVersion as minorOf,
 } from '../../core/version.ts';
 export {
-  /** @deprecated Internal. */
-  applyClusterManifest as applyFromOne,
-  /** @deprecated Internal. */
-  type ClusterManifest,
-  /** @deprecated Internal. */
-  parseDocuments as documentsOf,
+  /** @deprecated Internal. */ applyClusterManifest as applyFromOne,
+  /** @deprecated Internal. */ type ClusterManifest,
+  /** @deprecated Internal. */ parseDocuments as documentsOf,
 } from '../../kubernetes/cluster-manifest.ts';
 export {
-  /** @deprecated Internal. */
-  configMapEntry as configMapHas,
-  /** @deprecated Internal. */
-  mergeConfigFields as withFields,
+  /** @deprecated Internal. */ configMapEntry as configMapHas,
+  /** @deprecated Internal. */ mergeConfigFields as withFields,
 } from '../../kubernetes/component-config.ts';
 export {
-  /** @deprecated Use `ControlPlaneAccess`. */
-  type ControlPlaneAccess as Whereabouts,
-  /** @deprecated Internal. */
-  controlPlaneTarget as viaOf,
-  /** @deprecated Use `findHealthyControlPlane`. */
-  findHealthyControlPlane as healthyControlPlane,
-  /** @deprecated Internal. */
-  findInitCandidate as initCandidate,
-  /** @deprecated Internal. */
-  getHostRole as roleOf,
-  /** @deprecated Internal. */
-  healthyControlPlanes,
-  /** @deprecated Use `hostApiServer`. */
-  hostApiServer as apiOf,
-  /** @deprecated Internal. */
-  isHealthyControlPlane as isHealthy,
-  /** @deprecated Internal. */
-  listControlPlanes as controlPlanesOf,
-  /** @deprecated Internal. */
-  readKubeadmState as witnessOf,
+  /** @deprecated Use `ControlPlaneAccess`. */ type ControlPlaneAccess as Whereabouts,
+  /** @deprecated Internal. */ controlPlaneTarget as viaOf,
+  /** @deprecated Use `findHealthyControlPlane`. */ findHealthyControlPlane as healthyControlPlane,
+  /** @deprecated Internal. */ findInitCandidate as initCandidate,
+  /** @deprecated Internal. */ getHostRole as roleOf,
+  /** @deprecated Internal. */ healthyControlPlanes,
+  /** @deprecated Use `hostApiServer`. */ hostApiServer as apiOf,
+  /** @deprecated Internal. */ isHealthyControlPlane as isHealthy,
+  /** @deprecated Internal. */ listControlPlanes as controlPlanesOf,
+  /** @deprecated Internal. */ readKubeadmState as witnessOf,
 } from '../../kubernetes/control-planes.ts';
 export {
-  /** @deprecated Internal. */
-  findEtcdMember as memberOf,
-  /** @deprecated Internal. */
-  type JoinState as Witnesses,
-  /** @deprecated Internal. */
-  type JoinStep,
+  /** @deprecated Internal. */ findEtcdMember as memberOf,
+  /** @deprecated Internal. */ type JoinState as Witnesses,
+  /** @deprecated Internal. */ type JoinStep,
 } from '../../kubernetes/decide-join.ts';
 export {
-  /** @deprecated Internal. */
-  dnsSpread,
-  /** @deprecated Internal. */
-  plannedDnsSpread as dnsSpreadLater,
+  /** @deprecated Internal. */ dnsSpread,
+  /** @deprecated Internal. */ plannedDnsSpread as dnsSpreadLater,
 } from '../../kubernetes/dns-spread.ts';
 export {
-  /** @deprecated Internal. */
-  type Cordon,
-  /** @deprecated Internal. */
-  uncordonedNode as cordonReturned,
+  /** @deprecated Internal. */ type Cordon,
+  /** @deprecated Internal. */ uncordonedNode as cordonReturned,
 } from '../../kubernetes/drain/cordon.ts';
 export {
-  /** @deprecated Internal. */
-  drainPreviewProbe as drainOutlook,
+  /** @deprecated Internal. */ drainPreviewProbe as drainOutlook,
 } from '../../kubernetes/drain/drain.ts';
 export {
-  /** @deprecated Internal. */
-  type EndpointState,
-  /** @deprecated Internal. */
-  endpointStateProbe as endpointState,
-  /** @deprecated Internal. */
-  waitForEndpointOpen as endpointOpen,
-  /** @deprecated Internal. */
-  waitForEndpointReady as endpointReady,
+  /** @deprecated Internal. */ type EndpointState,
+  /** @deprecated Internal. */ endpointStateProbe as endpointState,
+  /** @deprecated Internal. */ waitForEndpointOpen as endpointOpen,
+  /** @deprecated Internal. */ waitForEndpointReady as endpointReady,
 } from '../../kubernetes/endpoint.ts';
 export {
-  /** @deprecated Internal. */
-  defineEtcdTools as etcdPrograms,
-  /** @deprecated Internal. */
-  defineExternalEtcdctl as clientEtcdctl,
-  /** @deprecated Internal. */
-  defineStackedEtcdctl as podEtcdctl,
-  /** @deprecated Internal. */
-  etcdClientOptions as etcdAccess,
-  /** @deprecated Internal. */
-  etcdctlPath,
-  /** @deprecated Internal. */
-  installEtcdTools as withEtcdPrograms,
+  /** @deprecated Internal. */ defineEtcdTools as etcdPrograms,
+  /** @deprecated Internal. */ defineExternalEtcdctl as clientEtcdctl,
+  /** @deprecated Internal. */ defineStackedEtcdctl as podEtcdctl,
+  /** @deprecated Internal. */ etcdClientOptions as etcdAccess,
+  /** @deprecated Internal. */ etcdctlPath,
+  /** @deprecated Internal. */ installEtcdTools as withEtcdPrograms,
 } from '../../kubernetes/etcd/etcdctl.ts';
 export {
-  /** @deprecated Internal. */
-  promoteEtcdMember as memberPromoted,
-  /** @deprecated Internal. */
-  removeEtcdMember as memberRemoved,
-  /** @deprecated Internal. */
-  transferLeadership as ledByAnother,
+  /** @deprecated Internal. */ promoteEtcdMember as memberPromoted,
+  /** @deprecated Internal. */ removeEtcdMember as memberRemoved,
+  /** @deprecated Internal. */ transferLeadership as ledByAnother,
 } from '../../kubernetes/etcd/member-changes.ts';
 export {
-  /** @deprecated Internal. */
-  checkMemberRemoval as removal,
-  /** @deprecated Internal. */
-  describeMember as nameOf,
-  /** @deprecated Internal. */
-  type EtcdMember,
-  /** @deprecated Internal. */
-  etcdPeerUrl as peerUrlOf,
-  /** @deprecated Internal. */
-  parseEtcdJson as parseBigJson,
-  /** @deprecated Internal. */
-  parseMembers,
-  /** @deprecated Internal. */
-  quorumSize as quorumOf,
-  /** @deprecated Internal. */
-  type RemovalCheck as RemovalSum,
+  /** @deprecated Internal. */ checkMemberRemoval as removal,
+  /** @deprecated Internal. */ describeMember as nameOf,
+  /** @deprecated Internal. */ type EtcdMember,
+  /** @deprecated Internal. */ etcdPeerUrl as peerUrlOf,
+  /** @deprecated Internal. */ parseEtcdJson as parseBigJson,
+  /** @deprecated Internal. */ parseMembers,
+  /** @deprecated Internal. */ quorumSize as quorumOf,
+  /** @deprecated Internal. */ type RemovalCheck as RemovalSum,
 } from '../../kubernetes/etcd/members.ts';
 export {
-  /** @deprecated Internal. */
-  type EtcdState as EtcdView,
-  /** @deprecated Internal. */
-  etcdStateProbe as etcdView,
-  /** @deprecated Internal. */
-  findEtcdProblems as etcdFindings,
-  /** @deprecated Internal. */
-  findLeader as leaderOf,
-  /** @deprecated Internal. */
-  type MemberStatus,
-  /** @deprecated Internal. */
-  raftLag as lagOf,
+  /** @deprecated Internal. */ type EtcdState as EtcdView,
+  /** @deprecated Internal. */ etcdStateProbe as etcdView,
+  /** @deprecated Internal. */ findEtcdProblems as etcdFindings,
+  /** @deprecated Internal. */ findLeader as leaderOf,
+  /** @deprecated Internal. */ type MemberStatus,
+  /** @deprecated Internal. */ raftLag as lagOf,
 } from '../../kubernetes/etcd/state.ts';
 export {
-  /** @deprecated Internal. */
-  buildInitConfig as initConfig,
-  /** @deprecated Internal. */
-  buildJoinConfig as joinConfig,
-  /** @deprecated Internal. */
-  caCertHash,
-  /** @deprecated Internal. */
-  type Machine,
-  /** @deprecated Internal. */
-  validateKubeadmConfig as validated,
+  /** @deprecated Internal. */ buildInitConfig as initConfig,
+  /** @deprecated Internal. */ buildJoinConfig as joinConfig,
+  /** @deprecated Internal. */ caCertHash,
+  /** @deprecated Internal. */ type Machine,
+  /** @deprecated Internal. */ validateKubeadmConfig as validated,
 } from '../../kubernetes/kubeadm/config.ts';
 export {
-  /** @deprecated Internal. */
-  resetHost,
-  /** @deprecated Internal. */
-  resetPrecondition as resettable,
+  /** @deprecated Internal. */ resetHost,
+  /** @deprecated Internal. */ resetPrecondition as resettable,
 } from '../../kubernetes/kubeadm/reset.ts';
 export {
-  /** @deprecated Internal. */
-  type ClusterSettings,
-  /** @deprecated Internal. */
-  clusterShape,
-  /** @deprecated Internal. */
-  type ExternalEtcd,
-  /** @deprecated Internal. */
-  etcdTopology as topologyOf,
-  /** @deprecated Internal. */
-  externalEtcdSchema,
-  /** @deprecated Internal. */
-  formatEndpoint as endpointOf,
-  /** @deprecated Internal. */
-  kubeadmSettings,
-  /** @deprecated Internal. */
-  stackedEtcdDataDir as memberDataOf,
-  /** @deprecated Internal. */
-  type Taint,
-  /** @deprecated Internal. */
-  type Topology,
+  /** @deprecated Internal. */ type ClusterSettings,
+  /** @deprecated Internal. */ clusterShape,
+  /** @deprecated Internal. */ type ExternalEtcd,
+  /** @deprecated Internal. */ etcdTopology as topologyOf,
+  /** @deprecated Internal. */ externalEtcdSchema,
+  /** @deprecated Internal. */ formatEndpoint as endpointOf,
+  /** @deprecated Internal. */ kubeadmSettings,
+  /** @deprecated Internal. */ stackedEtcdDataDir as memberDataOf,
+  /** @deprecated Internal. */ type Taint,
+  /** @deprecated Internal. */ type Topology,
 } from '../../kubernetes/kubeadm/settings.ts';
 export {
-  /** @deprecated Internal. */
-  classifyKubeadmFiles as fileState,
-  /** @deprecated Internal. */
-  type HostRole,
-  /** @deprecated Internal. */
-  hasOnlyCaFiles as onlyAuthority,
-  /** @deprecated Internal. */
-  type KubeadmState as HostWitness,
-  /** @deprecated Internal. */
-  kubeadmStateProbe as hostWitness,
+  /** @deprecated Internal. */ classifyKubeadmFiles as fileState,
+  /** @deprecated Internal. */ type HostRole,
+  /** @deprecated Internal. */ hasOnlyCaFiles as onlyAuthority,
+  /** @deprecated Internal. */ type KubeadmState as HostWitness,
+  /** @deprecated Internal. */ kubeadmStateProbe as hostWitness,
 } from '../../kubernetes/kubeadm-state.ts';
 export {
-  /** @deprecated Internal. */
-  checkKubeletHealth as kubeletWell,
-  /** @deprecated Internal. */
-  defineCurlAsKubelet as definePeek,
+  /** @deprecated Internal. */ checkKubeletHealth as kubeletWell,
+  /** @deprecated Internal. */ defineCurlAsKubelet as definePeek,
 } from '../../kubernetes/kubectl.ts';
 export {
-  /** @deprecated Internal. */
-  jsonpathRows as rowsOf,
-  /** @deprecated Internal. */
-  readRows,
-  /** @deprecated Internal. */
-  withSharedListing as sharing,
+  /** @deprecated Internal. */ jsonpathRows as rowsOf,
+  /** @deprecated Internal. */ readRows,
+  /** @deprecated Internal. */ withSharedListing as sharing,
 } from '../../kubernetes/listing.ts';
 export {
-  /** @deprecated Internal. */
-  type ClusterMembership as ClusterWitness,
-  /** @deprecated Internal. */
-  membershipProbe as clusterWitness,
+  /** @deprecated Internal. */ type ClusterMembership as ClusterWitness,
+  /** @deprecated Internal. */ membershipProbe as clusterWitness,
 } from '../../kubernetes/membership.ts';
 export {
-  /** @deprecated Internal. */
-  deleteNode as nodeForgotten,
-  /** @deprecated Internal. */
-  kubeletHeartbeatProbe as kubeletReports,
-  /** @deprecated Internal. */
-  type NodeSummary as NodeView,
-  /** @deprecated Internal. */
-  nodeRows,
-  /** @deprecated Internal. */
-  nodesTemplate,
-  /** @deprecated Internal. */
-  nodeTemplate,
-  /** @deprecated Internal. */
-  parseNode,
+  /** @deprecated Internal. */ deleteNode as nodeForgotten,
+  /** @deprecated Internal. */ kubeletHeartbeatProbe as kubeletReports,
+  /** @deprecated Internal. */ type NodeSummary as NodeView,
+  /** @deprecated Internal. */ nodeRows,
+  /** @deprecated Internal. */ nodesTemplate,
+  /** @deprecated Internal. */ nodeTemplate,
+  /** @deprecated Internal. */ parseNode,
 } from '../../kubernetes/nodes.ts';
 export {
-  /** @deprecated Internal. */
-  bootstrapConf,
-  /** @deprecated Internal. */
-  caFile,
-  /** @deprecated Internal. */
-  controlPlaneManifests,
-  /** @deprecated Internal. */
-  criSocket,
-  /** @deprecated Internal. */
-  defaultEtcdDataDir as etcdData,
-  /** @deprecated Internal. */
-  etcdManifest,
-  /** @deprecated Internal. */
-  initMarker as initMark,
-  /** @deprecated Internal. */
-  kubeletClientFile,
-  /** @deprecated Internal. */
-  kubeletConf,
-  /** @deprecated Internal. */
-  kubeletConfig,
-  /** @deprecated Internal. */
-  markerDir as ownFolder,
-  /** @deprecated Internal. */
-  upgradeMarker as upgradeMark,
+  /** @deprecated Internal. */ bootstrapConf,
+  /** @deprecated Internal. */ caFile,
+  /** @deprecated Internal. */ controlPlaneManifests,
+  /** @deprecated Internal. */ criSocket,
+  /** @deprecated Internal. */ defaultEtcdDataDir as etcdData,
+  /** @deprecated Internal. */ etcdManifest,
+  /** @deprecated Internal. */ initMarker as initMark,
+  /** @deprecated Internal. */ kubeletClientFile,
+  /** @deprecated Internal. */ kubeletConf,
+  /** @deprecated Internal. */ kubeletConfig,
+  /** @deprecated Internal. */ markerDir as ownFolder,
+  /** @deprecated Internal. */ upgradeMarker as upgradeMark,
 } from '../../kubernetes/paths.ts';
 export {
-  /** @deprecated Internal. */
-  definePort as port,
-  /** @deprecated Internal. */
-  includesTcpPort as isPort,
-  /** @deprecated Internal. */
-  type NodeRoles as Duties,
-  /** @deprecated Internal. */
-  type Port,
-  /** @deprecated Internal. */
-  portSchema,
-  /** @deprecated Internal. */
-  requiredPorts as portsOf,
+  /** @deprecated Internal. */ definePort as port,
+  /** @deprecated Internal. */ includesTcpPort as isPort,
+  /** @deprecated Internal. */ type NodeRoles as Duties,
+  /** @deprecated Internal. */ type Port,
+  /** @deprecated Internal. */ portSchema,
+  /** @deprecated Internal. */ requiredPorts as portsOf,
 } from '../../kubernetes/ports.ts';
 export {
-  /** @deprecated Internal. */
-  awaitBoth as both,
-  /** @deprecated Internal. */
-  type HostQueryResult as Answer,
-  /** @deprecated Internal. */
-  ifReachable,
-  /** @deprecated Internal. */
-  listOtherHosts as othersOf,
-  /** @deprecated Internal. */
-  queryHosts as askHosts,
-  /** @deprecated Internal. */
-  tryConnect as reachOf,
+  /** @deprecated Internal. */ awaitBoth as both,
+  /** @deprecated Internal. */ type HostQueryResult as Answer,
+  /** @deprecated Internal. */ ifReachable,
+  /** @deprecated Internal. */ listOtherHosts as othersOf,
+  /** @deprecated Internal. */ queryHosts as askHosts,
+  /** @deprecated Internal. */ tryConnect as reachOf,
 } from '../../kubernetes/query-hosts.ts';
 export {
-  /** @deprecated Internal. */
-  controlPlaneComponents as controlPlaneParts,
-  /** @deprecated Internal. */
-  printCrashLogs as lastWords,
-  /** @deprecated Internal. */
-  printStaticPodPid as processOf,
-  /** @deprecated Internal. */
-  replaceStaticPod as replaced,
-  /** @deprecated Internal. */
-  type StaticPod,
-  /** @deprecated Internal. */
-  staticPodManifestPath as manifestOf,
+  /** @deprecated Internal. */ controlPlaneComponents as controlPlaneParts,
+  /** @deprecated Internal. */ printCrashLogs as lastWords,
+  /** @deprecated Internal. */ printStaticPodPid as processOf,
+  /** @deprecated Internal. */ replaceStaticPod as replaced,
+  /** @deprecated Internal. */ type StaticPod,
+  /** @deprecated Internal. */ staticPodManifestPath as manifestOf,
 } from '../../kubernetes/static-pod.ts';
 export {
-  /** @deprecated Internal. */
-  type ClusterVersions as RunningCluster,
-  /** @deprecated Internal. */
-  type ControlPlanePod as Component,
-  /** @deprecated Internal. */
-  clusterVersionsProbe as runningCluster,
-  /** @deprecated Internal. */
-  configuredVersion as recordedVersion,
-  /** @deprecated Internal. */
-  decideUpgradeStep as upgradeStep,
-  /** @deprecated Internal. */
-  needsAddonUpgrade as addonsLag,
-  /** @deprecated Internal. */
-  parseImageVersion as imageVersion,
-  /** @deprecated Internal. */
-  type UpgradeStep,
+  /** @deprecated Internal. */ type ClusterVersions as RunningCluster,
+  /** @deprecated Internal. */ type ControlPlanePod as Component,
+  /** @deprecated Internal. */ clusterVersionsProbe as runningCluster,
+  /** @deprecated Internal. */ configuredVersion as recordedVersion,
+  /** @deprecated Internal. */ decideUpgradeStep as upgradeStep,
+  /** @deprecated Internal. */ needsAddonUpgrade as addonsLag,
+  /** @deprecated Internal. */ parseImageVersion as imageVersion,
+  /** @deprecated Internal. */ type UpgradeStep,
 } from '../../kubernetes/upgrade/versions.ts';
 export {
-  /** @deprecated Internal. */
-  waitForApiServer as apiReady,
-  /** @deprecated Use `waitForCrds`. */
-  waitForCrds as definitionsServed,
-  /** @deprecated Internal. */
-  waitForEtcdMember as etcdSettled,
-  /** @deprecated Internal. */
-  waitForNodeNotReady as nodeNotReady,
-  /** @deprecated Internal. */
-  waitForNodeRegistered as nodeRegistered,
-  /** @deprecated Use `waitForNodesReady`. */
-  waitForNodesReady as nodesReady,
-  /** @deprecated Use `waitForRollout`. */
-  waitForRollout as rolledOut,
+  /** @deprecated Internal. */ waitForApiServer as apiReady,
+  /** @deprecated Use `waitForCrds`. */ waitForCrds as definitionsServed,
+  /** @deprecated Internal. */ waitForEtcdMember as etcdSettled,
+  /** @deprecated Internal. */ waitForNodeNotReady as nodeNotReady,
+  /** @deprecated Internal. */ waitForNodeRegistered as nodeRegistered,
+  /** @deprecated Use `waitForNodesReady`. */ waitForNodesReady as nodesReady,
+  /** @deprecated Use `waitForRollout`. */ waitForRollout as rolledOut,
 } from '../../kubernetes/waits.ts';
 export {
-  /** @deprecated Internal. */
-  atLeast,
-  /** @deprecated Internal. */
-  type Decision,
-  /** @deprecated Internal. */
-  type DrainOptions,
-  /** @deprecated Internal. */
-  decide,
-  /** @deprecated Internal. */
-  drainable,
-  /** @deprecated Internal. */
-  drained,
-  /** @deprecated Internal. */
-  type Hindrance,
-  /** @deprecated Internal. */
-  onlyIn,
-  /** @deprecated Internal. */
-  skewHindrances,
+  /** @deprecated Internal. */ atLeast,
+  /** @deprecated Internal. */ type Decision,
+  /** @deprecated Internal. */ type DrainOptions,
+  /** @deprecated Internal. */ decide,
+  /** @deprecated Internal. */ drainable,
+  /** @deprecated Internal. */ drained,
+  /** @deprecated Internal. */ type Hindrance,
+  /** @deprecated Internal. */ onlyIn,
+  /** @deprecated Internal. */ skewHindrances,
 } from '../kubernetes.ts';

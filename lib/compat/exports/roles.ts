@@ -19,8 +19,6 @@ export const bundleWhole = defineRole({
 });
 
 export {
-  /** @deprecated Use `bundleVerifyVars`. */
-  bundleVerifyVars as bundleWholeVars,
-  /** @deprecated Use `proxyAndCaVars`. */
-  proxyAndCaVars as wayOutVars,
+  /** @deprecated Use `bundleVerifyVars`. */ bundleVerifyVars as bundleWholeVars,
+  /** @deprecated Use `proxyAndCaVars`. */ proxyAndCaVars as wayOutVars,
 };

@@ -6,38 +6,236 @@ import { site } from '../../../playbooks/site.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { inventories } from '../inventories.ts';
 
-/** `role · hosts`, then what it is told there, a line each: what site.ts makes of the vars of an inventory. */
-async function told(name: string): Promise<readonly string[]> {
-  const loaded = await loadFixture(inventories[name]);
-  // By role, in whichever play a host gets it.
-  const roles = new Map<string, Map<string, string[]>>();
-  for (const play of site.build(createCluster(loaded, ['etcd']))) {
-    for (const step of play.steps) {
-      const alike = roles.get(step.role) ?? new Map<string, string[]>();
-      roles.set(step.role, alike);
-      for (const host of play.hosts.filter((each) => step.isFor(each))) {
-        const text = JSON.stringify(step.prepare(host, loaded.hosts).vars, (_, value) =>
-          isSecret(value) ? '***' : value,
-        );
-        alike.set(text, [...(alike.get(text) ?? []), host.name]);
-      }
-    }
-  }
-  return [...roles].flatMap(([role, alike]) =>
-    [...alike].flatMap(([text, hosts]) => {
-      const body = stringify(JSON.parse(text), { lineWidth: 0 }).trimEnd().split('\n');
-      return body.map((line) => `${role} · ${hosts.join(' ')} · ${line}`);
-    }),
-  );
+/** The vars of each role that site runs on a host. */
+type RoleVars = Record<string, unknown>;
+
+async function collectRoleVars(inventory: string, hostName: string): Promise<RoleVars> {
+  const loaded = await loadFixture(inventories[inventory]);
+  const entries = site
+    .build(createCluster(loaded, ['etcd']))
+    .flatMap(({ hosts, steps }) =>
+      steps.flatMap((step) =>
+        hosts
+          .filter((host) => host.name === hostName && step.isFor(host))
+          .map((host) => [step.role, step.prepare(host, loaded.hosts).vars]),
+      ),
+    );
+  return JSON.parse(JSON.stringify(Object.fromEntries(entries), (_, value) => (isSecret(value) ? '***' : value)));
 }
 
-test('what each role is told of the ordinary cluster', async () => {
-  expect((await told('stacked')).join('\n')).toMatchSnapshot();
+const isMap = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+const formatValue = (value: unknown): string => stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trim();
+
+/** Lists the differences between two values as `PATH: NEW VALUE`. For `ports`, it lists only the changed items. */
+function diff(before: unknown, after: unknown, path: readonly string[] = []): string[] {
+  if (JSON.stringify(before) === JSON.stringify(after)) return [];
+  if (isMap(before) && isMap(after)) {
+    return Object.keys({ ...before, ...after }).flatMap((key) => diff(before[key], after[key], [...path, key]));
+  }
+  const name = path.join('.');
+  if (Array.isArray(before) && Array.isArray(after) && name === 'ports') {
+    const [old, current] = [before.map(formatValue), after.map(formatValue)];
+    const removed = before.filter((port) => !current.includes(formatValue(port))).map(({ what }) => `-${what}`);
+    return [
+      `ports: ${[...removed, ...current.filter((port) => !old.includes(port)).map((port) => `+${port}`)].join(' ')}`,
+    ];
+  }
+  return [`${name}: ${after === undefined ? 'unset' : formatValue(after)}`];
+}
+
+/** Describes how a host's role vars differ from those of mn01 or wn01 in the standard cluster. Equal changes are grouped. */
+async function compare(
+  inventory: string,
+  host: string,
+  baseline = host === 'wn01' && inventory !== 'stacked' ? 'wn01' : 'mn01',
+): Promise<string> {
+  const [before, after] = [await collectRoleVars('stacked', baseline), await collectRoleVars(inventory, host)];
+  const rolesByChange = new Map<string, string[]>();
+  for (const role of Object.keys({ ...before, ...after })) {
+    const changes = role in after ? diff(before[role] ?? {}, after[role]) : ['not run'];
+    for (const change of changes) rolesByChange.set(change, [...(rolesByChange.get(change) ?? []), role]);
+  }
+  const changesByRoles = new Map<string, string>();
+  for (const [change, roles] of rolesByChange)
+    changesByRoles.set(roles.join(', '), `${changesByRoles.get(roles.join(', ')) ?? ''}\n  ${change}`);
+  return [...changesByRoles].map(([roles, changes]) => roles + changes).join('\n');
+}
+
+test('the role vars of a control-plane node in the standard cluster', async () => {
+  const lines = Object.entries(await collectRoleVars('stacked', 'mn01')).map(([role, vars]) =>
+    [
+      `${role}:`,
+      ...Object.entries(isMap(vars) ? vars : {}).map(([key, value]) => `  ${key}: ${formatValue(value)}`),
+    ].join('\n'),
+  );
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('standard-cluster.snap');
 });
 
-test.each(Object.keys(inventories).slice(1))('what is told otherwise with %s', async (name) => {
-  const [usual, now] = [await told('stacked'), await told(name)];
-  const more = now.filter((line) => !usual.includes(line)).map((line) => `+ ${line}`);
-  const less = usual.filter((line) => !now.includes(line)).map((line) => `- ${line}`);
-  expect([...less, ...more].join('\n')).toMatchSnapshot();
+test.each(['mn02', 'mn03'])('%s gets the same vars as mn01', async (host) => {
+  expect(await compare('stacked', host)).toBe('');
+});
+
+test('a worker gets no control-plane roles or ports', async () => {
+  expect(await compare('stacked', 'wn01')).toMatchInlineSnapshot(`
+    "preflight
+      controlPlane: false
+    preflight, firewalld
+      ports: -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp -2379/tcp -2380/tcp -2381/tcp
+    haproxy, keepalived, kubeadm-init, kube-proxy-config, calico, control-plane-config, kubeconfig, backup-schedule, network-ready
+      not run"
+  `);
+  expect(await compare('stacked', 'wn02', 'wn01')).toBe('');
+});
+
+test('an external etcd adds the etcd client and moves the etcd ports off the control-plane nodes', async () => {
+  expect(await compare('external etcd', 'mn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -2379/tcp -2380/tcp -2381/tcp
+    kube-images, kubeadm-init, kubeadm-join, control-plane-config
+      etcd.dataDir: /data/etcd
+      etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+    backup-schedule, verify
+      externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+    etcd-client
+      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
+      etcdGroup: etcd
+      caFile: /etc/kubernetes/etcd-client/ca.crt
+      certFile: /etc/kubernetes/etcd-client/client.crt
+      keyFile: /etc/kubernetes/etcd-client/client.key
+      certificateDays: 365
+      renewBelow: 90"
+  `);
+  expect(await compare('external etcd', 'wn01')).toMatchInlineSnapshot(`
+    "kube-images, kubeadm-join
+      etcd.dataDir: /data/etcd
+      etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+    verify
+      externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }"
+  `);
+});
+
+test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
+  expect(await compare('external etcd', 'e1')).toMatchInlineSnapshot(`
+    "preflight
+      controlPlane: false
+      node: false
+    preflight, firewalld
+      ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
+    sysctl
+      modules: []
+      settings.net.bridge.bridge-nf-call-iptables: unset
+    runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, calico, kubeadm-join, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
+      not run
+    etcd
+      dataDir: /data/etcd
+      heartbeatInterval: 100
+      electionTimeout: 1000
+      quota: 2048
+      snapshotCount: 10000
+      extraArgs: {}
+      certificateDays: 365
+      assumeNoCluster: []
+      version: 3.5.33
+      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
+      etcdGroup: etcd
+      token: kubernetes
+      renewBelow: 90"
+  `);
+});
+
+test('a single control-plane node is the only backend, and a manifest file replaces Calico', async () => {
+  expect(await compare('one control plane', 'mn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }
+    haproxy
+      backends: [ { name: mn01, address: 192.168.10.11, port: 6443 } ]
+    keepalived
+      members: [ { name: mn01, address: 192.168.10.11, priority: 100 } ]
+    calico
+      not run
+    network-ready
+      workloads: []
+      timeout: 60
+    network-manifest
+      text: "apiVersion: v1
+
+    kind: Namespace
+
+    metadata: { name: flannel }\\n"
+      controlPlaneGroup: controlPlane
+      apiPort: 6443"
+  `);
+  expect(await compare('one control plane', 'wn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }"
+  `);
+});
+
+test('an endpoint name and custom mirrors reach every role that uses them', async () => {
+  expect(await compare('endpoint name and custom mirrors', 'mn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+    hostname
+      endpoint: { name: k8s-api.test, vip: 192.168.10.240 }
+    package-repos
+      rocky: http://m.test/rocky
+      debian: http://m.test/debian
+      debianSecurity: http://m.test/security
+    runc
+      source.amd64.urls: [ http://m.test/github/opencontainers/runc/releases/download/v1.1.12/runc.amd64 ]
+      source.arm64.urls: [ http://m.test/github/opencontainers/runc/releases/download/v1.1.12/runc.arm64 ]
+    containerd
+      source.amd64.urls: [ http://m.test/github/containerd/containerd/releases/download/v1.6.33/containerd-1.6.33-linux-amd64.tar.gz ]
+      source.arm64.urls: [ http://m.test/github/containerd/containerd/releases/download/v1.6.33/containerd-1.6.33-linux-arm64.tar.gz ]
+      sandboxImage: m.test:5000/k8s/pause:3.9
+    crictl
+      source.amd64.urls: [ http://m.test/github/kubernetes-sigs/cri-tools/releases/download/v1.29.0/crictl-v1.29.0-linux-amd64.tar.gz ]
+      source.arm64.urls: [ http://m.test/github/kubernetes-sigs/cri-tools/releases/download/v1.29.0/crictl-v1.29.0-linux-arm64.tar.gz ]
+    nerdctl
+      source.amd64.urls: [ http://m.test/github/containerd/nerdctl/releases/download/v1.7.7/nerdctl-1.7.7-linux-amd64.tar.gz ]
+      source.arm64.urls: [ http://m.test/github/containerd/nerdctl/releases/download/v1.7.7/nerdctl-1.7.7-linux-arm64.tar.gz ]
+    kube-packages
+      deb.uri: http://m.test/k8s/v1.29/deb/
+      deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
+      rpm.baseurl: http://m.test/k8s/v1.29/rpm/
+      rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
+    cni-plugins
+      source.amd64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-amd64-v1.4.0.tgz ]
+      source.arm64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-arm64-v1.4.0.tgz ]
+    kube-images, kubeadm-init, kubeadm-join, control-plane-config, verify
+      endpoint: k8s-api.test
+    kube-images, kubeadm-init, kubeadm-join, control-plane-config
+      imageRepository: m.test:5000/k8s
+      taints: []
+    calico
+      not run
+    network-ready
+      workloads: []
+    network-manifest
+      source: { urls: [ http://m.test/cilium.yaml ], sha256: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa }
+      controlPlaneGroup: controlPlane
+      apiPort: 6443"
+  `);
+});
+
+test('network.plugin: none removes the network roles and ports', async () => {
+  expect(await compare('no Calico', 'mn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+    firewalld
+      mode: rules
+    calico, network-ready
+      not run
+    verify
+      network: false"
+  `);
+  expect(await compare('no Calico', 'wn01')).toMatchInlineSnapshot(`
+    "preflight, firewalld
+      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+    firewalld
+      mode: rules
+    verify
+      network: false"
+  `);
 });

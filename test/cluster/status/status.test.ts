@@ -6,7 +6,7 @@ test('a healthy cluster has no findings, as text and as metrics', async () => {
   const status = await statusWith();
   expect({ findings: status.findings, exitCode: status.exitCode }).toEqual({ findings: [], exitCode: 0 });
   expect(formatStatus(status, (_, text) => text)).toMatchInlineSnapshot(`
-    "kubernetes: all is well
+    "kubernetes: healthy
 
     host   node  kubelet  API server            etcd  endpoint  clock  certificates
     mn01  Ready   1.29.6      1.29.6  member 9.5 MiB     12 ms  <1 ms      300 days
@@ -20,55 +20,55 @@ test('a healthy cluster has no findings, as text and as metrics', async () => {
     backup  2026-12-18T12:00:01.000Z, 1.0 MiB, /b/kubernetes-x.tgz"
   `);
   expect(formatMetrics(status)).toMatchInlineSnapshot(`
-    "# HELP konverge_exit_code exit code of npx konverge status: 0 is healthy
+    "# HELP konverge_exit_code Exit code of konverge status; 0 means healthy.
     # TYPE konverge_exit_code gauge
     konverge_exit_code 0
-    # HELP konverge_timestamp_seconds when it was looked
+    # HELP konverge_timestamp_seconds Unix time of the status check.
     # TYPE konverge_timestamp_seconds gauge
     konverge_timestamp_seconds 1797681600
-    # HELP konverge_findings what is worth saying
+    # HELP konverge_findings Number of findings by severity.
     # TYPE konverge_findings gauge
     konverge_findings{severity="error"} 0
     konverge_findings{severity="warning"} 0
-    # HELP konverge_host_reached 1 = it answered
+    # HELP konverge_host_reached Whether the host was reachable.
     # TYPE konverge_host_reached gauge
     konverge_host_reached{host="mn01"} 1
     konverge_host_reached{host="mn02"} 1
     konverge_host_reached{host="mn03"} 1
     konverge_host_reached{host="wn01"} 1
     konverge_host_reached{host="wn02"} 1
-    # HELP konverge_node_ready 1 = Ready
+    # HELP konverge_node_ready Whether the Node is Ready.
     # TYPE konverge_node_ready gauge
     konverge_node_ready{host="mn01"} 1
     konverge_node_ready{host="mn02"} 1
     konverge_node_ready{host="mn03"} 1
     konverge_node_ready{host="wn01"} 1
     konverge_node_ready{host="wn02"} 1
-    # HELP konverge_api_ready 1 = the API server of the host is ready
+    # HELP konverge_api_ready Whether the API server on the host is ready.
     # TYPE konverge_api_ready gauge
     konverge_api_ready{host="mn01"} 1
     konverge_api_ready{host="mn02"} 1
     konverge_api_ready{host="mn03"} 1
-    # HELP konverge_certificate_days until the first certificate of the host expires
+    # HELP konverge_certificate_days Days until the first certificate on the host expires.
     # TYPE konverge_certificate_days gauge
     konverge_certificate_days{host="mn01"} 300
     konverge_certificate_days{host="mn02"} 300
     konverge_certificate_days{host="mn03"} 300
     konverge_certificate_days{host="wn01"} 300
     konverge_certificate_days{host="wn02"} 300
-    # HELP konverge_clock_offset_seconds how far the clock is off
+    # HELP konverge_clock_offset_seconds Absolute clock offset of the host.
     # TYPE konverge_clock_offset_seconds gauge
     konverge_clock_offset_seconds{host="mn01"} 0.0002
     konverge_clock_offset_seconds{host="mn02"} 0.0002
     konverge_clock_offset_seconds{host="mn03"} 0.0002
     konverge_clock_offset_seconds{host="wn01"} 0.0002
     konverge_clock_offset_seconds{host="wn02"} 0.0002
-    # HELP konverge_etcd_healthy 1 = the member is healthy
+    # HELP konverge_etcd_healthy Whether the etcd member is healthy.
     # TYPE konverge_etcd_healthy gauge
     konverge_etcd_healthy{member="mn01"} 1
     konverge_etcd_healthy{member="mn02"} 1
     konverge_etcd_healthy{member="mn03"} 1
-    # HELP konverge_backup_timestamp_seconds when the newest backup was made
+    # HELP konverge_backup_timestamp_seconds Unix time of the newest backup.
     # TYPE konverge_backup_timestamp_seconds gauge
     konverge_backup_timestamp_seconds 1797595201
     "

@@ -15,26 +15,26 @@ export const etcdCases: readonly InvalidCase[] = [
   [
     'an external etcd without hosts',
     replaceVars('versions:', '  etcd: external\nversions:'),
-    'group_vars/all.yaml:7:3  cluster.etcd: external, but there is no host in the group etcd',
-    'fix: name 1, 3 or 5 hosts there, control planes or others; or take stacked',
+    'group_vars/all.yaml:7:3  cluster.etcd: is external, but the group etcd is empty',
+    'fix: add 1, 3 or 5 hosts to the group etcd',
   ],
   [
     'an even number of etcd hosts',
     withExternalEtcd(['store01', 'store02']),
-    'hosts.ts  2 hosts in etcd survive no more losses than 1',
-    'fix: take 1 or 3',
+    'hosts.ts  2 etcd members tolerate no more failures than 1',
+    'fix: use 1 or 3',
   ],
   [
     'dedicated etcd hosts with a stacked etcd',
     { hosts: { ...fiveHosts, store01: { address: '192.168.10.51' } }, groups: { ...groups, etcd: ['store01'] } },
-    'hosts.ts  is in etcd and in no other group, but cluster.etcd is stacked: nothing would run on it (store01)',
-    'fix: for an etcd on hosts of its own: cluster.etcd: external; else take the host out',
+    'hosts.ts  is only in the group etcd, but cluster.etcd is stacked, so nothing would run on it (store01)',
+    'fix: set cluster.etcd: external to run etcd on separate hosts',
   ],
   [
     'stacked etcd flags with an external etcd',
     withExternalEtcd(['store01'], "kubeadm: { etcdExtraArgs: { snapshot-count: '5000' } }\n"),
-    'group_vars/all.yaml:22:12  kubeadm.etcdExtraArgs: these are of a stacked etcd, and this one is external',
-    'fix: write them under etcd.extraArgs',
+    'group_vars/all.yaml:22:12  kubeadm.etcdExtraArgs: applies only to a stacked etcd, but cluster.etcd is external',
+    'fix: move the flags to etcd.extraArgs',
   ],
   [
     'an etcd version without a checksum',
@@ -44,7 +44,7 @@ export const etcdCases: readonly InvalidCase[] = [
   [
     'an etcd flag value that systemd would split',
     withExternalEtcd(['store01'], 'etcd: { extraArgs: { log-level: "info debug" } }\n'),
-    "group_vars/all.yaml:22:22  etcd.extraArgs.log-level: 'info debug': holds more than letters, digits and ./:,@=+-_",
+    "group_vars/all.yaml:22:22  etcd.extraArgs.log-level: 'info debug': may contain only letters, digits and ./:,@=+-_",
   ],
   [
     'an election timeout too short for the heartbeat',

@@ -18,7 +18,7 @@ test.each([
   ['/dev/shm/etcd', '/dev/shm/etcd is a system directory'],
   ['/mnt', '/mnt is a system directory'],
   ['/opt', '/opt is a system directory'],
-  ['/', "'/' is no"],
+  ['/', "'/' is not a"],
   ['/home/alice', '/home/alice belongs to a user'],
   ['/var/lib/kubelet', '/var/lib/kubelet belongs to a user or another program'],
   ['/var/lib/containerd/etcd', '/var/lib/containerd/etcd belongs to a user or another program'],

@@ -45,15 +45,16 @@ const problem = / {2}group_vars\/all\.yaml:\d+:\d+ {2}(\S[^:\n]*): .+\n {6}fix: 
 
 /** Extracts the values that a fix proposes. */
 function proposed(fix: string): readonly unknown[] {
-  const [, low, high] = /^write a whole number from (-?\d+) to (-?\d+)/.exec(fix) ?? [];
-  const [, limit] = /^write a whole number of (-?\d+) or (?:more|less)/.exec(fix) ?? [];
-  const [, example] = /^write text such as '?([^\s']+)/.exec(fix) ?? [];
+  const [, low, high] = /^set it to an integer from (-?\d+) to (-?\d+)/.exec(fix) ?? [];
+  const [, limit] = /^set it to an integer (?:of )?(?:at least |at most |[≥≤] )?(-?\d+)/.exec(fix) ?? [];
+  const [, example] = /^set it to a string such as '?([^\s']+)/.exec(fix) ?? [];
   const numbers = [low, high, limit].flatMap((text) => (text === undefined ? [] : [Number(text)]));
   return example === undefined ? numbers : [...numbers, example];
 }
 
 test.each(invalidValues)('%j is refused with a position and a fix that proposes valid values', async (value) => {
   const refused = new Set<string>();
+  let proposals = 0;
   // A path and its ancestor cannot be set together, so test one depth at a time.
   for (const depth of new Set(allPaths.map(({ length }) => length))) {
     const paths = allPaths.filter(({ length }) => length === depth);
@@ -63,9 +64,11 @@ test.each(invalidValues)('%j is refused with a position and a fix that proposes 
       const path = paths.find((candidate) => candidate.join('.') === name);
       if (path === undefined) continue;
       refused.add(name);
+      proposals += proposed(fix).length;
       const invalid = proposed(fix).filter((proposal) => !isValidAt(clusterVars, path, proposal));
       expect({ name, fix, invalid }).toEqual({ name, fix, invalid: [] });
     }
   }
+  expect(proposals).toBeGreaterThan(0);
   expect(refused.size).toBeGreaterThan(allPaths.length / 2);
 });

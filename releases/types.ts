@@ -21,10 +21,7 @@ export interface Minor {
   readonly set: ReleaseSet;
   /** The oldest supported patch release of each containerd minor version, from containerd's RELEASES.md. */
   readonly containerd: readonly string[];
-  /**
-   * The oldest external etcd that kubeadm accepts (MinExternalEtcdVersion), by the first Kubernetes release that
-   * requires it.
-   */
+  /** The oldest external etcd that kubeadm accepts (MinExternalEtcdVersion), by the first Kubernetes release that requires it. */
   readonly etcd: Readonly<Record<string, string>>;
 }
 

@@ -43,10 +43,7 @@ export const namedMirrors: Readonly<Record<'upstream' | 'aliyun', Mirror>> = {
   },
 };
 
-/**
- * Returns the layout of a bundle. Images keep their upstream names, because containerd uses the bundle as a registry
- * mirror.
- */
+/** Returns the layout of a bundle. Images keep their upstream names, because containerd uses the bundle as a registry mirror. */
 const bundleMirror = (address: string): Mirror => ({
   ...upstream,
   kubernetesPackages: `${address}/kubernetes`,

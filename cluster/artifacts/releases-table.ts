@@ -13,13 +13,6 @@ export function releasesTable(today: Date): string {
     ]);
   const table = [['kubernetes', 'supported until', ...columns], ...rows];
   const widths = table[0]?.map((_, i) => Math.max(...table.map((row) => row[i]?.length ?? 0))) ?? [];
-  return table
-    .map(
-      (row) =>
-        `${row
-          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-          .join('  ')
-          .trimEnd()}\n`,
-    )
-    .join('');
+  const formatRow = (row: readonly string[]): string => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ');
+  return table.map((row) => `${formatRow(row).trimEnd()}\n`).join('');
 }

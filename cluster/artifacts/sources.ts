@@ -154,10 +154,7 @@ export function packageRepositories(
   };
 }
 
-/**
- * Returns containerd's sandbox image. Both images are pulled if it differs from kubeadm's. @throws BadInput if the tag
- * is unknown
- */
+/** Returns containerd's sandbox image. Both images are pulled if it differs from kubeadm's. @throws BadInput if the tag is unknown */
 export function pauseImage(vars: Pick<ClusterVars, 'versions' | 'mirror'>): string {
   const tag = vars.versions.pause;
   if (tag !== undefined) return `${resolveMirror(vars).imageRepository}/pause:${tag}`;

@@ -8,10 +8,7 @@ import type { ClusterCheck } from './topology.ts';
 // sshd runs on every host but is not in the cluster's port table.
 const sshPort = 22;
 
-/**
- * Checks the endpoint. haproxy runs on the control-plane nodes, so its port must be free there and outside the
- * NodePort range.
- */
+/** Checks the endpoint. haproxy runs on the control-plane nodes, so its port must be free there and outside the NodePort range. */
 export const checkEndpoint: ClusterCheck = (hosts) => {
   const vars = hosts[0]?.vars;
   if (vars === undefined) return [];

@@ -141,10 +141,7 @@ function checkServiceSubnetSize(text: string): readonly Problem[] {
 const plainLimit = 50;
 const { typhaReplicas: defaultTyphaReplicas } = calicoSettings.parse({});
 
-/**
- * Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large
- * clusters.
- */
+/** Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large clusters. */
 export const checkCalico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = hosts[0]?.vars;

@@ -30,10 +30,7 @@ function serializeField(cluster: object, key: string): string {
   return JSON.stringify(Object.entries(cluster).find(([name]) => name === key));
 }
 
-/**
- * Checks that there is a control-plane node, that a stacked etcd has an odd size, and that no host is in both node
- * groups.
- */
+/** Checks that there is a control-plane node, that a stacked etcd has an odd size, and that no host is in both node groups. */
 export const checkNodeGroups: ClusterCheck = (hosts) => {
   const count = listControlPlanes(hosts).length;
   const inBothGroups = hosts.filter(({ groups }) => groups.includes('controlPlane') && groups.includes('workers'));

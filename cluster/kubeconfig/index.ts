@@ -115,10 +115,7 @@ interface Skipped {
   readonly fix: string;
 }
 
-/**
- * Tries the nodes in inventory order, because each has its own client certificate and a second run should get the same
- * one.
- */
+/** Tries the nodes in inventory order, because each has its own client certificate and a second run should get the same one. */
 async function findCredentials(reader: ReadContext<ClusterVars>, nodes: readonly { readonly name: string }[]) {
   const skipped: Skipped[] = [];
   for (const { name: host } of nodes) {

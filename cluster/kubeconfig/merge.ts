@@ -107,10 +107,7 @@ function getManagedFields(access: Access): Readonly<Record<Kind, Readonly<Record
   };
 }
 
-/**
- * Returns the kubeconfig with the entries for `access` added or updated. The text is unchanged if they match. @throws
- * BadInput
- */
+/** Returns the kubeconfig with the entries for `access` added or updated. The text is unchanged if they match. @throws BadInput */
 export function withAccess(config: Kubeconfig, access: Access): string {
   const { text, content } = config;
   const document = config.document.clone();

@@ -64,10 +64,7 @@ function getKubeProxyRequirements({ kubeadm: { kubeProxy } }: ClusterVars): Requ
   return { ...noRequirements, modules: ['ip_vs', `ip_vs_${scheduler}`], packages: ['ipvsadm'] };
 }
 
-/**
- * Returns the requirements of a host. The vars of `controlPlane`, the first control-plane node, configure kube-proxy
- * on all nodes.
- */
+/** Returns the requirements of a host. The vars of `controlPlane`, the first control-plane node, configure kube-proxy on all nodes. */
 export function getRequirements(host: ClusterHost, controlPlane: ClusterHost = host): Requirements {
   if (!isNode(host)) return noRequirements;
   const parts = [
@@ -104,10 +101,7 @@ function nodePortsToReserve(host: ClusterHost, controlPlane: ClusterHost): strin
   return local[0] <= nodePorts[1] && nodePorts[0] <= local[1] ? range : undefined;
 }
 
-/**
- * Returns the configured modules and sysctls in their original order and spelling, followed by the missing required
- * ones.
- */
+/** Returns the configured modules and sysctls in their original order and spelling, followed by the missing required ones. */
 export function buildKernelConfig(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
   const { modules, sysctls } = getRequirements(host, controlPlane);

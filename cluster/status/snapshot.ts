@@ -47,10 +47,7 @@ export interface ClusterSnapshot {
   readonly drift: Drift | undefined;
 }
 
-/**
- * Probes all hosts concurrently, then the cluster through the first ready API server. Host errors are recorded, not
- * thrown.
- */
+/** Probes all hosts concurrently, then the cluster through the first ready API server. Host errors are recorded, not thrown. */
 export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
   const { hosts } = context;
   const pendingDrift = drift ? context.check('site.ts') : undefined;
@@ -158,10 +155,7 @@ interface Backup {
   readonly bytes: number;
 }
 
-/**
- * Returns the cluster's newest backup in `folder`, which is relative to the inventory directory, or undefined if there
- * is none.
- */
+/** Returns the cluster's newest backup in `folder`, which is relative to the inventory directory, or undefined if there is none. */
 function findNewestBackup(inventory: string, folder: string, cluster: string): Backup | undefined {
   const directory = resolve(inventory, folder);
   if (!existsSync(directory)) return undefined;

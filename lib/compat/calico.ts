@@ -4,12 +4,12 @@ import { type ApiServer, waitForRollout } from '../kubernetes/internal.ts';
 import { deprecatedVar } from './deprecation.ts';
 
 const what = 'giving kubernetesVersion or timeout to role calico';
-const fix = 'delete them, set variant, and add the role networkReady after it to wait for the network';
+const replacement = 'delete them, set variant, and add the role networkReady after it to wait for the network';
 
 /** `kubernetesVersion` was required while the role waited for the rollout, so it identifies callers that rely on the wait. */
 export const legacyCalicoVars = {
-  kubernetesVersion: deprecatedVar(z.string(), what, fix).optional(),
-  timeout: deprecatedVar(z.int().positive(), what, fix).optional(),
+  kubernetesVersion: deprecatedVar(z.string(), what, replacement).optional(),
+  timeout: deprecatedVar(z.int().positive(), what, replacement).optional(),
 };
 
 type LegacyVars = z.output<z.ZodObject<typeof legacyCalicoVars>>;

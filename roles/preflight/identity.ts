@@ -64,10 +64,7 @@ const isPlaceholderUuid = (uuid: string): boolean =>
 export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[]): readonly string[] =>
   others.filter((other) => other.facts.hostname === facts.hostname).map(({ name }) => name);
 
-/**
- * Checks that a joined node keeps its name. After a rename, its kubelet (`system:node:OLD`) would no longer be
- * authorized.
- */
+/** Checks that a joined node keeps its name. After a rename, its kubelet (`system:node:OLD`) would no longer be authorized. */
 export function checkNodeName({ name }: HostView, { certificate }: PreflightState): readonly Diagnostic[] {
   const node = certificate?.includes('-----END') === true ? parseNodeName(certificate) : undefined;
   if (node === undefined || node === name) return [];
@@ -83,10 +80,7 @@ export function checkNodeName({ name }: HostView, { certificate }: PreflightStat
 const parseNodeName = (pem: string): string | undefined =>
   /^CN=system:node:(.+)$/m.exec(new X509Certificate(pem).subject)?.[1];
 
-/**
- * Checks that a joined node runs the configured version. Installing another would upgrade nodes out of order, without
- * a drain.
- */
+/** Checks that a joined node runs the configured version. Installing another would upgrade nodes out of order, without a drain. */
 export function checkNodeVersion({ kubelet }: PreflightState, version: string | undefined): readonly Diagnostic[] {
   if (kubelet === undefined || version === undefined || kubelet === version) return [];
   return [

@@ -120,10 +120,7 @@ function bypassesProxy(noProxy: string, address: string): boolean {
 
 const rounds = 3;
 
-/**
- * Checks that no machine outside the inventory uses the VIP. `answers` is the ping result, and `hosts` the facts of
- * all hosts.
- */
+/** Checks that no machine outside the inventory uses the VIP. `answers` is the ping result, and `hosts` the facts of all hosts. */
 export async function checkVip(
   context: Context,
   vip: string | undefined,

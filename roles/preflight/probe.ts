@@ -48,10 +48,7 @@ export function preflightProbe(vip: string | undefined, kind: keyof typeof folde
   return { script: script(vip, folders[kind]), parse: (out) => parsePreflightState(out.toString()) };
 }
 
-/**
- * Prefers dpkg for the version of a packaged kubelet, because starting the kubelet takes longer than the rest of the
- * probe.
- */
+/** Prefers dpkg for the version of a packaged kubelet, because starting the kubelet takes longer than the rest of the probe. */
 const kubeletVersion = sh`package=$(dpkg-query -W -f '\${db:Status-Status} \${source:Upstream-Version}' kubelet 2>/dev/null)
 case $(command -v kubelet):$package in
   '/usr/bin/kubelet:installed '*) echo "kubelet \${package#* }" ;;

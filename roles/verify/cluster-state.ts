@@ -81,10 +81,7 @@ function parsePod(line: string): PodView | undefined {
   };
 }
 
-/**
- * Adjusts the state of a cluster without a network plugin, where Nodes cannot be Ready and some pods cannot be
- * scheduled.
- */
+/** Adjusts the state of a cluster without a network plugin, where Nodes cannot be Ready and some pods cannot be scheduled. */
 export const beforeNetwork = ({ nodes, pods, now }: ClusterState): ClusterState => ({
   nodes: nodes.map((node) => ({ ...node, ready: true, networkUnavailable: false })),
   pods: pods.filter(({ node }) => node !== ''),

@@ -22,10 +22,7 @@ export interface HostHealth {
   readonly clock: string;
 }
 
-/**
- * Succeeds if chrony has no upstream source and serves its local clock (`local` in chrony.conf). 7F7F0101 is
- * 127.127.1.1.
- */
+/** Succeeds if chrony has no upstream source and serves its local clock (`local` in chrony.conf). 7F7F0101 is 127.127.1.1. */
 const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
 
 /** Reads the health of a host. `localApi` is queried only on a control-plane node. */

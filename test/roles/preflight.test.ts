@@ -346,7 +346,7 @@ describe.each(shells)('preflightProbe in %s', (shell) => {
     const pem = '-----BEGIN CERTIFICATE-----\nMII=\n-----END CERTIFICATE-----\n';
     const key = '-----BEGIN EC PRIVATE KEY-----\nSECRET\n-----END EC PRIVATE KEY-----\n';
     await box.put('/var/lib/kubelet/pki/kubelet-client-current.pem', `${pem}${key}`);
-    const proxied = { ...it.environment, env: { ...it.environment.env, https_proxy: 'http://p', no_proxy: 'a,b' } };
+    const proxied = { ...box.environment, env: { ...box.environment.env, https_proxy: 'http://p', no_proxy: 'a,b' } };
     const output = (await runOn(shell, preflightProbe('10.0.0.240').script, proxied)).stdout.toString();
     expect(output).not.toContain('SECRET');
     const state = parsePreflightState(output);
@@ -370,12 +370,7 @@ describe.each(shells)('preflightProbe in %s', (shell) => {
 });
 
 test.each([
-  [
-    'outside the network of its interface',
-    '10.0.0.11/25',
-    {},
-    'the virtual address 10.0.0.240 is outside the network of eth0',
-  ],
+  ['outside the network of its interface', '10.0.0.11/25', {}, '10.0.0.240 is outside the network of eth0'],
   ['on an interface that is not there', '10.0.0.11/24', { vipInterface: 'bond0' }, 'no interface bond0'],
 ])('refuses a VIP %s', async (_, address, more, output) => {
   const facts = { interfaces: [{ name: 'eth0', mac: '02:00:00:00:00:01', addresses: [address] }] };

@@ -99,10 +99,7 @@ function findSelfFilteringPod({
   return isOpen ? [] : [pod];
 }
 
-/**
- * Lists tunnel addresses that no node reaches, which a host firewall can cause. An isolated node fails its own tests
- * anyway.
- */
+/** Lists tunnel addresses that no node reaches, which a host firewall can cause. An isolated node fails its own tests anyway. */
 function findUnreachedTunnels(tested: readonly TestedNode[]): readonly string[] {
   const tries = tested.flatMap(({ plan, results }) =>
     plan.targets

@@ -49,8 +49,8 @@ export const etcdCases: readonly InvalidCase[] = [
   [
     'an election timeout too short for the heartbeat',
     withExternalEtcd(['store01'], 'etcd: { heartbeatInterval: 500 }\n'),
-    'group_vars/all.yaml:22:1  etcd: electionTimeout is less than five heartbeats',
-    'fix: take ten times heartbeatInterval',
+    'group_vars/all.yaml:22:1  etcd: electionTimeout is less than five times heartbeatInterval',
+    'fix: set it to ten times heartbeatInterval',
   ],
 ];
 

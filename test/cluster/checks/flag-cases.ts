@@ -54,7 +54,7 @@ export const flagCases: readonly InvalidCase[] = [
   flag('etcdExtraArgs', 'listen-client-urls', 'https://0.0.0.0:2379', perHost, 'remove it'),
   flag('etcdExtraArgs', 'listen-metrics-urls', 'http://0.0.0.0:9', "kubeadm's probes use port 2381", 'keep port 2381'),
   flag('kubeletExtraArgs', 'node-ip', '10.0.0.1', 'is set to the address of the host', 'set address in hosts.ts'),
-  flag('kubeletExtraArgs', 'root-dir', 'kubelet', 'must be an absolute path', '/var/lib/kubelet'),
+  flag('kubeletExtraArgs', 'root-dir', 'kubelet', 'must be an absolute path', 'remove it'),
   flag('kubeletExtraArgs', 'container-runtime-endpoint', 'unix:///crio', 'konverge runs containerd', 'remove it'),
   flag('kubelet', 'cgroupDriver', 'cgroupfs', 'must match the cgroup driver of containerd', 'remove it'),
   flag(

@@ -76,8 +76,8 @@ export const varsCases: readonly InvalidCase[] = [
   [
     'a sysctl with a non-ASCII character',
     replaceVars('net.ipv4.ip_forward: 1', 'fs.inotify.max_user_watches: 524288   。'),
-    "group_vars/all.yaml:16:3  sysctl.fs.inotify.max_user_watches: '524288   。' holds '。'",
-    'fix: write a number, or words of plain ASCII',
+    "group_vars/all.yaml:16:3  sysctl.fs.inotify.max_user_watches: '524288   。' contains the invalid character '。'",
+    'fix: use a number or printable ASCII text',
   ],
   [
     'a sysctl given twice',
@@ -93,12 +93,12 @@ export const varsCases: readonly InvalidCase[] = [
   [
     'a sysctl without a value',
     replaceVars('net.ipv4.ip_forward: 1', 'net.ipv4.ip_forward: " "'),
-    "group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: ' ' is empty or has blanks around it",
+    "group_vars/all.yaml:16:3  sysctl.net.ipv4.ip_forward: ' ' is empty or has leading or trailing",
   ],
   [
     'a sysctl with an invalid name',
     replaceVars('net.ipv4.ip_forward: 1', 'net ipv4: 1'),
-    'group_vars/all.yaml:16:3  sysctl.net ipv4: is not the name of a kernel setting',
+    'group_vars/all.yaml:16:3  sysctl.net ipv4: is not a valid sysctl name',
     'fix: set it to a string such as net.ipv4.ip_forward',
   ],
   [
@@ -185,8 +185,8 @@ export const varsCases: readonly InvalidCase[] = [
   [
     'no time server',
     replaceVars('{ pools: [ntp.aliyun.com] }', '{ allow: [192.168.10.0/24] }'),
-    'group_vars/all.yaml:14:1  chrony: names no time server',
-    'fix: give servers or pools: clocks that drift apart break tokens and certificates',
+    'group_vars/all.yaml:14:1  chrony: has no NTP server',
+    'fix: set servers or pools',
   ],
   [
     'an invalid time server',
@@ -213,7 +213,7 @@ export const varsCases: readonly InvalidCase[] = [
   [
     'all preflight errors ignored',
     appendVars('kubeadm: { ignorePreflightErrors: [All] }\n'),
-    `group_vars/all.yaml:${appendedLine}:12  kubeadm.ignorePreflightErrors: 'all' would hide what breaks the cluster later`,
+    `group_vars/all.yaml:${appendedLine}:12  kubeadm.ignorePreflightErrors: 'all' would hide errors`,
   ],
   [
     'yes for true',

@@ -46,7 +46,7 @@ const problem = / {2}group_vars\/all\.yaml:\d+:\d+ {2}(\S[^:\n]*): .+\n {6}fix: 
 /** Extracts the values that a fix proposes. */
 function proposed(fix: string): readonly unknown[] {
   const [, low, high] = /^set it to an integer from (-?\d+) to (-?\d+)/.exec(fix) ?? [];
-  const [, limit] = /^set it to an integer (?:of )?(?:at least |at most |[≥≤] )?(-?\d+)/.exec(fix) ?? [];
+  const [, limit] = /^set it to an integer of (-?\d+) or (?:more|less)/.exec(fix) ?? [];
   const [, example] = /^set it to a string such as '?([^\s']+)/.exec(fix) ?? [];
   const numbers = [low, high, limit].flatMap((text) => (text === undefined ? [] : [Number(text)]));
   return example === undefined ? numbers : [...numbers, example];

@@ -98,6 +98,7 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
     backup-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     etcd-client
+      keepInstalled: true
       source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
       etcdGroup: etcd
       caFile: /etc/kubernetes/etcd-client/ca.crt
@@ -128,6 +129,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
     runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubeadm-init, kube-proxy-config, calico, kubeadm-join, control-plane-config, kubeconfig, backup-schedule, network-ready, verify
       not run
     etcd
+      keepInstalled: true
       dataDir: /data/etcd
       heartbeatInterval: 100
       electionTimeout: 1000

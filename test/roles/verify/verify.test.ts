@@ -312,7 +312,7 @@ describe('role verify', () => {
     );
     const dedicated = [...inventory, ...stores];
     await expect(run('mn01', {}, { externalEtcd, on: dedicated })).rejects.toThrow(
-      /^etcd: store01 .* is not a member\netcd: store02 .* is not a member\netcd: store03[^]*etcd: .*mn01 is a member/,
+      /^etcd: store01 .* is not a member\netcd: store02 .* is not a member\netcd: store03[^]*etcd: mn01 is a member, but is not in the inventory/,
     );
     const colocated = inventory.map((entry) =>
       entry.groups.includes('controlPlane') ? { ...entry, groups: [...entry.groups, 'etcd'] } : entry,

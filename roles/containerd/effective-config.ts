@@ -34,10 +34,7 @@ exit 0`,
       if (mismatches.length === 0) return undefined;
       return refused(
         `containerd's effective configuration does not meet the requirements of Kubernetes: ${mismatches.join('; ')}`,
-        {
-          ran: `${binary} config dump`,
-          fix: `check containerd.extra and the files that ${config.id} imports`,
-        },
+        { ran: `${binary} config dump`, fix: `check containerd.extra and the files that ${config.id} imports` },
       );
     },
   });

@@ -6,10 +6,8 @@ import { type ConfigVersion, managedTableHeaders, plugins } from './config.ts';
 const reservedSettings = (
   version: ConfigVersion,
 ): readonly (readonly [keyPath: readonly string[], reason: string])[] => {
-  const [images, runtime] = [
-    ['plugins', plugins[version].images],
-    ['plugins', plugins[version].runtime],
-  ];
+  const images = ['plugins', plugins[version].images];
+  const runtime = ['plugins', plugins[version].runtime];
   const registries = 'conflicts with containerd.registries';
   return [
     // With config_path set, these make containerd disable its CRI plugin at start.
@@ -32,19 +30,12 @@ export function validateExtraToml(extra: string, version: ConfigVersion): readon
   if (typeof tables === 'string') return [{ message: `extra is not valid TOML: ${tables}`, fix: 'correct that line' }];
   const first = extra.split('\n').find((line) => /^\s*[^\s#]/.test(line));
   if (first !== undefined && !/^\s*\[/.test(first)) {
-    return Object.hasOwn(tables, 'disabled_plugins')
-      ? [
-          {
-            message: 'extra sets disabled_plugins, but the kubelet needs the CRI plugin',
-            fix: 'remove disabled_plugins; unused plugins are harmless',
-          },
-        ]
-      : [
-          {
-            message: `extra: '${first.trim()}' has no table header, so it would have no effect`,
-            fix: 'start extra with the [table] that the key belongs to',
-          },
-        ];
+    if (Object.hasOwn(tables, 'disabled_plugins')) {
+      const message = 'extra sets disabled_plugins, but the kubelet needs the CRI plugin';
+      return [{ message, fix: 'remove disabled_plugins; unused plugins are harmless' }];
+    }
+    const message = `extra: '${first.trim()}' has no table header, so it would have no effect`;
+    return [{ message, fix: 'start extra with the [table] that the key belongs to' }];
   }
   const overridden = reservedSettings(version).filter(([keyPath]) => hasKeyPath(tables, keyPath));
   if (overridden.length > 0)

@@ -88,13 +88,7 @@ const alreadyVerified = ({ extra }: ContainerdVars): Script =>
 
 function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3) {
   const { sandboxImage, restrictOomScoreAdj, extra } = vars;
-  const data = {
-    sandboxImage,
-    restrictOomScoreAdj,
-    extra: extra.trimEnd(),
-    registryFolder,
-    runcPath,
-  };
+  const data = { sandboxImage, restrictOomScoreAdj, extra: extra.trimEnd(), registryFolder, runcPath };
   return file(configPath, {
     content: template(`config-v${version}.toml.ejs`, data),
     validate: (candidate) => sh`${binary} --config ${candidate} config dump >/dev/null`,

@@ -58,10 +58,7 @@ async function ensureCa(context: Context, { assumeNoCluster }: EtcdVars, inputs:
     case 'keep':
       return ensureCaCertificate(context, local.pem);
     case 'copy':
-      return copyCa(
-        context,
-        peers.find(({ name }) => name === decision.from),
-      );
+      return copyCa(context, peers, decision.from);
     default:
       if (createdByEarlierHost) return planCaCopy(context);
       await ensure(generatedCa());
@@ -76,7 +73,8 @@ async function ensureCaCertificate({ ensure }: Context, pem: string | undefined)
   return { pem, restartOn };
 }
 
-async function copyCa(context: Context, source: Peer<CaState> | undefined): Promise<HostCa> {
+async function copyCa(context: Context, peers: readonly Peer<CaState>[], from: string): Promise<HostCa> {
+  const source = peers.find(({ name }) => name === from);
   if (source?.reach === undefined) throw refused('the host with the etcd CA is no longer reachable');
   const key = await source.reach.read(caKeyProbe);
   // Copy the key first, so that an interrupted run does not leave a CA that cannot sign.

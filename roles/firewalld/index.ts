@@ -38,15 +38,10 @@ export const firewalld = defineRole({
       await ensure(pkg('firewalld'), publicPorts, running, trustedZones([podSubnet, serviceSubnet ?? []].flat()));
       return;
     }
+    const portsFor = (source: 'anyone' | 'hosts') => allPorts.filter(({ askedBy }) => askedBy === source);
     const files = [
-      serviceFile(
-        publicService,
-        allPorts.filter(({ askedBy }) => askedBy === 'anyone'),
-      ),
-      serviceFile(
-        hostsService,
-        allPorts.filter(({ askedBy }) => askedBy === 'hosts'),
-      ),
+      serviceFile(publicService, portsFor('anyone')),
+      serviceFile(hostsService, portsFor('hosts')),
       ...policies({ nodeNetwork, podSubnet }),
     ];
     await ensure(

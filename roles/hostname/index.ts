@@ -54,9 +54,7 @@ function buildBlock(entries: readonly Entry[]): { readonly entries: readonly Ent
   if (reserved !== undefined) {
     throw badInput(
       `${reserved.name} is reserved for the loopback address and cannot be the name of ${reserved.address}`,
-      {
-        fix: 'use another name in the inventory or in cluster.endpoint',
-      },
+      { fix: 'use another name in the inventory or in cluster.endpoint' },
     );
   }
   return { entries, content: entries.map(({ address, name }) => `${address} ${name}`).join('\n') };

@@ -11,7 +11,8 @@ export interface RepoFileState {
   readonly file: FileProbe;
 }
 
-const separators = ['# conflicting files', '# managed file'] as const;
+const conflictsSeparator = '# conflicting files';
+const fileSeparator = '# managed file';
 
 export interface RepoFileOptions {
   /** Files that have defined these repositories so far. */
@@ -31,7 +32,6 @@ export function managedRepoFile(
 ): Resource<RepoFileState> {
   const buildFile = (before: string) => file(path, { content: contentFor(before), backup: true });
   const { kind, id, probe } = buildFile('');
-  const [conflictsSeparator, fileSeparator] = separators;
   return {
     kind,
     id,
@@ -43,10 +43,8 @@ export function managedRepoFile(
         probe.script,
       ),
       parse(out) {
-        const [conflictsStart, fileStart] = [
-          out.indexOf(`\n${conflictsSeparator}\n`),
-          out.indexOf(`\n${fileSeparator}\n`),
-        ];
+        const conflictsStart = out.indexOf(`\n${conflictsSeparator}\n`);
+        const fileStart = out.indexOf(`\n${fileSeparator}\n`);
         return {
           before: out.toString('utf8', 0, conflictsStart),
           conflicts: out.toString('utf8', conflictsStart + conflictsSeparator.length + 2, fileStart),

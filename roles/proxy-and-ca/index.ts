@@ -44,12 +44,12 @@ const trustStores = {
   debian: {
     folder: '/usr/local/share/ca-certificates',
     update: 'update-ca-certificates',
-    list: '/etc/ssl/certs/ca-certificates.crt',
+    caBundle: '/etc/ssl/certs/ca-certificates.crt',
   },
   rhel: {
     folder: '/etc/pki/ca-trust/source/anchors',
     update: 'update-ca-trust',
-    list: '/etc/pki/tls/certs/ca-bundle.crt',
+    caBundle: '/etc/pki/tls/certs/ca-bundle.crt',
   },
 } as const;
 
@@ -58,7 +58,7 @@ const trustStores = {
  * and update-ca-trust(8).
  */
 function trustStoreResources({ os }: Pick<Facts, 'os'>, trustedCAs: string | undefined): readonly AnyResource[] {
-  const { folder, update, list: caBundle } = trustStores[os.family];
+  const { folder, update, caBundle } = trustStores[os.family];
   const path = `${folder}/konverge.crt`;
   // In a reproducibly built image, all files have the same modification time.
   const isUnmodified = sh`{ [ -e ${caBundle} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${caBundle} ]; }`;

@@ -1,9 +1,7 @@
 import { z } from 'zod';
 import { artifact, defineRole, download, noConflictingPackages, sourceFor } from '../../lib/index.ts';
 
-export const runcVars = z.strictObject({
-  source: artifact.describe('static release binary runc.ARCH'),
-});
+export const runcVars = z.strictObject({ source: artifact.describe('static release binary runc.ARCH') });
 
 export const runcPath = '/usr/local/sbin/runc';
 

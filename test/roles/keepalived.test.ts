@@ -11,12 +11,7 @@ import { writeFiles } from '../support/role-machine.ts';
 import { sandbox } from '../support/sandbox.ts';
 
 const members = inventory.slice(0, 3).map(({ name, address }, i) => ({ name, address, priority: 100 - i }));
-const vars = {
-  vip: '10.0.0.240',
-  members,
-  authPass: secret('s3cret.1'),
-  livenessUrl: 'http://127.0.0.1:8404/alive',
-};
+const vars = { vip: '10.0.0.240', members, authPass: secret('s3cret.1'), livenessUrl: 'http://127.0.0.1:8404/alive' };
 const path = '/etc/keepalived/keepalived.conf';
 
 describe('the plan', () => {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { kubeProxyConfigured, kubeProxyProbe } from '../../roles/kube-proxy-config/kube-proxy.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
@@ -6,7 +6,7 @@ const config = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nmode: ""\nconntrac
 const probeOutput = (changed: string, started: string): string => `@@${changed}\n\n${config}@@\n${started}\n`;
 const noChanges = { changed: () => false };
 
-describe.each<[string, string, Readonly<Record<string, unknown>>, readonly string[]]>([
+test.each<[string, string, Readonly<Record<string, unknown>>, readonly string[]]>([
   ['no fields', probeOutput('', ''), {}, []],
   ['fields that are already set', probeOutput('', ''), { mode: '' }, []],
   ['a changed field', probeOutput('', ''), { conntrack: { maxPerCore: 0 } }, ['content differs']],
@@ -19,13 +19,8 @@ describe.each<[string, string, Readonly<Record<string, unknown>>, readonly strin
     ['content differs', 'restart the kube-proxy pods'],
   ],
   ['no kube-proxy', '', { mode: 'ipvs' }, []],
-])('with %s', (_, out, fields, paths) => {
-  test('the diff lists the required changes', () => {
-    const state = kubeProxyProbe(api).parse(Buffer.from(out));
-    expect(
-      kubeProxyConfigured(fields, api)
-        .diff(state, noChanges)
-        .map(({ path }) => path),
-    ).toEqual(paths);
-  });
+])('lists the required changes given %s', (_, output, fields, paths) => {
+  const state = kubeProxyProbe(api).parse(Buffer.from(output));
+  const changes = kubeProxyConfigured(fields, api).diff(state, noChanges);
+  expect(changes.map(({ path }) => path)).toEqual(paths);
 });

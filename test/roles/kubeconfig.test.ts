@@ -35,7 +35,7 @@ describe.each(shells)('%s', (shell) => {
         },
         upload: () => Promise.resolve(),
       };
-      await target.apply(writer, { yes: false }, noPriorChanges);
+      await target.apply(writer, { satisfied: false }, noPriorChanges);
       return { code, output, text: scripts.join('') };
     };
     return { root, home, isSo: isUpToDate, apply };

@@ -12,26 +12,9 @@ const api = { address: '10.0.0.11', port: 6443 };
 
 /** Returns a base64-encoded CSR like the one a kubelet creates. */
 function requestFor(names: string): string {
-  const pem = execFileSync(
-    'openssl',
-    [
-      'req',
-      '-new',
-      '-newkey',
-      'ec',
-      '-pkeyopt',
-      'ec_paramgen_curve:prime256v1',
-      '-nodes',
-      '-keyout',
-      '/dev/null',
-      '-subj',
-      '/O=system:nodes/CN=system:node:x',
-      '-addext',
-      `subjectAltName=${names}`,
-    ],
-    { stdio: ['ignore', 'pipe', 'ignore'] },
-  );
-  return pem.toString('base64');
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', '/dev/null'];
+  const subject = ['-subj', '/O=system:nodes/CN=system:node:x', '-addext', `subjectAltName=${names}`];
+  return execFileSync('openssl', ['req', '-new', ...key, ...subject], { stdio: 'pipe' }).toString('base64');
 }
 
 describe.each(shells)('%s', (shell) => {

@@ -61,22 +61,8 @@ it('the host trusts an additional CA only while the vars include it', async () =
   const ec = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'];
   openssl('req', '-x509', ...ec, '-subj', '/CN=test CA', '-keyout', 'ca.key', '-out', 'ca.crt');
   const name = ['-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:FALSE'];
-  openssl(
-    'req',
-    '-x509',
-    ...ec,
-    '-subj',
-    '/CN=mirror',
-    ...name,
-    '-CA',
-    'ca.crt',
-    '-CAkey',
-    'ca.key',
-    '-keyout',
-    'key',
-    '-out',
-    'crt',
-  );
+  const issuer = ['-CA', 'ca.crt', '-CAkey', 'ca.key'];
+  openssl('req', '-x509', ...ec, '-subj', '/CN=mirror', ...name, ...issuer, '-keyout', 'key', '-out', 'crt');
   const read = (file: string) => readFileSync(join(folder, file), 'utf8');
   const mirror = createTlsServer({ key: read('key'), cert: read('crt') }, (_, response) => void response.end('here'));
   const url = `https://127.0.0.1:${await listen(mirror)}/`;

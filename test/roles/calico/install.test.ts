@@ -138,10 +138,7 @@ describe.each(shells)('%s', (shell) => {
     ['no', ''],
   ])('the CRD probe prints %s for the conditions %s', async (expected, state) => {
     const kubectl = `grep -q '"name":"b.example.org"' && printf '%s' '${state}'`;
-    const { script } = waitForCrds(['a.example.org', 'b.example.org'], {
-      address: '10.0.0.11',
-      port: 6443,
-    }).probe;
+    const { script } = waitForCrds(['a.example.org', 'b.example.org'], { address: '10.0.0.11', port: 6443 }).probe;
     const { stdout } = await runOn(shell, script, { path: [await stubCommands({ kubectl })] });
     expect(stdout.toString().trim()).toBe(expected);
   });

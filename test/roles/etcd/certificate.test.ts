@@ -97,13 +97,7 @@ describe('decideCa', () => {
   const situation = (
     local: { pem: string | undefined; signs: boolean },
     mn02?: { pem: string | undefined; signs: boolean },
-  ) => ({
-    name: 'mn01',
-    local,
-    others: [{ name: 'mn02', state: mn02 }],
-    hasData: false,
-    assumeNoCluster: [],
-  });
+  ) => ({ name: 'mn01', local, others: [{ name: 'mn02', state: mn02 }], hasData: false, assumeNoCluster: [] });
   const none = { pem: undefined, signs: false };
   test.each([
     ['generates a CA if no host has one', situation(none, none), { action: 'generate' }],

@@ -13,14 +13,7 @@ const member = (n: number, overrides: Partial<EtcdMember> = {}): EtcdMember => (
   healthy: true,
   ...overrides,
 });
-const empty: MemberState = {
-  hasData: false,
-
-  running: false,
-  healthy: false,
-  cluster: undefined,
-  members: [],
-};
+const empty: MemberState = { hasData: false, running: false, healthy: false, cluster: undefined, members: [] };
 const stopped: MemberState = { ...empty, hasData: true };
 const running: MemberState = { ...stopped, running: true };
 const healthy = (...members: readonly EtcdMember[]): MemberState => ({
@@ -31,7 +24,7 @@ const healthy = (...members: readonly EtcdMember[]): MemberState => ({
 });
 
 const [m1, m2, m3] = [member(1), member(2), member(3)];
-const situation = (local: MemberState, mn02?: MemberState, mn03?: MemberState): MemberSituation => ({
+const observed = (local: MemberState, mn02?: MemberState, mn03?: MemberState): MemberSituation => ({
   name: 'mn01',
   address: '10.0.0.1',
   local,
@@ -47,50 +40,35 @@ const two = healthy(m2, m3);
 
 describe('decideMember', () => {
   test.each<[string, MemberSituation, readonly string[], boolean]>([
-    [
-      'no host has data, even after an interrupted bootstrap',
-      situation(empty, empty, empty),
-      ['bootstrap', 'start'],
-      true,
-    ],
-    ['bootstrap was interrupted after the start', situation(stopped, empty, empty), ['start'], true],
-    [
-      'another host has bootstrapped the cluster',
-      situation(empty, healthy(m2), empty),
-      ['add', 'start', 'promote'],
-      true,
-    ],
+    ['no host has data yet', observed(empty, empty, empty), ['bootstrap', 'start'], true],
+    ['bootstrap was interrupted after the start', observed(stopped, empty, empty), ['start'], true],
+    ['another host has a cluster', observed(empty, healthy(m2), empty), ['add', 'start', 'promote'], true],
     [
       'the host was added as a learner but not started',
-      situation(empty, healthy(m2, { ...unstarted, learner: true })),
+      observed(empty, healthy(m2, { ...unstarted, learner: true })),
       ['start', 'promote'],
       true,
     ],
-    ['the host was added as a voter but not started', situation(empty, healthy(m2, unstarted)), ['start'], true],
+    ['the host was added as a voter but not started', observed(empty, healthy(m2, unstarted)), ['start'], true],
     [
       'the learner was started but not promoted',
-      situation(running, healthy(m2, member(1, { learner: true }))),
+      observed(running, healthy(m2, member(1, { learner: true }))),
       ['start', 'promote'],
       true,
     ],
-    ['the host is a healthy member', situation(healthy(m1, m2, m3), two, two), [], true],
-    ['the host is healthy and the others are unreachable', situation(healthy(m1, m2, m3)), [], true],
-    ['the member is stopped', situation(stopped, healthy(dead, m2, m3), running), ['start'], true],
-    [
-      'the host was reinstalled',
-      situation(empty, healthy(dead, m2, m3), two),
-      ['remove', 'add', 'start', 'promote'],
-      true,
-    ],
+    ['the host is a healthy member', observed(healthy(m1, m2, m3), two, two), [], true],
+    ['the host is healthy and the others are unreachable', observed(healthy(m1, m2, m3)), [], true],
+    ['the member is stopped', observed(stopped, healthy(dead, m2, m3), running), ['start'], true],
+    ['it was reinstalled', observed(empty, healthy(dead, m2, m3), two), ['remove', 'add', 'start', 'promote'], true],
     [
       'the host was reinstalled while it was a learner',
-      situation(empty, healthy(member(1, { learner: true, healthy: false }), m2)),
+      observed(empty, healthy(member(1, { learner: true, healthy: false }), m2)),
       ['remove', 'add', 'start', 'promote'],
       true,
     ],
-    ['all members are stopped', situation(stopped, stopped, stopped), ['start'], false],
-    ['one of three stopped members has started', situation(stopped, running, stopped), ['start'], true],
-    ['the member is stopped and the others are unreachable', situation(stopped), ['start'], false],
+    ['all members are stopped', observed(stopped, stopped, stopped), ['start'], false],
+    ['one of three stopped members has started', observed(stopped, running, stopped), ['start'], true],
+    ['the member is stopped and the others are unreachable', observed(stopped), ['start'], false],
   ])('returns the remaining steps if %s', (_, input, steps, hasQuorum) => {
     const decision = decideMember(input);
     expect(decision).toMatchObject({ steps });
@@ -98,34 +76,22 @@ describe('decideMember', () => {
   });
 
   test('bootstraps if the unreachable hosts are in assumeNoCluster', () => {
-    expect(decideMember({ ...situation(empty, empty), assumeNoCluster: ['mn03'] })).toMatchObject({
+    expect(decideMember({ ...observed(empty, empty), assumeNoCluster: ['mn03'] })).toMatchObject({
       steps: ['bootstrap', 'start'],
     });
   });
 
   test.each<[string, MemberSituation, RegExp]>([
-    ['a host is unreachable', situation(empty, empty), /mn03 is unreachable/],
-    [
-      'another host has data and is down',
-      situation(empty, stopped, empty),
-      /mn02 has etcd data, but no member responds/,
-    ],
-    [
-      'there are two clusters',
-      situation(healthy(m1), { ...two, cluster: 'c2' }),
-      /mn01 and mn02 are members of two different/,
-    ],
-    ['the host has the data of a removed member', situation(running, two), /mn01 .* not in the cluster's member list/],
+    ['a host is unreachable', observed(empty, empty), /mn03 is unreachable/],
+    ['another host has data and is down', observed(empty, stopped, empty), /mn02 has etcd data/],
+    ['two clusters exist', observed(healthy(m1), { ...two, cluster: 'c2' }), /mn01 and mn02 .* two different/],
+    ['the host has the data of a removed member', observed(running, two), /mn01 .* not in the cluster's member list/],
     [
       'the member has another address',
-      { ...situation(empty, healthy(dead, m2)), address: '10.9.9.9' },
+      { ...observed(empty, healthy(dead, m2)), address: '10.9.9.9' },
       /10\.0\.0\.1.*10\.9\.9\.9/,
     ],
-    [
-      'another member is a learner',
-      situation(empty, healthy(m2, member(3, { learner: true }))),
-      /mn03 is still a learner/,
-    ],
+    ['a learner exists', observed(empty, healthy(m2, member(3, { learner: true }))), /mn03 is still a learner/],
   ])('refuses if %s', (_, input, message) => {
     const decision = decideMember(input);
     expect(decision.refuse).toMatch(message);

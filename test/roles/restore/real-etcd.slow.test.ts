@@ -93,13 +93,7 @@ test('with three members, an interrupted restore resumes and discards the writes
 
   // The archive is saved on the controller with mode 0600, and no copy stays on the host.
   const directory = join(await tempDir(), 'backups');
-  const step = backup({
-    directory,
-    cluster: 'lab',
-    versions: { etcd: '3.4.23' },
-    externalEtcd,
-    keep: 1,
-  });
+  const step = backup({ directory, cluster: 'lab', versions: { etcd: '3.4.23' }, externalEtcd, keep: 1 });
   expect((await cluster.run(step, 'mn01', { check: true })).changed).toEqual(['mn01: backup lab']);
   const created = await cluster.run(step, 'mn01');
   expect(created.notes[0]).toMatch(/^saved \S+\/lab-\S+Z\.tgz \([\d.]+ MiB, etcd revision \d+, sha256 [0-9a-f]{64}\)$/);
@@ -108,13 +102,7 @@ test('with three members, an interrupted restore resumes and discards the writes
   expect(await sh('ls /var/lib/konverge/backup 2>/dev/null || :')).toBe('');
 
   // Scheduled backups have the same format, and only the newest are kept.
-  const scheduled = backupSchedule({
-    cluster: 'lab',
-    versions: {},
-    externalEtcd,
-    keep: 2,
-    schedule: '01:30',
-  });
+  const scheduled = backupSchedule({ cluster: 'lab', versions: {}, externalEtcd, keep: 2, schedule: '01:30' });
   const script = plannedContent(await planRole(scheduled), '/usr/local/sbin/konverge-backup');
   for (let run = 0; run < 3; run++) await sh(`${script}\nsleep 1`);
   expect(await sh(`cd ${scheduledBackupDir} && ls -A | wc -l && stat -c %a * | sort -u`)).toBe('2\n600');

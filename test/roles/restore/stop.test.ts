@@ -37,14 +37,14 @@ esac`;
     const { probe } = resource;
     const readState = async () => probe.parse((await runOn(shell, rebaseScript(root, probe.script), { path })).stdout);
     const before = await readState();
-    expect(before).toEqual({ yes: false });
+    expect(before).toEqual({ satisfied: false });
     const writer = localWriter(shell, { path });
     const host = { ...writer, run: (script: typeof probe.script) => writer.run(rebaseScript(root, script)) };
     await resource.apply(host, before, noPriorChanges);
     expect([state, await readFile(join(root, 'calls'), 'utf8'), await readState()]).toEqual([
       state,
       calls,
-      { yes: true },
+      { satisfied: true },
     ]);
   }
 });

@@ -116,7 +116,7 @@ test('after an interruption between renewal and restart, restarts each component
   expect(await runStep('renew')).toEqual([]);
   expect(await runStep('take-up')).toEqual([
     'mn02: certificates-in-use etcd',
-    'mn02: gate etcd is whole with mn02',
+    'mn02: gate etcd is healthy with member mn02',
     'mn02: certificates-in-use kube-apiserver',
     'mn02: gate the API server of mn02 is ready',
     'mn02: certificates-in-use kube-controller-manager',

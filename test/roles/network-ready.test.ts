@@ -33,7 +33,7 @@ test('only the first healthy control-plane node waits, and none under --check', 
 
 test('spreads CoreDNS before it waits for the rollout', async () => {
   const dns = 'mn01|True|\nwn01|True|\n@@\n\n@@\nkube-dns|coredns-a|mn01|\nkube-dns|coredns-b|mn01|\n';
-  const spread = 'mn01: coredns on more than one Node';
+  const spread = 'mn01: coredns pod placement';
   expect(await run('mn01', ['deployment/coredns'], { dns })).toEqual([
     'mn01: gate every Node is Ready',
     spread,

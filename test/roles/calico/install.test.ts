@@ -56,7 +56,7 @@ test('applies the CRDs before the other objects', async () => {
   expect(result.said()).toEqual([
     `mn01: ${file}`,
     'mn01: manifest calico-crds',
-    'mn01: gate the resource definitions are served',
+    'mn01: gate the CRDs are established',
     'mn01: manifest calico',
   ]);
   const kinds = text.match(/^kind: .*/gm) ?? [];

@@ -76,7 +76,7 @@ test('bootstraps a cluster and recovers from a reinstall, an interruption, a pow
   expect(reinstalled.notes[0]).toContain('reinstalled under the same name');
   expect(reinstalled.notes[1]).toMatch(/^etcd: 3 voting members, 2 healthy without mn01; quorum is 2 now and 2 of 2/);
   expect(reinstalled.changed).toContainEqual(
-    expect.stringMatching(/^mn01 on mn02: command etcd member mn01 \(\w+\) removed$/),
+    expect.stringMatching(/^mn01 on mn02: command remove etcd member mn01 \(\w+\)$/),
   );
   await expectConverged();
   expect(await cluster.host('mn01').sh(`${etcdctlFor(cluster, 'mn01')} get /registry/x --print-value-only`)).toBe('y');

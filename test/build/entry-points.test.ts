@@ -55,7 +55,9 @@ await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRep
     readFileSync(join(root, 'roles/package-repos/index.ts'), 'utf8')
       .split('\n')
       .findIndex((text) => text.includes('pkg([')) + 1;
-  expect(stderr).toMatch(new RegExp(`'no name'\\n  from: +\\S*/roles/package-repos/index\\.ts:${line}\\n`));
+  expect(stderr).toMatch(
+    new RegExp(`'no name' is not a valid package name\\n  from: +\\S*/roles/package-repos/index\\.ts:${line}\\n`),
+  );
 });
 
 it('loading a second copy fails, because it could not redact the secrets of the first', () => {

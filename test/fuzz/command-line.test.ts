@@ -62,11 +62,11 @@ const inventory = {
 };
 
 test.each([
-  ['wn[2-1]', "nothing matches 'wn[2-1]'"],
-  ['[', "nothing matches '['"],
-  ['wn[', "nothing matches 'wn['"],
-  ['~[2-1]', 'is not a regular expression'],
-  ['~(', 'is not a regular expression'],
+  ['wn[2-1]', "no host or group matches 'wn[2-1]'"],
+  ['[', "no host or group matches '['"],
+  ['wn[', "no host or group matches 'wn['"],
+  ['~[2-1]', 'is not a valid regular expression'],
+  ['~(', 'is not a valid regular expression'],
   ['constructor', "no host or group is named 'constructor'"],
 ])('--limit %s is rejected with a specific message', (pattern, message) => {
   expect(selectHosts(pattern, inventory).problems?.[0]?.message).toContain(message);

@@ -76,7 +76,7 @@ const bomb = [
 ].join('\n');
 
 test.each([
-  ['aliases that expand to a billion values', bomb, 'its aliases (*name) stand for far more than the text itself'],
+  ['aliases that expand to a billion values', bomb, 'its aliases (*name) expand to too much data'],
   [
     'a chain of aliases',
     Array.from({ length: 5000 }, (_, i) => `a${i}: &a${i} [*a${i - 1}]`)
@@ -84,8 +84,8 @@ test.each([
       .replace('[*a-1]', 'x'),
     'its aliases',
   ],
-  ['deeply nested brackets', `a: ${'['.repeat(100_000)}`, 'more than 200 levels, one in another'],
-  ['deeply nested dashes', '- '.repeat(100_000), 'more than 200 levels, one in another'],
+  ['deeply nested brackets', `a: ${'['.repeat(100_000)}`, 'more than 200 levels'],
+  ['deeply nested dashes', '- '.repeat(100_000), 'more than 200 levels'],
 ])('vars with %s are rejected', (_, text, expected) => {
   expect(
     parseVarsYaml(text, 'v.yaml', {})

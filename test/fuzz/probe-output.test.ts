@@ -51,8 +51,9 @@ const all: readonly AnyResource[] = [
 ];
 
 test('every resource is covered', () => {
-  const helpers = ['imageName', 'removal'];
-  const kinds = new Set([...all.map(({ kind }) => kind), ...helpers]);
+  // Two helpers, and `waitFor`, whose kind is `gate`.
+  const exceptions = ['imageName', 'removal', 'waitFor'];
+  const kinds = new Set([...all.map(({ kind }) => kind), ...exceptions]);
   expect(Object.keys(resources).filter((name) => !kinds.has(name))).toEqual([]);
 });
 

@@ -31,11 +31,11 @@ export const offline = (command: string): string =>
 
 /** Commands that need a terminal, an earlier run on real hosts or a bundle, and the error that they give without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [
-  [/ --resume/, /no run of site on this inventory/],
+  [/ --resume/, /no previous run of site/],
   [/ --step/, /--step requires a terminal/],
   [/ --plan /, /--plan plan\.json cannot be read/],
   [/konverge restore /, /--from \S+ cannot be read/],
-  [/konverge bundle .*--verify/, /is no finished bundle/],
+  [/konverge bundle .*--verify/, /is not a complete bundle/],
   [/konverge mirror/, /no host of the inventory serves a bundle/],
 ];
 

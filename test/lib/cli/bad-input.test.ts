@@ -57,9 +57,9 @@ describe('a var that only a role can validate is reported with its line in every
   test.each([['--validate'], ['--list-tasks'], ['--show-vars', 'mn01'], ['--check']])('%s', async (...args) => {
     const { code, stderr } = await site(appendVars(conflictingVars), ...args);
     expect([code, connections()]).toEqual([3, 0]);
-    expect(stderr).toContain('registry.mirrors contradicts the registries of these vars');
+    expect(stderr).toContain('registry.mirrors conflicts with containerd.registries');
     expect(stderr).toContain(`group_vars/all.yaml:${appendedLine}:`);
-    expect(stderr).toContain('correct containerd.extra there');
+    expect(stderr).toContain('correct containerd.extra');
   });
 
   test('--validate accepts a valid inventory', async () => {

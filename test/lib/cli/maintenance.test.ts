@@ -34,7 +34,7 @@ test('status reports each unreachable host in the documented format and exits wi
   expect(status.findings.filter(({ area }) => area === 'host').map(({ host }) => host)).toHaveLength(5);
   expect({ code, reported: status.exitCode }).toEqual({ code: 4, reported: 4 });
   const table = await runInProcess(createReadCommand(statusCommand), invocation('status.ts', []));
-  expect(table.stdout).toMatch(/^mn01 +silent/m);
+  expect(table.stdout).toMatch(/^mn01 +unreachable/m);
   expect((await runInProcess(createReadCommand(statusCommand), invocation('status.ts', ['--help']))).stdout).toContain(
     '--drift',
   );

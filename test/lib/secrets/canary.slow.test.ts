@@ -104,7 +104,7 @@ describe('secrets do not leak', () => {
     [
       'check',
       0,
-      /plain: would change: file \(secret\) absent/,
+      /plain: would change: create file \(secret\)/,
       loginProcesses,
       ['--check', '--diff', '--verbose', '--plain', '--profile'],
     ],
@@ -119,7 +119,7 @@ describe('secrets do not leak', () => {
     ],
     ['failing-json', 2, /"line":"trying •••••"/, loginProcesses, ['--verbose', '--json', ...failing]],
     ['vars', 0, /^vault\.value: "•••••" +# group_vars\/all\.yaml:4:3 \(!age\)$/m, onlySshd, ['--show-vars', 'n1']],
-    ['refused', 3, /vault\.plain: must be text/, onlySshd, ['-e', 'vault={ plain: [1] }', '-e', 'vault.value=']],
+    ['refused', 3, /vault\.plain: must be a string/, onlySshd, ['-e', 'vault={ plain: [1] }', '-e', 'vault.value=']],
     ['on-command-line', 3, /^ *-e vault\.typed {2}vault\.typed: is a secret/m, onlySshd, onCommandLine],
   ])(
     '%s',

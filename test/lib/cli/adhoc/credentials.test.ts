@@ -55,7 +55,7 @@ describe('-k and -K', () => {
   it('exec prompts once for all hosts, without echo', async () => {
     const terminal = startInTerminal('exec.ts', '-l', 'asking', '-k', '-K', '--', 'id', '-un');
     await answerPasswords(terminal);
-    expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('2 hosts')]);
+    expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('2 hosts, exit 0')]);
     expect(terminal.screen()).toContain('p1 | root');
     expect(terminal.screen()).toContain('p2 | root');
     expect(terminal.screen().match(/SSH password: /g)).toHaveLength(1);

@@ -57,7 +57,7 @@ describe('exec', () => {
       ['w2      ', 'w3      ', 'worker-1'].flatMap((host) => [`${host} ! odd`, `${host} | root`]),
     );
     expect(stderr).toMatch(
-      /^exit 0 {2}worker-1, w2\nexit 7 {2}w3\n1 of 3 hosts failed, in .* again on these alone: --limit 'w3'\n$/,
+      /^exit 0 {2}worker-1, w2\nexit 7 {2}w3\n1 of 3 hosts failed, in .* retry with --limit 'w3'\n$/,
     );
     expect(code).toBe(2);
   });
@@ -65,7 +65,7 @@ describe('exec', () => {
   it('reports an unreachable host and continues with the others', async () => {
     const { code, stdout, stderr } = await exec('--fold', '--', printLoginUser);
     expect(stdout).toBe(`worker-1, w2\n  | direct\n\nw3\n  | ${users.trusted}\n`);
-    expect(stderr).toMatch(/^✖ dead: .*refuses the connection[^]*\n {2}fix: [^]*\nexit 0 {7}worker-1, w2, w3\n/);
+    expect(stderr).toMatch(/^✖ dead: .*refused the connection[^]*\n {2}fix: [^]*\nexit 0 {7}worker-1, w2, w3\n/);
     expect(stderr).toContain('\nUnreachable  dead\n1 of 4 hosts failed');
     expect(code).toBe(4);
   });
@@ -109,7 +109,7 @@ describe('exec', () => {
     const n = 500_000 + process.pid;
     const script = `[ "$SUDO_USER" ] || sleep ${n} & wait`;
     const { code, stderr } = await exec('--timeout', '1.5', '-l', 'healthy', '--', script);
-    expect(stderr).toContain('no end within 1.5 s');
+    expect(stderr).toContain('timed out after 1.5 s');
     expect(stderr).toContain('exit 0    w3\n');
     expect(stderr).toContain('TimedOut  worker-1, w2\n');
     expect(code).toBe(2);
@@ -130,9 +130,7 @@ describe('exec', () => {
     ]);
     await expect.poll(() => isRunning(`sleep ${n}`), { timeout: 20_000 }).toBe(true);
     running.child.kill('SIGINT');
-    await expect
-      .poll(running.stderr)
-      .toBe('stopping: every host finishes what it is at; Ctrl-C again stops it there\n');
+    await expect.poll(running.stderr).toMatch(/^stopping .*Ctrl-C again.*\n$/);
     expect(isRunning(`sleep ${n}`)).toBe(true);
     running.child.kill('SIGINT');
     const { code, stderr } = await running.ended;

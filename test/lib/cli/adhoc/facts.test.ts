@@ -45,6 +45,6 @@ it('facts --json prints one object per host and reports unreachable hosts on std
     cpus: expect.any(Number),
     os: { major: expect.any(Number) },
   });
-  expect(stderr).toMatch(/^✖ dead: .*refuses the connection/);
+  expect(stderr).toMatch(/^✖ dead: .*refused the connection/);
   expect(code).toBe(4);
 });

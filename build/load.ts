@@ -2,7 +2,7 @@
 // getBuiltinModule avoids `import`, which costs a round trip to tsx's loader thread for each module.
 const { existsSync, readdirSync, readFileSync, statSync } = process.getBuiltinModule('node:fs');
 const { createRequire } = process.getBuiltinModule('node:module');
-const { dirname } = process.getBuiltinModule('node:path');
+const nodePath = process.getBuiltinModule('node:path');
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
 const { compileFunction } = process.getBuiltinModule('node:vm');
 
@@ -38,7 +38,7 @@ export function loadBundle(): Bundle {
     module,
     require: createRequire(bundleFile),
     __dirname: `${root}dist`,
-    locateSource: (path: string) => ({ url: pathToFileURL(root + path).href, dirname: dirname(root + path) }),
+    locateSource: (path: string) => ({ url: pathToFileURL(root + path).href, dirname: nodePath.dirname(root + path) }),
     importModule: (specifier: string): Promise<object> => import(specifier),
   };
   compileFunction(readFileSync(bundleFile, 'utf8'), Object.keys(scope), { filename: bundleFile })(

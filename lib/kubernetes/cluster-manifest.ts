@@ -61,11 +61,8 @@ export async function applyClusterManifest(
   const content = prefetched ?? (await readFile());
   const isCurrent = createHash('sha256').update(content).digest('hex') === desired.sha256;
   if (healthy === undefined || !isCurrent) {
-    await plan(
-      context,
-      desired.name,
-      healthy === undefined ? {} : { dependsOn: `${desired.kept.kind} ${desired.kept.id}` },
-    );
+    const dependsOn = `${desired.kept.kind} ${desired.kept.id}`;
+    await plan(context, desired.name, healthy === undefined ? {} : { dependsOn });
     return false;
   }
   await apply(context, vars, desired.name, desired.objects(await parseDocumentsCached(content)));

@@ -49,7 +49,14 @@ export {
   type MemberStatus,
   raftLag,
 } from './etcd/state.ts';
-export { buildInitConfig, buildJoinConfig, caCertHash, type Machine, validateKubeadmConfig } from './kubeadm/config.ts';
+export {
+  buildInitConfig,
+  buildJoinConfig,
+  caCertHash,
+  type Machine,
+  validateKubeadmConfig,
+  writeTempConfig,
+} from './kubeadm/config.ts';
 export { resetHost, resetPrecondition } from './kubeadm/reset.ts';
 export {
   type ClusterSettings,
@@ -126,4 +133,5 @@ export {
   waitForNodeRegistered,
   waitForNodesReady,
   waitForRollout,
+  waitForStackedEtcd,
 } from './waits.ts';

@@ -62,14 +62,12 @@ function buildBatch({ api, namespace }: Listing, queries: readonly ListingQuery[
   const separator = randomBytes(16).toString('hex');
   const kinds = [...new Set(queries.flatMap(({ listing }) => listing.kinds))];
   const rows = queries.map(({ listing }, i) => `{"${separator} ${i}\\n"}${listing.rows}{"\\n"}`).join('');
-  const scripts = queries.map(
-    (
-      { script },
-      i,
-    ) => sh`rows=$(printf '%s\n' "$all_rows" | sed -n ${`/^${separator} ${i}$/,/^${separator}/{/^${separator}/!p;}`})
+  const scripts = queries.map(({ script }, i) => {
+    const section = `/^${separator} ${i}$/,/^${separator}/{/^${separator}/!p;}`;
+    return sh`rows=$(printf '%s\n' "$all_rows" | sed -n ${section})
 ( ${script}
-); printf %s ${separator}"$?;"`,
-  );
+); printf %s ${separator}"$?;"`;
+  });
   const listAll = sh`${defineKubectl(api)}
 if all_rows=$(${listCommand({ api, namespace, kinds, rows })} 2>/dev/null); then listing_status=ok; else listing_status=failed; fi`;
   return { script: lines(listAll, ...scripts), answers: (out) => splitOutput(out, separator, queries.length) };

@@ -23,9 +23,7 @@ export interface MembershipQuery {
   readonly etcd: boolean;
 }
 
-/**
- * Fails with ProbeFailed if the API server or etcd does not respond, so that an outage never reads as "not a member".
- */
+/** Fails with ProbeFailed if the API or etcd does not respond, so that an outage never reads as "not a member". */
 export function membershipProbe({ about, via, etcd }: MembershipQuery): Probe<ClusterMembership> {
   // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.

@@ -1,5 +1,6 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
 import { type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
+import { defineStackedEtcdctl } from './etcd/etcdctl.ts';
 import { etcdPeerUrl } from './etcd/members.ts';
 import { type ApiServer, checkApiReady, defineKubectl, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
@@ -36,6 +37,10 @@ leaders=$(e endpoint status --cluster -w json | grep -o '"leader":[0-9]*' | sort
     fix: `check \`${log}\`, then run again to resume`,
   });
 }
+
+/** `waitForEtcdMember` for a stacked member, queried through the control-plane node `via`. */
+export const waitForStackedEtcd = (host: HostView, via: NamedApiServer): Resource<unknown> =>
+  waitForEtcdMember(host, defineStackedEtcdctl(via), `kubectl -n kube-system logs etcd-${host.name}`);
 
 /** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {

@@ -9,14 +9,13 @@ import {
   controlPlaneComponents,
   controlPlaneTarget,
   defineKubectl,
-  defineStackedEtcdctl,
   etcdTopology,
   findHealthyControlPlane,
   hostApiServer,
   listControlPlanes,
   type StaticPod,
   waitForApiServer,
-  waitForEtcdMember,
+  waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
@@ -101,13 +100,7 @@ async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPo
     waitForApiServer(host.name, hostApiServer(host, vars)),
   );
   if (pod !== 'etcd') return;
-  await ensure(
-    waitForEtcdMember(
-      host,
-      defineStackedEtcdctl(controlPlaneTarget(context, vars)),
-      `kubectl -n kube-system logs etcd-${host.name}`,
-    ),
-  );
+  await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
 }
 
 /** Returns a script that exits 0 if the pod is healthy. */

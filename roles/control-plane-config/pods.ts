@@ -59,10 +59,8 @@ const parseSettingsCached = memoize(parseSettings);
 export function podChanges(current: string, desired: string): readonly Change[] {
   // The common case. It saves parsing four manifests on each control-plane node.
   if (current === desired) return [];
-  const [before, after] = [
-    current === '' ? new Map<string, string>() : parseSettingsCached(current),
-    parseSettingsCached(desired),
-  ];
+  const before = current === '' ? new Map<string, string>() : parseSettingsCached(current);
+  const after = parseSettingsCached(desired);
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter((name) => before.get(name) !== after.get(name))
     .map((name) => ({ path: name, from: before.get(name), to: after.get(name) }));
@@ -85,9 +83,7 @@ export function keepBootstrapFlags(desired: string, current: string): string {
 
 const flagName = (arg: string): string => arg.split('=', 1)[0] ?? arg;
 
-/**
- * Updates a static pod manifest. If `healthCheck` does not pass afterwards, rolls back and fails with the pod's log.
- */
+/** Updates a static pod manifest. If `healthCheck` then fails, rolls back and reports the pod's log. */
 export function staticPod(pod: StaticPod, desired: string, healthCheck: Script): Resource<string> {
   return {
     kind: 'static-pod',

@@ -31,14 +31,8 @@ export function decideInit(observed: InitState): InitDecision {
   return decideFromPeers(observed) ?? decideFromHost(observed);
 }
 
-function decideFromPeers({
-  name,
-  local,
-  others,
-  assumeNoCluster,
-  endpoint,
-  externalEtcdHasCluster,
-}: InitState): InitDecision | undefined {
+function decideFromPeers(observed: InitState): InitDecision | undefined {
+  const { name, local, others, assumeNoCluster, endpoint, externalEtcdHasCluster } = observed;
   const all = [{ name, state: local }, ...others];
   const healthy = all.find(({ state }) => state !== undefined && isHealthyControlPlane(state));
   if (healthy !== undefined) return { action: 'nothing', reason: `the cluster is already running on ${healthy.name}` };
@@ -77,12 +71,8 @@ function decideFromHost(observed: InitState): InitDecision {
   const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
   if (local.api === 'ready') return { action: 'resume', reason: initInterrupted };
   if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
-  if (
-    externalEtcdHasCluster === false &&
-    !local.initUnfinished &&
-    !local.resetUnfinished &&
-    isComplete(local.files, false)
-  ) {
+  const wasInterrupted = local.initUnfinished || local.resetUnfinished;
+  if (externalEtcdHasCluster === false && !wasInterrupted && isComplete(local.files, false)) {
     return {
       action: 'refuse',
       reason: `${name} is a control-plane node, but etcd is empty`,

@@ -12,6 +12,7 @@ import {
   markerDir,
   stackedEtcdDataDir,
   validateKubeadmConfig,
+  writeTempConfig,
 } from '../../lib/kubernetes/internal.ts';
 
 /**
@@ -44,11 +45,7 @@ export function initializedCluster(
 // The marker file lets the next run detect an interrupted init. kubeadm's output goes to a file so that a lost
 // connection cannot kill it with SIGPIPE.
 function initScript(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
-  return sh`rm -rf /run/konverge-init.*
-d=$(mktemp -d /run/konverge-init.XXXXXX) || exit 1
-trap 'rm -rf "$d"' EXIT
-trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
-cat >"$d/config.yaml" || exit 1
+  return sh`${writeTempConfig('init')}
 ${validateKubeadmConfig}
 mkdir -p ${markerDir} && : >${initMarker} || exit 1
 kubeadm init --config "$d/config.yaml" --skip-token-print ${resume ? sh`--skip-phases preflight` : sh``} \

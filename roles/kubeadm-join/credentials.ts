@@ -8,6 +8,7 @@ import {
   type ClusterSettings,
   defineKubectl,
   type Machine,
+  writeTempConfig,
 } from '../../lib/kubernetes/internal.ts';
 
 /** Text that contains secrets. It is revealed only when written to a host's stdin. */
@@ -15,9 +16,7 @@ export type SecretText = Secret<{ readonly text: string }>;
 
 const tokenPattern = /^([a-z0-9]{6})\.[a-z0-9]{16}$/m;
 
-/**
- * Creates a bootstrap token for one join on a control-plane node. The output is a Secret and expires after 15 minutes.
- */
+/** Creates a bootstrap token for one join. Runs on a control-plane node; the token expires after 15 minutes. */
 export function bootstrapToken(joining: string): Resource<unknown, Secret<string>> {
   return output(`bootstrap token for ${joining}`, {
     run: sh`kubeadm token create --kubeconfig ${adminConf} --ttl 15m --description ${`konverge: join of ${joining}`}`,
@@ -45,11 +44,7 @@ interface Upload {
 export function uploadCertificates({ joining, via, controlPlanes, settings, key }: Upload): Resource<undefined> {
   const text = buildInitConfig({ settings, machine: via, controlPlanes, certificateKey: reveal(key) });
   // kubeadm uses the key in the file only with --upload-certs, and prints it by default.
-  const run = sh`rm -rf /run/konverge-certs.*
-d=$(mktemp -d /run/konverge-certs.XXXXXX) || exit 1
-trap 'rm -rf "$d"' EXIT
-trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
-cat >"$d/config.yaml" || exit 1
+  const run = sh`${writeTempConfig('certs')}
 kubeadm init phase upload-certs --upload-certs --skip-certificate-key-print --config "$d/config.yaml" >/dev/null </dev/null`;
   const changes = [{ path: 'certificates', to: 'uploaded, encrypted' }];
   // The key is specific to this join, so an earlier upload cannot be reused.

@@ -6,7 +6,6 @@ import {
   clusterShape,
   controlPlaneTarget,
   decideJoin,
-  defineStackedEtcdctl,
   etcdTopology,
   findInitCandidate,
   formatEndpoint,
@@ -21,10 +20,10 @@ import {
   readKubeadmState,
   tryConnect,
   waitForApiServer,
-  waitForEtcdMember,
   waitForNodeRegistered,
+  waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
-import { type ClusterAccess, etcdLogCommand, type JoinContext, runStep } from './steps.ts';
+import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
 
 export const kubeadmJoinVars = z.strictObject(clusterShape);
 
@@ -37,12 +36,6 @@ export const kubeadmJoin = defineRole({
   vars: kubeadmJoinVars,
   run: joinCluster,
 });
-
-// Exported by earlier releases.
-export {
-  /** @deprecated Internal. */ bootstrapToken,
-  /** @deprecated Internal. */ revokeJoinCredentials as joinDataRevoked,
-} from './credentials.ts';
 
 /** Joins the host from any state. A healthy worker takes one round trip. */
 async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {
@@ -80,8 +73,7 @@ async function applyDecision(join: JoinContext, decision: JoinDecision, local: K
       waitForNodeRegistered(context.host),
     );
     if (etcdTopology(vars) === 'external') return;
-    const etcdctl = defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars));
-    await cluster.via.ensure(waitForEtcdMember(context.host, etcdctl, etcdLogCommand(context.host)));
+    await cluster.via.ensure(waitForStackedEtcd(context.host, controlPlaneTarget(cluster.via, vars)));
   }
 }
 
@@ -139,3 +131,9 @@ async function queryCluster(
   const initNode = candidate === name ? undefined : await tryConnect(context, candidate);
   return initNode === undefined ? undefined : { via: initNode, membership: undefined };
 }
+
+// Exported by earlier releases.
+export {
+  /** @deprecated Internal. */ bootstrapToken,
+  /** @deprecated Internal. */ revokeJoinCredentials as joinDataRevoked,
+} from './credentials.ts';

@@ -43,8 +43,9 @@ import {
   stackedEtcdDataDir,
   uncordonedNode,
   validateKubeadmConfig,
-  waitForEtcdMember,
   waitForNodeNotReady,
+  waitForStackedEtcd,
+  writeTempConfig,
 } from '../../lib/kubernetes/internal.ts';
 import {
   bootstrapToken,
@@ -93,7 +94,7 @@ export async function runStep(step: JoinStep, join: JoinContext): Promise<void> 
     case 'promote-member':
       return promote(join);
     case 'await-member':
-      await cluster.via.ensure(waitForEtcdMember(host, defineStackedEtcdctl(via), etcdLogCommand(host)));
+      await cluster.via.ensure(waitForStackedEtcd(host, via));
       return;
     case 'end-cordon':
       await cluster.via.ensure(uncordonedNode(host.name, via));
@@ -102,10 +103,6 @@ export async function runStep(step: JoinStep, join: JoinContext): Promise<void> 
       await context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars));
   }
 }
-
-/** Returns the command that shows the log of a stacked etcd member. */
-export const etcdLogCommand = ({ name }: { readonly name: string }): string =>
-  `kubectl -n kube-system logs etcd-${name}`;
 
 /** Reports the quorum calculation, and refuses a removal that would lose quorum. */
 async function removeMember({ context, vars, cluster }: JoinContext): Promise<void> {
@@ -124,8 +121,8 @@ async function removeMember({ context, vars, cluster }: JoinContext): Promise<vo
 
 async function promote({ context, vars, cluster }: JoinContext): Promise<void> {
   const member = findEtcdMember({ ...context.host, members: cluster.membership?.members ?? [] });
-  if (member !== undefined)
-    await cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
+  if (member === undefined) return;
+  await cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
 }
 
 /** Creates credentials on a control-plane node, joins, and revokes them whether or not the join succeeded. */
@@ -203,13 +200,9 @@ function joinedNode(
   };
 }
 
-// The file with the token is on tmpfs (/run) and is removed when kubeadm exits. kubeadm's output goes to a file so that
-// a lost connection cannot kill it with SIGPIPE between adding an etcd member and starting it.
-const joinScript: Script = sh`rm -rf /run/konverge-join.*
-d=$(mktemp -d /run/konverge-join.XXXXXX) || exit 1
-trap 'rm -rf "$d"' EXIT
-trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
-cat >"$d/config.yaml" || exit 1
+// kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE between adding an etcd member
+// and starting it.
+const joinScript: Script = sh`${writeTempConfig('join')}
 ${validateKubeadmConfig}
 kubeadm join --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }`;
 

@@ -34,7 +34,7 @@ import {
   resetPrecondition,
   transferLeadership,
   waitForEndpointReady,
-  waitForEtcdMember,
+  waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { resetNode } from '../kubeadm-reset/reset-node.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
@@ -204,6 +204,5 @@ async function removeMember({ host, handle, via, etcd, vars }: LeaveContext): Pr
   }
   await via.ensure(removeEtcdMember(member, etcdctl));
   const othersAreHealthy = members.every(({ id, healthy }) => healthy || id === member.id);
-  if (othersAreHealthy)
-    await via.ensure(waitForEtcdMember(via.host, etcdctl, `kubectl -n kube-system logs etcd-${via.host.name}`));
+  if (othersAreHealthy) await via.ensure(waitForStackedEtcd(via.host, controlPlaneTarget(via, vars)));
 }

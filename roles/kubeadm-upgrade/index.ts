@@ -6,11 +6,10 @@ import {
   clusterVersionsProbe,
   controlPlaneTarget,
   decideUpgradeStep,
-  defineStackedEtcdctl,
   etcdTopology,
   hostApiServer,
   waitForApiServer,
-  waitForEtcdMember,
+  waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { restoreMissingManifests, upgradedAddons, upgradedControlPlane } from './resources.ts';
@@ -53,15 +52,9 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   if (step !== undefined) {
     await takeOutOfService(context, vars);
     await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
-    await ensure(...waitForStackedEtcd(context, vars));
+    if (etcdTopology(vars) === 'stacked') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
   // Unconditional, because an earlier run may have been interrupted before this point.
   await returnToService(context, vars.controlPlaneGroup);
   await ensure(upgradedAddons(host.name, vars, api));
-}
-
-function waitForStackedEtcd(context: Context, vars: KubeadmUpgradeVars) {
-  if (etcdTopology(vars) === 'external') return [];
-  const log = `kubectl -n kube-system logs etcd-${context.host.name}`;
-  return [waitForEtcdMember(context.host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), log)];
 }

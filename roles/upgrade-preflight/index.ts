@@ -24,11 +24,8 @@ import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 export const upgradePreflight = defineRole({ name: 'upgrade-preflight', vars: upgradePreflightVars, run: runChecks });
 
 async function runChecks(context: Context, vars: UpgradePreflightVars): Promise<void> {
-  const hostProblems = checkHost(
-    await context.read(hostUpgradeProbe(stackedEtcdDataDir(vars) ?? defaultEtcdDataDir)),
-    vars,
-  );
-  assertNoProblems([...hostProblems, ...(await checkThroughApi(context, vars))]);
+  const state = await context.read(hostUpgradeProbe(stackedEtcdDataDir(vars) ?? defaultEtcdDataDir));
+  assertNoProblems([...checkHost(state, vars), ...(await checkThroughApi(context, vars))]);
 }
 
 /** Each host checks its Node, each control-plane node its API server, and the first healthy one the whole cluster. */
@@ -37,21 +34,16 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const via = await findHealthyControlPlane(context, vars);
   if (via === undefined) {
-    return [
-      {
-        message: noControlPlane,
-        fix: 'repair the cluster first; npx konverge verify lists its problems',
-      },
-    ];
+    return [{ message: noControlPlane, fix: 'repair the cluster first; npx konverge verify lists its problems' }];
   }
   const running = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));
   const drainProblems = await checkDrain(context, via, running, vars);
   if (!controlPlanes.some(({ name }) => name === host.name)) return drainProblems;
-  const isVia = via.host.name === host.name;
+  const checksCluster = via.host.name === host.name;
   return [
     ...drainProblems,
-    ...(isVia ? checkCluster(running, controlPlanes, vars) : []),
-    ...(isVia && etcdTopology(vars) === 'stacked' ? await checkEtcd(context, vars) : []),
+    ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
+    ...(checksCluster && etcdTopology(vars) === 'stacked' ? await checkEtcd(context, vars) : []),
     ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
   ];
 }

@@ -37,8 +37,7 @@ export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {
 k get node ${node} --ignore-not-found -o ${`jsonpath=${cordonFields}`}`,
       parse: (out) => parseCordon(out.toString('utf8')),
     },
-    diff: ({ lease: annotation }): readonly Change[] =>
-      annotation === undefined ? [] : [{ path: 'cordon', from: annotation }],
+    diff: ({ lease }): readonly Change[] => (lease === undefined ? [] : [{ path: 'cordon', from: lease }]),
     apply: (host) => uncordonNode(host, node, via),
   };
 }

@@ -53,9 +53,7 @@ function certificateNames({ settings, controlPlanes }: InitInput): readonly stri
   return [...new Set([...names, ...settings.certSANs].filter((name) => name !== undefined))];
 }
 
-/**
- * Always sets node-ip: the default is the interface of the default route, which may be the wrong one or hold the VIP.
- */
+/** Always sets node-ip: by default the kubelet uses the default route's interface, which may hold the VIP. */
 function kubeletFlags(settings: ClusterSettings, machine: Machine): Readonly<Record<string, string>> {
   return { 'node-ip': machine.address, ...settings.kubeletExtraArgs };
 }
@@ -253,6 +251,13 @@ export function caCertHash(pem: string): string {
   const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(key).digest('hex')}`;
 }
+
+/** Writes stdin to `$d/config.yaml`, in a private directory on tmpfs that is removed when the script exits. */
+export const writeTempConfig = (name: string): Script => sh`rm -rf /run/konverge-${name}.*
+d=$(mktemp -d /run/konverge-${name}.XXXXXX) || exit 1
+trap 'rm -rf "$d"' EXIT
+trap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 143' TERM
+cat >"$d/config.yaml" || exit 1`;
 
 /**
  * Exits with kubeadm's error if `$d/config.yaml` has an unknown field, such as a misspelled kubelet setting. `init` and

@@ -3,19 +3,19 @@ import { type ClusterSettings, clusterShape } from '../../lib/kubernetes/interna
 
 const schema = z.strictObject(clusterShape);
 
-/** Settings of a small cluster; every default is the schema’s own. */
-export function clusterSettings(more: Partial<z.input<typeof schema>> = {}): ClusterSettings {
-  return schema.parse(clusterInput(more));
+/** Returns the settings of a small cluster, with the schema's defaults. */
+export function clusterSettings(overrides: Partial<z.input<typeof schema>> = {}): ClusterSettings {
+  return schema.parse(clusterInput(overrides));
 }
 
-export function clusterInput(more: Partial<z.input<typeof schema>> = {}): z.input<typeof schema> {
+export function clusterInput(overrides: Partial<z.input<typeof schema>> = {}): z.input<typeof schema> {
   return {
     version: '1.29.6',
     endpoint: 'k8s-api.example',
     vip: '10.0.0.240',
     podSubnet: '10.244.0.0/16',
     serviceSubnet: '10.96.0.0/12',
-    ...more,
+    ...overrides,
   };
 }
 

@@ -1,4 +1,12 @@
 import { execFileSync } from 'node:child_process';
+import type { Probe } from '../../lib/index.ts';
+import {
+  defineStackedEtcdctl,
+  etcdStateProbe,
+  kubeadmStateProbe,
+  membershipProbe,
+} from '../../lib/kubernetes/internal.ts';
+import { apiStateProbe } from '../../lib/kubernetes/kubeadm-state.ts';
 import { host } from '../../lib/testing/index.ts';
 
 export const inventory = [
@@ -8,6 +16,27 @@ export const inventory = [
   host('wn01', '10.0.0.100', 'workers'),
 ];
 
+export const apiServerOn = (name: string) => ({
+  name,
+  address: inventory.find((entry) => entry.name === name)?.address ?? '',
+  port: 6443,
+});
+
+/** Whether a script runs one of these probes. Fake hosts match on this, so a probe's text can change freely. */
+export const runsProbe = (script: string, ...probes: readonly Probe<unknown>[]): boolean =>
+  probes.some((probe) => script.includes(probe.script.text));
+
+export function runsStateProbe(name: string, script: string): boolean {
+  const api = apiServerOn(name);
+  return runsProbe(script, kubeadmStateProbe(name, api, '/var/lib/etcd'), apiStateProbe(api));
+}
+
+export const runsMembershipProbe = (name: string, script: string): boolean =>
+  [true, false].some((etcd) => runsProbe(script, membershipProbe({ about: '', via: apiServerOn(name), etcd })));
+
+export const runsEtcdProbe = (name: string, script: string): boolean =>
+  runsProbe(script, etcdStateProbe(defineStackedEtcdctl(apiServerOn(name))));
+
 export const caPem = execFileSync(
   'openssl',
   ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', '/dev/null', '-subj', '/CN=kubernetes', '-days', '1'],
@@ -16,7 +45,7 @@ export const caPem = execFileSync(
 
 const manifests = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
-/** What the probe of a host prints, by what the host is. */
+/** The output of `kubeadmStateProbe` for each kind of host. */
 export const kubeadmStateOutput = {
   bare: '',
   controlPlane: [
@@ -39,17 +68,17 @@ export const kubeadmStateOutput = {
     'kubelet healthy',
     'node wn01|True|10.0.0.100|v1.29.6|{}|False',
   ].join('\n'),
-  /** died after its certificates */
+  /** Interrupted after kubeadm wrote the certificates. */
   some: 'file /etc/kubernetes/pki/ca.crt\nfile /etc/kubernetes/admin.conf\nca cafe',
 } as const;
 
-interface ClusterSays {
+interface FakeMembership {
   readonly node?: string;
   readonly members?: readonly { readonly name: string; readonly address: string; readonly healthy?: boolean }[];
 }
 
-/** What the probe of the cluster prints. */
-export function membershipOutput({ node = '', members = [] }: ClusterSays): string {
+/** Returns the output of `membershipProbe`. */
+export function membershipOutput({ node = '', members = [] }: FakeMembership): string {
   const list = members.map(({ name, address }, i) => ({
     ID: i + 161,
     name,

@@ -1,3 +1,3 @@
-/** What the probe of a manifest prints where the cluster has none of its objects. */
+/** Returns the output of a manifest probe for a cluster that has none of its objects. */
 export const emptyManifestOutput = (script: string): string =>
   `asked\n${'\n#said 0\n\n#end\n'.repeat(script.split(' | get').length - 1)}`;

@@ -1,6 +1,6 @@
 import type { NodeRoles } from '../../lib/kubernetes/internal.ts';
 
-/** A plain worker without a network. */
+/** A worker without a network plugin. */
 export const workerRoles: NodeRoles = {
   controlPlane: false,
   node: true,

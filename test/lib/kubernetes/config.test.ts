@@ -7,10 +7,10 @@ import { buildInitConfig, buildJoinConfig, caCertHash } from '../../../lib/kuber
 import { clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 
 type Plain = Record<string, unknown>;
-const documents = (text: string): Plain[] => parseAllDocuments(text).map((each): Plain => each.toJS());
+const documents = (text: string): Plain[] => parseAllDocuments(text).map((item): Plain => item.toJS());
 const machine = controlPlanes[1];
-const init = (version: string, more: Parameters<typeof clusterSettings>[0] = {}) =>
-  documents(buildInitConfig({ settings: clusterSettings({ version, ...more }), machine, controlPlanes }));
+const init = (version: string, overrides: Parameters<typeof clusterSettings>[0] = {}) =>
+  documents(buildInitConfig({ settings: clusterSettings({ version, ...overrides }), machine, controlPlanes }));
 const joinInput = { machine, token: 'tokeni.0123456789abcdef', caCertHash: 'sha256:00' };
 const join = (version: string, certificateKey?: string) =>
   documents(
@@ -27,7 +27,7 @@ test.each([
   ['1.31.0', 'v1beta4'],
   ['1.34.1', 'v1beta4'],
 ])('kubeadm %s reads %s', (version, api) => {
-  expect(init(version).map((each) => [each['apiVersion'], each['kind']])).toEqual([
+  expect(init(version).map((item) => [item['apiVersion'], item['kind']])).toEqual([
     [`kubeadm.k8s.io/${api}`, 'InitConfiguration'],
     [`kubeadm.k8s.io/${api}`, 'ClusterConfiguration'],
     ['kubelet.config.k8s.io/v1beta1', 'KubeletConfiguration'],
@@ -36,7 +36,7 @@ test.each([
   expect(join(version)).toMatchObject({ apiVersion: `kubeadm.k8s.io/${api}`, kind: 'JoinConfiguration' });
 });
 
-test.each(['1.29.6', '1.33.0'])('what is always said (%s)', (version) => {
+test.each(['1.29.6', '1.33.0'])('the init configuration has the required fields (%s)', (version) => {
   const [first, cluster, kubelet, proxy] = init(version, { kubeProxy: { conntrack: { maxPerCore: 0 } } });
   expect(first).toMatchObject({
     localAPIEndpoint: { advertiseAddress: '10.0.0.22', bindPort: 6443 },
@@ -58,7 +58,7 @@ test.each(['1.29.6', '1.33.0'])('what is always said (%s)', (version) => {
   expect(proxy).toMatchObject({ conntrack: { maxPerCore: 0 } });
 });
 
-test.each(['1.29.6', '1.33.0'])('an external etcd, and then no local one (%s)', (version) => {
+test.each(['1.29.6', '1.33.0'])('external etcd replaces the local etcd section (%s)', (version) => {
   const external = {
     endpoints: ['https://10.0.0.51:2379', 'https://10.0.0.52:2379'],
     caFile: '/etc/kubernetes/etcd-client/ca.crt',
@@ -70,12 +70,14 @@ test.each(['1.29.6', '1.33.0'])('an external etcd, and then no local one (%s)', 
 });
 
 test('flags are a map until v1beta3, a list since v1beta4', () => {
-  const more = { kubeletExtraArgs: { 'max-pods': '200' }, apiServer: { extraArgs: { 'audit-log-maxage': '30' } } };
-  const [old, oldCluster] = init('1.29.6', more);
-  expect(old).toMatchObject({ nodeRegistration: { kubeletExtraArgs: { 'node-ip': '10.0.0.22', 'max-pods': '200' } } });
-  expect(oldCluster).toMatchObject({ apiServer: { extraArgs: { 'audit-log-maxage': '30' } } });
-  const [now, nowCluster] = init('1.31.0', more);
-  expect(now).toMatchObject({
+  const overrides = { kubeletExtraArgs: { 'max-pods': '200' }, apiServer: { extraArgs: { 'audit-log-maxage': '30' } } };
+  const [v1beta3, v1beta3Cluster] = init('1.29.6', overrides);
+  expect(v1beta3).toMatchObject({
+    nodeRegistration: { kubeletExtraArgs: { 'node-ip': '10.0.0.22', 'max-pods': '200' } },
+  });
+  expect(v1beta3Cluster).toMatchObject({ apiServer: { extraArgs: { 'audit-log-maxage': '30' } } });
+  const [v1beta4, v1beta4Cluster] = init('1.31.0', overrides);
+  expect(v1beta4).toMatchObject({
     nodeRegistration: {
       kubeletExtraArgs: [
         { name: 'node-ip', value: '10.0.0.22' },
@@ -83,10 +85,10 @@ test('flags are a map until v1beta3, a list since v1beta4', () => {
       ],
     },
   });
-  expect(nowCluster).toMatchObject({ apiServer: { extraArgs: [{ name: 'audit-log-maxage', value: '30' }] } });
+  expect(v1beta4Cluster).toMatchObject({ apiServer: { extraArgs: [{ name: 'audit-log-maxage', value: '30' }] } });
 });
 
-test('time limits: beside the API server until v1beta3, in timeouts since v1beta4', () => {
+test('timeouts are per section in v1beta3 and under timeouts in v1beta4', () => {
   expect(init('1.20.2', { timeout: 240 })[1]).toMatchObject({ apiServer: { timeoutForControlPlane: '240s' } });
   const [first, cluster] = init('1.31.0', { timeout: 240 });
   expect(first).toMatchObject({ timeouts: { controlPlaneComponentHealthCheck: '240s' } });
@@ -96,19 +98,19 @@ test('time limits: beside the API server until v1beta3, in timeouts since v1beta
   expect(join('1.31.0')).not.toHaveProperty('discovery.timeout');
 });
 
-test('a slow host is given more time for all that kubeadm waits for', () => {
-  const slow = { ...machine, patience: 4 };
+test.each(['timeoutMultiplier', 'patience'])('%s scales the kubeadm timeouts', (key) => {
+  const slow = { ...machine, [key]: 4 };
   const [first] = documents(
     buildInitConfig({ settings: clusterSettings({ version: '1.31.0' }), machine: slow, controlPlanes }),
   );
   expect(first).toMatchObject({ timeouts: { kubeletHealthCheck: '1200s', kubernetesAPICall: '240s' } });
 });
 
-test('absent taints are kubeadm’s own, [] are none', () => {
+test('an empty taint list is written explicitly', () => {
   expect(init('1.29.6', { taints: [] })[0]).toMatchObject({ nodeRegistration: { taints: [] } });
 });
 
-test.each(['1.29.6', '1.33.0'])('a worker joins without, a control plane with its key (%s)', (version) => {
+test.each(['1.29.6', '1.33.0'])('only a control-plane join has a certificate key (%s)', (version) => {
   const bootstrapToken = {
     token: 'tokeni.0123456789abcdef',
     apiServerEndpoint: 'k8s-api.example:8443',
@@ -124,14 +126,14 @@ test.each(['1.29.6', '1.33.0'])('a worker joins without, a control plane with it
   });
 });
 
-test('text stays text for a YAML 1.1 reader', () => {
-  const more = { apiServer: { extraArgs: { a: 'no', b: '1.30', c: '0644', d: '12:30' } } };
-  const text = buildInitConfig({ settings: clusterSettings(more), machine, controlPlanes });
+test('strings that YAML 1.1 would convert are quoted', () => {
+  const overrides = { apiServer: { extraArgs: { a: 'no', b: '1.30', c: '0644', d: '12:30' } } };
+  const text = buildInitConfig({ settings: clusterSettings(overrides), machine, controlPlanes });
   for (const quoted of ['a: "no"', 'b: "1.30"', 'c: "0644"', 'd: "12:30"']) expect(text).toContain(quoted);
-  expect(Math.max(...text.split('\n').map((each) => each.length))).toBeLessThan(120);
+  expect(Math.max(...text.split('\n').map((item) => item.length))).toBeLessThan(120);
 });
 
-test('the whole file of a small cluster', () => {
+test('the init configuration of a small cluster matches the snapshot', () => {
   const text = buildInitConfig({
     settings: clusterSettings({ version: '1.29.6' }),
     machine,
@@ -141,27 +143,27 @@ test('the whole file of a small cluster', () => {
   expect(text).toMatchSnapshot();
 });
 
-test('settings that would do harm are refused', () => {
-  expect(() => clusterSettings({ ignorePreflightErrors: ['All'] })).toThrow(/would hide what breaks/);
-  expect(() => clusterSettings({ version: 'v1.29.6' })).toThrow(/begins with v/);
+test('invalid settings are rejected', () => {
+  expect(() => clusterSettings({ ignorePreflightErrors: ['All'] })).toThrow(/'all' would hide errors/);
+  expect(() => clusterSettings({ version: 'v1.29.6' })).toThrow(/must not start with v/);
   expect(() => clusterSettings({ podSubnet: '10.244.0.0' })).toThrow(/podSubnet/);
 });
 
-test('atLeast', () => {
+test('the deprecated atLeast compares minor versions and rejects a partial version', () => {
   expect(atLeast('1.31.0', '1.31')).toBe(true);
   expect(atLeast('1.9.0', '1.31')).toBe(false);
   expect(atLeast('2.0.0', '1.31')).toBe(true);
   expect(() => atLeast('1.29', '1.22')).toThrow(TypeError);
 });
 
-test('the CA’s hash is the one that openssl tells', () => {
-  const made = execFileSync(
+test('caCertHash matches the hash computed with openssl', () => {
+  const certificate = execFileSync(
     'openssl',
     ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', '/dev/null', '-subj', '/CN=kubernetes', '-days', '1'],
     { stdio: ['ignore', 'pipe', 'ignore'] },
   );
-  const key = execFileSync('openssl', ['x509', '-pubkey', '-noout'], { input: made });
+  const key = execFileSync('openssl', ['x509', '-pubkey', '-noout'], { input: certificate });
   const der = execFileSync('openssl', ['pkey', '-pubin', '-outform', 'der'], { input: key });
-  expect(caCertHash(made.toString())).toBe(`sha256:${createHash('sha256').update(der).digest('hex')}`);
+  expect(caCertHash(certificate.toString())).toBe(`sha256:${createHash('sha256').update(der).digest('hex')}`);
   expect(() => caCertHash('')).toThrow(/PEM|start line|asn1/i);
 });

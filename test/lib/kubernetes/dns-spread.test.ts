@@ -6,15 +6,15 @@ import { converge, shells } from '../../support/resource-harness.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
-const two = 'mn01|True|\nwn01|True|';
-const together = 'coredns-a|mn01|\ncoredns-b|mn01|';
+const twoNodes = 'mn01|True|\nwn01|True|';
+const onOneNode = 'coredns-a|mn01|\ncoredns-b|mn01|';
 
-/** A kubectl that says this, remembers an annotation and writes down what it is to change. */
+/** Stubs a kubectl that lists these Nodes and pods, stores the annotation and records deletions. */
 async function cluster(
   nodes: string,
   pods: string,
-): Promise<{ readonly path: readonly string[]; readonly did: () => string }> {
-  const folder = await stubCommands({
+): Promise<{ readonly path: readonly string[]; readonly readDeleted: () => string }> {
+  const dir = await stubCommands({
     kubectl: `here=\${0%/*}
 case "$*" in
   *'get nodes'*) printf '%b\\n@@\\n' '${nodes.replaceAll('\n', '\\n')}'; cat "$here/tried" 2>/dev/null
@@ -24,36 +24,36 @@ case "$*" in
   *) exit 9 ;;
 esac`,
   });
-  const did = (): string => {
+  const readDeleted = (): string => {
     try {
-      return readFileSync(join(folder, 'deleted'), 'utf8');
+      return readFileSync(join(dir, 'deleted'), 'utf8');
     } catch {
       return '';
     }
   };
-  return { path: [folder], did };
+  return { path: [dir], readDeleted };
 }
 
-describe.each(shells)('%s', (shell) => {
+describe.each(shells)('dnsSpread (%s)', (shell) => {
   test.each([
-    ['both on one Node of two', two, together, 'coredns-a\n'],
-    ['each on its own', two, 'coredns-a|mn01|\ncoredns-b|wn01|', ''],
-    ['there is one Node', 'mn01|True|', together, ''],
-    ['the other is not Ready', 'mn01|True|\nwn01|Unknown|', together, ''],
-    ['the other is cordoned', 'mn01|True|\nwn01|True|true', together, ''],
-    ['one is about to go', two, 'coredns-a|mn01|2026-01-01T00:00:00Z\ncoredns-b|mn01|', ''],
-    ['none has a Node yet', two, 'coredns-a||\ncoredns-b||', ''],
-    ['there is another DNS', two, '', ''],
+    ['deletes one pod if both are on one of two Nodes', twoNodes, onOneNode, 'coredns-a\n'],
+    ['does nothing if the pods are spread', twoNodes, 'coredns-a|mn01|\ncoredns-b|wn01|', ''],
+    ['does nothing with a single Node', 'mn01|True|', onOneNode, ''],
+    ['ignores a Node that is not Ready', 'mn01|True|\nwn01|Unknown|', onOneNode, ''],
+    ['ignores a cordoned Node', 'mn01|True|\nwn01|True|true', onOneNode, ''],
+    ['ignores a terminating pod', twoNodes, 'coredns-a|mn01|2026-01-01T00:00:00Z\ncoredns-b|mn01|', ''],
+    ['ignores unscheduled pods', twoNodes, 'coredns-a||\ncoredns-b||', ''],
+    ['does nothing without CoreDNS', twoNodes, '', ''],
   ])('%s', async (_, nodes, pods, deleted) => {
-    const { path, did } = await cluster(nodes, pods);
+    const { path, readDeleted } = await cluster(nodes, pods);
     await converge(shell, dnsSpread(api), { path });
-    expect(did()).toBe(deleted);
-    // Where the scheduler has put it back to the same Node it stays.
+    expect(readDeleted()).toBe(deleted);
+    // A pod that is scheduled on the same Node again is not deleted twice.
     expect(await converge(shell, dnsSpread(api), { path })).toEqual([]);
-    expect(did()).toBe(deleted);
+    expect(readDeleted()).toBe(deleted);
   });
 
-  test('an API that does not answer is no answer', async () => {
+  test('fails if the API does not respond', async () => {
     const path = [await stubCommands({ kubectl: 'exit 1' })];
     await expect(converge(shell, dnsSpread(api), { path })).rejects.toMatchObject({ code: 'ProbeFailed' });
   });

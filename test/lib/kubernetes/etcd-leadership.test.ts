@@ -5,14 +5,14 @@ import { transferLeadership } from '../../../lib/kubernetes/internal.ts';
 import { converge, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 
 interface Etcd {
-  /** whom each member takes for the leader */
+  /** The leader according to each member. */
   readonly leaders: readonly number[];
   readonly healthy?: readonly boolean[];
   readonly learners?: readonly boolean[];
 }
 
-/** What etcdView's script prints of mn01, mn02 and mn03, whose ids are 161, 162 and 163. */
-function said({ leaders, healthy = [true, true, true], learners = [] }: Etcd): string {
+/** Returns the output of `etcdStateProbe` for mn01, mn02 and mn03, whose IDs are 161, 162 and 163. */
+function etcdOutput({ leaders, healthy = [true, true, true], learners = [] }: Etcd): string {
   const url = (i: number): string => `https://10.0.0.${i + 1}:2379`;
   const members = leaders.map((_, i) => ({
     ID: 161 + i,
@@ -22,29 +22,29 @@ function said({ leaders, healthy = [true, true, true], learners = [] }: Etcd): s
   }));
   const health = leaders.map((_, i) => ({ endpoint: url(i), health: healthy[i] }));
   const status = leaders.map((leader, i) => ({ Status: { header: { member_id: 161 + i }, leader } }));
-  return [{ members }, {}, health, status].map((each) => JSON.stringify(each)).join('\n@@\n');
+  return [{ members }, {}, health, status].map((section) => JSON.stringify(section)).join('\n@@\n');
 }
 
-const own = transferLeadership('mn01', sh`:`);
-const heirOf = (etcd: string): string | undefined => {
-  const [change] = own.diff(own.probe.parse(Buffer.from(etcd)), { changed: () => false });
+const transfer = transferLeadership('mn01', sh`:`);
+const findSuccessor = (etcd: string): string | undefined => {
+  const [change] = transfer.diff(transfer.probe.parse(Buffer.from(etcd)), { changed: () => false });
   return change?.to;
 };
 
 test.each<[string, string, string | undefined]>([
-  ['a leader hands over', said({ leaders: [161, 161, 161] }), 'mn02'],
-  ['one that follows has nothing to do', said({ leaders: [163, 163, 163] }), undefined],
-  ['not to one that is ill', said({ leaders: [161, 161, 161], healthy: [true, false, true] }), 'mn03'],
-  ['not to one that does not vote', said({ leaders: [161, 161, 161], learners: [false, true, false] }), 'mn03'],
-  ['a single member stays the leader', said({ leaders: [161] }), undefined],
-  ['while they choose one, nobody interferes', said({ leaders: [161, 162, 162] }), undefined],
-  ['an etcd that does not answer is no reason to wait', '', undefined],
-])('%s', (_, etcd, heir) => expect(heirOf(etcd)).toBe(heir));
+  ['the leader transfers leadership', etcdOutput({ leaders: [161, 161, 161] }), 'mn02'],
+  ['a follower does nothing', etcdOutput({ leaders: [163, 163, 163] }), undefined],
+  ['an unhealthy member is skipped', etcdOutput({ leaders: [161, 161, 161], healthy: [true, false, true] }), 'mn03'],
+  ['a learner is skipped', etcdOutput({ leaders: [161, 161, 161], learners: [false, true, false] }), 'mn03'],
+  ['a single member stays the leader', etcdOutput({ leaders: [161] }), undefined],
+  ['nothing is done during an election', etcdOutput({ leaders: [161, 162, 162] }), undefined],
+  ['nothing is done if etcd does not respond', '', undefined],
+])('%s', (_, etcd, successor) => expect(findSuccessor(etcd)).toBe(successor));
 
-test.each(shells)('%s: really asked, of an etcdctl that stands in; then another one leads', async (shell) => {
+test.each(shells)('transferLeadership moves the leader with a stub etcdctl (%s)', async (shell) => {
   const leader = join(await tempDir(), 'leader');
-  const answers = said({ leaders: [7, 7, 7] }).split('\n@@\n');
-  const [members = '', alarms = '', health = '', status = ''] = answers;
+  const sections = etcdOutput({ leaders: [7, 7, 7] }).split('\n@@\n');
+  const [members = '', alarms = '', health = '', status = ''] = sections;
   const etcdctl = sh`e() {
   case "$1 $2" in
     'member list') printf '%s' ${members} ;;
@@ -59,6 +59,6 @@ test.each(shells)('%s: really asked, of an etcdctl that stands in; then another 
     { path: 'leader', from: 'mn01', to: 'mn02' },
   ]);
   expect(await converge(shell, transferLeadership('mn01', etcdctl))).toEqual([]);
-  const silent = transferLeadership('mn01', sh`e() { echo 'context deadline exceeded' >&2; return 1; }`);
-  expect(await probeOn(shell, silent)).toBeUndefined();
+  const unresponsive = transferLeadership('mn01', sh`e() { echo 'context deadline exceeded' >&2; return 1; }`);
+  expect(await probeOn(shell, unresponsive)).toBeUndefined();
 });

@@ -11,8 +11,8 @@ import { sh } from '../../../lib/script/sh.ts';
 import { packageSandbox } from '../../support/package-sandbox.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'peek-'));
-const at = (name: string): string => join(folder, name);
+const dir = mkdtempSync(join(tmpdir(), 'kubectl-'));
+const pathTo = (name: string): string => join(dir, name);
 let server: Server;
 const discovery = new Map<string, object>([
   [
@@ -22,11 +22,11 @@ const discovery = new Map<string, object>([
   ['/apis/x.org/v1?pretty=false', { resources: [{ name: 'pools' }, { name: 'peers' }] }],
 ]);
 
-/** Signed by the test's own CA; certificate and key in one file, as the kubelet keeps them. */
+/** Returns a certificate signed by the test CA and its key in one file, as the kubelet stores them. */
 function certificate(name: string): string {
-  const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: folder, stdio: 'ignore' });
+  const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: dir, stdio: 'ignore' });
   openssl('req', '-newkey', 'rsa:2048', '-nodes', '-subj', `/CN=${name}`, '-keyout', 'key', '-out', 'request');
-  writeFileSync(at('san'), 'subjectAltName=IP:127.0.0.1');
+  writeFileSync(pathTo('san'), 'subjectAltName=IP:127.0.0.1');
   openssl(
     'x509',
     '-req',
@@ -42,11 +42,11 @@ function certificate(name: string): string {
     '-out',
     'cert',
   );
-  return readFileSync(at('cert'), 'utf8') + readFileSync(at('key'), 'utf8');
+  return readFileSync(pathTo('cert'), 'utf8') + readFileSync(pathTo('key'), 'utf8');
 }
 
 beforeAll(async () => {
-  const authority = [
+  const caArgs = [
     'req',
     '-x509',
     '-newkey',
@@ -59,22 +59,22 @@ beforeAll(async () => {
     '-out',
     'ca',
   ];
-  execFileSync('openssl', authority, { cwd: folder, stdio: 'ignore' });
+  execFileSync('openssl', caArgs, { cwd: dir, stdio: 'ignore' });
   const pem = certificate('kube-apiserver');
-  writeFileSync(at('kubelet.pem'), certificate('system:node:mn01'));
-  const options = { cert: pem, key: pem, ca: readFileSync(at('ca')), requestCert: true };
+  writeFileSync(pathTo('kubelet.pem'), certificate('system:node:mn01'));
+  const options = { cert: pem, key: pem, ca: readFileSync(pathTo('ca')), requestCert: true };
   server = createServer(options, ({ url, socket }, response) => {
-    const asker =
-      socket instanceof TLSSocket && socket.authorized ? String(socket.getPeerCertificate().subject.CN) : 'nobody';
+    const client =
+      socket instanceof TLSSocket && socket.authorized ? String(socket.getPeerCertificate().subject.CN) : 'anonymous';
     const listed = discovery.get(url ?? '');
     response.statusCode = url === '/readyz' || listed !== undefined ? 200 : 500;
-    response.end(JSON.stringify(listed) ?? `ok, ${asker}`);
+    response.end(JSON.stringify(listed) ?? `ok, ${client}`);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
 afterAll(() => {
   server.close();
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 const port = (): number => z.object({ port: z.number() }).parse(server.address()).port;
@@ -82,14 +82,14 @@ const port = (): number => z.object({ port: z.number() }).parse(server.address()
 async function node() {
   const host = await packageSandbox();
   await host.inside(sh`mkdir -p /etc/kubernetes/pki /var/lib/kubelet/pki
-cp ${at('ca')} /etc/kubernetes/pki/ca.crt
-cp ${at('kubelet.pem')} /var/lib/kubelet/pki/kubelet-client-current.pem
-printf '#!/bin/sh\necho kubectl is asked\n' >/usr/bin/kubectl
+cp ${pathTo('ca')} /etc/kubernetes/pki/ca.crt
+cp ${pathTo('kubelet.pem')} /var/lib/kubelet/pki/kubelet-client-current.pem
+printf '#!/bin/sh\necho kubectl was called\n' >/usr/bin/kubectl
 chmod 755 /usr/bin/kubectl`);
   return host;
 }
 
-it('definitions that the API lists are served; of others kubectl must say so', async () => {
+it('waitForCrds passes for CRDs in API discovery, and not for missing ones', async () => {
   const host = await node();
   const served = async (...names: readonly string[]): Promise<string> => {
     const { script } = waitForCrds(names, { address: '127.0.0.1', port: port() }).probe;
@@ -100,17 +100,17 @@ it('definitions that the API lists are served; of others kubectl must say so', a
   expect(await served('pools.x.org', 'peers.y.org')).toBe('no');
 });
 
-it('an API server is asked by curl as the kubelet; where that gives no good answer kubectl is asked', async () => {
+it('k get --raw uses curl with the kubelet certificate and falls back to kubectl', async () => {
   const host = await node();
-  const ask = (path: string) =>
+  const get = (path: string) =>
     runOn(
       'dash',
       sh`${defineKubectl({ address: '127.0.0.1', port: port() })}
 k get --raw ${path}`,
       host,
     );
-  expect((await ask('/readyz')).stdout.toString()).toBe('ok, system:node:mn01');
-  expect((await ask('/metrics')).stdout.toString()).toBe('kubectl is asked\n');
+  expect((await get('/readyz')).stdout.toString()).toBe('ok, system:node:mn01');
+  expect((await get('/metrics')).stdout.toString()).toBe('kubectl was called\n');
   await host.inside(sh`rm /var/lib/kubelet/pki/kubelet-client-current.pem`);
-  expect((await ask('/readyz')).stdout.toString()).toBe('kubectl is asked\n');
+  expect((await get('/readyz')).stdout.toString()).toBe('kubectl was called\n');
 });

@@ -9,7 +9,7 @@ import { stubCommands } from '../../support/stub-commands.ts';
 
 const api = { address: '10.0.0.11', port: 6443 };
 
-function question(kinds: readonly string[], rows: string, namespace = 'one'): Script {
+function listingScript(kinds: readonly string[], rows: string, namespace = 'one'): Script {
   const listing = { api, namespace, kinds, rows };
   return withSharedListing(
     listing,
@@ -18,38 +18,38 @@ printf '[%s]' "$rows"`,
   );
 }
 
-/** Of jsonpath it knows the texts alone. */
+/** A kubectl stub that prints only the string literals of its JSONPath template. */
 const echoing = `for last; do :; done; printf %b "$(printf %s "\${last#jsonpath=}" | sed 's/{"//g; s/"}//g')"`;
 
 describe.each(shells)('%s', (shell) => {
-  async function asked(kubectl: string, questions: readonly Script[]) {
-    const folder = await stubCommands({ kubectl: `echo "$7 $9" >>"\${0%/*}/calls"\n${kubectl}` });
-    const results = await runBatched(questions, (all) =>
-      Promise.all(all.map((each) => runOn(shell, each, { path: [folder] }))),
+  async function runScripts(kubectl: string, scripts: readonly Script[]) {
+    const dir = await stubCommands({ kubectl: `echo "$7 $9" >>"\${0%/*}/calls"\n${kubectl}` });
+    const results = await runBatched(scripts, (all) =>
+      Promise.all(all.map((item) => runOn(shell, item, { path: [dir] }))),
     );
-    const calls = readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n').toSorted();
+    const calls = readFileSync(join(dir, 'calls'), 'utf8').trim().split('\n').toSorted();
     return {
       calls,
-      answers: results.map(({ code, stdout, stderr }) => `${code} ${String(stdout)}${String(stderr)}`.trim()),
+      outputs: results.map(({ code, stdout, stderr }) => `${code} ${String(stdout)}${String(stderr)}`.trim()),
     };
   }
 
-  test('one kubectl a namespace, each kind once, and each question has the answer that it has alone', async () => {
-    const questions = [
-      question(['nodes'], '{"a\\n\\nb\\n"}'),
-      question(['nodes', 'pods'], ''),
-      question(['pods'], '{"c"}'),
-      question(['pods'], '{"d"}', 'two'),
+  test('a batch runs one kubectl per namespace and returns the same output as separate runs', async () => {
+    const scripts = [
+      listingScript(['nodes'], '{"a\\n\\nb\\n"}'),
+      listingScript(['nodes', 'pods'], ''),
+      listingScript(['pods'], '{"c"}'),
+      listingScript(['pods'], '{"d"}', 'two'),
     ];
-    const answers = ['0 [a\n\nb]', '0 []', '0 [c]', '0 [d]'];
-    expect(await asked(echoing, questions)).toEqual({ calls: ['one nodes,pods', 'two pods'], answers });
-    const alone = await Promise.all(questions.map((each) => asked(echoing, [each])));
-    expect(alone.flatMap((each) => each.answers)).toEqual(answers);
+    const outputs = ['0 [a\n\nb]', '0 []', '0 [c]', '0 [d]'];
+    expect(await runScripts(echoing, scripts)).toEqual({ calls: ['one nodes,pods', 'two pods'], outputs });
+    const unbatched = await Promise.all(scripts.map((item) => runScripts(echoing, [item])));
+    expect(unbatched.flatMap((item) => item.outputs)).toEqual(outputs);
   });
 
-  test('where the API is silent a gate is shut, and a question fails with the reason', async () => {
-    const questions = [waitForNodesReady(1, api).probe.script, question(['pods'], '', 'kube-system')];
-    expect((await asked('echo refused >&2; exit 1', questions)).answers).toEqual(['0 no', '1 refused']);
+  test('if the API is down, a wait is unsatisfied and a probe fails with the error', async () => {
+    const scripts = [waitForNodesReady(1, api).probe.script, listingScript(['pods'], '', 'kube-system')];
+    expect((await runScripts('echo refused >&2; exit 1', scripts)).outputs).toEqual(['0 no', '1 refused']);
   });
 
   test.each([
@@ -57,12 +57,14 @@ describe.each(shells)('%s', (shell) => {
     ['no', 'a: Ready=True KubeletReady\\nb: Ready=Unknown NodeStatusUnknown\\n'],
     ['no', 'a: Ready= \\n'],
     ['no', ''],
-  ])('every Node is Ready: %s (%s)', async (yes, rows) => {
-    expect((await asked(`printf '${rows}'`, [waitForNodesReady(1, api).probe.script])).answers).toEqual([`0 ${yes}`]);
+  ])('waitForNodesReady reports %s for %j', async (expected, rows) => {
+    expect((await runScripts(`printf '${rows}'`, [waitForNodesReady(1, api).probe.script])).outputs).toEqual([
+      `0 ${expected}`,
+    ]);
   });
 
-  test('a workload that is not there is not rolled out', async () => {
+  test('a missing workload is not rolled out', async () => {
     const { probe } = waitForRollout({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, fix: '' }, api);
-    expect((await asked('echo Deployment/a,1,1,1,1,1', [probe.script])).answers).toEqual(['0 no']);
+    expect((await runScripts('echo Deployment/a,1,1,1,1,1', [probe.script])).outputs).toEqual(['0 no']);
   });
 });

@@ -11,44 +11,44 @@ const endpoint = '6443/tcp 8443/tcp';
 
 test.each<[string, Partial<NodeRoles>, string, string]>([
   ['a worker', {}, worker, published],
-  ['a worker with a member of etcd', { etcd: true }, `${worker} ${etcd}`, published],
+  ['a worker with etcd', { etcd: true }, `${worker} ${etcd}`, published],
   [
     'a control plane',
     { controlPlane: true, etcd: true },
     `${worker} ${controlPlane} ${etcd}`,
     `${published} ${endpoint}`,
   ],
-  ['a control plane without a member', { controlPlane: true }, `${worker} ${controlPlane}`, `${published} ${endpoint}`],
+  ['a control plane without etcd', { controlPlane: true }, `${worker} ${controlPlane}`, `${published} ${endpoint}`],
   [
-    'one without a balancer',
+    'a control plane without haproxy',
     { controlPlane: true, balancer: undefined },
     `${worker} 10257/tcp 10259/tcp`,
     `${published} 6443/tcp`,
   ],
   [
-    'an API server elsewhere',
+    'a custom API port',
     { controlPlane: true, apiPort: 7443 },
     `${worker} ${controlPlane}`,
     `${published} 7443/tcp 8443/tcp`,
   ],
-  ['other NodePorts', { nodePorts: '20000-20010' }, worker, published.replaceAll('30000-32767', '20000-20010')],
+  ['a custom NodePort range', { nodePorts: '20000-20010' }, worker, published.replaceAll('30000-32767', '20000-20010')],
   ['a host that only runs etcd', { node: false, etcd: true }, etcd, ''],
   [
-    'Calico by IPIP',
+    'Calico with IPIP',
     { network: calicoPorts({ encapsulation: 'ipip', variant: 'typha' }) },
     `${worker} 179/tcp ipencap 5473/tcp 9098/tcp`,
     published,
   ],
   [
-    'Calico by VXLAN without Typha',
+    'Calico with VXLAN and no Typha',
     { network: calicoPorts({ encapsulation: 'vxlan', variant: 'plain' }) },
     `${worker} 4789/udp`,
     published,
   ],
-])('what other hosts, and anyone, ask of %s', (_, duties, hosts, anyone) => {
-  const ports = requiredPorts({ ...workerRoles, ...duties });
-  const askedBy = (who: Port['askedBy']): string =>
-    ports.flatMap((port) => (port.askedBy === who ? port.what : [])).join(' ');
+])('requiredPorts lists the internal and public ports for %s', (_, roles, hosts, anyone) => {
+  const ports = requiredPorts({ ...workerRoles, ...roles });
+  const askedBy = (clients: Port['askedBy']): string =>
+    ports.flatMap((port) => (port.askedBy === clients ? port.what : [])).join(' ');
   expect([askedBy('hosts'), askedBy('anyone')]).toEqual([hosts, anyone]);
 });
 
@@ -59,6 +59,6 @@ test.each([
   ['30000-32767/tcp', 32_768, false],
   ['8472/udp', 8472, false],
   ['vrrp', 112, false],
-])('%s and %i', (what, number, is) => {
-  expect(includesTcpPort({ what, askedBy: 'anyone' }, number)).toBe(is);
+])('includesTcpPort(%s, %i) is %s', (what, number, expected) => {
+  expect(includesTcpPort({ what, askedBy: 'anyone' }, number)).toBe(expected);
 });

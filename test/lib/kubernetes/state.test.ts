@@ -12,7 +12,7 @@ import {
   kubeadmStateProbe,
 } from '../../../lib/kubernetes/kubeadm-state.ts';
 import { membershipProbe } from '../../../lib/kubernetes/membership.ts';
-import { nodesTemplate, parseNode } from '../../../lib/kubernetes/nodes.ts';
+import { parseNode } from '../../../lib/kubernetes/nodes.ts';
 import { waitForEtcdMember, waitForNodeRegistered } from '../../../lib/kubernetes/waits.ts';
 import { quote } from '../../../lib/script/sh.ts';
 import { clusterSettings } from '../../support/cluster-settings.ts';
@@ -42,23 +42,23 @@ const kubectl = `case "$*" in
   *) exit 1 ;;
 esac`;
 
-async function look(
+async function readState(
   shell: Shell,
   files: Record<string, string>,
-  programs: Record<string, string>,
+  stubs: Record<string, string>,
   env: Record<string, string> = {},
 ): Promise<KubeadmState> {
   const root = await createFileTree(files);
   const probe = kubeadmStateProbe('mn02', api, '/var/lib/etcd');
-  const result = await runOn(shell, rebaseScript(root, probe.script), { path: [await stubCommands(programs)], env });
+  const result = await runOn(shell, rebaseScript(root, probe.script), { path: [await stubCommands(stubs)], env });
   expect([result.code, result.stderr.toString()]).toEqual([0, '']);
   return probe.parse(Buffer.from(result.stdout.toString().replaceAll(`${root}/`, '/')));
 }
 
 describe.each(shells)('%s', (shell) => {
-  test('a bare host has nothing to say', async () => {
-    const witness = await look(shell, {}, { kubectl: 'exit 1', systemctl: 'echo inactive; exit 3' });
-    expect(witness).toEqual({
+  test('kubeadmStateProbe reports a clean host', async () => {
+    const state = await readState(shell, {}, { kubectl: 'exit 1', systemctl: 'echo inactive; exit 3' });
+    expect(state).toEqual({
       files: new Set(),
       etcdData: undefined,
       ca: undefined,
@@ -72,10 +72,10 @@ describe.each(shells)('%s', (shell) => {
     });
   });
 
-  test('a whole control plane', async () => {
-    const witness = await look(shell, complete, { kubectl, systemctl: 'echo active' });
-    expect(classifyKubeadmFiles(witness.files, 'control-plane')).toBe('all');
-    expect(witness).toMatchObject({
+  test('kubeadmStateProbe reports a complete control-plane node', async () => {
+    const state = await readState(shell, complete, { kubectl, systemctl: 'echo active' });
+    expect(classifyKubeadmFiles(state.files, 'control-plane')).toBe('all');
+    expect(state).toMatchObject({
       ca: createHash('sha256').update(caPem).digest('hex'),
       server: 'https://k8s-api.example:8443',
       kubelet: 'healthy',
@@ -83,23 +83,27 @@ describe.each(shells)('%s', (shell) => {
       configured: true,
       node: { name: 'mn02', ready: true, internalIP: '10.0.0.22', version: '1.29.6', controlPlane: true },
     });
-    expect(witness.etcdData).toBeGreaterThan(0);
+    expect(state.etcdData).toBeGreaterThan(0);
   });
 
-  test('without kubectl, the kubelet speaks for itself', async () => {
+  test('kubeadmStateProbe reports kubelet health without kubectl', async () => {
     const curl = 'case "$*" in *127.0.0.1:10248/healthz) echo ok ;; *) exit 1 ;; esac';
     const certificate = { 'var/lib/kubelet/pki/kubelet-client-current.pem': '' };
-    // This machine may have a kubectl: the programs that are asked for, and no other.
+    // The test machine may have a real kubectl, so PATH holds only the commands that the script needs.
     const others = ['find', 'sed', 'du', 'cut', 'sha256sum', 'timeout', ...shell.split(' ', 1)].map((name) => [
       name,
       `exec /usr/bin/${name} "$@"`,
     ]);
-    const alone = await stubCommands({ ...Object.fromEntries(others), systemctl: 'echo active', curl });
-    const { kubelet, node, api: answer } = await look(shell, { ...complete, ...certificate }, {}, { PATH: alone });
-    expect({ kubelet, node, answer }).toEqual({ kubelet: 'healthy', node: undefined, answer: undefined });
+    const stubDir = await stubCommands({ ...Object.fromEntries(others), systemctl: 'echo active', curl });
+    const {
+      kubelet,
+      node,
+      api: apiState,
+    } = await readState(shell, { ...complete, ...certificate }, {}, { PATH: stubDir });
+    expect({ kubelet, node, answer: apiState }).toEqual({ kubelet: 'healthy', node: undefined, answer: undefined });
   });
 
-  test('where curl is let in, no kubectl is started', async () => {
+  test('kubeadmStateProbe does not start kubectl if curl succeeds', async () => {
     const conditions = [
       { type: 'NetworkUnavailable', status: 'False' },
       { type: 'Ready', status: 'True' },
@@ -125,8 +129,8 @@ describe.each(shells)('%s', (shell) => {
       *) exit 1 ;;
     esac`;
     const certificate = { 'var/lib/kubelet/pki/kubelet-client-current.pem': '' };
-    const programs = { curl, kubectl: 'echo kubectl was asked >&2', systemctl: 'echo active' };
-    expect(await look(shell, { ...complete, ...certificate }, programs)).toMatchObject({
+    const stubs = { curl, kubectl: 'echo kubectl was called >&2', systemctl: 'echo active' };
+    expect(await readState(shell, { ...complete, ...certificate }, stubs)).toMatchObject({
       server: 'https://k8s-api.example:8443',
       kubelet: 'healthy',
       api: 'ready',
@@ -143,30 +147,30 @@ describe.each(shells)('%s', (shell) => {
     });
   });
 
-  test('marks, and an API that does not answer', async () => {
-    const marks = { 'etc/kubernetes/konverge/init.unfinished': '', 'etc/kubernetes/konverge/reset.unfinished': '' };
-    const witness = await look(shell, { ...complete, ...marks }, { kubectl: 'exit 1', systemctl: 'echo active' });
-    expect(witness).toMatchObject({
+  test('kubeadmStateProbe reports marker files and a failing API server', async () => {
+    const markers = { 'etc/kubernetes/konverge/init.unfinished': '', 'etc/kubernetes/konverge/reset.unfinished': '' };
+    const state = await readState(shell, { ...complete, ...markers }, { kubectl: 'exit 1', systemctl: 'echo active' });
+    expect(state).toMatchObject({
       api: 'failing',
       kubelet: 'unhealthy',
       initUnfinished: true,
       resetUnfinished: true,
     });
-    expect(witness).toMatchObject({ configured: false, node: undefined });
+    expect(state).toMatchObject({ configured: false, node: undefined });
   });
 
-  test('what the cluster says', async () => {
-    const say = `case "$*" in
+  test('membershipProbe reports the Node, the members and the CA, and fails without the API', async () => {
+    const kubectlStub = `case "$*" in
       *"get node"*) printf '%s' 'mn02|Unknown|10.0.0.22|v1.29.6|{}|' ;;
       *"member list -w json") echo '{"members":[{"ID":9372538179322589801,"name":"mn01","peerURLs":["https://10.0.0.11:2380"],"clientURLs":["https://10.0.0.11:2379"]}]}' ;;
       *"endpoint health"*) echo '[{"endpoint":"https://10.0.0.11:2379","health":true}]'; exit 1 ;;
       *) exit 1 ;;
     esac`;
     const root = await createFileTree({ 'etc/kubernetes/pki/ca.crt': caPem });
-    const question = { about: 'mn02', via: { name: 'mn01', address: '10.0.0.11', port: 6443 } };
-    const path = [await stubCommands({ kubectl: say })];
+    const query = { about: 'mn02', via: { name: 'mn01', address: '10.0.0.11', port: 6443 } };
+    const path = [await stubCommands({ kubectl: kubectlStub })];
     for (const etcd of [true, false]) {
-      const probe = membershipProbe({ ...question, etcd });
+      const probe = membershipProbe({ ...query, etcd });
       const { code, stdout } = await runOn(shell, rebaseScript(root, probe.script), { path });
       expect(code).toBe(0);
       expect(probe.parse(stdout)).toMatchObject({
@@ -176,8 +180,8 @@ describe.each(shells)('%s', (shell) => {
         caPem: caPem.trim(),
       });
     }
-    const dumb = { path: [await stubCommands({ kubectl: 'exit 1' })] };
-    expect((await runOn(shell, membershipProbe({ ...question, etcd: true }).script, dumb)).code).not.toBe(0);
+    const failing = { path: [await stubCommands({ kubectl: 'exit 1' })] };
+    expect((await runOn(shell, membershipProbe({ ...query, etcd: true }).script, failing)).code).not.toBe(0);
   });
 
   test.each<[EndpointState, string]>([
@@ -198,29 +202,29 @@ describe.each(shells)('%s', (shell) => {
       'open',
       'echo "Unable to connect to the server: read tcp 10.0.0.11:1: read: connection reset by peer" >&2; exit 1',
     ],
-  ])('an endpoint is %s when kubectl says: %s', async (state, body) => {
+  ])('endpointStateProbe reports %s for kubectl stub %s', async (state, body) => {
     const probe = endpointStateProbe(clusterSettings());
     const { code, stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: body })] });
     expect([code, probe.parse(stdout)]).toEqual([0, state]);
   });
 
   const line = (name: string, rest: string): string => `echo "8211f1d0f64f3269, started, ${name}, ${rest}"`;
-  const whole = line('mn02', 'https://10.0.0.22:2380, https://10.0.0.22:2379, false');
+  const voter = line('mn02', 'https://10.0.0.22:2380, https://10.0.0.22:2379, false');
   const agreed = `echo '[{"Status":{"leader":12345678901234567890}},{"Status":{"leader":12345678901234567890}}]'`;
-  const full = (alarms: string): string =>
+  const withAlarms = (alarms: string): string =>
     `echo "a is unhealthy: failed to commit proposal: Active Alarm(s): ${alarms}"; echo "Error: unhealthy cluster"; exit 1`;
   test.each<[boolean, string, string, string]>([
-    [true, whole, 'exit 0', agreed],
+    [true, voter, 'exit 0', agreed],
     [false, line('mn02', 'https://10.0.0.22:2380, https://10.0.0.22:2379, true'), 'exit 0', agreed],
-    [false, `${whole}; echo "a1, unstarted, , https://10.0.0.33:2380, , false"`, 'exit 0', agreed],
+    [false, `${voter}; echo "a1, unstarted, , https://10.0.0.33:2380, , false"`, 'exit 0', agreed],
     [false, line('mn01', 'https://10.0.0.11:2380, https://10.0.0.11:2379, false'), 'exit 0', agreed],
-    [false, whole, 'exit 1', agreed],
-    [true, whole, full('NOSPACE NOSPACE '), agreed],
-    [false, whole, full('NOSPACE CORRUPT '), agreed],
-    [false, whole, full('NOSPACE '.concat('"; echo "b is unhealthy: deadline exceeded')), agreed],
-    [false, whole, 'exit 0', agreed.replace('0}},', '1}},')],
-    [false, whole, 'exit 0', 'exit 1'],
-  ])('etcd is whole: %s (%s)', async (whole_, list, health, status) => {
+    [false, voter, 'exit 1', agreed],
+    [true, voter, withAlarms('NOSPACE NOSPACE '), agreed],
+    [false, voter, withAlarms('NOSPACE CORRUPT '), agreed],
+    [false, voter, withAlarms('NOSPACE '.concat('"; echo "b is unhealthy: deadline exceeded')), agreed],
+    [false, voter, 'exit 0', agreed.replace('0}},', '1}},')],
+    [false, voter, 'exit 0', 'exit 1'],
+  ])('waitForEtcdMember is %s in case %#', async (satisfied, list, health, status) => {
     const body = `case "$*" in *"member list") ${list} ;; *"endpoint health"*) ${health} ;; *"endpoint status"*) ${status} ;; esac`;
     const mn02 = inventory[1];
     if (mn02 === undefined) throw new Error('no mn02');
@@ -230,7 +234,7 @@ describe.each(shells)('%s', (shell) => {
       'the log',
     );
     const { stdout } = await runOn(shell, probe.script, { path: [await stubCommands({ kubectl: body })] });
-    expect(probe.parse(stdout)).toEqual({ yes: whole_ });
+    expect(probe.parse(stdout)).toEqual({ satisfied });
   });
 
   test.each([
@@ -238,35 +242,37 @@ describe.each(shells)('%s', (shell) => {
     [true, 'mn02|False|10.0.0.22 fd00::22|v1|{}|'],
     [false, 'mn02|False|10.0.0.240|v1|{}|'],
     [false, 'mn02|False||v1|{}|'],
-  ])('registered with the right address: %s %s', async (yes, said) => {
+  ])('waitForNodeRegistered is %s for %s', async (satisfied, row) => {
     const mn02 = inventory[1];
     if (mn02 === undefined) throw new Error('no mn02');
     const { probe } = waitForNodeRegistered(mn02);
     const { stdout } = await runOn(shell, probe.script, {
-      path: [await stubCommands({ kubectl: `printf '%s' '${said}'` })],
+      path: [await stubCommands({ kubectl: `printf '%s' '${row}'` })],
     });
-    expect(probe.parse(stdout)).toEqual({ yes });
+    expect(probe.parse(stdout)).toEqual({ satisfied });
   });
 
   test.each([
-    ['nothing', false, []],
-    ['nothing but its CA, for the init that follows,', true, ['ca.crt', 'ca.key', 'etcd']],
-  ])('a reset leaves %s of kubeadm’s, and others’ things alone', async (_, beforeInit, left) => {
+    ['all kubeadm files', false, []],
+    ['all kubeadm files but the CA before an init', true, ['ca.crt', 'ca.key', 'etcd']],
+  ])('resetHost removes %s, and keeps other manifests', async (_, beforeInit, remaining) => {
     const root = await createFileTree({
       ...complete,
-      'etc/kubernetes/manifests/haproxy.yaml': 'theirs',
+      'etc/kubernetes/manifests/haproxy.yaml': 'unrelated',
+      'etc/cni/net.d/10-calico.conflist': '',
+ 'etc/cni/net.d/87-podman.conflist': '',
       'etc/kubernetes/pki/ca.key': '',
       'etc/kubernetes/pki/apiserver.crt': '',
     });
     const kubeadm = `rm -f ${root}/etc/kubernetes/manifests/*`;
     const path = [await stubCommands({ kubeadm, systemctl: 'echo inactive', kubectl: 'exit 1' })];
     const reset = resetHost({ name: 'mn02', api }, clusterSettings(), beforeInit);
-    const ran: number[] = [];
+    const exitCodes: number[] = [];
     const writer = {
       host: 'mn02',
       run: async (script: Parameters<typeof rebaseScript>[1]) => {
         const result = await runOn(shell, rebaseScript(root, script), { path });
-        ran.push(result.code);
+        exitCodes.push(result.code);
         return result;
       },
       upload: () => Promise.resolve(),
@@ -275,13 +281,14 @@ describe.each(shells)('%s', (shell) => {
     await reset.apply(writer, reset.probe.parse(before.stdout), noPriorChanges);
     const { stdout } = await runOn(shell, rebaseScript(root, reset.probe.script), { path });
     const after = Buffer.from(stdout.toString().replaceAll(root, ''));
-    expect(ran).toEqual([0, 0]);
+    expect(exitCodes).toEqual([0, 0]);
     expect(reset.diff(reset.probe.parse(before.stdout), { changed: () => false })).not.toEqual([]);
     expect(reset.diff(reset.probe.parse(after), { changed: () => false })).toEqual([]);
     expect(existsSync(`${root}/etc/kubernetes/manifests/haproxy.yaml`)).toBe(true);
+ expect(readdirSync(`${root}/etc/cni/net.d`)).toEqual(['87-podman.conflist']);
     expect(readdirSync(`${root}/run`)).toEqual([]);
     const pki = `${root}/etc/kubernetes/pki`;
-    expect(existsSync(pki) ? readdirSync(pki) : []).toEqual(left);
+    expect(existsSync(pki) ? readdirSync(pki) : []).toEqual(remaining);
     expect(existsSync(`${pki}.kept`)).toBe(false);
   });
 });
@@ -291,11 +298,11 @@ test.each([
   ['some', ['/etc/kubernetes/pki/ca.crt']],
   ['kubelet', ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt']],
   ['all', ['/etc/kubernetes/kubelet.conf', '/etc/kubernetes/pki/ca.crt', '/var/lib/kubelet/config.yaml']],
-])('a worker’s files: %s', (state, files) => {
+])('classifyKubeadmFiles returns %s for a worker with %j', (state, files) => {
   expect(classifyKubeadmFiles(new Set(files), 'worker')).toBe(state);
 });
 
-test('a control plane over an external etcd is complete without the manifest of one', () => {
+test('with external etcd, a control-plane node is complete without the etcd manifest', () => {
   const files = new Set(Object.keys(complete).map((path) => `/${path}`));
   const without = new Set([...files].filter((path) => !path.endsWith('/etcd.yaml')));
   expect([classifyKubeadmFiles(files, 'control-plane'), classifyKubeadmFiles(without, 'control-plane')]).toEqual([
@@ -305,45 +312,40 @@ test('a control plane over an external etcd is complete without the manifest of 
   expect(classifyKubeadmFiles(without, 'control-plane', 'external')).toBe('all');
 });
 
-test.each(shells)(
-  'an external etcd on the same host is none of kubeadm’s: its data is not looked at, nor reset (%s)',
-  async (shell) => {
-    const external = {
-      endpoints: ['https://10.0.0.22:2379'],
-      caFile: '/etc/x/ca.crt',
-      certFile: '/etc/x/client.crt',
-      keyFile: '/etc/x/client.key',
-    };
-    const root = await createFileTree({
-      'var/lib/etcd/member/wal/0.wal': 'data',
-      'etc/kubernetes/manifests/kube-apiserver.yaml': 'x',
-    });
-    const path = [await stubCommands({ kubeadm: 'exit 0', systemctl: 'exit 0' })];
-    const resource = resetHost({ name: 'mn02', api }, clusterSettings({ etcd: { external } }));
-    const before = resource.probe.parse(
-      (await runOn(shell, rebaseScript(root, resource.probe.script), { path })).stdout,
-    );
-    expect(before.etcdData).toBeUndefined();
-    const writer: Writer = {
-      host: 'mn02',
-      run: (script) => runOn(shell, rebaseScript(root, script), { path }),
-      upload: () => Promise.resolve(),
-    };
-    await resource.apply(writer, before, noPriorChanges);
-    expect(existsSync(`${root}/var/lib/etcd/member/wal/0.wal`)).toBe(true);
-    expect(existsSync(`${root}/etc/kubernetes/manifests/kube-apiserver.yaml`)).toBe(false);
-  },
-);
-
-test('a CA alone may wait for init', () => {
-  const own = ['ca.crt', 'ca.key', 'etcd/ca.crt', 'front-proxy-ca.key', 'sa.pub'].map(
-    (name) => `/etc/kubernetes/pki/${name}`,
-  );
-  expect(hasOnlyCaFiles(new Set(own))).toBe(true);
-  expect(hasOnlyCaFiles(new Set([...own, '/etc/kubernetes/pki/apiserver.crt']))).toBe(false);
+test.each(shells)('resetHost ignores the data of external etcd on the same host (%s)', async (shell) => {
+  const external = {
+    endpoints: ['https://10.0.0.22:2379'],
+    caFile: '/etc/x/ca.crt',
+    certFile: '/etc/x/client.crt',
+    keyFile: '/etc/x/client.key',
+  };
+  const root = await createFileTree({
+    'var/lib/etcd/member/wal/0.wal': 'data',
+    'etc/kubernetes/manifests/kube-apiserver.yaml': 'x',
+  });
+  const path = [await stubCommands({ kubeadm: 'exit 0', systemctl: 'exit 0' })];
+  const resource = resetHost({ name: 'mn02', api }, clusterSettings({ etcd: { external } }));
+  const before = resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script), { path })).stdout);
+  expect(before.etcdData).toBeUndefined();
+  const writer: Writer = {
+    host: 'mn02',
+    run: (script) => runOn(shell, rebaseScript(root, script), { path }),
+    upload: () => Promise.resolve(),
+  };
+  await resource.apply(writer, before, noPriorChanges);
+  expect(existsSync(`${root}/var/lib/etcd/member/wal/0.wal`)).toBe(true);
+  expect(existsSync(`${root}/etc/kubernetes/manifests/kube-apiserver.yaml`)).toBe(false);
 });
 
-test('a Node in one line', () => {
+test('hasOnlyCaFiles accepts CA files and rejects other certificates', () => {
+  const caFiles = ['ca.crt', 'ca.key', 'etcd/ca.crt', 'front-proxy-ca.key', 'sa.pub'].map(
+    (name) => `/etc/kubernetes/pki/${name}`,
+  );
+  expect(hasOnlyCaFiles(new Set(caFiles))).toBe(true);
+  expect(hasOnlyCaFiles(new Set([...caFiles, '/etc/kubernetes/pki/apiserver.crt']))).toBe(false);
+});
+
+test('parseNode parses a line of the Node template', () => {
   expect(parseNode('')).toBeUndefined();
   expect(parseNode('a|Unknown||v1.20.2|{"node-role.kubernetes.io/master":""}|True')).toEqual({
     name: 'a',
@@ -354,5 +356,4 @@ test('a Node in one line', () => {
     networkUnavailable: true,
     lease: undefined,
   });
-  expect(nodesTemplate).toMatch(/^jsonpath=\{range \.items\[/);
 });

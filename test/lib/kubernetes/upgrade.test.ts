@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { skewHindrances } from '../../../lib/compat/kubernetes.ts';
 import {
   type ClusterVersions,
   checkVersionSkew,
@@ -7,116 +8,143 @@ import {
   needsAddonUpgrade,
 } from '../../../lib/kubernetes/internal.ts';
 
-interface Runs {
-  /** version that kubeadm has stored */
-  readonly recorded?: string;
-  /** API server, controller-manager, scheduler of mn01, mn02, mn03 */
-  readonly planes: readonly [string, string, string];
+interface Versions {
+  /** The version in kubeadm-config. */
+  readonly configured?: string;
+  /** The control-plane versions of mn01, mn02 and mn03. */
+  readonly controlPlanes: readonly [string, string, string];
   readonly kubelets?: readonly string[];
   readonly proxy?: string;
-  /** the one that was asked */
+  /** The version of the queried API server. */
   readonly api?: string;
 }
 
-const parts = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
-/** As the probe prints it, read by the probe. */
-function running({ recorded, planes, kubelets = planes, proxy = planes[0], api = planes[0] }: Runs): ClusterVersions {
-  const pods = planes.flatMap((version, i) =>
-    parts.map((part) => `${part}|mn0${i + 1}|mirror:5000/${part}:v${version}|mirror:5000/${part}:v${version}|true`),
+/** Builds the output of `clusterVersionsProbe` and parses it. */
+function running({
+  configured,
+  controlPlanes,
+  kubelets = controlPlanes,
+  proxy = controlPlanes[0],
+  api = controlPlanes[0],
+}: Versions): ClusterVersions {
+  const pods = controlPlanes.flatMap((version, i) =>
+    components.map(
+      (item) => `${item}|mn0${i + 1}|mirror:5000/${item}:v${version}|mirror:5000/${item}:v${version}|true`,
+    ),
   );
   const nodes = kubelets.map((version, i) => `mn0${i + 1}|True|10.0.0.${i + 1}|v${version}|{}|False`);
   const text = [
     `{\n  "major": "1",\n  "gitVersion": "v${api}"\n}`,
-    recorded === undefined ? '' : `apiServer: {}\nkubernetesVersion: v${recorded}\nscheduler: {}`,
+    configured === undefined ? '' : `apiServer: {}\nkubernetesVersion: v${configured}\nscheduler: {}`,
     ['etcd|mn01|mirror:5000/etcd:3.5.21-0||true', ...pods].join('\n'),
     proxy === '' ? '' : `mirror:5000/kube-proxy:v${proxy}`,
     nodes.join('\n'),
   ];
   return clusterVersionsProbe({ address: '10.0.0.1', port: 6443 }).parse(
-    Buffer.from(text.map((part) => `${part}\n@@\n`).join('')),
+    Buffer.from(text.map((item) => `${item}\n@@\n`).join('')),
   );
 }
 
 const [old, next] = ['1.31.4', '1.31.9'];
 
-describe('what kubeadm is to do on mn01', () => {
-  test.each<[string, Runs, ReturnType<typeof decideUpgradeStep>]>([
-    ['nothing is upgraded', { recorded: old, planes: [old, old, old] }, 'apply'],
-    ['all is', { recorded: next, planes: [next, next, next] }, undefined],
-    ['another one was first', { recorded: next, planes: [old, next, old] }, 'node'],
-    ['it died before it noted the version', { recorded: old, planes: [next, old, old] }, 'apply'],
+describe('decideUpgradeStep on mn01', () => {
+  test.each<[string, Versions, ReturnType<typeof decideUpgradeStep>]>([
+    ['applies if nothing is upgraded', { configured: old, controlPlanes: [old, old, old] }, 'apply'],
+    ['does nothing if everything is upgraded', { configured: next, controlPlanes: [next, next, next] }, undefined],
+    ['upgrades the node if another node has applied', { configured: next, controlPlanes: [old, next, old] }, 'node'],
+    ['applies again if the version was not stored', { configured: old, controlPlanes: [next, old, old] }, 'apply'],
     [
-      'its pod is new, its API server answers as the old one',
-      { recorded: next, planes: [next, old, old], api: old },
+      'upgrades the node if the old API server still responds',
+      { configured: next, controlPlanes: [next, old, old], api: old },
       'node',
     ],
-    ['no version is noted', { planes: [old, old, old] }, 'apply'],
-  ])('%s', (_, runs, step) => {
-    expect(decideUpgradeStep('mn01', next, running(runs))).toBe(step);
+    ['applies if no version is stored', { controlPlanes: [old, old, old] }, 'apply'],
+  ])('%s', (_, versions, step) => {
+    expect(decideUpgradeStep('mn01', next, running(versions))).toBe(step);
   });
 
-  test('one whose pods are new is not done while kubeadm has not come to its end there', () => {
-    const done = running({ recorded: next, planes: [next, next, next] });
-    expect(decideUpgradeStep('mn01', next, { ...done, unfinished: next })).toBe('apply');
-    expect(decideUpgradeStep('mn01', next, { ...done, unfinished: old })).toBeUndefined();
+  test('applies again while the upgrade marker has the target version', () => {
+    const upgraded = running({ configured: next, controlPlanes: [next, next, next] });
+    expect(decideUpgradeStep('mn01', next, { ...upgraded, unfinished: next })).toBe('apply');
+    expect(decideUpgradeStep('mn01', next, { ...upgraded, unfinished: old })).toBeUndefined();
   });
 
-  test('a control plane without its pods follows', () => {
-    expect(decideUpgradeStep('mn04', next, running({ recorded: next, planes: [next, next, next] }))).toBe('node');
+  test('upgrades a node that has no pods in the API', () => {
+    expect(decideUpgradeStep('mn04', next, running({ configured: next, controlPlanes: [next, next, next] }))).toBe(
+      'node',
+    );
   });
 });
 
-test('kube-proxy is left to the last control plane, and to nobody when that one died', () => {
-  const lag = (runs: Runs): boolean => needsAddonUpgrade(running({ recorded: next, ...runs }), next);
-  expect(lag({ planes: [next, next, old], proxy: old })).toBe(false);
-  expect(lag({ planes: [next, next, next], proxy: old })).toBe(true);
-  expect(lag({ planes: [next, next, next] })).toBe(false);
-  expect(lag({ planes: [next, next, next], proxy: '' })).toBe(false);
+test('needsAddonUpgrade is true only if kube-proxy is behind a fully upgraded control plane', () => {
+  const needsUpgrade = (versions: Versions): boolean =>
+    needsAddonUpgrade(running({ configured: next, ...versions }), next);
+  expect(needsUpgrade({ controlPlanes: [next, next, old], proxy: old })).toBe(false);
+  expect(needsUpgrade({ controlPlanes: [next, next, next], proxy: old })).toBe(true);
+  expect(needsUpgrade({ controlPlanes: [next, next, next] })).toBe(false);
+  expect(needsUpgrade({ controlPlanes: [next, next, next], proxy: '' })).toBe(false);
 });
 
-describe('what stands in the way', () => {
-  const all = (version: string, more: Partial<Runs> = {}): Runs => ({
-    recorded: version,
-    planes: [version, version, version],
-    ...more,
+describe('checkVersionSkew', () => {
+  const all = (version: string, overrides: Partial<Versions> = {}): Versions => ({
+    configured: version,
+    controlPlanes: [version, version, version],
+    ...overrides,
   });
-  test.each<[string, Runs, string, readonly RegExp[]]>([
-    ['a later patch', all('1.31.4'), '1.31.9', []],
-    ['the next minor', all('1.31.4'), '1.32.0', []],
-    ['the same', all('1.31.4'), '1.31.4', []],
-    ['two minors on', all('1.31.4'), '1.33.1', [/1\.31\.4: a minor version cannot be left out.*1\.33\.1/]],
-    ['back', all('1.31.9'), '1.31.4', [/1\.31\.9, which is newer than 1\.31\.4/]],
-    ['10 is more than 9', all('1.31.9'), '1.31.10', []],
-    ['half done, gone on with', { recorded: '1.31.9', planes: ['1.31.9', '1.31.4', '1.31.4'] }, '1.31.9', []],
+  test.each<[string, Versions, string, readonly RegExp[]]>([
+    ['accepts a later patch', all('1.31.4'), '1.31.9', []],
+    ['accepts the next minor version', all('1.31.4'), '1.32.0', []],
+    ['accepts the same version', all('1.31.4'), '1.31.4', []],
+    ['rejects a skipped minor version', all('1.31.4'), '1.33.1', [/1\.31\.4.*1\.33\.1 would skip a minor version/]],
+    ['rejects a downgrade', all('1.31.9'), '1.31.4', [/1\.31\.9, which is newer than 1\.31\.4/]],
+    ['compares patch numbers numerically', all('1.31.9'), '1.31.10', []],
     [
-      'half done, another wish',
-      { recorded: '1.31.9', planes: ['1.31.9', '1.31.4', '1.31.4'] },
+      'accepts resuming an incomplete upgrade',
+      { configured: '1.31.9', controlPlanes: ['1.31.9', '1.31.4', '1.31.4'] },
+      '1.31.9',
+      [],
+    ],
+    [
+      'rejects another target during an incomplete upgrade',
+      { configured: '1.31.9', controlPlanes: ['1.31.9', '1.31.4', '1.31.4'] },
       '1.32.0',
-      [/from 1\.31\.4 to 1\.31\.9 is half done/],
+      [/from 1\.31\.4 to 1\.31\.9 is incomplete/],
     ],
     [
-      'half done, and back',
-      { recorded: '1.31.4', planes: ['1.31.9', '1.31.4', '1.31.4'] },
+      'rejects the old version during an incomplete upgrade',
+      { configured: '1.31.4', controlPlanes: ['1.31.9', '1.31.4', '1.31.4'] },
       '1.31.4',
-      [/from 1\.31\.4 to 1\.31\.9 is half done/],
+      [/from 1\.31\.4 to 1\.31\.9 is incomplete/],
     ],
-    ['kubelets three behind', all('1.31.4', { kubelets: ['1.28.0', '1.31.4', '1.31.4'] }), '1.31.9', []],
     [
-      'kubelets four behind',
+      'accepts kubelets three minor versions behind',
+      all('1.31.4', { kubelets: ['1.28.0', '1.31.4', '1.31.4'] }),
+      '1.31.9',
+      [],
+    ],
+    [
+      'rejects kubelets four minor versions behind',
       all('1.31.4', { kubelets: ['1.28.0', '1.31.4', '1.31.4'] }),
       '1.32.0',
-      [/too old for an API server of 1\.32: mn01 \(1\.28\.0\)$/],
+      [/too old for API server 1\.32: mn01 \(1\.28\.0\)$/],
     ],
     [
-      'a kubelet that is ahead',
+      'rejects a kubelet newer than the API server',
       all('1.31.4', { kubelets: ['1.31.4', '1.32.1', '1.31.4'] }),
       '1.31.9',
       [/newer than the oldest API server \(1\.31\.4\): mn02 \(1\.32\.1\)/],
     ],
-    ['kubeadm’s notes are gone', { planes: ['1.31.4', '1.31.4', '1.31.4'] }, '1.31.9', [/no ConfigMap/]],
-  ])('%s', (_, runs, version, wished) => {
-    const found = checkVersionSkew(running(runs), version).map(({ message }) => message);
-    expect(found).toEqual(wished.map((each) => expect.stringMatching(each)));
+    [
+      'rejects a cluster without kubeadm-config',
+      { controlPlanes: ['1.31.4', '1.31.4', '1.31.4'] },
+      '1.31.9',
+      [/no ConfigMap/],
+    ],
+  ])('%s', (_, versions, version, expected) => {
+    const messages = checkVersionSkew(running(versions), version).map(({ message }) => message);
+    expect(messages).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+    expect(skewHindrances(running(versions), version)).toEqual(messages.map((what) => ({ what, mend: expect.any(String) })));
   });
 });

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { findImmutableChanges, mergeSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
 
-const component = (args: unknown, more: object = {}) => ({ extraArgs: args, ...more });
-const wished = (changed: object = {}) => ({
+const component = (args: unknown, fields: object = {}) => ({ extraArgs: args, ...fields });
+const desired = (changed: object = {}) => ({
   apiVersion: 'kubeadm.k8s.io/v1beta4',
   kind: 'ClusterConfiguration',
   clusterName: 'kubernetes',
@@ -19,7 +19,7 @@ const wished = (changed: object = {}) => ({
   ...changed,
 });
 
-// As kubeadm keeps it: 1.30 with maps, 1.32 with lists.
+// As stored by kubeadm: 1.30 writes flags as maps, and 1.32 as lists.
 const network = `controlPlaneEndpoint: 10.0.0.240:8443
 imageRepository: registry.k8s.io
 kind: ClusterConfiguration
@@ -57,39 +57,41 @@ ${network}`;
 test.each([
   ['lists', lists],
   ['maps', maps],
-])('what is the same in %s stays to the byte', (_, text) => expect(mergeSettings(text, wished())).toBe(text));
+])('mergeSettings leaves an equivalent configuration with %s unchanged', (_, text) =>
+  expect(mergeSettings(text, desired())).toBe(text),
+);
 
 test.each<[string, object]>([
-  ['another value', { apiServer: component([{ name: 'profiling', value: 'true' }], { certSANs: [] }) }],
-  ['no flag any more', { apiServer: { certSANs: ['mn01'] } }],
-  ['a name more', { apiServer: component([{ name: 'profiling', value: 'false' }], { certSANs: ['api.example.com'] }) }],
+  ['a changed flag', { apiServer: component([{ name: 'profiling', value: 'true' }], { certSANs: [] }) }],
+  ['a removed flag', { apiServer: { certSANs: ['mn01'] } }],
+  ['a new SAN', { apiServer: component([{ name: 'profiling', value: 'false' }], { certSANs: ['api.example.com'] }) }],
   ['a volume', { scheduler: { extraVolumes: [{ name: 'a', hostPath: '/a', mountPath: '/a', readOnly: false }] } }],
   ['an image', { dns: { imageTag: 'v1.12.0' } }],
-])('%s is written, and all else stays', (_, changed) => {
-  const text = mergeSettings(lists, wished(changed));
+])('mergeSettings writes %s and keeps the other fields', (_, changed) => {
+  const text = mergeSettings(lists, desired(changed));
   expect(parse(text)).toMatchObject({ featureGates: { EtcdLearnerMode: true }, ...changed });
-  expect(mergeSettings(text, wished(changed))).toBe(text);
+  expect(mergeSettings(text, desired(changed))).toBe(text);
 });
 
-describe('another cluster', () => {
+describe('findImmutableChanges', () => {
   test.each<[string, object, RegExp]>([
     [
-      'pods',
+      'the pod CIDR',
       { networking: { podSubnet: '10.1.0.0/16' } },
-      /^cluster\.podSubnet would be 10\.1\.0\.0\/16, and was 10\.244/,
+      /^cluster\.podSubnet .*from 10\.244\.0\.0\/16 to 10\.1\.0\.0\/16/,
     ],
-    ['services', { networking: { serviceSubnet: '10.2.0.0/16' } }, /^cluster\.serviceSubnet/],
-    ['domain', { networking: { dnsDomain: 'k8s.local' } }, /^cluster\.dnsDomain/],
-    ['endpoint', { controlPlaneEndpoint: 'api:8443' }, /^cluster\.endpoint/],
-    ['data', { etcd: { local: { dataDir: '/data' } } }, /^etcd\.dataDir/],
-  ])('%s', (_, changed, message) => {
-    const faults = findImmutableChanges(lists, wished({ ...changed, ...networkOf(changed) }));
-    expect(faults).toHaveLength(1);
-    expect(faults[0]).toMatch(message);
+    ['the service CIDR', { networking: { serviceSubnet: '10.2.0.0/16' } }, /^cluster\.serviceSubnet/],
+    ['the DNS domain', { networking: { dnsDomain: 'k8s.local' } }, /^cluster\.dnsDomain/],
+    ['the endpoint', { controlPlaneEndpoint: 'api:8443' }, /^cluster\.endpoint/],
+    ['the etcd data directory', { etcd: { local: { dataDir: '/data' } } }, /^etcd\.dataDir/],
+  ])('reports a change of %s', (_, changed, message) => {
+    const conflicts = findImmutableChanges(lists, desired({ ...changed, ...mergeNetworking(changed) }));
+    expect(conflicts).toHaveLength(1);
+    expect(conflicts[0]).toMatch(message);
   });
 
-  test('the same one', () => expect(findImmutableChanges(lists, wished())).toEqual([]));
+  test('reports nothing for the same settings', () => expect(findImmutableChanges(lists, desired())).toEqual([]));
 });
 
-const networkOf = (changed: { networking?: object }): object =>
-  changed.networking === undefined ? {} : { networking: { ...wished().networking, ...changed.networking } };
+const mergeNetworking = (changed: { networking?: object }): object =>
+  changed.networking === undefined ? {} : { networking: { ...desired().networking, ...changed.networking } };

@@ -4,11 +4,11 @@ import { buildInitConfig } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type RunResult, type TestHosts } from '../../../lib/testing/index.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { inventory, kubeadmStateOutput, runsEtcdProbe } from '../../support/kubernetes-hosts.ts';
 
-const parts = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
-const manifest = (part: string, flags = ''): string =>
-  `spec:\n  containers:\n  - name: ${part}\n    image: ${part}\n    command: [${part}, --a=b${flags}]\n`;
+const components = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const manifest = (component: string, flags = ''): string =>
+  `spec:\n  containers:\n  - name: ${component}\n    image: ${component}\n    command: [${component}, --a=b${flags}]\n`;
 
 const names = ['k8s-api.example', ...controlPlanes.map(({ name }) => name)].map((name) => `DNS:${name}`);
 const addresses = ['10.0.0.240', ...controlPlanes.map(({ address }) => address)].map((address) => `IP:${address}`);
@@ -20,7 +20,7 @@ const certificate = execFileSync(
   { stdio: ['ignore', 'pipe', 'ignore'] },
 ).toString();
 
-const recorded = JSON.stringify({
+const stored = JSON.stringify({
   data: {
     ClusterConfiguration: buildInitConfig({ settings: clusterSettings(), machine: controlPlanes[0], controlPlanes })
       .split('---\n')
@@ -28,82 +28,86 @@ const recorded = JSON.stringify({
   },
 });
 
-interface Story {
-  /** flags that kubeadm would write for the scheduler, and that nobody has yet */
-  readonly wished?: string;
-  /** the pod does not become well */
+interface Scenario {
+  /** Scheduler flags that kubeadm would add. */
+  readonly desired?: string;
+  /** Whether the restarted pod fails. */
   readonly broken?: boolean;
 }
 
-function clusterOf({ wished = '', broken = false }: Story): TestHosts {
-  const now = new Map<string, string>();
+function fakeCluster({ desired = '', broken = false }: Scenario): TestHosts {
+  const appliedFlags = new Map<string, string>();
   return fakeHosts({
     hosts: inventory,
     answer(name, script) {
-      const have = (part: string): string => manifest(part, now.get(`${name} ${part}`));
+      const current = (component: string): string => manifest(component, appliedFlags.get(`${name} ${component}`));
       if (script.includes('kubeadm init phase')) {
         return [
-          ...parts.map(
-            (part) =>
-              `@@ have ${part}\n${have(part)}\n@@ wished ${part}\n${manifest(part, part === 'kube-scheduler' ? wished : '')}`,
+          ...components.map(
+            (component) =>
+              `@@ current ${component}\n${current(component)}\n@@ desired ${component}\n${manifest(component, component === 'kube-scheduler' ? desired : '')}`,
           ),
           `@@ certificate\n${certificate}`,
-          `@@ recorded\n${recorded}`,
+          `@@ stored\n${stored}`,
         ].join('\n');
       }
-      // etcd says nothing of a leader.
-      if (script.includes('alarm list')) return '';
+      // etcd reports no leader.
+      if (runsEtcdProbe(name, script)) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
       if (script.startsWith('cat /etc/kubernetes/pki/apiserver.crt')) return certificate;
-      const part = parts.find((each) => script.startsWith(`cat /etc/kubernetes/manifests/${each}.yaml`));
-      return part === undefined ? kubeadmStateOutput.controlPlane : have(part);
+      const component = components.find((name) => script.startsWith(`cat /etc/kubernetes/manifests/${name}.yaml`));
+      return component === undefined ? kubeadmStateOutput.controlPlane : current(component);
     },
     reply(name, script) {
       if (!script.includes('kube-scheduler')) return '';
       if (broken) throw new Error('unknown flag');
-      now.set(`${name} kube-scheduler`, wished);
+      appliedFlags.set(`${name} kube-scheduler`, desired);
       return '';
     },
   });
 }
 
-const configured = (story: Story, more: Parameters<typeof clusterInput>[0] = {}, check = false): Promise<RunResult> =>
-  clusterOf(story).run(controlPlaneConfig(clusterInput(more)), 'mn02', { check });
+const runRole = (
+  scenario: Scenario,
+  overrides: Parameters<typeof clusterInput>[0] = {},
+  check = false,
+): Promise<RunResult> => fakeCluster(scenario).run(controlPlaneConfig(clusterInput(overrides)), 'mn02', { check });
 
-const planes = controlPlanes.map(({ name }) => name);
-const everywhere = (what: string): readonly string[] => planes.map((name) => `${name}: command haproxy ${what}`);
+const controlPlaneNames = controlPlanes.map(({ name }) => name);
+const onEveryHaproxy = (action: string): readonly string[] =>
+  controlPlaneNames.map((name) => `${name}: command ${action} haproxy backend mn02`);
 
-describe('a control plane', () => {
-  test('that is as wished is only asked', async () => {
-    expect((await configured({})).said()).toEqual([]);
+describe('control-plane-config', () => {
+  test('changes nothing on an up-to-date node', async () => {
+    expect((await runRole({})).said()).toEqual([]);
   });
 
-  test('gets a new flag while no load balancer sends anybody there', async () => {
-    expect((await configured({ wished: ', --v=3' })).said()).toEqual([
-      ...everywhere('sends no new clients to mn02'),
+  test('restarts a changed pod while the node is out of the load balancers', async () => {
+    expect((await runRole({ desired: ', --v=3' })).said()).toEqual([
+      ...onEveryHaproxy('drain'),
       'mn02: static-pod kube-scheduler',
       'mn02: gate the API server of mn02 is ready',
-      ...everywhere('sends clients to mn02 again'),
+      ...onEveryHaproxy('enable'),
     ]);
   });
 
-  test('whose pod does not run with it gets its clients back, and the run ends', async () => {
-    const made = clusterOf({ wished: ', --nonsense=1', broken: true });
-    await expect(made.run(controlPlaneConfig(clusterInput()), 'mn02')).rejects.toThrow('unknown flag');
-    expect(made.said().slice(-3)).toEqual(everywhere('sends clients to mn02 again'));
+  test('fails and returns the node to service if the pod does not start', async () => {
+    const hosts = fakeCluster({ desired: ', --nonsense=1', broken: true });
+    await expect(hosts.run(controlPlaneConfig(clusterInput()), 'mn02')).rejects.toThrow('unknown flag');
+    expect(hosts.said().slice(-3)).toEqual(onEveryHaproxy('enable'));
   });
 
-  test('is not touched when the vars say another cluster', async () => {
-    await expect(configured({}, { podSubnet: '10.99.0.0/16' })).rejects.toThrow(/cluster\.podSubnet would be 10\.99/);
+  test('refuses a change of the pod CIDR', async () => {
+    await expect(runRole({}, { podSubnet: '10.99.0.0/16' })).rejects.toThrow(/cluster\.podSubnet .* to 10\.99/);
   });
 
-  test('gets a certificate for a new name', async () => {
-    const done = await configured({}, { certSANs: ['api.example.test'] }, true);
-    expect(done.said()).toContain('mn02: certificate of the API server');
+  test('reissues the certificate for a new SAN', async () => {
+    const result = await runRole({}, { certSANs: ['api.example.test'] }, true);
+    expect(result.said()).toContain('mn02: certificate kube-apiserver');
   });
 });
 
-test('a host that is none yet is left alone', async () => {
-  const made = fakeHosts({ hosts: inventory, answer: () => '' });
-  expect((await made.run(controlPlaneConfig(clusterInput()), 'mn02')).said()).toEqual([]);
+test('control-plane-config skips a host that has not joined', async () => {
+  const hosts = fakeHosts({ hosts: inventory, answer: () => '' });
+  expect((await hosts.run(controlPlaneConfig(clusterInput()), 'mn02')).said()).toEqual([]);
 });

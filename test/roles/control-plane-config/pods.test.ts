@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { keepBootstrapFlags, podChanges } from '../../../roles/control-plane-config/pods.ts';
 
-// As kubeadm 1.32 writes it, without its probes.
+// Written by kubeadm 1.32; the probes are omitted.
 const manifest = (flags: readonly string[], { image = 'kube-apiserver:v1.32.3', volumes = '', mounts = '' } = {}) => `
 apiVersion: v1
 kind: Pod
@@ -36,69 +36,73 @@ ${mounts}
 ${volumes}
 status: {}
 `;
-const usual = ['--allow-privileged=true', '--secure-port=6443'];
-const had = manifest(usual);
+const defaults = ['--allow-privileged=true', '--secure-port=6443'];
+const original = manifest(defaults);
 const audit = {
   mounts: '    - mountPath: /audit\n      name: audit',
   volumes: '  - hostPath:\n      path: /var/log/audit\n    name: audit',
 };
-const share = {
+const caDir = {
   mounts: '    - mountPath: /usr/share/ca-certificates\n      name: shared\n      readOnly: true',
   volumes: '  - hostPath:\n      path: /usr/share/ca-certificates\n    name: shared',
 };
 
-describe('what differs is told a line each', () => {
+describe('podChanges', () => {
   test.each<[string, string, readonly object[]]>([
-    ['nothing', had, []],
-    ['the order of flags', manifest(usual.toReversed()), []],
-    ['a note on it', had.replace('  creationTimestamp: null', '    konverge/certificates: "2026"'), []],
+    ['is empty for the same manifest', original, []],
+    ['ignores the order of flags', manifest(defaults.toReversed()), []],
+    ['ignores annotations', original.replace('  creationTimestamp: null', '    konverge/certificates: "2026"'), []],
     [
-      'how long it may take to start',
-      had.replace('    volumeMounts:', '    startupProbe: {failureThreshold: 24}\n    volumeMounts:'),
+      'ignores the startup probe',
+      original.replace('    volumeMounts:', '    startupProbe: {failureThreshold: 24}\n    volumeMounts:'),
       [],
     ],
-    ['a folder of authorities that the host has got', manifest(usual, share), []],
-    ['a flag more', manifest([...usual, '--profiling=false']), [{ path: '--profiling', to: 'false' }]],
-    ['a flag less', manifest(usual.slice(0, 1)), [{ path: '--secure-port', from: '6443' }]],
-    ['a flag without a value', manifest([...usual, '--profiling']), [{ path: '--profiling', to: 'true' }]],
+    ['ignores the CA directories of the host', manifest(defaults, caDir), []],
+    ['reports an added flag', manifest([...defaults, '--profiling=false']), [{ path: '--profiling', to: 'false' }]],
+    ['reports a removed flag', manifest(defaults.slice(0, 1)), [{ path: '--secure-port', from: '6443' }]],
     [
-      'a value with =',
-      manifest([...usual, '--feature-gates=A=true,B=false']),
+      'reports a flag without a value as true',
+      manifest([...defaults, '--profiling']),
+      [{ path: '--profiling', to: 'true' }],
+    ],
+    [
+      'keeps = in a value',
+      manifest([...defaults, '--feature-gates=A=true,B=false']),
       [{ path: '--feature-gates', to: 'A=true,B=false' }],
     ],
     [
-      'a flag twice',
-      manifest([...usual, '--service-account-issuer=a', '--service-account-issuer=b']),
+      'joins the values of a repeated flag',
+      manifest([...defaults, '--service-account-issuer=a', '--service-account-issuer=b']),
       [{ path: '--service-account-issuer', to: 'a and b' }],
     ],
     [
-      'another image',
-      manifest(usual, { image: 'mirror/kube-apiserver:v1.32.3' }),
+      'reports a changed image',
+      manifest(defaults, { image: 'mirror/kube-apiserver:v1.32.3' }),
       [{ path: 'image', from: 'kube-apiserver:v1.32.3', to: 'mirror/kube-apiserver:v1.32.3' }],
     ],
-    ['a volume', manifest(usual, audit), [{ path: 'volume audit', to: '/var/log/audit at /audit' }]],
+    ['reports an added volume', manifest(defaults, audit), [{ path: 'volume audit', to: '/var/log/audit at /audit' }]],
     [
-      'anything else',
-      had.replace('cpu: 250m', 'cpu: 500m'),
+      'reports other fields as JSON',
+      original.replace('cpu: 250m', 'cpu: 500m'),
       [{ path: 'resources', from: '{"requests":{"cpu":"250m"}}', to: '{"requests":{"cpu":"500m"}}' }],
     ],
-  ])('%s', (_, wished, changes) => expect(podChanges(had, wished)).toEqual(changes));
+  ])('%s', (_, desired, changes) => expect(podChanges(original, desired)).toEqual(changes));
 
-  test('a manifest that is missing', () => {
-    expect(podChanges('', had).find(({ path }) => path === '--secure-port')).toEqual({
+  test('reports the flags of a missing manifest as added', () => {
+    expect(podChanges('', original).find(({ path }) => path === '--secure-port')).toEqual({
       path: '--secure-port',
       to: '6443',
     });
   });
 });
 
-test('a member of etcd keeps how it began', () => {
-  const have = manifest(['--initial-cluster=a=https://1:2380,b=https://2:2380', '--initial-cluster-state=existing']);
-  const wished = manifest(['--initial-cluster=b=https://2:2380', '--quota-backend-bytes=8589934592']);
-  expect(podChanges(have, wished)).toEqual([{ path: '--quota-backend-bytes', to: '8589934592' }]);
-  const written = keepBootstrapFlags(wished, have);
+test('keepBootstrapFlags preserves the initial-cluster flags of an etcd member', () => {
+  const current = manifest(['--initial-cluster=a=https://1:2380,b=https://2:2380', '--initial-cluster-state=existing']);
+  const desired = manifest(['--initial-cluster=b=https://2:2380', '--quota-backend-bytes=8589934592']);
+  expect(podChanges(current, desired)).toEqual([{ path: '--quota-backend-bytes', to: '8589934592' }]);
+  const written = keepBootstrapFlags(desired, current);
   expect(written).toContain('--initial-cluster=a=https://1:2380,b=https://2:2380');
   expect(written).toContain('--initial-cluster-state=existing');
   expect(written).not.toContain('--initial-cluster=b=');
-  expect(podChanges(written, wished)).toEqual([]);
+  expect(podChanges(written, desired)).toEqual([]);
 });

@@ -1,17 +1,18 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { secret, type Writer } from '../../../lib/index.ts';
-import type { KubeadmState } from '../../../lib/kubernetes/internal.ts';
+import { endpointStateProbe, type KubeadmState } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type RunOptions, type RunResult } from '../../../lib/testing/index.ts';
 import { decideInit, type InitState } from '../../../roles/kubeadm-init/decide-init.ts';
+import { etcdHasClusterProbe } from '../../../roles/kubeadm-init/external-etcd.ts';
 import { kubeadmInit } from '../../../roles/kubeadm-init/index.ts';
 import { initializedCluster } from '../../../roles/kubeadm-init/init-resource.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { inventory, kubeadmStateOutput, runsProbe } from '../../support/kubernetes-hosts.ts';
 import { noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
-import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
+import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 
-const bare: KubeadmState = {
+const clean: KubeadmState = {
   files: new Set(),
   etcdData: undefined,
   ca: undefined,
@@ -23,7 +24,7 @@ const bare: KubeadmState = {
   initUnfinished: false,
   resetUnfinished: false,
 };
-const running: KubeadmState = { ...bare, files: new Set(['x']), etcdData: 9, api: 'ready', configured: true };
+const running: KubeadmState = { ...clean, files: new Set(['x']), etcdData: 9, api: 'ready', configured: true };
 const complete = new Set(
   kubeadmStateOutput.controlPlane
     .split('\n')
@@ -31,12 +32,12 @@ const complete = new Set(
 );
 const certs = new Set(['/etc/kubernetes/pki/apiserver.crt', '/etc/kubernetes/pki/ca.crt']);
 
-const scene: InitState = {
+const baseState: InitState = {
   name: 'mn01',
-  local: bare,
+  local: clean,
   others: [
-    { name: 'mn02', state: bare },
-    { name: 'mn03', state: bare },
+    { name: 'mn02', state: clean },
+    { name: 'mn03', state: clean },
   ],
   assumeNoCluster: [],
   endpoint: 'k8s-api.example:8443',
@@ -46,12 +47,12 @@ const scene: InitState = {
 const mn02 = (state: KubeadmState | undefined): Pick<InitState, 'others'> => ({ others: [{ name: 'mn02', state }] });
 
 test.each<[string, Partial<InitState>, string]>([
-  ['all bare', {}, 'init'],
-  ['a CA of the operator’s own', { local: { ...bare, files: new Set(['/etc/kubernetes/pki/ca.crt']) } }, 'init'],
-  ['it has the cluster', { local: running }, 'nothing'],
+  ['all clean', {}, 'init'],
+  ['a CA supplied by the operator', { local: { ...clean, files: new Set(['/etc/kubernetes/pki/ca.crt']) } }, 'init'],
+  ['this node has the cluster', { local: running }, 'nothing'],
   ['wiped, the others have the cluster', mn02(running), 'nothing'],
   [
-    'wiped, and one of the others is away',
+    'wiped, and one of the others is unreachable',
     {
       others: [
         { name: 'mn02', state: undefined },
@@ -60,164 +61,167 @@ test.each<[string, Partial<InitState>, string]>([
     },
     'nothing',
   ],
-  ['another one is away', mn02(undefined), 'refuse'],
-  ['another one is away, known to be empty', { ...mn02(undefined), assumeNoCluster: ['mn02'] }, 'init'],
-  ['another one holds a cluster that is down', mn02({ ...running, api: 'failing' }), 'refuse'],
-  ['an init died on another one', mn02({ ...running, api: 'failing', initUnfinished: true }), 'nothing'],
-  ['another one holds half a join', mn02({ ...bare, files: certs }), 'init'],
-  ['another cluster answers at the endpoint', { endpointState: 'api' }, 'refuse'],
-  ['died in certs', { local: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
-  ['died in certs, by hand', { local: { ...bare, files: certs } }, 'reset-and-init'],
-  ['died before anything', { local: { ...bare, initUnfinished: true } }, 'init'],
+  ['another node is unreachable', mn02(undefined), 'refuse'],
+  ['another node is unreachable, known to be empty', { ...mn02(undefined), assumeNoCluster: ['mn02'] }, 'init'],
+  ['another node holds a cluster that is down', mn02({ ...running, api: 'failing' }), 'refuse'],
+  ['init interrupted on another node', mn02({ ...running, api: 'failing', initUnfinished: true }), 'nothing'],
+  ['another node is partly joined', mn02({ ...clean, files: certs }), 'init'],
+  ['another cluster responds at the endpoint', { endpointState: 'api' }, 'refuse'],
+  ['interrupted  in certs', { local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['manual init interrupted in certs', { local: { ...clean, files: certs } }, 'reset-and-init'],
+  ['interrupted  before anything', { local: { ...clean, initUnfinished: true } }, 'init'],
   [
-    'died while etcd came up',
-    { local: { ...bare, files: complete, etcdData: 9, api: 'failing', initUnfinished: true } },
+    'interrupted  while etcd came up',
+    { local: { ...clean, files: complete, etcdData: 9, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['died before upload-config', { local: { ...running, configured: false } }, 'resume'],
-  ['died before the addons', { local: { ...running, initUnfinished: true } }, 'resume'],
+  ['interrupted  before upload-config', { local: { ...running, configured: false } }, 'resume'],
+  ['interrupted  before the addons', { local: { ...running, initUnfinished: true } }, 'resume'],
   [
     'a finished cluster that is only booting',
-    { local: { ...bare, files: complete, etcdData: 9, api: 'failing' } },
+    { local: { ...clean, files: complete, etcdData: 9, api: 'failing' } },
     'wait',
   ],
-  ['etcd data without anything else', { local: { ...bare, etcdData: 9 } }, 'refuse'],
-  ['a reset died here', { local: { ...bare, etcdData: 9, resetUnfinished: true } }, 'reset-and-init'],
-  ['a reset died here, little was left', { local: { ...bare, files: certs, resetUnfinished: true } }, 'reset-and-init'],
-])('%s → %3$s', (_, more, action) => {
-  expect(decideInit({ ...scene, ...more })).toMatchObject({ action });
+  ['etcd data without anything else', { local: { ...clean, etcdData: 9 } }, 'refuse'],
+  ['reset interrupted here', { local: { ...clean, etcdData: 9, resetUnfinished: true } }, 'reset-and-init'],
+  [
+    'reset interrupted here, little was left',
+    { local: { ...clean, files: certs, resetUnfinished: true } },
+    'reset-and-init',
+  ],
+])('decideInit: %s', (_, overrides, action) => {
+  expect(decideInit({ ...baseState, ...overrides })).toMatchObject({ action });
 });
 
 const manifest = '/etc/kubernetes/manifests/etcd.yaml';
 const withoutEtcd = new Set([...complete].filter((path) => path !== manifest));
 const empty = { externalEtcdHasCluster: false };
-const held = { externalEtcdHasCluster: true };
+const populated = { externalEtcdHasCluster: true };
 
 test.each<[string, Partial<InitState>, string]>([
-  ['all bare, etcd empty', empty, 'init'],
-  ['all bare, etcd holds a cluster', held, 'refuse'],
-  ['it has the cluster', { ...held, local: running }, 'nothing'],
-  ['wiped, the others have the cluster', { ...held, ...mn02(running) }, 'nothing'],
-  ['another one is away', { ...empty, ...mn02(undefined) }, 'refuse'],
+  ['all clean, etcd empty', empty, 'init'],
+  ['all clean, etcd holds a cluster', populated, 'refuse'],
+  ['this node has the cluster', { ...populated, local: running }, 'nothing'],
+  ['wiped, the others have the cluster', { ...populated, ...mn02(running) }, 'nothing'],
+  ['another node is unreachable', { ...empty, ...mn02(undefined) }, 'refuse'],
   [
-    'another one is a control plane that is down',
-    { ...held, ...mn02({ ...bare, files: withoutEtcd, api: 'failing' }) },
+    'another node is a control plane that is down',
+    { ...populated, ...mn02({ ...clean, files: withoutEtcd, api: 'failing' }) },
     'refuse',
   ],
-  ['another one holds half a join', { ...empty, ...mn02({ ...bare, files: certs }) }, 'init'],
-  ['etcd data of the host says nothing', { ...empty, local: { ...bare, etcdData: 9 } }, 'init'],
-  ['died in certs', { ...empty, local: { ...bare, files: certs, initUnfinished: true } }, 'reset-and-init'],
-  ['died before anything', { ...empty, local: { ...bare, initUnfinished: true } }, 'init'],
+  ['another node is partly joined', { ...empty, ...mn02({ ...clean, files: certs }) }, 'init'],
+  ['local etcd data is ignored', { ...empty, local: { ...clean, etcdData: 9 } }, 'init'],
+  ['interrupted  in certs', { ...empty, local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['interrupted  before anything', { ...empty, local: { ...clean, initUnfinished: true } }, 'init'],
   [
-    'died once etcd had keys',
-    { ...held, local: { ...bare, files: withoutEtcd, api: 'failing', initUnfinished: true } },
+    'interrupted  once etcd had keys',
+    { ...populated, local: { ...clean, files: withoutEtcd, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['died before the addons', { ...held, local: { ...running, initUnfinished: true } }, 'resume'],
-  ['only booting', { ...held, local: { ...bare, files: withoutEtcd, api: 'failing' } }, 'wait'],
+  ['interrupted  before the addons', { ...populated, local: { ...running, initUnfinished: true } }, 'resume'],
+  ['only booting', { ...populated, local: { ...clean, files: withoutEtcd, api: 'failing' } }, 'wait'],
+  ['a complete node with empty etcd', { ...empty, local: { ...clean, files: withoutEtcd, api: 'failing' } }, 'refuse'],
+  ['reset interrupted here', { ...empty, local: { ...clean, files: certs, resetUnfinished: true } }, 'reset-and-init'],
   [
-    'a control plane over an etcd that was emptied',
-    { ...empty, local: { ...bare, files: withoutEtcd, api: 'failing' } },
+    'reset interrupted here, and etcd holds a cluster',
+    { ...populated, local: { ...clean, files: withoutEtcd, resetUnfinished: true } },
     'refuse',
   ],
-  [
-    'a reset of ours died here',
-    { ...empty, local: { ...bare, files: certs, resetUnfinished: true } },
-    'reset-and-init',
-  ],
-  [
-    'a reset died here, and etcd holds a cluster',
-    { ...held, local: { ...bare, files: withoutEtcd, resetUnfinished: true } },
-    'refuse',
-  ],
-])('over an external etcd: %s → %3$s', (_, more, action) => {
-  expect(decideInit({ ...scene, ...more })).toMatchObject({ action });
+])('decideInit with external etcd: %s', (_, overrides, action) => {
+  expect(decideInit({ ...baseState, ...overrides })).toMatchObject({ action });
 });
 
-interface Given extends RunOptions {
+const endpointProbe = endpointStateProbe(clusterSettings());
+
+interface Scenario extends RunOptions {
   readonly hosts: Readonly<Record<string, string>>;
   readonly endpoint?: string;
 }
 
-async function run(on: string, { hosts, endpoint = 'open', ...options }: Given, vars = {}): Promise<RunResult> {
-  const made = fakeHosts({
+async function run(on: string, { hosts, endpoint = 'open', ...options }: Scenario, vars = {}): Promise<RunResult> {
+  const cluster = fakeHosts({
     hosts: inventory,
-    answer: (name, script) => (script.includes('echo "$state"') ? endpoint : hosts[name]),
+    answer: (name, script) => (runsProbe(script, endpointProbe) ? endpoint : hosts[name]),
   });
-  return made.run(kubeadmInit({ ...clusterInput(), ...vars }), on, options);
+  return cluster.run(kubeadmInit({ ...clusterInput(), ...vars }), on, options);
 }
 
-const allBare = { mn01: '', mn02: '', mn03: '' };
-const starts = [
-  'mn01: gate k8s-api.example:8443 takes connections',
+const allClean = { mn01: '', mn02: '', mn03: '' };
+const initSteps = [
+  'mn01: gate k8s-api.example:8443 accepts connections',
   'mn01: kubeadm-init mn01',
   'mn01: gate the API server of mn01 is ready',
   'mn01: gate the API is ready at k8s-api.example:8443',
 ];
 
-describe('the role', () => {
+describe('kubeadm-init', () => {
   test('starts the cluster on the first control plane, and on no other', async () => {
-    expect((await run('mn01', { hosts: allBare })).said()).toEqual(starts);
-    expect((await run('mn02', { hosts: allBare })).said()).toEqual([]);
+    expect((await run('mn01', { hosts: allClean })).said()).toEqual(initSteps);
+    expect((await run('mn02', { hosts: allClean })).said()).toEqual([]);
     expect(
-      (await run('mn02', { hosts: allBare, failedHosts: ['mn01'] }, { assumeNoCluster: ['mn01'] })).said()[1],
+      (await run('mn02', { hosts: allClean, failedHosts: ['mn01'] }, { assumeNoCluster: ['mn01'] })).said()[1],
     ).toBe('mn02: kubeadm-init mn02');
   });
 
-  test('the token of init is random, short-lived, on stdin alone', async () => {
+  test('passes a random, short-lived token on stdin only', async () => {
     const token = async (): Promise<string> => {
-      const { appliedChanges: deeds, notes } = await run('mn01', { hosts: allBare });
-      const [ran] = deeds[1]?.ran ?? [];
-      const found = /token: ([0-9a-f]{6}\.[0-9a-f]{16})\n/.exec(ran?.stdin ?? '')?.[1] ?? '';
-      expect(found).not.toBe('');
+      const { appliedChanges, notes } = await run('mn01', { hosts: allClean });
+      const [ran] = appliedChanges[1]?.ran ?? [];
+      const value = /token: ([0-9a-f]{6}\.[0-9a-f]{16})\n/.exec(ran?.stdin ?? '')?.[1] ?? '';
+      expect(value).not.toBe('');
       expect(ran?.stdin).toContain('ttl: 15m0s');
       expect(
-        JSON.stringify([deeds.map((deed) => [deed.name, deed.changes, deed.ran.map((each) => each.text)]), notes]),
-      ).not.toContain(found);
-      return found;
+        JSON.stringify([
+          appliedChanges.map((change) => [change.name, change.changes, change.ran.map((script) => script.text)]),
+          notes,
+        ]),
+      ).not.toContain(value);
+      return value;
     };
     expect(await token()).not.toBe(await token());
   });
 
-  test('leaves the others’ cluster alone when the first one was wiped', async () => {
+  test('does nothing on a wiped first node if the others have the cluster', async () => {
     const hosts = { mn01: '', mn02: kubeadmStateOutput.controlPlane, mn03: kubeadmStateOutput.controlPlane };
     expect((await run('mn01', { hosts })).said()).toEqual([]);
   });
 
-  test('refuses when a cluster may be where it cannot look', async () => {
-    await expect(run('mn01', { hosts: { mn01: '', mn02: '' } })).rejects.toThrow(/mn03 cannot be reached/);
-    const done = await run('mn01', { hosts: { mn01: '', mn02: '' } }, { assumeNoCluster: ['mn03'] });
-    expect(done.said()).toEqual(starts);
+  test('refuses while a node is unreachable, unless it is in assumeNoCluster', async () => {
+    await expect(run('mn01', { hosts: { mn01: '', mn02: '' } })).rejects.toThrow(/unreachable mn03/);
+    const result = await run('mn01', { hosts: { mn01: '', mn02: '' } }, { assumeNoCluster: ['mn03'] });
+    expect(result.said()).toEqual(initSteps);
   });
 
-  test('takes up what died with etcd data, without a reset', async () => {
-    const hosts = { ...allBare, mn01: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
-    const done = await run('mn01', { hosts });
-    expect(done.said()).toEqual(starts);
-    expect(done.appliedChanges[1]?.ran[0]?.text).toContain('--skip-phases preflight');
-    expect(done.notes).toEqual(['resume: an init broke off here']);
+  test('resumes an interrupted init that has etcd data, without a reset', async () => {
+    const hosts = { ...allClean, mn01: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
+    const result = await run('mn01', { hosts });
+    expect(result.said()).toEqual(initSteps);
+    const calls = await recordCalls(result.appliedChanges[1]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
+ expect(calls).toMatch(/^kubeadm init .* --skip-phases preflight$/m);
+    expect(result.notes).toEqual([expect.stringMatching(/^resume: .*interrupted/)]);
   });
 
-  test('clears away what died before etcd', async () => {
-    const done = await run('mn01', { hosts: { ...allBare, mn01: kubeadmStateOutput.some } });
-    expect(done.said()).toEqual([starts[0], 'mn01: kubeadm-reset mn01', ...starts.slice(1)]);
-    expect(done.appliedChanges[2]?.ran[0]?.text).not.toContain('--skip-phases preflight');
+  test('resets an init that was interrupted before etcd started', async () => {
+    const result = await run('mn01', { hosts: { ...allClean, mn01: kubeadmStateOutput.some } });
+    expect(result.said()).toEqual([initSteps[0], 'mn01: kubeadm-reset mn01', ...initSteps.slice(1)]);
+    const calls = await recordCalls(result.appliedChanges[2]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
+ expect(calls).toMatch(/^kubeadm init --config \S+ --skip-token-print$/m);
   });
 
-  test('an init that died elsewhere is taken up there, when the first one is not it', async () => {
-    const hosts = { ...allBare, mn02: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
+  test('resumes an interrupted init on its own node, even if that is not the first', async () => {
+    const hosts = { ...allClean, mn02: `${kubeadmStateOutput.controlPlane}\nunfinished init` };
     expect((await run('mn01', { hosts })).said()).toEqual([]);
     expect((await run('mn02', { hosts })).said()[1]).toBe('mn02: kubeadm-init mn02');
   });
 
-  test('gives a cluster that boots its time, under --check too', async () => {
+  test('waits for a booting cluster, and plans nothing for it under --check', async () => {
     const booting = kubeadmStateOutput.controlPlane.replace('api ready\nconfigured', 'api failing');
     let hasWaited = false;
-    const only = inventory.slice(0, 1);
+    const singleNode = inventory.slice(0, 1);
     const waited = fakeHosts({
-      hosts: only,
+      hosts: singleNode,
       answer: (_, script) => {
-        if (script.includes('echo "$state"')) return 'open';
+        if (runsProbe(script, endpointProbe)) return 'open';
         return hasWaited ? kubeadmStateOutput.controlPlane : booting;
       },
       reply() {
@@ -227,60 +231,64 @@ describe('the role', () => {
     });
     await waited.run(kubeadmInit(clusterInput()), 'mn01');
     expect(waited.said()).toContain('mn01: gate the API server of mn01 is ready');
-    const checked = await run('mn01', { hosts: { ...allBare, mn01: booting }, check: true });
+    const checked = await run('mn01', { hosts: { ...allClean, mn01: booting }, check: true });
     expect(checked.said()).toEqual([]);
   });
 
-  test('--check says that it would start one', async () => {
-    const done = await run('mn01', { hosts: allBare, check: true });
-    expect(done.said()).toEqual(['mn01: kubeadm-init mn01']);
-    expect(done.appliedChanges[0]?.changes).toEqual([{ path: 'cluster', to: 'k8s-api.example:8443, started here' }]);
+  test('plans the init under --check', async () => {
+    const result = await run('mn01', { hosts: allClean, check: true });
+    expect(result.said()).toEqual(['mn01: kubeadm-init mn01']);
+    expect(result.appliedChanges[0]?.changes).toEqual([{ path: 'cluster', to: 'initialize at k8s-api.example:8443' }]);
   });
 
   test('one control plane that is its own endpoint needs no load balancer', async () => {
-    const done = await run('mn01', { hosts: allBare }, { endpoint: '10.0.0.11', endpointPort: 6443 });
-    expect(done.said()[0]).toBe('mn01: kubeadm-init mn01');
+    const result = await run('mn01', { hosts: allClean }, { endpoint: '10.0.0.11', endpointPort: 6443 });
+    expect(result.said()[0]).toBe('mn01: kubeadm-init mn01');
   });
 
-  describe('over an external etcd', () => {
+  describe('with external etcd', () => {
     const external = {
       endpoints: ['https://10.0.0.51:2379'],
       caFile: '/etc/x/ca.crt',
       certFile: '/etc/x/client.crt',
       keyFile: '/etc/x/client.key',
     };
-    const over = (externalEtcdHasCluster: string, options: RunOptions = {}): Promise<RunResult> => {
-      const made = fakeHosts({
+    const runWithExternalEtcd = (externalEtcdHasCluster: string, options: RunOptions = {}): Promise<RunResult> => {
+      const cluster = fakeHosts({
         hosts: inventory,
         answer: (_, script) =>
-          script.includes('echo "$state"') ? 'open' : script.includes('e get ') ? externalEtcdHasCluster : '',
+          runsProbe(script, endpointProbe)
+            ? 'open'
+            : runsProbe(script, etcdHasClusterProbe(external, '/registry'))
+              ? externalEtcdHasCluster
+              : '',
       });
-      return made.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
+      return cluster.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };
 
-    test('starts where that is empty, and says where it is', async () => {
-      const done = await over('empty');
-      expect(done.said()).toEqual(starts);
-      expect(done.appliedChanges[1]?.ran[0]?.stdin).toContain('keyFile: /etc/x/client.key');
-      expect(done.appliedChanges[1]?.ran[0]?.stdin).not.toContain('local:');
+    test('initializes if etcd is empty, and configures its endpoints', async () => {
+      const result = await runWithExternalEtcd('empty');
+      expect(result.said()).toEqual(initSteps);
+      expect(result.appliedChanges[1]?.ran[0]?.stdin).toContain('keyFile: /etc/x/client.key');
+      expect(result.appliedChanges[1]?.ran[0]?.stdin).not.toContain('local:');
     });
 
-    test('refuses over the keys of a cluster that nobody has', async () => {
-      await expect(over('held')).rejects.toMatchObject({
+    test('refuses if etcd holds a cluster that no node belongs to', async () => {
+      await expect(runWithExternalEtcd('held')).rejects.toMatchObject({
         code: 'Refused',
         message: expect.stringContaining('etcd already holds a cluster'),
         details: { fix: expect.stringContaining('etcdctl del --prefix /registry') },
       });
     });
 
-    test('has to have something to show, but under --check', async () => {
-      await expect(over('unknown')).rejects.toThrow('nothing to show to the external etcd');
-      const done = await over('unknown', { check: true });
-      expect(done.said()).toEqual(['mn01: kubeadm-init mn01']);
+    test('needs a client certificate, except under --check', async () => {
+      await expect(runWithExternalEtcd('unknown')).rejects.toThrow('client certificate for external etcd');
+      const result = await runWithExternalEtcd('unknown', { check: true });
+      expect(result.said()).toEqual(['mn01: kubeadm-init mn01']);
     });
   });
 
-  test('vars that name no control plane', () => {
+  test('rejects an unknown assumeNoCluster entry and a worker', () => {
     const [mn01] = inventory;
     const worker = inventory[3];
     if (mn01 === undefined || worker === undefined) throw new Error('no host');
@@ -291,10 +299,10 @@ describe('the role', () => {
   });
 });
 
-describe.each(shells)('the script of init under %s', (shell) => {
+describe.each(shells)('the init script (%s)', (shell) => {
   const machine = { name: 'mn01', address: '10.0.0.11' };
   const apply = async (kubeadm: string) => {
-    const root = await createFileTree({ 'run/konverge-init.dead/config.yaml': 'what a run that was killed has left' });
+    const root = await createFileTree({ 'run/konverge-init.dead/config.yaml': 'left by a killed run' });
     const path = [await stubCommands({ kubeadm, kubectl: 'exit 0' })];
     const resource = initializedCluster(machine, clusterSettings(), secret({ text: 'the configuration\n' }), false);
     const results: Awaited<ReturnType<typeof runOn>>[] = [];
@@ -312,28 +320,22 @@ describe.each(shells)('the script of init under %s', (shell) => {
       },
       upload: () => Promise.resolve(),
     };
-    await resource.apply(writer, bare, noPriorChanges);
+    await resource.apply(writer, clean, noPriorChanges);
     return { root, result: results[0] };
   };
 
-  test('kubeadm reads its configuration from a private file, which is gone afterwards', async () => {
+  test('passes the configuration in a private file and removes it', async () => {
     const { root, result } = await apply(
       `cp "$3" "$ROOT/seen"; stat -c %a "$(dirname "$3")" >"$ROOT/mode"; [ -e "$ROOT/etc/kubernetes/konverge/init.unfinished" ] || exit 9`,
     );
     expect(result?.code).toBe(0);
-    const seen = await runOn(
-      'dash',
-      rebaseScript(root, {
-        ...initializedCluster(machine, clusterSettings(), secret({ text: '' }), false).probe.script,
-        text: `cat ${root}/seen ${root}/mode`,
-      }),
-    );
-    expect(seen.stdout.toString()).toBe('the configuration\n700\n');
+    expect(readFileSync(`${root}/seen`, 'utf8')).toBe('the configuration\n');
+    expect(readFileSync(`${root}/mode`, 'utf8')).toBe('700\n');
     expect(readdirSync(`${root}/run`)).toEqual([]);
     expect(existsSync(`${root}/etc/kubernetes/konverge/init.unfinished`)).toBe(false);
   });
 
-  test('a field that kubeadm does not know ends it before it begins', async () => {
+  test('fails on an unknown field before init starts', async () => {
     const { root, result } = await apply(`case "$*" in
   'config validate --help') echo 'Usage: kubeadm config validate [flags]' ;;
   'config validate --config '*) echo 'strict decoding error: unknown field "cgroupDrvier"'; exit 1 ;;
@@ -346,7 +348,7 @@ esac`);
     expect(existsSync(`${root}/etc/kubernetes/konverge/init.unfinished`)).toBe(false);
   });
 
-  test('a failure tells what kubeadm said, with its exit code, and leaves the mark', async () => {
+  test('reports the output and exit code of a failed init, and keeps the marker file', async () => {
     const { root, result } = await apply('echo "[preflight] error: no"; exit 3');
     expect([result?.code, result?.stderr.toString()]).toEqual([3, '[preflight] error: no\n']);
     expect(readdirSync(`${root}/run`)).toEqual([]);

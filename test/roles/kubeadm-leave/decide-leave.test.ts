@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { EtcdMember, NodeSummary } from '../../../lib/kubernetes/internal.ts';
-import { decideLeave, type LeaveState } from '../../../roles/kubeadm-leave/decide-leave.ts';
+import { decideLeave, type LeaveState, type LeaveStep } from '../../../roles/kubeadm-leave/decide-leave.ts';
 
 const node: NodeSummary = {
   name: 'mn03',
@@ -11,7 +11,7 @@ const node: NodeSummary = {
   networkUnavailable: false,
   lease: undefined,
 };
-const silent = { ...node, ready: false };
+const notReady = { ...node, ready: false };
 const member = (id: number, healthy = true): EtcdMember => ({
   id: `a${id}`,
   name: `mn0${id}`,
@@ -31,29 +31,29 @@ const alive: LeaveState = {
 const dead: LeaveState = {
   ...alive,
   local: undefined,
-  node: silent,
+  node: notReady,
   members: [member(1), member(2), member(3, false)],
 };
 
-const outcome = (witnesses: LeaveState): string => {
-  const decision = decideLeave(witnesses);
+const outcome = (state: LeaveState): string => {
+  const decision = decideLeave(state);
   return decision.refuse ?? decision.steps.join(' ');
 };
 
 test.each<[string, LeaveState, string]>([
   ['a control plane', alive, 'release-vip drain remove-member reset-host delete-node'],
   ['a worker', { ...alive, members: [member(1), member(2)] }, 'release-vip drain reset-host delete-node'],
-  ['where etcd is external', { ...alive, members: undefined }, 'release-vip drain reset-host delete-node'],
-  ['its kubelet is silent', { ...alive, node: silent }, 'release-vip remove-member reset-host delete-node'],
-  ['a machine that is off', dead, 'remove-member delete-node'],
-  ['a run died after the member had gone', { ...dead, members: [member(1), member(2)] }, 'delete-node'],
+  ['a node with external etcd', { ...alive, members: undefined }, 'release-vip drain reset-host delete-node'],
+  ['a NotReady Node', { ...alive, node: notReady }, 'release-vip remove-member reset-host delete-node'],
+  ['a powered-off host', dead, 'remove-member delete-node'],
+  ['a run interrupted after the member removal', { ...dead, members: [member(1), member(2)] }, 'delete-node'],
   [
-    'a run died after the reset',
+    'a run interrupted after the reset',
     { ...alive, local: { sameCluster: undefined, isKubeletRunning: false }, members: three.slice(0, 2) },
     'release-vip reset-host delete-node',
   ],
   [
-    'a run died before its end',
+    'a run interrupted after the Node deletion',
     {
       ...alive,
       local: { sameCluster: undefined, isKubeletRunning: false },
@@ -63,86 +63,93 @@ test.each<[string, LeaveState, string]>([
     'release-vip reset-host delete-node',
   ],
   [
-    'switched on again after it was removed as dead',
+    'a removed host that was powered on again',
     { ...alive, node: undefined, members: [member(1), member(2)] },
     'release-vip reset-host delete-node',
   ],
   [
-    'the second of two that are left',
+    'one of the last two members',
     { ...alive, members: [member(1), member(3)] },
     'release-vip drain remove-member reset-host delete-node',
   ],
-])('%s', (_name, witnesses, steps) => {
-  expect(outcome(witnesses)).toBe(steps);
+])('decideLeave plans the steps for %s', (_name, state, steps) => {
+  expect(outcome(state)).toBe(steps);
 });
 
 test.each<[string, LeaveState, string]>([
   [
-    'a healthy one of three, another being dead',
+    'a healthy member of three while another is down',
     { ...alive, members: [member(1), member(2, false), member(3)] },
-    'etcd would lose its quorum without mn03: 3 voting members, 1 healthy without mn03; quorum is 2 now and 2 of 2 afterwards',
+    'etcd would lose its quorum without mn03: 3 voting members, 1 healthy without mn03; quorum is 2 now and 2 of 2 after the removal',
   ],
-  ['a dead one of two', { ...dead, members: [member(1), member(3, false)] }, 'etcd would lose its quorum without mn03'],
+  [
+    'a failed member of two',
+    { ...dead, members: [member(1), member(3, false)] },
+    'etcd would lose its quorum without mn03',
+  ],
   ['the only member', { ...alive, members: [member(3)] }, 'etcd would lose its quorum without mn03'],
-  ['no way in, and its kubelet reports', { ...dead, node }, 'mn03 cannot be reached, yet its kubelet reports'],
   [
-    'no way in, and its etcd member answers',
-    { ...dead, members: three },
-    'mn03 cannot be reached, yet its etcd member is healthy',
+    'an unreachable host with a running kubelet',
+    { ...dead, node },
+    'mn03 is unreachable but still running: its kubelet',
   ],
   [
-    'another cluster’s',
+    'an unreachable host with a healthy member',
+    { ...dead, members: three },
+    'mn03 is unreachable but still running: its etcd member',
+  ],
+  [
+    'a host of another cluster',
     { ...alive, local: { sameCluster: false, isKubeletRunning: true } },
     'mn03 belongs to another cluster',
   ],
-])('refused: %s', (_name, witnesses, why) => {
-  expect(outcome(witnesses)).toContain(why);
+])('decideLeave refuses %s', (_name, state, message) => {
+  expect(outcome(state)).toContain(message);
 });
 
-type Step = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'delete-node';
-
-/** The world after a step of it. */
-const after = (w: LeaveState, step: Step): LeaveState => ({
-  ...w,
-  ...(step === 'remove-member' && { members: w.members?.filter(({ name }) => name !== w.name) }),
-  ...(step === 'reset-host' && w.local !== undefined && { local: { sameCluster: undefined, isKubeletRunning: false } }),
+/** Returns the state after one step. */
+const applyStep = (state: LeaveState, step: LeaveStep): LeaveState => ({
+  ...state,
+  ...(step === 'remove-member' && { members: state.members?.filter(({ name }) => name !== state.name) }),
+  ...(step === 'reset-host' &&
+    state.local !== undefined && { local: { sameCluster: undefined, isKubeletRunning: false } }),
   ...(step === 'delete-node' && { node: undefined }),
 });
 
-/** What is left when each run is killed after one more of its steps than those that have an effect. */
-function killedAfterEach(start: LeaveState, order: readonly number[]): LeaveState {
-  let now = start;
-  for (const most of order) {
-    const decision = decideLeave(now);
+/** Returns the state after several runs, each killed after the given number of steps. */
+function simulateKilledRuns(start: LeaveState, stepCounts: readonly number[]): LeaveState {
+  let state = start;
+  for (const count of stepCounts) {
+    const decision = decideLeave(state);
     if (decision.refuse !== undefined) throw new Error(decision.refuse);
-    now = decision.steps.slice(0, most).reduce(after, now);
+    state = decision.steps.slice(0, count).reduce(applyStep, state);
   }
-  return now;
+  return state;
 }
 
 test.each([
   ['alive', alive],
   ['dead', dead],
-  ['its Node was deleted by hand, its member is there', { ...alive, node: undefined }],
-  ['dead, and its Node was deleted by hand', { ...dead, node: undefined }],
-])('killed after any step and run again, no second member goes: %s', (_, start) => {
+  ['its Node was deleted manually, its member is there', { ...alive, node: undefined }],
+  ['dead, and its Node was deleted manually', { ...dead, node: undefined }],
+])('runs that are killed after any step remove exactly one member: %s', (_, start) => {
   for (let first = 0; first <= 5; first++) {
     for (let second = 0; second <= 5; second++) {
-      const end = killedAfterEach(start, [first, second, 5]);
+      const end = simulateKilledRuns(start, [first, second, 5]);
       expect([end.node, end.members?.map(({ name }) => name)]).toEqual([undefined, ['mn01', 'mn02']]);
     }
   }
 });
 
-test('the sum is shown, and who is dead is told to stay off', () => {
+test('the notes show the quorum calculation and warn about a failed host', () => {
   const decision = decideLeave(dead);
   expect(decision.refuse === undefined ? decision.notes : []).toEqual([
     expect.stringContaining('3 voting members, 2 healthy without mn03'),
     expect.stringContaining('two members: if one fails'),
-    expect.stringContaining('keep it off'),
+    expect.stringContaining('keep it powered off'),
   ]);
-  const lastButOne = decideLeave({ ...alive, members: [member(1), member(3)] });
-  expect(lastButOne.refuse === undefined ? lastButOne.notes : []).toContainEqual(
-    expect.stringContaining('one member: if one fails, the cluster has no API'),
+  const secondToLast = decideLeave({ ...alive, members: [member(1), member(3)] });
+  expect(secondToLast.refuse === undefined ? secondToLast.notes : []).toContainEqual(
+    expect.stringContaining('one member: if one fails, the API is unavailable'),
   );
 });

@@ -3,8 +3,8 @@ import { sh } from '../../../lib/index.ts';
 import { proxyServicesFilter } from '../../../roles/kubeadm-reset/network.ts';
 import { runOn } from '../../support/resource-harness.ts';
 
-/** As kube-proxy 1.32.3 and keepalived 2.2.7 left it on a kernel with IPVS; and what they would of IPv6, UDP, SCTP and marks. */
-const left = `5: kube-ipvs0    inet 172.16.0.1/32 scope global kube-ipvs0\\       valid_lft forever preferred_lft forever
+/** Left by kube-proxy 1.32.3 and keepalived 2.2.7, with added entries for IPv6, UDP, SCTP and firewall marks. */
+const input = `5: kube-ipvs0    inet 172.16.0.1/32 scope global kube-ipvs0\\       valid_lft forever preferred_lft forever
 5: kube-ipvs0    inet 172.16.7.7/32 scope global kube-ipvs0\\       valid_lft forever preferred_lft forever
 5: kube-ipvs0    inet6 fd00::7/128 scope global \\       valid_lft forever preferred_lft forever
 create KUBE-NODE-PORT-TCP bitmap:port range 0-65535
@@ -29,8 +29,8 @@ add theirs 30443
 -A -f 7 -s rr
 `;
 
-test('of virtual services those of kube-proxy are told from those of keepalived', async () => {
-  const { stdout } = await runOn('dash', sh`awk ${proxyServicesFilter.text}`, {}, left);
+test('the IPVS filter selects the services of kube-proxy and not those of keepalived', async () => {
+  const { stdout } = await runOn('dash', sh`awk ${proxyServicesFilter.text}`, {}, input);
   expect(stdout.toString().split('\n')).toEqual([
     '-t 172.16.0.1:443',
     '-t 172.16.7.7:80',

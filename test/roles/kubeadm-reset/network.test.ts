@@ -43,45 +43,48 @@ ip route add 10.244.7.0/24 via 198.51.100.5 proto bird
 ip route add 10.50.0.0/16 via 198.51.100.5
 `;
 
-test.each(shells)('what belongs to pods goes, and every other rule, route and interface stays (%s)', async (shell) => {
-  const resource = podNetworkAbsent('10.244.0.0/16');
-  const texts: string[] = [];
-  const writer = {
-    host: 'wn01',
-    run: (script: { readonly text: string }) => {
-      texts.push(script.text);
-      return Promise.resolve({ code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 1 });
-    },
-    upload: () => Promise.resolve(),
-  };
-  await resource.apply(writer, [], noPriorChanges);
-  // A network of its own, which is gone with the script: all in one.
-  const inside = [devices, resource.probe.script.text, ...texts, 'echo @@', resource.probe.script.text, 'echo @@'];
-  const kept =
-    'iptables-save | grep -v "^[#:]"; iptables-save | grep -o "^:[A-Z]*-\\?[A-Za-z0-9]* -"; ip route; ip -o link; nft list table inet firewalld; nft list tables';
-  const steps = [...inside, kept].map((text) => `( ${text}\n)`).join('\n');
-  const wrap = ['unshare', '-n', ...shell.split(' '), '-c', steps];
-  const { stdout, stderr, code } = await runOn(shell, { ...resource.probe.script, text: ':' }, { wrap }, rules);
-  const [before = '', after, left = ''] = stdout.toString().split('@@\n');
-  expect([code, stderr.toString(), after]).toEqual([0, '', '']);
-  expect(resource.diff(resource.probe.parse(Buffer.from(before)), { changed: () => false })).toEqual([
-    { path: 'iptables', from: '9 chains and rules' },
-    { path: 'table', from: 'ip kube-proxy' },
-    { path: 'table', from: 'ip6 calico' },
-    { path: 'interface', from: 'cni0' },
-    { path: 'route', from: '10.244.1.0/24' },
-    { path: 'route', from: '10.244.7.0/24' },
-  ]);
-  expect(left).not.toMatch(/table \S+ kube-proxy|KUBE|cali|k8s-pod|cni0|10\.244/);
-  for (const theirs of [
-    '192.0.2.4',
-    '-A FORWARD -j MINE',
-    'podman',
-    'CNI-fedcba9876',
-    '10.50.0.0/16',
-    '192.0.2.7',
-    'table ip mine',
-  ]) {
-    expect(left).toContain(theirs);
-  }
-});
+test.each(shells)(
+  'podNetworkAbsent removes the pod network and keeps other rules, routes and interfaces (%s)',
+  async (shell) => {
+    const resource = podNetworkAbsent('10.244.0.0/16');
+    const texts: string[] = [];
+    const writer = {
+      host: 'wn01',
+      run: (script: { readonly text: string }) => {
+        texts.push(script.text);
+        return Promise.resolve({ code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 1 });
+      },
+      upload: () => Promise.resolve(),
+    };
+    await resource.apply(writer, [], noPriorChanges);
+    // All steps run in one script, because the private network namespace ends with it.
+    const scripts = [devices, resource.probe.script.text, ...texts, 'echo @@', resource.probe.script.text, 'echo @@'];
+    const listRemaining =
+      'iptables-save | grep -v "^[#:]"; iptables-save | grep -o "^:[A-Z]*-\\?[A-Za-z0-9]* -"; ip route; ip -o link; nft list table inet firewalld; nft list tables';
+    const steps = [...scripts, listRemaining].map((text) => `( ${text}\n)`).join('\n');
+    const wrap = ['unshare', '-n', ...shell.split(' '), '-c', steps];
+    const { stdout, stderr, code } = await runOn(shell, { ...resource.probe.script, text: ':' }, { wrap }, rules);
+    const [before = '', after, remaining = ''] = stdout.toString().split('@@\n');
+    expect([code, stderr.toString(), after]).toEqual([0, '', '']);
+    expect(resource.diff(resource.probe.parse(Buffer.from(before)), { changed: () => false })).toEqual([
+      { path: 'iptables', from: '9 chains and rules' },
+      { path: 'table', from: 'ip kube-proxy' },
+      { path: 'table', from: 'ip6 calico' },
+      { path: 'interface', from: 'cni0' },
+      { path: 'route', from: '10.244.1.0/24' },
+      { path: 'route', from: '10.244.7.0/24' },
+    ]);
+    expect(remaining).not.toMatch(/table \S+ kube-proxy|KUBE|cali|k8s-pod|cni0|10\.244/);
+    for (const unrelated of [
+      '192.0.2.4',
+      '-A FORWARD -j MINE',
+      'podman',
+      'CNI-fedcba9876',
+      '10.50.0.0/16',
+      '192.0.2.7',
+      'table ip mine',
+    ]) {
+      expect(remaining).toContain(unrelated);
+    }
+  },
+);

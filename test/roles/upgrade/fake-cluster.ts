@@ -1,49 +1,63 @@
+import { clusterVersionsProbe, drainPreviewProbe } from '../../../lib/kubernetes/internal.ts';
 import { fakeHosts, type TestHosts } from '../../../lib/testing/index.ts';
-import { inventory, kubeadmStateOutput } from '../../support/kubernetes-hosts.ts';
+import { deprecatedApisProbe } from '../../../roles/upgrade-preflight/cluster-checks.ts';
+import { hostUpgradeProbe } from '../../../roles/upgrade-preflight/host-checks.ts';
+import {
+  apiServerOn,
+  inventory,
+  kubeadmStateOutput,
+  runsEtcdProbe,
+  runsProbe,
+  runsStateProbe,
+} from '../../support/kubernetes-hosts.ts';
 
 export const [old, next] = ['1.29.6', '1.29.9'];
-export const planes = ['mn01', 'mn02', 'mn03'];
+export const controlPlaneNames = ['mn01', 'mn02', 'mn03'];
 
 export interface Versions {
-  /** version of each control plane that has pods in the API */
-  readonly runs: Readonly<Record<string, string>>;
-  /** what kubeadm has stored */
-  readonly recorded?: string;
+  /** The version of each control-plane node that has pods in the API. */
+  readonly controlPlanes: Readonly<Record<string, string>>;
+  /** The version in kubeadm-config. */
+  readonly configured?: string;
   readonly kubelet?: string;
 }
 
-/** All control planes, and what kubeadm has stored, at one version. */
+/** Returns a cluster that is entirely at one version. */
 export const allAt = (version: string): Versions => ({
-  runs: Object.fromEntries(planes.map((name) => [name, version])),
-  recorded: version,
+  controlPlanes: Object.fromEntries(controlPlaneNames.map((name) => [name, version])),
+  configured: version,
   kubelet: version,
 });
 
-/** What is asked beside the versions, as hosts and programs answer. */
-export interface Says {
-  /** lines that come in the place of those of a well host: `free 100` */
+/** Overrides for the output of the other probes. */
+export interface Outputs {
+  /** Lines that replace those of a healthy host, such as `free 100`. */
   readonly host?: readonly string[];
-  /** Nodes that are not Ready */
+  /** Nodes that are not Ready. */
   readonly down?: readonly string[];
-  /** pods of a Node and budgets, as kubectl prints them */
-  readonly load?: string;
+  /** The pods of a Node and the budgets, as kubectl prints them. */
+  readonly drain?: string;
   readonly metrics?: string;
   readonly alarms?: string;
   readonly etcd?: string;
-  /** version of those of Kubernetes */
+  /** The installed version of the Kubernetes packages. */
   readonly packages?: string;
 }
 
-const parts = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 
-const running = ({ runs, recorded = old, kubelet = old }: Versions, down: readonly string[], on: string): string =>
+const versionsOutput = (
+  { controlPlanes, configured = old, kubelet = old }: Versions,
+  down: readonly string[],
+  on: string,
+): string =>
   [
-    `"gitVersion": "v${runs[on]}"`,
-    `kubernetesVersion: v${recorded}`,
-    Object.entries(runs)
-      .flatMap(([name, version]) => parts.map((part) => `${part}|${name}|r/${part}:v${version}||true`))
+    `"gitVersion": "v${controlPlanes[on]}"`,
+    `kubernetesVersion: v${configured}`,
+    Object.entries(controlPlanes)
+      .flatMap(([name, version]) => components.map((part) => `${part}|${name}|r/${part}:v${version}||true`))
       .join('\n'),
-    `r/kube-proxy:v${recorded}`,
+    `r/kube-proxy:v${configured}`,
     inventory
       .map(({ name, address }) => `${name}|${down.includes(name) ? 'Unknown' : 'True'}|${address}|v${kubelet}|{}|False`)
       .join('\n'),
@@ -51,7 +65,7 @@ const running = ({ runs, recorded = old, kubelet = old }: Versions, down: readon
     .map((part) => `${part}\n@@\n`)
     .join('');
 
-function etcdSays({ alarms = '{}', etcd = '3.5.33' }: Says): string {
+function etcdOutput({ alarms = '{}', etcd = '3.5.33' }: Outputs): string {
   const members = inventory.filter(({ groups }) => groups.includes('controlPlane'));
   const urls = members.map(({ address }) => `https://${address}:2379`);
   const list = members.map(({ name, address }, i) => ({
@@ -66,32 +80,34 @@ function etcdSays({ alarms = '{}', etcd = '3.5.33' }: Says): string {
 }
 
 const packages = ['kubeadm', 'kubelet', 'kubectl'];
-const wellHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
+const healthyHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
 
-/** The cluster as it is; kubeadm and systemctl make it what they should. */
-export function clusterOf(start: Versions, says: Says = {}): TestHosts {
-  let now = start;
-  const word = (line: string): string => line.slice(0, line.indexOf(' '));
-  const { host = [], down = [], load = '\t\n@@\n\n@@\n', metrics = '' } = says;
-  const held = (name: string): string => `${name}\t${says.packages}-1.1\tinstalled\thold`;
+/** Creates a fake cluster in which `kubeadm upgrade` updates the versions. */
+export function fakeCluster(start: Versions, outputs: Outputs = {}): TestHosts {
+  let versions = start;
+  const key = (line: string): string => line.slice(0, line.indexOf(' '));
+  const { host = [], down = [], drain = '\t\n@@\n\n@@\n', metrics = '' } = outputs;
+  const held = (name: string): string => `${name}\t${outputs.packages}-1.1\tinstalled\thold`;
   return fakeHosts({
     hosts: inventory,
     answer(name, script) {
-      if (script.includes('daemonset kube-proxy')) return running(now, down, name);
-      if (script.includes('get poddisruptionbudgets')) return load;
-      if (script.includes('deprecated_apis')) return metrics;
+      const api = apiServerOn(name);
+      if (runsProbe(script, clusterVersionsProbe(api))) return versionsOutput(versions, down, name);
+      if (inventory.some((node) => runsProbe(script, drainPreviewProbe(node.name, api)))) return drain;
+      if (runsProbe(script, deprecatedApisProbe(api))) return metrics;
       if (script.includes('dpkg-query')) return ['apt', ...packages.map(held), '# dnf.conf', ''].join('\n');
-      if (script.includes('alarm list')) return etcdSays(says);
-      if (script.includes('/sys/fs/cgroup')) {
-        return [...wellHost.filter((line) => !host.some((other) => word(other) === word(line))), ...host].join('\n');
+      if (runsEtcdProbe(name, script)) return etcdOutput(outputs);
+      if (runsProbe(script, hostUpgradeProbe('/var/lib/etcd'))) {
+        return [...healthyHost.filter((line) => !host.some((other) => key(other) === key(line))), ...host].join('\n');
       }
-      if (script.includes('unfinished init') || script === '') {
-        return planes.includes(name) ? kubeadmStateOutput.controlPlane : kubeadmStateOutput.worker;
+      if (runsStateProbe(name, script) || script === '') {
+        return controlPlaneNames.includes(name) ? kubeadmStateOutput.controlPlane : kubeadmStateOutput.worker;
       }
       return 'no';
     },
     reply(name, script) {
-      if (script.includes('kubeadm upgrade')) now = { ...now, recorded: next, runs: { ...now.runs, [name]: next } };
+      if (script.includes('kubeadm upgrade'))
+        versions = { ...versions, configured: next, controlPlanes: { ...versions.controlPlanes, [name]: next } };
       return '';
     },
   });

@@ -8,51 +8,52 @@ import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const manifests = 'etc/kubernetes/manifests';
-const copies = 'etc/kubernetes/tmp/kubeadm-backup-manifests-2026-12';
+const backups = 'etc/kubernetes/tmp/kubeadm-backup-manifests-2026-12';
 
-/** A control plane whose manifests are of the second of two upgrades. */
+/** Creates a control-plane node with manifest backups from two upgrades. */
 async function controlPlane(): Promise<string> {
-  const of = (folder: string, text: string) => pods.map((pod) => [`${folder}/${pod}.yaml`, text] as const);
+  const manifestsIn = (dir: string, text: string) => pods.map((pod) => [`${dir}/${pod}.yaml`, text] as const);
   const root = await createFileTree(
-    Object.fromEntries([...of(`${copies}-01`, 'oldest'), ...of(`${copies}-20`, 'older'), ...of(manifests, 'now')]),
+    Object.fromEntries([
+      ...manifestsIn(`${backups}-01`, 'oldest'),
+      ...manifestsIn(`${backups}-20`, 'older'),
+      ...manifestsIn(manifests, 'now'),
+    ]),
   );
-  for (const pod of pods) await utimes(join(root, `${copies}-01/${pod}.yaml`), 1000, 1000);
+  for (const pod of pods) await utimes(join(root, `${backups}-01/${pod}.yaml`), 1000, 1000);
   return root;
 }
 
-/** Whether something was to be done; it is then done. */
-async function mended(root: string, shell: Shell): Promise<boolean> {
+/** Converges the resource and returns whether it changed anything. */
+async function restore(root: string, shell: Shell): Promise<boolean> {
   const resource = restoreMissingManifests(clusterSettings());
   const state = resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script))).stdout);
   if (resource.diff(state, noPriorChanges).length === 0) return false;
   const writer = localWriter(shell);
   await resource.apply(
-    { ...writer, run: (script, more) => writer.run(rebaseScript(root, script), more) },
+    { ...writer, run: (script, options) => writer.run(rebaseScript(root, script), options) },
     state,
     noPriorChanges,
   );
   return true;
 }
 
-test.each(shells)(
-  'kubeadm was killed when it had moved a manifest away, and not yet put the next one there (%s)',
-  async (shell) => {
-    const root = await controlPlane();
-    expect(await mended(root, shell)).toBe(false);
-    for (const pod of pods) {
-      await rename(join(root, manifests, `${pod}.yaml`), join(root, `${copies}-20/${pod}.yaml`));
-      expect(await mended(root, shell)).toBe(true);
-      expect(await readFile(join(root, manifests, `${pod}.yaml`), 'utf8')).toBe('now');
-      expect(await mended(root, shell)).toBe(false);
-    }
-  },
-);
+test.each(shells)('a manifest that kubeadm moved away is restored from the newest backup (%s)', async (shell) => {
+  const root = await controlPlane();
+  expect(await restore(root, shell)).toBe(false);
+  for (const pod of pods) {
+    await rename(join(root, manifests, `${pod}.yaml`), join(root, `${backups}-20/${pod}.yaml`));
+    expect(await restore(root, shell)).toBe(true);
+    expect(await readFile(join(root, manifests, `${pod}.yaml`), 'utf8')).toBe('now');
+    expect(await restore(root, shell)).toBe(false);
+  }
+});
 
-test('one that nobody has kept is named', async () => {
+test('a missing manifest without a backup is reported', async () => {
   const root = await createFileTree(
     Object.fromEntries(pods.slice(1).map((pod) => [`${manifests}/${pod}.yaml`, 'now'])),
   );
-  await expect(mended(root, 'dash')).rejects.toMatchObject({
-    details: { said: expect.stringContaining('etcd.yaml is missing, and no upgrade has kept a copy of it') },
+  await expect(restore(root, 'dash')).rejects.toMatchObject({
+    details: { said: expect.stringContaining('etcd.yaml is missing, and kubeadm has no backup') },
   });
 });

@@ -18,18 +18,24 @@ export async function stubCommands(commands: Readonly<Record<string, string>>): 
 
 /** Rewrites /etc/kubernetes, /etc/cni, /var/lib and /run in a script to paths under `root`. */
 export function rebaseScript(root: string, script: Script): Script {
-  return { ...script, text: script.text.replaceAll(/(?<![\w.])\/(etc\/(?:kubernetes|cni)|var\/lib|run)\b/g, `${root}/$1`) };
+  return {
+    ...script,
+    text: script.text.replaceAll(/(?<![\w.])\/(etc\/(?:kubernetes|cni)|var\/lib|run)\b/g, `${root}/$1`),
+  };
 }
 
 /** Runs script text under a temporary root with stub commands, and returns the stubs' calls, one per line. */
-export async function recordCalls(text: string | undefined, commands: Readonly<Record<string, string>>): Promise<string> {
- if (text === undefined) throw new Error('no script was run');
- const root = await createFileTree({ calls: '' });
- const stubs = Object.entries(commands).map(([name, body]) => [name, `echo "${name} $*" >>${root}/calls\n${body}`]);
- const script = rebaseScript(root, sh`eval ${text}`);
- const { code, stderr } = await runOn('dash', script, { path: [await stubCommands(Object.fromEntries(stubs))] }, '');
- if (code !== 0) throw new Error(`exit ${code}: ${stderr.toString()}`);
- return readFile(join(root, 'calls'), 'utf8');
+export async function recordCalls(
+  text: string | undefined,
+  commands: Readonly<Record<string, string>>,
+): Promise<string> {
+  if (text === undefined) throw new Error('no script was run');
+  const root = await createFileTree({ calls: '' });
+  const stubs = Object.entries(commands).map(([name, body]) => [name, `echo "${name} $*" >>${root}/calls\n${body}`]);
+  const script = rebaseScript(root, sh`eval ${text}`);
+  const { code, stderr } = await runOn('dash', script, { path: [await stubCommands(Object.fromEntries(stubs))] }, '');
+  if (code !== 0) throw new Error(`exit ${code}: ${stderr.toString()}`);
+  return readFile(join(root, 'calls'), 'utf8');
 }
 
 /** Creates a temporary root with these files and an empty /run. */

@@ -148,6 +148,15 @@ function imageFields({ imageRepository, imageTag }: ClusterSettings['dns']): Kub
   };
 }
 
+function discoveryFields({ settings, token, caCertHash: hash }: JoinInput): KubeadmDocument {
+  return { bootstrapToken: { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [hash] } };
+}
+
+function controlPlaneFields({ settings, machine, certificateKey }: JoinInput): KubeadmDocument {
+  if (certificateKey === undefined) return {};
+  return { controlPlane: { localAPIEndpoint: localAPIEndpoint(settings, machine), certificateKey } };
+}
+
 const v1beta3Version = 'kubeadm.k8s.io/v1beta3';
 const asMap = (flags: Readonly<Record<string, string>>): unknown => flags;
 
@@ -162,16 +171,14 @@ const v1beta3: ConfigApi = {
       ...componentDocuments(input.settings),
     ];
   },
-  join({ settings, machine, token, caCertHash, certificateKey }) {
-    const bootstrapToken = { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [caCertHash] };
+  join(input) {
+    const { settings, machine } = input;
     return {
       apiVersion: v1beta3Version,
       kind: 'JoinConfiguration',
       nodeRegistration: nodeRegistration(settings, machine, asMap),
-      discovery: { bootstrapToken, timeout: `${hostTimeout(machine, settings)}s` },
-      ...(certificateKey === undefined
-        ? {}
-        : { controlPlane: { localAPIEndpoint: localAPIEndpoint(settings, machine), certificateKey } }),
+      discovery: { ...discoveryFields(input), timeout: `${hostTimeout(machine, settings)}s` },
+      ...controlPlaneFields(input),
     };
   },
 };
@@ -200,20 +207,14 @@ const v1beta4: ConfigApi = {
     { apiVersion: v1beta4Version, ...clusterFields(input, asList) },
     ...componentDocuments(input.settings),
   ],
-  join({ settings, machine, token, caCertHash, certificateKey }) {
-    return {
-      apiVersion: v1beta4Version,
-      kind: 'JoinConfiguration',
-      nodeRegistration: nodeRegistration(settings, machine, asList),
-      discovery: {
-        bootstrapToken: { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [caCertHash] },
-      },
-      timeouts: timeouts({ machine, settings }),
-      ...(certificateKey === undefined
-        ? {}
-        : { controlPlane: { localAPIEndpoint: localAPIEndpoint(settings, machine), certificateKey } }),
-    };
-  },
+  join: (input) => ({
+    apiVersion: v1beta4Version,
+    kind: 'JoinConfiguration',
+    nodeRegistration: nodeRegistration(input.settings, input.machine, asList),
+    discovery: discoveryFields(input),
+    timeouts: timeouts(input),
+    ...controlPlaneFields(input),
+  }),
 };
 
 /** Returns the newest configuration API that this kubeadm version supports. */

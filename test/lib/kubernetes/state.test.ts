@@ -260,7 +260,7 @@ describe.each(shells)('%s', (shell) => {
       ...complete,
       'etc/kubernetes/manifests/haproxy.yaml': 'unrelated',
       'etc/cni/net.d/10-calico.conflist': '',
- 'etc/cni/net.d/87-podman.conflist': '',
+      'etc/cni/net.d/87-podman.conflist': '',
       'etc/kubernetes/pki/ca.key': '',
       'etc/kubernetes/pki/apiserver.crt': '',
     });
@@ -285,7 +285,7 @@ describe.each(shells)('%s', (shell) => {
     expect(reset.diff(reset.probe.parse(before.stdout), { changed: () => false })).not.toEqual([]);
     expect(reset.diff(reset.probe.parse(after), { changed: () => false })).toEqual([]);
     expect(existsSync(`${root}/etc/kubernetes/manifests/haproxy.yaml`)).toBe(true);
- expect(readdirSync(`${root}/etc/cni/net.d`)).toEqual(['87-podman.conflist']);
+    expect(readdirSync(`${root}/etc/cni/net.d`)).toEqual(['87-podman.conflist']);
     expect(readdirSync(`${root}/run`)).toEqual([]);
     const pki = `${root}/etc/kubernetes/pki`;
     expect(existsSync(pki) ? readdirSync(pki) : []).toEqual(remaining);

@@ -145,6 +145,8 @@ describe('checkVersionSkew', () => {
   ])('%s', (_, versions, version, expected) => {
     const messages = checkVersionSkew(running(versions), version).map(({ message }) => message);
     expect(messages).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
-    expect(skewHindrances(running(versions), version)).toEqual(messages.map((what) => ({ what, mend: expect.any(String) })));
+    expect(skewHindrances(running(versions), version)).toEqual(
+      messages.map((what) => ({ what, mend: expect.any(String) })),
+    );
   });
 });

@@ -55,7 +55,9 @@ function fakeCluster({ desired = '', broken = false }: Scenario): TestHosts {
       if (runsEtcdProbe(name, script)) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
       if (script.startsWith('cat /etc/kubernetes/pki/apiserver.crt')) return certificate;
-      const component = components.find((name) => script.startsWith(`cat /etc/kubernetes/manifests/${name}.yaml`));
+      const component = components.find((candidate) =>
+        script.startsWith(`cat /etc/kubernetes/manifests/${candidate}.yaml`),
+      );
       return component === undefined ? kubeadmStateOutput.controlPlane : current(component);
     },
     reply(name, script) {

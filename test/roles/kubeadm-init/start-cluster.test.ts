@@ -197,7 +197,7 @@ describe('kubeadm-init', () => {
     const result = await run('mn01', { hosts });
     expect(result.said()).toEqual(initSteps);
     const calls = await recordCalls(result.appliedChanges[1]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
- expect(calls).toMatch(/^kubeadm init .* --skip-phases preflight$/m);
+    expect(calls).toMatch(/^kubeadm init .* --skip-phases preflight$/m);
     expect(result.notes).toEqual([expect.stringMatching(/^resume: .*interrupted/)]);
   });
 
@@ -205,7 +205,7 @@ describe('kubeadm-init', () => {
     const result = await run('mn01', { hosts: { ...allClean, mn01: kubeadmStateOutput.some } });
     expect(result.said()).toEqual([initSteps[0], 'mn01: kubeadm-reset mn01', ...initSteps.slice(1)]);
     const calls = await recordCalls(result.appliedChanges[2]?.ran[0]?.text, { kubeadm: '', kubectl: '' });
- expect(calls).toMatch(/^kubeadm init --config \S+ --skip-token-print$/m);
+    expect(calls).toMatch(/^kubeadm init --config \S+ --skip-token-print$/m);
   });
 
   test('resumes an interrupted init on its own node, even if that is not the first', async () => {

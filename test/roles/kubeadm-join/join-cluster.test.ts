@@ -196,9 +196,9 @@ test('an interrupted join is reset first, and the deleted etcd data is reported'
   const [reset] = result.appliedChanges;
   expect(reset?.changes.map(({ path, from }) => `${path}: ${from}`)).toContain('etcd data: 2048 KiB in /var/lib/etcd');
   const stubs = { kubeadm: '', systemctl: '', crictl: '', iptables: '', 'iptables-restore': '', ipvsadm: '' };
- const calls = await recordCalls(reset?.ran.map(({ text }) => `( ${text}\n)`).join('\n'), stubs);
- expect(calls).toMatch(/^kubeadm reset .* --skip-phases remove-etcd-member$/m);
- expect(calls).not.toMatch(/^(iptables|ipvsadm)/m);
+  const calls = await recordCalls(reset?.ran.map(({ text }) => `( ${text}\n)`).join('\n'), stubs);
+  expect(calls).toMatch(/^kubeadm reset .* --skip-phases remove-etcd-member$/m);
+  expect(calls).not.toMatch(/^(iptables|ipvsadm)/m);
 });
 
 test('the CA of another cluster is refused', async () => {

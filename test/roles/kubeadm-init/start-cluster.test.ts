@@ -67,16 +67,16 @@ test.each<[string, Partial<InitState>, string]>([
   ['init interrupted on another node', mn02({ ...running, api: 'failing', initUnfinished: true }), 'nothing'],
   ['another node is partly joined', mn02({ ...clean, files: certs }), 'init'],
   ['another cluster responds at the endpoint', { endpointState: 'api' }, 'refuse'],
-  ['interrupted  in certs', { local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['interrupted in certs', { local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
   ['manual init interrupted in certs', { local: { ...clean, files: certs } }, 'reset-and-init'],
-  ['interrupted  before anything', { local: { ...clean, initUnfinished: true } }, 'init'],
+  ['interrupted before anything', { local: { ...clean, initUnfinished: true } }, 'init'],
   [
-    'interrupted  while etcd came up',
+    'interrupted while etcd came up',
     { local: { ...clean, files: complete, etcdData: 9, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['interrupted  before upload-config', { local: { ...running, configured: false } }, 'resume'],
-  ['interrupted  before the addons', { local: { ...running, initUnfinished: true } }, 'resume'],
+  ['interrupted before upload-config', { local: { ...running, configured: false } }, 'resume'],
+  ['interrupted before the addons', { local: { ...running, initUnfinished: true } }, 'resume'],
   [
     'a finished cluster that is only booting',
     { local: { ...clean, files: complete, etcdData: 9, api: 'failing' } },
@@ -111,14 +111,14 @@ test.each<[string, Partial<InitState>, string]>([
   ],
   ['another node is partly joined', { ...empty, ...mn02({ ...clean, files: certs }) }, 'init'],
   ['local etcd data is ignored', { ...empty, local: { ...clean, etcdData: 9 } }, 'init'],
-  ['interrupted  in certs', { ...empty, local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
-  ['interrupted  before anything', { ...empty, local: { ...clean, initUnfinished: true } }, 'init'],
+  ['interrupted in certs', { ...empty, local: { ...clean, files: certs, initUnfinished: true } }, 'reset-and-init'],
+  ['interrupted before anything', { ...empty, local: { ...clean, initUnfinished: true } }, 'init'],
   [
-    'interrupted  once etcd had keys',
+    'interrupted once etcd had keys',
     { ...populated, local: { ...clean, files: withoutEtcd, api: 'failing', initUnfinished: true } },
     'resume',
   ],
-  ['interrupted  before the addons', { ...populated, local: { ...running, initUnfinished: true } }, 'resume'],
+  ['interrupted before the addons', { ...populated, local: { ...running, initUnfinished: true } }, 'resume'],
   ['only booting', { ...populated, local: { ...clean, files: withoutEtcd, api: 'failing' } }, 'wait'],
   ['a complete node with empty etcd', { ...empty, local: { ...clean, files: withoutEtcd, api: 'failing' } }, 'refuse'],
   ['reset interrupted here', { ...empty, local: { ...clean, files: certs, resetUnfinished: true } }, 'reset-and-init'],
@@ -253,15 +253,13 @@ describe('kubeadm-init', () => {
       certFile: '/etc/x/client.crt',
       keyFile: '/etc/x/client.key',
     };
-    const runWithExternalEtcd = (externalEtcdHasCluster: string, options: RunOptions = {}): Promise<RunResult> => {
+    const runWithExternalEtcd = (etcdOutput: string, options: RunOptions = {}): Promise<RunResult> => {
       const cluster = fakeHosts({
         hosts: inventory,
-        answer: (_, script) =>
-          runsProbe(script, endpointProbe)
-            ? 'open'
-            : runsProbe(script, etcdHasClusterProbe(external, '/registry'))
-              ? externalEtcdHasCluster
-              : '',
+        answer(_, script) {
+          if (runsProbe(script, endpointProbe)) return 'open';
+          return runsProbe(script, etcdHasClusterProbe(external, '/registry')) ? etcdOutput : '';
+        },
       });
       return cluster.run(kubeadmInit(clusterInput({ etcd: { external } })), 'mn01', options);
     };

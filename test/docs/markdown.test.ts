@@ -11,37 +11,36 @@ import { formatPlaybookHelp } from '../../lib/cli/help.ts';
 import { importFlags } from '../../lib/cli/import-kubespray.ts';
 import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
-import { removing } from '../../playbooks/remove.ts';
-import { resetting } from '../../playbooks/reset.ts';
-import { restoring } from '../../playbooks/restore.ts';
-import { statusLook } from '../../playbooks/status.ts';
+import { removeCommand } from '../../playbooks/remove.ts';
+import { resetCommand } from '../../playbooks/reset.ts';
+import { restoreCommand } from '../../playbooks/restore.ts';
+import { statusCommand } from '../../playbooks/status.ts';
 import { root } from '../architecture/imports.ts';
 import { anchorsIn, commandsIn, flagsIn, linksIn, pages, textOf } from './markdown.ts';
 
-const own = {
-  ...restoring.specs,
-  ...removing.specs,
-  ...resetting.specs,
-  ...toFlagSpecs(statusLook.flags),
+const playbookFlags = {
+  ...restoreCommand.specs,
+  ...removeCommand.specs,
+  ...resetCommand.specs,
+  ...toFlagSpecs(statusCommand.flags),
   ...toFlagSpecs(kubeconfig.flags),
 };
-const ownFlags = (args: readonly string[]): unknown => parseArguments(args, own);
-const programs: readonly ((args: readonly string[]) => unknown)[] = [
+const parsers: readonly ((args: readonly string[]) => unknown)[] = [
   parseFlags,
   parseExecFlags,
   parseFactsFlags,
   (args) => parseArguments(args, importFlags),
   (args) => parseArguments(args, bundleFlags),
-  ownFlags,
+  (args) => parseArguments(args, playbookFlags),
 ];
 const secretsHelp = Object.values(subcommandHelp)
   .map((help) => help('secrets'))
   .join('\n');
 
-/** Whether the command line of one of the playbooks knows the flag, with a value or without. */
+/** Returns whether any playbook accepts the flag. */
 function isFlag(flag: string): boolean {
   if (/^--(?:recipient|in|key)$/.test(flag)) return secretsHelp.includes(flag);
-  return programs.some((parse) => {
+  return parsers.some((parse) => {
     try {
       parse([flag]);
       return true;
@@ -51,46 +50,46 @@ function isFlag(flag: string): boolean {
   });
 }
 
-function brokenLinks(page: string, text: string): readonly string[] {
+function findBrokenLinks(page: string, text: string): readonly string[] {
   return linksIn(text).flatMap((target) => {
     if (/^[a-z]+:/.test(target)) return [];
     const [path = '', anchor] = target.split('#');
     const file = path === '' ? page : join(dirname(page), path);
-    if (path !== '' && !existsSync(join(root, file))) return [`${target}: there is no ${file}`];
+    if (path !== '' && !existsSync(join(root, file))) return [`${target}: ${file} does not exist`];
     if (anchor === undefined || !file.endsWith('.md') || anchorsIn(path === '' ? text : textOf(file)).has(anchor))
       return [];
     return [`${target}: ${file} has no such heading`];
   });
 }
 
-it.each(pages())('%s: its links lead somewhere, its flags exist', (page) => {
+it.each(pages())('%s has valid links and flags', (page) => {
   const text = textOf(page);
-  expect(brokenLinks(page, text)).toEqual([]);
-  // What is below test/ speaks of other programs too.
+  expect(findBrokenLinks(page, text)).toEqual([]);
+  // Pages under test/ also describe the flags of other programs.
   const flags = page.startsWith('test/') ? [] : flagsIn(text);
   expect(flags.filter((flag) => !isFlag(flag))).toEqual([]);
 });
 
-it('--help names flags that exist', () => {
+it('--help lists only valid flags', () => {
   const named = formatPlaybookHelp('site').match(/--[a-z][a-z-]*/g) ?? [];
   expect(named.length).toBeGreaterThan(12);
   expect(named.filter((flag) => !isFlag(flag))).toEqual([]);
 });
 
-it('there are pages, with flags and links in them', () => {
+it('finds pages in subfolders, and their flags and links', () => {
   expect(pages()).toContain('docs/migrating/ansible.md');
   expect(pages()).toContain('roles/containerd/README.md');
   expect(flagsIn(textOf('docs/migrating/ansible.md'))).toContain('--exit-code');
-  expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('vars.md');
+  expect(linksIn(textOf('docs/migrating/ansible.md'))).toContain('../reference/variables.md');
 });
 
-it('commands are found, without comments, as one where they go on', () => {
+it('commandsIn removes comments and joins continued lines', () => {
   const block =
     '```sh\nnpx tsx playbooks/a.ts --x   # why\nnpx tsx b.ts |\n  jq .\nls\n```\nnpm ci\n```\n$ npm run lab\n```';
   expect(commandsIn(block)).toEqual(['npx tsx playbooks/a.ts --x', 'npx tsx b.ts | jq .', 'npm run lab']);
 });
 
-describe('what would be wrong is found', () => {
+describe('the page checks', () => {
   it.each([
     ['`--chek`', ['--chek']],
     ['`--check --exit-code`', ['--check', '--exit-code']],
@@ -102,20 +101,20 @@ describe('what would be wrong is found', () => {
       '| flag | for | example | mistake | told |\n| --- | --- | --- | --- | --- |\n| `--json` | x | `--plain` | `--jsn` | x |',
       ['--json', '--plain'],
     ],
-  ])('flags in %j', (text, flags) => {
+  ])('extract the flags from %j', (text, flags) => {
     expect(flagsIn(text)).toEqual(flags);
   });
 
-  it('links', () => {
+  it('report missing files and headings', () => {
     const text =
-      '# A b\n[x](no.md) [y](vars.md) [z](#a-b) [w](#c) [v](https://x.example) `[u](no.md)` [t](vars.md#secrets)';
-    expect(brokenLinks('docs/page.md', text)).toEqual([
-      'no.md: there is no docs/no.md',
+      '# A b\n[x](no.md) [y](operations/secrets.md) [z](#a-b) [w](#c) [v](https://x.example) `[u](no.md)` [t](operations/secrets.md#limitations)';
+    expect(findBrokenLinks('docs/page.md', text)).toEqual([
+      'no.md: docs/no.md does not exist',
       '#c: docs/page.md has no such heading',
     ]);
   });
 
-  it('unknown flags', () => {
+  it('reject an unknown flag', () => {
     expect(['--check', '--limit', '--report'].filter((flag) => !isFlag(flag))).toEqual([]);
     expect(isFlag('--chek')).toBe(false);
   });

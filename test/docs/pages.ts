@@ -5,21 +5,22 @@ import { dirname, join } from 'node:path';
 import { root } from '../architecture/imports.ts';
 import { installIn } from '../support/install-package.ts';
 
+/** Reads a page by its path under docs/, such as `operations/secrets.md`. */
 export const page = (name: string): string => readFileSync(join(root, 'docs', name), 'utf8');
 
-/** The files that a page shows: path → content. A fenced block is a file when a line with its path alone is above it. */
+/** Returns the example files of a page by path. A code block is a file if the line above it contains only its path. */
 export function filesOf(text: string): ReadonlyMap<string, string> {
-  const shown = text.matchAll(/^`([\w./-]+)`\n\n```\w+\n([\s\S]*?)^```$/gm);
-  return new Map([...shown].map(([, path = '', content = '']) => [path, content]));
+  const matches = text.matchAll(/^`([\w./-]+)`\n\n```\w+\n([\s\S]*?)^```$/gm);
+  return new Map([...matches].map(([, path = '', content = '']) => [path, content]));
 }
 
-/** The commands that a page shows, each with what it is said to print. */
+/** Returns the commands in a page's console blocks, each with its documented output. */
 export function consoleOf(text: string): readonly { readonly command: string; readonly prints: string }[] {
-  const shown = text.matchAll(/^```console\n\$ (.*)\n([\s\S]*?)^```$/gm);
-  return [...shown].map(([, command = '', prints = '']) => ({ command, prints }));
+  const matches = text.matchAll(/^```console\n\$ (.*)\n([\s\S]*?)^```$/gm);
+  return [...matches].map(([, command = '', prints = '']) => ({ command, prints }));
 }
 
-/** A repository of a user's own with these files, where konverge and what it needs are installed. The caller removes it. */
+/** Creates a temporary project with these files and konverge installed. The caller must remove it. */
 export function repository(files: ReadonlyMap<string, string>): string {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-docs-'));
   installIn(folder);
@@ -36,7 +37,7 @@ export interface Ended {
   readonly stderr: string;
 }
 
-/** Runs a program in the folder, to its end. */
+/** Runs a program in the folder and waits for it to exit. */
 export function runIn(folder: string, program: string, args: readonly string[]): Promise<Ended> {
   return new Promise((done) => {
     const child = execFile(program, [...args], { cwd: folder }, (_, stdout, stderr) => {
@@ -45,7 +46,7 @@ export function runIn(folder: string, program: string, args: readonly string[]):
   });
 }
 
-/** What the compiler finds wrong, strictly; '' = nothing. */
+/** Returns the compiler's errors for the project, or an empty string if there are none. */
 export async function typeProblems(folder: string): Promise<string> {
   const { code, stdout } = await runIn(folder, join(root, 'node_modules/.bin/tsc'), ['-p', '.']);
   return code === 0 ? '' : stdout;

@@ -8,10 +8,10 @@ import { loadInventory } from '../../lib/inventory/load.ts';
 import { root } from '../architecture/imports.ts';
 import { page, repository } from './pages.ts';
 
-// The five minutes of the page, in a repository of a user's own.
+// Runs the first example of the secrets page in a temporary project.
 
-const text = page('secrets.md');
-const commands = (/^## In five minutes\n[^]*?```sh\n([^]*?)```/m.exec(text)?.[1] ?? '').trim().split('\n');
+const text = page('operations/secrets.md');
+const commands = (/^## Encrypt a value\n[^]*?```sh\n([^]*?)```/m.exec(text)?.[1] ?? '').trim().split('\n');
 const playbook = /`(import \{ secretsMain \}.*)`\.$/m.exec(text)?.[1] ?? '';
 
 let folder: string;
@@ -36,7 +36,7 @@ function run(command: string, input: string): Promise<string> {
   });
 }
 
-it('what the page says works, and a run then has the secret', async () => {
+it('the documented keygen and encrypt commands store a secret that the inventory decrypts', async () => {
   const [keygen = '', encrypt = ''] = commands;
   appendFileSync(join(folder, '.age-recipients'), await run(keygen, ''));
   expect(await run(encrypt, 's3same\n')).toContain('keepalived.authPass is encrypted');

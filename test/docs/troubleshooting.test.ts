@@ -11,33 +11,33 @@ import { textOf } from './markdown.ts';
 const page = textOf('docs/operations/troubleshooting.md');
 const code = sources(['lib', 'roles']).map(read).join('\n');
 
-it('explains every code that a failure can have, and no other', () => {
+it('the troubleshooting page has one section for each error code', () => {
   const codes = [...code.matchAll(/new KonvergeError\('(\w+)'/g)].map(([, name = '']) => name);
-  const [, explained = ''] = page.split(/^## The codes$/m);
-  const headings = [...explained.matchAll(/^### (\w+)$/gm)].map(([, name = '']) => name);
+  const section = page.split(/^## /m).find((text) => text.startsWith('Error codes\n')) ?? '';
+  const headings = [...section.matchAll(/^### (\w+)$/gm)].map(([, name = '']) => name);
   expect(headings.toSorted()).toEqual([...new Set(codes)].toSorted());
 });
 
-it('quotes what is really said', () => {
-  const tables = page.match(/^\| it says.*\n(?:\|.*\n)+/gm) ?? [];
+it('every message that the troubleshooting page quotes is in the source', () => {
+  const tables = page.match(/^\| Message.*\n(?:\|.*\n)+/gm) ?? [];
   const quoted = tables
     .flatMap((table) => table.trim().split('\n').slice(2))
     .map((row) => row.split('|')[1]?.trim() ?? '');
   expect(quoted.length).toBeGreaterThan(15);
-  const pieces = quoted.flatMap((words) => words.split('…')).map((piece) => piece.trim());
+  const pieces = quoted.flatMap((message) => message.split('…')).map((piece) => piece.trim());
   expect(pieces.filter((piece) => piece !== '' && !code.includes(piece))).toEqual([]);
 });
 
-it('shows a failure as it is printed', async () => {
+it('the example on the troubleshooting page matches the printed failure', async () => {
   const host = await sandbox();
   await host.stub('chronyd', 'echo "Fatal error : Could not parse pool directive at line 3" >&2; exit 1');
   const conf = file('/etc/chrony.conf', {
     content: 'pool\n',
     validate: (candidate) => sh`chronyd -p -f ${candidate}`,
   });
-  const failed = await converge('dash', conf, host.environment).catch((error: unknown) => error);
-  if (!(failed instanceof KonvergeError)) throw new Error('it should have failed');
-  const shown = formatFailure(failed.at({ host: 'mn01', role: 'chrony', resource: 'file /etc/chrony.conf' }));
-  const said = shown.replace(/(?<=\.konverge\.)[0-9a-f]+/, 'a9676efece9f');
-  expect(page).toContain(`\`\`\`\n${said}\n\`\`\`\n`);
+  const failure = await converge('dash', conf, host.environment).catch((error: unknown) => error);
+  if (!(failure instanceof KonvergeError)) throw new Error('expected the validation to fail');
+  const printed = formatFailure(failure.at({ host: 'cp1', role: 'chrony', resource: 'file /etc/chrony.conf' }));
+  const normalized = printed.replace(/(?<=\.konverge\.)[0-9a-f]+/, 'a9676efece9f');
+  expect(page).toContain(`\`\`\`\n${normalized}\n\`\`\`\n`);
 });

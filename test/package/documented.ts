@@ -1,9 +1,9 @@
 import { commandsIn, pages, textOf } from '../docs/markdown.ts';
 
-/** Commands for a clone and its lab, and installations, which the test performs with real paths. */
+/** Matches commands for a clone or its lab, and installations, which the package test runs with real paths. */
 const notForProjects = /^npm |test\/lab\//;
 
-/** The pages for users, each with its commands in order. */
+/** The pages of the user manual, each with its commands in order. */
 export const documented = pages()
   .filter((page) => /^(README\.md$|starter\/|docs\/)/.test(page))
   .map((page) => ({ page, commands: commandsIn(textOf(page)).filter((command) => !notForProjects.test(command)) }))
@@ -29,7 +29,7 @@ worker2 ansible_host=192.0.2.22
 export const offline = (command: string): string =>
   /konverge bundle .*--for /.test(command) ? `${command} --help` : command;
 
-/** Commands that need a terminal, an earlier run on real hosts or a bundle, and the error that they give without it. */
+/** Commands that need a terminal, an earlier run on real hosts or a bundle, with the error that each gives without it. */
 const missingInput: readonly (readonly [RegExp, RegExp])[] = [
   [/ --resume/, /no previous run of site/],
   [/ --step/, /--step requires a terminal/],
@@ -42,7 +42,7 @@ const missingInput: readonly (readonly [RegExp, RegExp])[] = [
 const needsNoHosts =
   /--(validate|list-\w+|show-vars|help|version)\b|konverge (init|secrets|releases|import-kubespray)\b|^npx (tsc|tsx --test)/;
 
-/** The error that the command must end with in a starter project; undefined when it must succeed. */
+/** Returns the error that the command must give in a starter project, or undefined if it must succeed. */
 export function expectedError(command: string): RegExp | undefined {
   if (needsNoHosts.test(command)) return undefined;
   return missingInput.find(([pattern]) => pattern.test(command))?.[1] ?? /still has example addresses/;

@@ -1,9 +1,9 @@
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/support/source-aliases.ts';
+import { sourceAliases } from './test/support/source-aliases.ts';
 
 // Tests that assert on time (`npm run bench:timing`). Files run one at a time, so that they do not slow each other down.
 export default defineConfig({
-  resolve: { alias: sourcesByName },
+  resolve: { alias: sourceAliases },
   test: {
     include: ['test/bench/**/*.test.ts'],
     globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],

@@ -1,23 +1,23 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/support/source-aliases.ts';
+import { sourceAliases } from './test/support/source-aliases.ts';
 
 export default defineConfig({
-  resolve: { alias: sourcesByName },
+  resolve: { alias: sourceAliases },
   test: {
     // The type tests in test/types are checked by `npm run types`.
     include: ['test/**/*.test.ts'],
     exclude: ['test/lab/**', 'test/bench/**', 'test/compat/projects/**', 'node_modules'],
     globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],
-    // Half of the files take less time than to start a worker: files share workers and what they have loaded.
+    // Files share workers and loaded modules, because half of them finish faster than a worker starts.
     isolate: false,
     setupFiles: ['test/support/reset-state.ts'],
     unstubEnvs: true,
-    // A test that starts programs is slow where others work on the same processors.
+    // Tests that spawn processes are slow on a busy machine.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
-    // Much of the time is waiting for processes: two workers more than cores, not one fewer.
+    // Tests mostly wait for child processes, so use more workers than cores.
     maxWorkers: availableParallelism() + 2,
     coverage: {
       provider: 'v8',

@@ -1,10 +1,10 @@
 import { defineConfig } from 'vitest/config';
-import { sourcesByName } from './test/support/source-aliases.ts';
+import { sourceAliases } from './test/support/source-aliases.ts';
 
 // Quick tests that need neither root nor programs beyond Node and a base Linux system. Nothing is installed or built.
 // vitest.config.ts runs these files too.
 export default defineConfig({
-  resolve: { alias: sourcesByName },
+  resolve: { alias: sourceAliases },
   test: {
     include: [
       'test/{architecture,cluster,scripts}/**/*.test.ts',

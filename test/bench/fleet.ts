@@ -1,5 +1,5 @@
-// What a run costs that finds nothing to do. The lab must be up and converged; with --bare its hosts are wiped before each run.
-// See CONTRIBUTING.md.
+// Benchmarks a run without changes. The lab must be up and converged; --bare wipes its hosts before each run. See
+// CONTRIBUTING.md.
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { lab } from '../e2e/site.ts';
 import { hosts as machines } from '../lab/layout.ts';
-import { delayed, silent } from './fleet/delay.ts';
-import { type Figures, measure, silentPort, type Way } from './fleet/measure.ts';
-import { nowhere } from './fleet/nowhere.ts';
+import { startDelayProxy, startSilentServer } from './fleet/delay.ts';
+import { type Measurement, measure, type Scenario, silentPort } from './fleet/measure.ts';
+import { fleetNetwork } from './fleet/network.ts';
 
 const shift = 10_000;
 const root = join(import.meta.dirname, '../..');
@@ -24,76 +24,77 @@ const { values, positionals } = parseArgs({
     against: { type: 'string' },
   },
 });
-/** More names than machines cannot all be as wished, nor all be locked, nor pass preflight; and the lab's networks have no room for so many. */
-const many = [
+/** Hosts that share a machine cannot all converge, hold the lock or pass preflight. They also need larger networks. */
+const largeFleetArgs = [
   '--check',
   '--skip-tags',
   'preflight',
   '-e',
-  `cluster.nodeNetwork=${nowhere}`,
+  `cluster.nodeNetwork=${fleetNetwork}`,
   '-e',
   "kubeadm.controllerManagerExtraArgs.node-cidr-mask-size='26'",
 ];
 const numbers = (text: string): readonly number[] => text.split(',').map(Number);
 
-/** The same program of another commit, ready to run beside ours. */
-function cloneOf(commit: string): { readonly folder: string; readonly remove: () => void } {
+/** Checks out and builds another commit in a temporary worktree. */
+function checkOut(commit: string): { readonly folder: string; readonly remove: () => void } {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-against-'));
   const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: root, stdio: 'ignore' });
   git('worktree', 'add', '--force', '--detach', folder, commit);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  // The same measure, and the versions that today's lab has.
-  for (const ours of ['test/bench', 'test/lab']) cpSync(join(root, ours), join(folder, ours), { recursive: true });
+  // Use the current benchmark inventory and lab versions for both commits.
+  for (const dir of ['test/bench', 'test/lab']) cpSync(join(root, dir), join(folder, dir), { recursive: true });
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' });
   return { folder, remove: () => git('worktree', 'remove', '--force', folder) };
 }
 
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)] ?? 0;
 
-function line(name: string, all: readonly Figures[]): string {
-  const of = (key: keyof Figures): number => median(all.map((each) => each[key]));
-  const [wall, cpu, memory] = [of('wall').toFixed(2), of('cpu').toFixed(0), of('memory').toFixed(0)];
-  return `  ${name.padEnd(10)} ${wall} s, ${of('trips')} trips a host, ${cpu} ms of processor time, ${memory} MB, ${of('changed')} changes, the event loop held for ${of('held').toFixed(0)} ms\n`;
+function formatRow(name: string, all: readonly Measurement[]): string {
+  const medianOf = (key: keyof Measurement): number => median(all.map((sample) => sample[key]));
+  const [wall, cpu, memory] = [medianOf('wall').toFixed(2), medianOf('cpu').toFixed(0), medianOf('memory').toFixed(0)];
+  return `  ${name.padEnd(10)} ${wall} s, ${medianOf('trips')} round trips per host, ${cpu} ms CPU, ${memory} MB, ${medianOf('changed')} changes, event loop blocked for ${medianOf('held').toFixed(0)} ms\n`;
 }
 
 /**
- * What a host asks at its own address must not leave this machine when that address is made up: this machine takes it, and refuses at
- * once. The lab's own network is more precise. Of a route that is `unreachable` Linux tells one asker a second, and the others wait.
+ * Routes the fake host addresses to this machine, so that connections to them are refused at once and never leave it. The
+ * lab's subnet is more specific and unaffected. An `unreachable` route would be slow: Linux sends one ICMP error per
+ * second.
  */
-function fence(): () => void {
+function blockFakeAddresses(): () => void {
   const route = (what: string): Buffer =>
-    execFileSync('ip', ['route', what, 'local', nowhere, 'dev', 'lo', 'table', 'main']);
+    execFileSync('ip', ['route', what, 'local', fleetNetwork, 'dev', 'lo', 'table', 'main']);
   route('replace');
   return () => route('del');
 }
 
-function once(folder: string, way: Way): Promise<Figures> {
+function measureOnce(folder: string, scenario: Scenario): Promise<Measurement> {
   if (values.bare) lab('reset', ...Object.keys(machines));
-  return measure(folder, way);
+  return measure(folder, scenario);
 }
 
-const unfence = fence();
-const hanging = await silent(silentPort);
-const other = values.against === undefined ? undefined : cloneOf(values.against);
+const unblock = blockFakeAddresses();
+const hanging = await startSilentServer(silentPort);
+const other = values.against === undefined ? undefined : checkOut(values.against);
 try {
   for (const delay of numbers(values.delay)) {
-    const proxies = await Promise.all(Object.values(machines).map(({ port }) => delayed(port, shift, delay)));
+    const proxies = await Promise.all(Object.values(machines).map(({ port }) => startDelayProxy(port, shift, delay)));
     for (const hosts of numbers(values.hosts)) {
-      const flags = [...(hosts > Object.keys(machines).length ? many : []), ...positionals];
-      const way = { hosts, dead: Number(values.dead), shift: delay === 0 ? 0 : shift, flags };
-      const [ours, theirs]: [Figures[], Figures[]] = [[], []];
+      const flags = [...(hosts > Object.keys(machines).length ? largeFleetArgs : []), ...positionals];
+      const scenario = { hosts, dead: Number(values.dead), shift: delay === 0 ? 0 : shift, flags };
+      const [current, baseline]: [Measurement[], Measurement[]] = [[], []];
       for (let i = 0; i < Number(values.times); i++) {
-        // Ours last, so that the hosts are left as this commit wishes them.
-        if (other !== undefined) theirs.push(await once(other.folder, way));
-        ours.push(await once(root, way));
+        // Run the current commit last, so that it determines the final state of the hosts.
+        if (other !== undefined) baseline.push(await measureOnce(other.folder, scenario));
+        current.push(await measureOnce(root, scenario));
       }
-      process.stdout.write(`${hosts} hosts, ${delay} ms a round trip\n${line('this', ours)}`);
-      if (other !== undefined) process.stdout.write(line(values.against ?? '', theirs));
+      process.stdout.write(`${hosts} hosts, ${delay} ms round trip\n${formatRow('this', current)}`);
+      if (other !== undefined) process.stdout.write(formatRow(values.against ?? '', baseline));
     }
     for (const proxy of proxies) proxy.close();
   }
 } finally {
   hanging.close();
-  unfence();
+  unblock();
   other?.remove();
 }

@@ -22,11 +22,11 @@ import { meetsPin } from '../../lib/resources/packages/package-version.ts';
 import { listPrefix } from '../../lib/resources/packages/repo-definition.ts';
 import { selectHosts } from '../../lib/select/patterns.ts';
 
-// It is the processor's time that is measured; the clock's is longer where others work on the same one.
+// The tests measure CPU time. Wall time can be much longer on a busy machine.
 vi.setConfig({ testTimeout: 600_000 });
 
-/** What expressions stumble over is long and nearly right: the same sign again and again, and then another one. */
-const pumps = [
+/** Backtracking is triggered by long input that almost matches: one of these repeated, then a different character. */
+const fillers = [
   ...Array.from(' \t\n#[](}<:.,=!&*@%|-_/\\\'"`0a\u001b家'),
   ': ',
   '- ',
@@ -45,12 +45,12 @@ const live = manifest('a', {
   kubeconfig: '/a',
   documents: [{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }],
 });
-const world = { hosts: ['a', 'b'], groups: new Map([['aa', ['a']]]) };
-const quietly = async (work: () => unknown): Promise<void> => {
+const inventory = { hosts: ['a', 'b'], groups: new Map([['aa', ['a']]]) };
+const ignoreErrors = async (work: () => unknown): Promise<void> => {
   try {
     await work();
   } catch {
-    // Only the time is looked at here.
+    // Only the duration matters.
   }
 };
 
@@ -58,47 +58,48 @@ test.each<readonly [string, readonly string[], (text: string) => unknown]>([
   ['flags', ['--'], (text) => parseFlags([text])],
   ['-e', ['', 'a='], (text) => parseOverrides([text], {})],
   ['vars', ['', 'a: "'], (text) => parseVarsYaml(text, 'v', {})],
-  ['--limit', ['', 'a', 'aa[', '*'], (text) => selectHosts(text, world)],
+  ['--limit', ['', 'a', 'aa[', '*'], (text) => selectHosts(text, inventory)],
   ['globs', ['*a', '['], (text) => globMatcher(text)('a'.repeat(253))],
-  ['text that is shown', ['', '\u001b]'], (text) => [oneLine(text), escapeMarkup(text), truncateToWidth(text, 200)]],
+  ['displayed text', ['', '\u001b]'], (text) => [oneLine(text), escapeMarkup(text), truncateToWidth(text, 200)]],
   ['the width of text', ['', '家'], (text) => displayWidth(text)],
   ['text in JSON', [''], (text) => serializeEvent({ type: 'note', host: 'a', role: 'r', text, at: 0 })],
   ['text with secrets', ['', 'pass', longSecret, btoa(longSecret).slice(0, 300)], (text) => redact(text)],
   [
-    'what kubectl says',
+    'kubectl output',
     ['asked', 'asked\n', 'asked\n\n#said 0\n'],
     (text) => parseStates([live], [{ code: 0, stdout: Buffer.from(text), stderr: Buffer.alloc(0), ms: 1 }]),
   ],
-  ['keys of SSH', ['', '-----BEGIN OPENSSH PRIVATE KEY-----'], (text) => isEncrypted(text)],
+  ['SSH keys', ['', '-----BEGIN OPENSSH PRIVATE KEY-----'], (text) => isEncrypted(text)],
   ['bastions', ['', 'a@', '['], (text) => parseJump(text)],
-  ['hosts of an Ansible inventory', ['', 'a[', '[::'], (text) => expandHosts(text)],
-  ['values of an INI', ['', '[', "'a' "], (text) => parseIniValue(text, { file: 'f', line: 1, column: 1 })],
-  ['an INI', ['', '[a:vars]\nx=', '[a]\nh '], (text) => parseIniInventory(text, 'f', {})],
-  ['arguments of ssh', ["-o ProxyCommand='"], (text) => parseSshArgs(text)],
+  ['Ansible host ranges', ['', 'a[', '[::'], (text) => expandHosts(text)],
+  ['INI values', ['', '[', "'a' "], (text) => parseIniValue(text, { file: 'f', line: 1, column: 1 })],
+  ['INI inventories', ['', '[a:vars]\nx=', '[a]\nh '], (text) => parseIniInventory(text, 'f', {})],
+  ['ssh arguments', ["-o ProxyCommand='"], (text) => parseSshArgs(text)],
   ['os-release', ['ID=', 'ID="'], (text) => detectOs(text)],
   ['dnf.conf', ['[', '[main]\nexclude='], (text) => parseDnfExcludes(text)('kubelet')],
   ['versions', ['1.'], (text) => meetsPin(text, '1')],
-  ['addresses of repositories', ['http://a'], (text) => listPrefix(text, '/')],
-])('the time for %s grows with their length and no faster', async (_, starts, work) => {
+  ['repository URLs', ['http://a'], (text) => listPrefix(text, '/')],
+])('processing time for %s grows linearly', async (_, prefixes, work) => {
   secret(longSecret);
   secret('pass \\\\\'\'"word" <&> with   blanks');
   const slow: string[] = [];
-  for (const start of starts) {
-    for (const pump of pumps) {
-      const timeOf = (length: number) => cpuTime(() => work(`${start}${pump.repeat(length / pump.length)}\u0001!`));
-      const ms = await timeOf(long);
-      // Ten times the length takes ten times the time, or a hundred times where it grows with the square.
-      if (ms > 150 && ms > 40 * Math.max(2, await timeOf(long / 10)))
-        slow.push(`${JSON.stringify(start + pump)}…: ${ms} ms`);
+  for (const start of prefixes) {
+    for (const filler of fillers) {
+      const measure = (length: number) =>
+        cpuTime(() => work(`${start}${filler.repeat(length / filler.length)}\u0001!`));
+      const ms = await measure(long);
+      // Ten times the input takes ten times as long if growth is linear, and a hundred times if it is quadratic.
+      if (ms > 150 && ms > 40 * Math.max(2, await measure(long / 10)))
+        slow.push(`${JSON.stringify(start + filler)}…: ${ms} ms`);
     }
   }
   expect(slow).toEqual([]);
 });
 
-/** Milliseconds; of the processor, as others work on the same machine. */
+/** Returns the CPU time in milliseconds, which other processes do not affect. */
 async function cpuTime(work: () => unknown): Promise<number> {
-  const began = process.cpuUsage();
-  await quietly(work);
-  const { user, system } = process.cpuUsage(began);
+  const startedAt = process.cpuUsage();
+  await ignoreErrors(work);
+  const { user, system } = process.cpuUsage(startedAt);
   return Math.round((user + system) / 1000);
 }

@@ -13,14 +13,14 @@ import { prepareMachine, type Sshd, startSshd } from '../support/sshd.ts';
 let sshd: Sshd;
 let inventory: ReturnType<typeof createLoopbackInventory>;
 
-/** Each connection is a machine of its own as far as /run goes: its lock, and what the playbook writes. */
-const own = `/usr/bin/unshare --mount --propagation private /bin/sh -c 'mount -t tmpfs tmpfs /run && exec /bin/sh -c "$SSH_ORIGINAL_COMMAND"'`;
+/** Gives each connection a private /run, which holds the lock and everything that the playbook writes. */
+const withPrivateRun = `/usr/bin/unshare --mount --propagation private /bin/sh -c 'mount -t tmpfs tmpfs /run && exec /bin/sh -c "$SSH_ORIGINAL_COMMAND"'`;
 
 beforeAll(async () => {
   prepareMachine();
   const allowed = spawnSync('chrt', ['--fifo', '1', 'true'], { encoding: 'utf8' });
   if (allowed.status !== 0) throw new Error(`the measurement needs CAP_SYS_NICE: ${allowed.stderr}`);
-  sshd = await startSshd({ config: `ForceCommand ${own}` });
+  sshd = await startSshd({ config: `ForceCommand ${withPrivateRun}` });
   const { port, key: identity, knownHosts } = sshd;
   const names = Array.from({ length: 100 }, (_, i) => `host${String(i).padStart(3, '0')}`);
   inventory = createLoopbackInventory(
@@ -41,23 +41,27 @@ const watch = z.object({
   wallInAll: z.number(),
 });
 
-interface Ran {
+interface RunResult {
   readonly code: number | null;
   readonly screen: string;
   readonly loop: z.output<typeof watch>;
 }
 
-/** The playbook as a program of its own, on a terminal of 200 × 50. */
-function runHundred(): Promise<Ran> {
+/** Runs the playbook in a child process on a 200 × 50 terminal. */
+function runHundred(): Promise<RunResult> {
   const file = join(dirname(inventory.file), 'loop.json');
   const typescript = join(dirname(inventory.file), 'typescript');
   const playbook = join(import.meta.dirname, 'hundred/playbook.ts');
-  const words = [process.execPath, '--import', 'tsx', playbook, '--inventory', inventory.file, '--forks', '100'];
-  const command = sh`stty cols 200 rows 50; exec ${words}`.text;
+  const args = [process.execPath, '--import', 'tsx', playbook, '--inventory', inventory.file, '--forks', '100'];
+  const command = sh`stty cols 200 rows 50; exec ${args}`.text;
   const env = { ...process.env, TERM: 'xterm-256color', KONVERGE_LOOP_FILE: file };
   return new Promise((resolve) => {
-    const first = severalCores ? ['chrt', '--fifo', '1'] : ['env'];
-    const child = spawn('env', [...first, 'script', '-qec', command, typescript], { cwd: root, env, stdio: 'ignore' });
+    const scheduler = severalCores ? ['chrt', '--fifo', '1'] : ['env'];
+    const child = spawn('env', [...scheduler, 'script', '-qec', command, typescript], {
+      cwd: root,
+      env,
+      stdio: 'ignore',
+    });
     child.once('close', (code) => {
       const screen = readFileSync(typescript, 'utf8');
       resolve({ code, screen, loop: watch.parse(JSON.parse(readFileSync(file, 'utf8'))) });
@@ -65,28 +69,26 @@ function runHundred(): Promise<Ran> {
   });
 }
 
-// The hundred hosts, and the tests beside this one, are processes of the same machine and would take the processors from the
-// program that is measured. So it runs, with its terminal, in the class SCHED_FIFO (sched(7)): it has a processor whenever
-// it wants one, and the clock tells what it does itself. With one processor the hosts could not answer meanwhile: there
-// only its processor time counts. A virtual machine stands still itself now and then, for 100 ms even in a loop that only
-// reads the time, a few times a minute. What the program did wrong it would do for every host, or every time it draws: from
-// a hundred times on.
-const ofTheMachine = 25;
+// The simulated hosts compete with konverge for the CPUs, so konverge and its terminal run under SCHED_FIFO (sched(7)), which
+// makes wall time meaningful. With a single CPU that would starve the hosts, so only CPU time is checked there. A virtual
+// machine can stall for 100 ms a few times a minute, so some stalls are allowed. A real defect would occur for every host or
+// every frame: at least a hundred times.
+const maxStalls = 25;
 
-it('what is done for 100 hosts never holds the event loop for 50 ms', { retry: 2, timeout: 180_000 }, async () => {
+it('a run on 100 hosts does not block the event loop for 50 ms', { retry: 2, timeout: 180_000 }, async () => {
   const { code, screen, loop } = await runHundred();
   expect(code).toBe(0);
   expect(stripVTControlCharacters(screen.slice(-400))).toContain('600 changes on 100 of 100 hosts');
-  // It was drawn: rows of hosts, how many there is no room for, and the output of the long command.
+  // The live view showed host rows, the count of hidden hosts, and the output of the long command.
   const drawn = [
-    /Every host talks.*of 100 hosts done/,
+    /Run a verbose command.*of 100 hosts done/,
     /… 5\d more hosts: /,
-    /line 299 of what a long command has to say/,
+    /line 299 of the output of a long command/,
   ];
   expect(drawn.filter((part) => !part.test(screen))).toEqual([]);
-  // else nothing was measured
+  // Make sure that the measurement covered real work.
   expect(loop.busyInAll).toBeGreaterThan(300);
   expect(loop.wallInAll).toBeGreaterThan(loop.busyInAll);
-  expect(loop.busy, `the longest took ${loop.busiest} ms`).toBeLessThanOrEqual(ofTheMachine);
-  expect(severalCores ? loop.late : 0).toBeLessThanOrEqual(ofTheMachine);
+  expect(loop.busy, `the longest took ${loop.busiest} ms`).toBeLessThanOrEqual(maxStalls);
+  expect(severalCores ? loop.late : 0).toBeLessThanOrEqual(maxStalls);
 });

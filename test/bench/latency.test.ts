@@ -33,16 +33,16 @@ test('the live view does not block the event loop with 100 hosts × 40 events', 
   const hosts = Array.from({ length: 100 }, (_, i) => `k8s-wn${i}`);
   view.show({ type: 'run-start', playbook: 'site', check: false, hosts, at: 0 });
   await pause(50);
-  const watched = watchLoop();
+  const stopWatch = watchLoop();
   for (let i = 0; i < 40; i += 1) {
     for (const host of hosts) {
-      const line = `line ${i} of what it says`;
+      const line = `line ${i} of the output`;
       view.show({ type: 'output', host, role: 'kubeadm-join', what: 'kubeadm join', line, at: i });
     }
     await pause(15);
   }
   await pause(150);
-  const loop = watched();
+  const loop = stopWatch();
   view.show({ type: 'run-end', recap: hosts.map((host) => hostRecap(host)), exitCode: 0, ms: 1, at: 1 });
   await view.close();
   // CPU time of this process, so other processes do not count.

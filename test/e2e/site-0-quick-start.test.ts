@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { hostNames } from '../lab/layout.ts';
 import type * as QuickStart from '../lab/quick-start.ts';
-import { env, lab, on } from './site.ts';
+import { env, lab, ssh } from './site.ts';
 
 /** The README's quick start, from the packed package to a workload. KONVERGE_LAB_SOURCE installs from a git URL instead. */
 
@@ -34,12 +34,12 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it('the hosts start with IP forwarding off', () => {
-  expect(hostNames.map((name) => on(name, 'cat /proc/sys/net/ipv4/ip_forward'))).toEqual(hostNames.map(() => '0'));
+  expect(hostNames.map((name) => ssh(name, 'cat /proc/sys/net/ipv4/ip_forward'))).toEqual(hostNames.map(() => '0'));
 });
 
-it('site builds the cluster as a sudo user, and says how to get the kubeconfig', () => {
+it('site builds the cluster as a sudo user, and prints the kubeconfig command', () => {
   expect(konverge('site')).toContain('npx konverge kubeconfig');
-  expect(on('wn01', 'journalctl --no-pager -q -t sudo')).toMatch(/ops : .*USER=root/);
+  expect(ssh('wn01', 'journalctl --no-pager -q -t sudo')).toMatch(/ops : .*USER=root/);
 });
 
 it('the fetched kubeconfig is private, ignored by git, and lists five Ready nodes', () => {

@@ -1,45 +1,45 @@
 import { describe, expect, it } from 'vitest';
 import { hostNames, kubernetes, network } from '../lab/layout.ts';
-import { movedBetween, snapshots } from '../lab/snapshot.ts';
-import { changed, lab, on, playbook, type SiteRun, site } from './site.ts';
+import { compareAllHosts, snapshotAllHosts } from '../lab/snapshot.ts';
+import { changed, lab, playbook, type SiteRun, site, ssh } from './site.ts';
 
-/** From five bare hosts to a cluster, and then nothing more: in this order, each test where the one before ended. */
+/** Installs a cluster on five fresh hosts, then checks idempotence. Each test builds on the previous one. */
 
-const kubectl = (words: string): string => on('mn02', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+const kubectl = (args: string): string => ssh('mn02', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 
 let predicted: SiteRun;
 let installed: SiteRun;
 
-describe('on bare hosts', () => {
-  it('the lab comes up', () => {
+describe('installation on fresh hosts', () => {
+  it('the lab starts five hosts', () => {
     lab('up');
     lab('reset', ...hostNames);
     expect(lab('status').match(/running/g)).toHaveLength(5);
   });
 
   it('--check changes nothing and exits 0', async () => {
-    const before = await snapshots();
+    const before = await snapshotAllHosts();
     predicted = site('--check');
     expect(predicted.stderr).not.toContain('✖');
     expect(predicted.code).toBe(0);
-    expect(movedBetween(before, await snapshots())).toEqual([]);
+    expect(compareAllHosts(before, await snapshotAllHosts())).toEqual([]);
   });
 
-  it('the run makes a cluster', () => {
+  it('site builds the cluster', () => {
     installed = site();
     expect(installed.failures).toEqual([]);
     expect(installed.code).toBe(0);
   });
 
-  it('the run made exactly the changes that --check had listed', () => {
-    const listed = changed(predicted).filter((line) => !bornLater(line));
-    expect(changed(installed).filter((line) => !bornLater(line))).toEqual(listed);
+  it('site made exactly the changes that --check listed', () => {
+    const listed = changed(predicted).filter((line) => !needsCluster(line));
+    expect(changed(installed).filter((line) => !needsCluster(line))).toEqual(listed);
   });
 
-  it('five nodes are Ready, three of them control planes', () => {
+  it('five nodes are Ready, including three control-plane nodes', () => {
     const nodes = kubectl('get nodes --no-headers').split('\n');
     expect(nodes).toHaveLength(5);
-    for (const node of nodes) expect(node.split(/ +/)).toMatchObject({ 1: 'Ready', 4: `v${kubernetes.own}` });
+    for (const node of nodes) expect(node.split(/ +/)).toMatchObject({ 1: 'Ready', 4: `v${kubernetes.default}` });
     expect(nodes.filter((node) => /control-plane/.test(node))).toHaveLength(3);
   });
 
@@ -51,55 +51,55 @@ describe('on bare hosts', () => {
     for (const member of members) expect(member).toMatch(/, started, .*, false$/);
   });
 
-  it('the VIP is on one host and the API answers there from every host', () => {
-    const holders = hostNames.filter((name) => on(name, 'ip -o addr').includes(` ${network.vip}/`));
+  it('one host holds the VIP, and every host reaches the API through it', () => {
+    const holders = hostNames.filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
     expect(holders).toHaveLength(1);
     for (const name of hostNames) {
-      expect(on(name, `curl -sk --max-time 5 https://${network.vip}:8443/readyz`)).toBe('ok');
+      expect(ssh(name, `curl -sk --max-time 5 https://${network.vip}:8443/readyz`)).toBe('ok');
     }
   });
 
-  it('verify.ts agrees', () => {
+  it('verify passes', () => {
     expect(playbook('playbooks/verify.ts')).toMatchObject({ code: 0, failures: [] });
   });
 });
 
 describe('a second run', () => {
-  it('reports 0 changed on every host, and nothing moved', async () => {
-    const before = await snapshots();
+  it('reports no changes, and leaves the hosts unchanged', async () => {
+    const before = await snapshotAllHosts();
     const second = site();
     expect(changed(second)).toEqual([]);
     expect(second).toMatchObject({ code: 0, failures: [] });
     expect(second.recap.map(({ changed: count }) => count)).toEqual([0, 0, 0, 0, 0]);
-    expect(movedBetween(before, await snapshots())).toEqual([]);
+    expect(compareAllHosts(before, await snapshotAllHosts())).toEqual([]);
   });
 
-  it('--check finds nothing either', () => {
+  it('--check also reports no changes', () => {
     expect(site('--check', '--exit-code')).toMatchObject({ code: 0 });
   });
 });
 
 describe('drift', () => {
-  it('of a file, a unit, a sysctl and a package is mended, and nothing else', () => {
-    on('wn01', 'echo "# by hand" >> /etc/crictl.yaml');
-    on('wn01', 'systemctl disable --now chrony');
-    on('wn01', 'sysctl -w net.ipv4.tcp_fin_timeout=77');
-    on('wn01', 'dpkg --purge --force-depends socat');
+  it('site repairs a file, a unit, a sysctl and a package, and changes nothing else', () => {
+    ssh('wn01', 'echo "# by hand" >> /etc/crictl.yaml');
+    ssh('wn01', 'systemctl disable --now chrony');
+    ssh('wn01', 'sysctl -w net.ipv4.tcp_fin_timeout=77');
+    ssh('wn01', 'dpkg --purge --force-depends socat');
     expect(changed(site('--check', '--exit-code'))).toHaveLength(4);
-    const mended = site();
-    expect(mended.code).toBe(0);
-    expect(changed(mended)).toEqual([
+    const repaired = site();
+    expect(repaired.code).toBe(0);
+    expect(changed(repaired)).toEqual([
       expect.stringMatching(/^wn01 chrony service chrony/),
       expect.stringMatching(/^wn01 crictl file \/etc\/crictl\.yaml$/),
       expect.stringMatching(/^wn01 package-repos pkg .*socat/),
       expect.stringMatching(/^wn01 sysctl sysctls /),
     ]);
-    expect(on('wn01', 'cat /proc/sys/net/ipv4/tcp_fin_timeout')).toBe('30');
+    expect(ssh('wn01', 'cat /proc/sys/net/ipv4/tcp_fin_timeout')).toBe('30');
     expect(changed(site())).toEqual([]);
   });
 });
 
-/** What only exists once a cluster does: `--check` on bare hosts names it in a note instead. */
-function bornLater(line: string): boolean {
+/** Matches resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
+function needsCluster(line: string): boolean {
   return / (output|join data|coredns) /.test(line);
 }

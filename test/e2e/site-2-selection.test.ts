@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { on, site } from './site.ts';
+import { site, ssh } from './site.ts';
 
-describe('selection on a cluster that stands', () => {
-  it('--tags sysctl runs one role everywhere', () => {
+describe('selection on an existing cluster', () => {
+  it('--tags sysctl runs one role on every host', () => {
     const run = site('--tags', 'sysctl');
     expect(run.code).toBe(0);
     expect(new Set(run.resources.map(({ role }) => role))).toEqual(new Set(['sysctl']));
@@ -19,14 +19,14 @@ describe('selection on a cluster that stands', () => {
     expect(new Set(run.resources.map(({ host, role }) => `${host} ${role}`))).toEqual(new Set(['wn01 chrony']));
   });
 
-  it('a playbook in another folder imports a role by the name of the package', () => {
+  it('a playbook in another directory imports a role by package name', () => {
     const folder = mkdtempSync(join(tmpdir(), 'own-playbook-'));
     try {
       mkdirSync(join(folder, 'node_modules'));
       symlinkSync(resolve('.'), join(folder, 'node_modules/konverge'));
       writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-      writeFileSync(join(folder, 'clock.ts'), ownPlaybook);
-      const words = [
+      writeFileSync(join(folder, 'clock.ts'), userPlaybook);
+      const args = [
         '--import',
         import.meta.resolve('tsx'),
         'clock.ts',
@@ -34,10 +34,10 @@ describe('selection on a cluster that stands', () => {
         resolve('test/lab/hosts.ts'),
         '--plain',
       ];
-      const done = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
-      expect(done).toMatchObject({ status: 0, stderr: expect.not.stringContaining('✖') });
-      expect(done.stdout).toMatch(/wn01 · chrony · file/);
-      expect(on('wn01', 'cat /etc/chrony/chrony.conf')).toContain('10.77.0.1');
+      const result = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+      expect(result).toMatchObject({ status: 0, stderr: expect.not.stringContaining('✖') });
+      expect(result.stdout).toMatch(/wn01 · chrony · file/);
+      expect(ssh('wn01', 'cat /etc/chrony/chrony.conf')).toContain('10.77.0.1');
     } finally {
       rmSync(folder, { recursive: true });
     }
@@ -45,12 +45,12 @@ describe('selection on a cluster that stands', () => {
   });
 });
 
-const ownPlaybook = `import type { inventory } from 'konverge/hosts';
+const userPlaybook = `import type { inventory } from 'konverge/hosts';
 import { main, play, playbook } from 'konverge';
 import { chrony } from 'konverge/roles/chrony';
 
 const clock = playbook<typeof inventory>('clock', ({ group }) => [
-  play('The clock of one worker', group('workers').first, [chrony({ servers: ['10.77.0.1'] })]),
+  play('Configure chrony on one worker', group('workers').first, [chrony({ servers: ['10.77.0.1'] })]),
 ]);
 
 await main(import.meta, clock);

@@ -7,7 +7,7 @@ import { anyPlaybook, isOurs, running, shown } from '../docs/commands.ts';
 import { spawnInTerminal } from '../support/pseudo-terminal.ts';
 import { changed, inventoryFile, site } from './site.ts';
 
-// Every command of the documentation that has a playbook here is run against the lab; test/docs/commands.ts says where the others are.
+// Runs the documented playbook commands against the lab. test/docs/commands.ts lists where the others are tested.
 
 const playbooks = [...new Set(shown.map(({ command }) => command))].filter(isOurs);
 
@@ -25,18 +25,22 @@ const forLab = (command: string): string =>
     )
     .replace('npx konverge', 'node dist/program.js');
 
-/** What comes out where that is not 0. */
-const codes: readonly (readonly [RegExp, readonly number[]])[] = [
+/** The expected exit codes of commands that may not exit with 0. */
+const exitCodes: readonly (readonly [RegExp, readonly number[]])[] = [
   [/--exit-code/, [0, 5]],
-  // The run before it was complete: there is nothing to go on with, and that is said.
+  // The previous run completed, so there is nothing to resume.
   [/--resume/, [3]],
-  // 5: warnings alone, such as a clock that the lab does not set.
+  // 5 means warnings only, such as an unsynchronized clock.
   [running('status'), [0, 5]],
 ];
-const wellEnded = (command: string): readonly number[] => codes.find(([what]) => what.test(command))?.[1] ?? [0];
+const expectedExitCodes = (command: string): readonly number[] =>
+  exitCodes.find(([pattern]) => pattern.test(command))?.[1] ?? [0];
 
-/** What those that ask are answered: the question, and the keys. Lab hosts let the key in as root: the passwords stay unused. */
-const answers: readonly (readonly [RegExp, readonly (readonly [string, string])[]])[] = [
+/**
+ * The prompts of interactive commands, and the replies. The lab uses key authentication as root, so the passwords are
+ * unused.
+ */
+const promptReplies: readonly (readonly [RegExp, readonly (readonly [string, string])[]])[] = [
   [/--step$/, [['run it?', 'c\r']]],
   [
     /-k -K\b/,
@@ -46,39 +50,43 @@ const answers: readonly (readonly [RegExp, readonly (readonly [string, string])[
     ],
   ],
 ];
-const answersTo = (command: string) => answers.find(([what]) => what.test(command))?.[1];
-const asking = playbooks.filter((command) => answersTo(command) !== undefined);
-const silent = playbooks.filter((command) => !asking.includes(command));
+const repliesFor = (command: string) => promptReplies.find(([pattern]) => pattern.test(command))?.[1];
+const interactive = playbooks.filter((command) => repliesFor(command) !== undefined);
+const nonInteractive = playbooks.filter((command) => !interactive.includes(command));
 
-describe('commands of the documentation', () => {
-  it('are many, and each question has its answer', () => {
-    expect(silent.length).toBeGreaterThan(8);
-    expect(answers.filter(([what]) => !asking.some((command) => what.test(command)))).toEqual([]);
+describe('documented commands', () => {
+  it('more than eight are found, and every prompt reply is used', () => {
+    expect(nonInteractive.length).toBeGreaterThan(8);
+    expect(promptReplies.filter(([pattern]) => !interactive.some((command) => pattern.test(command)))).toEqual([]);
   });
 
-  it.each(silent)('%s', (command) => {
+  it.each(nonInteractive)('%s', (command) => {
     const env = { ...process.env, NO_COLOR: '1' };
-    const done = spawnSync('bash', ['-o', 'pipefail', '-c', forLab(command)], { encoding: 'utf8', env, stdio: 'pipe' });
-    expect({ said: done.stderr, code: done.status }).toEqual({
-      said: expect.anything(),
-      code: expect.toBeOneOf([...wellEnded(command)]),
+    const result = spawnSync('bash', ['-o', 'pipefail', '-c', forLab(command)], {
+      encoding: 'utf8',
+      env,
+      stdio: 'pipe',
     });
-    expect(done.stdout).not.toContain('✖');
+    expect({ output: result.stderr, code: result.status }).toEqual({
+      output: expect.anything(),
+      code: expect.toBeOneOf([...expectedExitCodes(command)]),
+    });
+    expect(result.stdout).not.toContain('✖');
   });
 
-  it.each(asking)('%s, on a terminal', async (command) => {
+  it.each(interactive)('%s, on a terminal', async (command) => {
     const terminal = spawnInTerminal(forLab(command).split(' '));
-    for (const [question, keys] of answersTo(command) ?? []) {
-      await terminal.waitFor(question);
+    for (const [prompt, keys] of repliesFor(command) ?? []) {
+      await terminal.waitFor(prompt);
       terminal.type(keys);
     }
-    expect({ code: await terminal.ended, said: terminal.screen() }).toEqual({
+    expect({ code: await terminal.ended, output: terminal.screen() }).toEqual({
       code: 0,
-      said: expect.not.stringContaining('✖'),
+      output: expect.not.stringContaining('✖'),
     });
   });
 
-  it('leave files where they say, and a lab that a run sets right again', () => {
+  it('write the documented files, and site converges afterwards', () => {
     for (const file of ['run.html', 'run.xml', 'plan.json', 'test/lab/kubeconfig', join(home, '.kube/config')]) {
       expect(existsSync(file)).toBe(true);
       rmSync(file);

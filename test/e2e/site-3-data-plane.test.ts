@@ -1,13 +1,13 @@
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { env, inventoryFile, on, playbook } from './site.ts';
-import { statusNow } from './status.ts';
+import { env, inventoryFile, playbook, ssh } from './site.ts';
+import { runStatus } from './status.ts';
 
 const nodes = ['mn01', 'mn02', 'mn03', 'wn01', 'wn02'] as const;
 type Node = (typeof nodes)[number];
 
 const get = (what: string, path: string): string =>
-  on('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf get ${what} -o jsonpath='${path}'`);
+  ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf get ${what} -o jsonpath='${path}'`);
 
 function dnsNodes(): readonly Node[] {
   const names = get('-n kube-system pods -l k8s-app=kube-dns', '{.items[*].spec.nodeName}').split(' ');
@@ -19,17 +19,17 @@ function expectFailure(rules: readonly (readonly [Node, string])[], message: Reg
   const added: (readonly [Node, string])[] = [];
   try {
     for (const [node, rule] of rules) {
-      on(node, `iptables -w -I ${rule}`);
+      ssh(node, `iptables -w -I ${rule}`);
       added.push([node, rule]);
     }
     const verify = playbook('playbooks/verify.ts', '-e', 'verify.seconds=0');
     expect(verify.failures.map(({ error }) => error.message).join('\n')).toMatch(message);
     expect(verify.code).toBe(2);
-    const { status } = statusNow();
+    const { status } = runStatus();
     expect(status.dataPlane?.problems.join('\n')).toMatch(message);
     expect(status.exitCode).toBe(2);
   } finally {
-    for (const [node, rule] of added) on(node, `iptables -w -D ${rule}`);
+    for (const [node, rule] of added) ssh(node, `iptables -w -D ${rule}`);
   }
 }
 
@@ -44,7 +44,7 @@ describe('verify and status test the data plane', () => {
     );
   });
 
-  it('say that CoreDNS is Ready but unreachable', () => {
+  it('report that CoreDNS is Ready but unreachable', () => {
     expectFailure(
       dnsNodes().map((node) => [node, 'POSTROUTING -t mangle -p udp --dport 53 -j DROP']),
       /cluster DNS .* does not resolve .* CoreDNS is Ready but unreachable/,
@@ -65,14 +65,14 @@ describe('verify and status test the data plane', () => {
     );
   });
 
-  it('pass again afterwards, and verify ends with what it verified', () => {
-    const words = ['--import', 'tsx', 'playbooks/verify.ts', '--inventory', inventoryFile, '-e', 'verify.seconds=90'];
-    const { status: code, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8', env: env() });
+  it('pass once the rules are removed, and verify prints a summary', () => {
+    const args = ['--import', 'tsx', 'playbooks/verify.ts', '--inventory', inventoryFile, '-e', 'verify.seconds=90'];
+    const { status: code, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', env: env() });
     expect(stdout).toMatch(
       /Verified: pod traffic passes .*\nVerified: the cluster IP .*\nVerified: cluster DNS .* 5 nodes/,
     );
     expect(stdout).not.toContain('Nothing to do');
     expect(code).toBe(0);
-    expect(statusNow().status.dataPlane).toMatchObject({ problems: [], skipped: [], verified: { length: 3 } });
+    expect(runStatus().status.dataPlane).toMatchObject({ problems: [], skipped: [], verified: { length: 3 } });
   });
 });

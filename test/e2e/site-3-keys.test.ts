@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { pathOf } from '../lab/artefact.ts';
+import { artefactPath } from '../lab/artefact.ts';
 import { signingKey } from '../lab/artefacts.ts';
-import { changed, on, site } from './site.ts';
+import { changed, site, ssh } from './site.ts';
 
 /** A worker holds an expired copy of the repository's key; the mirror serves the same key without an expiry date. */
 
@@ -19,12 +19,12 @@ const onWorker = (...args: readonly string[]) => site('--limit', 'wn01', '--skip
 let expired: string;
 
 beforeAll(async () => {
-  cpSync(join(pathOf(signingKey), 'gnupg'), home, { recursive: true });
+  cpSync(join(artefactPath(signingKey), 'gnupg'), home, { recursive: true });
   const fingerprint = /^fpr:+(\w+):/m.exec(gpg('--with-colons', '--list-keys'))?.[1] ?? '';
   gpg('--quick-set-expire', fingerprint, 'seconds=1');
   await sleep(2000);
   expired = gpg('--armor', '--export', fingerprint).trim();
-  on('wn01', `cat > ${keyFile}`, `${expired}\n`);
+  ssh('wn01', `cat > ${keyFile}`, `${expired}\n`);
 });
 
 afterAll(() => {
@@ -33,25 +33,25 @@ afterAll(() => {
 });
 
 it('apt rejects the repository while the key is expired', () => {
-  expect(on('wn01', 'apt-get update 2>&1 || :')).toContain('EXPKEYSIG');
+  expect(ssh('wn01', 'apt-get update 2>&1 || :')).toContain('EXPKEYSIG');
 });
 
-it('a key with another fingerprint is refused, and the host keeps its key', () => {
+it('a key with a different fingerprint is refused, and the host keeps its key', () => {
   gpg('--quick-generate-key', 'other <other@konverge.invalid>', 'ed25519', 'sign', 'never');
-  on('wn01', 'cat > /run/other.asc', gpg('--armor', '--export', 'other@konverge.invalid'));
+  ssh('wn01', 'cat > /run/other.asc', gpg('--armor', '--export', 'other@konverge.invalid'));
   const run = onWorker('-e', 'kubernetesKeyUrl=file:///run/other.asc');
   expect(run.code).toBe(2);
-  expect(run.failures[0]?.error.message).toContain('another fingerprint');
-  expect(on('wn01', `cat ${keyFile}`)).toBe(expired);
+  expect(run.failures[0]?.error.message).toContain('has a different fingerprint');
+  expect(ssh('wn01', `cat ${keyFile}`)).toBe(expired);
 });
 
 it('--check lists the renewal, site makes it, and a second run changes nothing', () => {
   const renewal = ['wn01 kube-packages packageRepo kubernetes'];
   expect(changed(onWorker('--check'))).toEqual(renewal);
-  expect(on('wn01', `cat ${keyFile}`)).toBe(expired);
+  expect(ssh('wn01', `cat ${keyFile}`)).toBe(expired);
   const run = onWorker();
   expect(run).toMatchObject({ code: 0, failures: [] });
   expect(changed(run)).toEqual(renewal);
-  expect(on('wn01', 'apt-get update 2>&1')).not.toContain('EXPKEYSIG');
+  expect(ssh('wn01', 'apt-get update 2>&1')).not.toContain('EXPKEYSIG');
   expect(changed(onWorker())).toEqual([]);
 });

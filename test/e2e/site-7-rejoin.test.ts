@@ -1,31 +1,31 @@
 import { describe, expect, it } from 'vitest';
 import { busyboxImage } from '../lab/layout.ts';
-import { kubectl, nodes, remove, until } from './leaving.ts';
-import { on, site } from './site.ts';
+import { kubectl, listNodes, remove, waitUntil } from './leaving.ts';
+import { site, ssh } from './site.ts';
 
-describe('a worker leaves and comes back', () => {
-  it('remove.ts takes it out, and nothing of the cluster is left on it', () => {
+describe('removing and rejoining a worker', () => {
+  it('remove deletes the Node and the cluster configuration on the host', () => {
     const run = remove(['wn02']);
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    expect(nodes()).toEqual(['mn01', 'mn02', 'mn03', 'wn01']);
-    expect(on('wn02', 'ls /etc/kubernetes/*.conf /var/lib/kubelet/config.yaml 2>/dev/null || true')).toBe('');
-    expect(on('wn02', 'systemctl is-active kubelet || true')).toBe('inactive');
+    expect(listNodes()).toEqual(['mn01', 'mn02', 'mn03', 'wn01']);
+    expect(ssh('wn02', 'ls /etc/kubernetes/*.conf /var/lib/kubelet/config.yaml 2>/dev/null || true')).toBe('');
+    expect(ssh('wn02', 'systemctl is-active kubelet || true')).toBe('inactive');
   });
 
-  it('without the mark site.ts makes it a worker again', () => {
+  it('site rejoins the worker once it is no longer marked as leaving', () => {
     const run = site();
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    expect(nodes()).toEqual(['mn01', 'mn02', 'mn03', 'wn01', 'wn02']);
+    expect(listNodes()).toEqual(['mn01', 'mn02', 'mn03', 'wn01', 'wn02']);
   });
 
-  it('its pods are reached from other hosts', async () => {
+  it('pods on the worker are reachable from other hosts', async () => {
     const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
     kubectl(`run listener --image=${busyboxImage} --overrides='${spec}' --command -- httpd -f -p 8080 -h /etc`);
-    await until('a pod of wn02 answers mn01', 60, () => {
+    await waitUntil('a pod on wn02 responds to mn01', 60, () => {
       const address = kubectl("get pod listener -o 'jsonpath={.status.podIP}'");
-      return on('mn01', `curl -s --max-time 2 http://${address}:8080/hostname`) === 'listener';
+      return ssh('mn01', `curl -s --max-time 2 http://${address}:8080/hostname`) === 'listener';
     });
     expect(kubectl("get pod listener -o 'jsonpath={.spec.nodeName}'")).toBe('wn02');
     kubectl('delete pod listener --now');

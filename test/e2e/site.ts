@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { sshArguments } from '../lab/identity.ts';
 import type { AnyHostName } from '../lab/layout.ts';
 
-/** Running konverge and the lab's own commands as an operator would: as programs, from the outside. */
+/** Runs konverge and the lab's commands as child processes, the way an operator would. */
 
 const change = z.looseObject({
   path: z.string(),
@@ -54,86 +54,94 @@ export interface SiteRun {
 export const inventoryFile = 'test/lab/hosts.ts';
 export const env = (): NodeJS.ProcessEnv => ({ ...process.env, NO_COLOR: '1' });
 
-/** What Node is started with for a playbook against the lab, its events on stdout. */
-export function wordsOf(file: string, args: readonly string[]): readonly string[] {
+/** Returns the Node arguments that run a playbook against the lab with JSON output. */
+export function playbookArgs(file: string, args: readonly string[]): readonly string[] {
   const inventory = args.includes('--inventory') ? [] : ['--inventory', inventoryFile];
   return ['--import', 'tsx', file, ...inventory, '--json', ...args];
 }
 
-/** A playbook against the lab, its events read. */
+/** Runs a playbook against the lab and parses its events. */
 export function playbook(file: string, ...args: readonly string[]): SiteRun {
-  const began = performance.now();
-  const done = spawnSync(process.execPath, wordsOf(file, args), { encoding: 'utf8', env: env(), maxBuffer: 1 << 28 });
-  return read(done.status, done.stdout, done.stderr, (performance.now() - began) / 1000);
+  const startedAt = performance.now();
+  const result = spawnSync(process.execPath, playbookArgs(file, args), {
+    encoding: 'utf8',
+    env: env(),
+    maxBuffer: 1 << 28,
+  });
+  return parseRun(result.status, result.stdout, result.stderr, (performance.now() - startedAt) / 1000);
 }
 
 export const site = (...args: readonly string[]): SiteRun => playbook('playbooks/site.ts', ...args);
 
-function read(code: number | null, stdout: string, stderr: string, seconds: number): SiteRun {
+function parseRun(code: number | null, stdout: string, stderr: string, seconds: number): SiteRun {
   const events = stdout
     .split('\n')
     .filter((line) => line.startsWith('{'))
     .map((line) => anyEvent.parse(JSON.parse(line)));
-  const of = <S extends z.ZodType>(type: string, schema: S): z.output<S>[] =>
+  const eventsOfType = <S extends z.ZodType>(type: string, schema: S): z.output<S>[] =>
     events.filter((event) => event.type === type).map((event) => schema.parse(event));
   return {
     code,
     stdout,
     stderr,
     seconds,
-    resources: of('resource', resourceEvent),
-    recap: of('run-end', runEnd)[0]?.recap ?? [],
-    failures: of('host-failed', failure),
+    resources: eventsOfType('resource', resourceEvent),
+    recap: eventsOfType('run-end', runEnd)[0]?.recap ?? [],
+    failures: eventsOfType('host-failed', failure),
   };
 }
 
-/** `mn01 chrony file /etc/chrony/chrony.conf` of everything that was changed, or would be; sorted. */
-export const changed = (run: SiteRun): readonly string[] => named(acted(run));
+/** Returns the sorted changes of a run or dry run, such as `mn01 chrony file /etc/chrony/chrony.conf`. */
+export const changed = (run: SiteRun): readonly string[] => sortedNames(changeEvents(run));
 
-/** What a `--check` says for sure, and what it says to depend on something that comes before; named as by `changed`. */
-export function told(check: SiteRun): { readonly certain: readonly string[]; readonly dependent: readonly string[] } {
+/** Splits the changes of a dry run into certain ones and those that depend on an earlier change. */
+export function predictedChanges(check: SiteRun): {
+  readonly certain: readonly string[];
+  readonly dependent: readonly string[];
+} {
   const isDependent = ({ changes }: ResourceEvent): boolean =>
     changes.every(({ dependsOn }) => dependsOn !== undefined);
-  const all = acted(check);
+  const all = changeEvents(check);
   return {
-    certain: named(all.filter((event) => !isDependent(event))),
-    dependent: named(all.filter(isDependent)),
+    certain: sortedNames(all.filter((event) => !isDependent(event))),
+    dependent: sortedNames(all.filter(isDependent)),
   };
 }
 
 export type ResourceEvent = z.infer<typeof resourceEvent>;
 
-const acted = ({ resources }: SiteRun): readonly ResourceEvent[] =>
+const changeEvents = ({ resources }: SiteRun): readonly ResourceEvent[] =>
   resources.filter(({ status }) => status === 'changed' || status === 'would-change');
 
-const named = (events: readonly ResourceEvent[]): readonly string[] => events.map(nameOf).toSorted();
+const sortedNames = (events: readonly ResourceEvent[]): readonly string[] => events.map(describeResource).toSorted();
 
-export const nameOf = (event: ResourceEvent): string =>
+export const describeResource = (event: ResourceEvent): string =>
   `${event.on ?? event.host} ${event.role} ${event.kind} ${event.id}`;
 
-/** Arguments that take another inventory of the lab: one of test/lab/variants. */
+/** Returns the arguments that select an inventory from test/lab/variants. */
 export const labInventory = (name: string): readonly string[] => ['--inventory', `test/lab/variants/${name}.ts`];
 
-/** The plays of site.ts, in order. */
+/** Returns the play titles of site.ts, in order. */
 export function playNames(): readonly string[] {
-  const words = ['--import', 'tsx', 'playbooks/site.ts', '--inventory', inventoryFile, '--list-tasks'];
-  const listed = spawnSync(process.execPath, words, { encoding: 'utf8', env: env() }).stdout;
+  const args = ['--import', 'tsx', 'playbooks/site.ts', '--inventory', inventoryFile, '--list-tasks'];
+  const listed = spawnSync(process.execPath, args, { encoding: 'utf8', env: env() }).stdout;
   return [...listed.matchAll(/^ {2}\d+\. (.*?)(?:, serial .*)?$/gm)].map((match) => match[1] ?? '');
 }
 
-/** The lab's own command line. @throws when it fails */
-export function lab(...words: readonly string[]): string {
-  const done = spawnSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', ...words], {
+/** Runs test/lab/cli.ts. @throws Error if it fails */
+export function lab(...args: readonly string[]): string {
+  const result = spawnSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', ...args], {
     encoding: 'utf8',
     env: env(),
   });
-  if (done.status !== 0) throw new Error(`lab ${words.join(' ')}: ${done.stderr}${done.stdout}`);
-  return done.stdout;
+  if (result.status !== 0) throw new Error(`lab ${args.join(' ')}: ${result.stderr}${result.stdout}`);
+  return result.stdout;
 }
 
-/** What a command on a host prints that reads `input`; run by the system's own ssh, not by konverge. @throws when it fails */
-export function on(host: AnyHostName, command: string, input: string | Buffer = ''): string {
-  const done = spawnSync('ssh', [...sshArguments(host), command], { encoding: 'utf8', input });
-  if (done.status !== 0) throw new Error(`${host}: ${command}: exit ${done.status}: ${done.stderr}${done.stdout}`);
-  return done.stdout.trim();
+/** Runs a command with OpenSSH, independently of konverge, and returns its output. @throws Error if it fails */
+export function ssh(host: AnyHostName, command: string, input: string | Buffer = ''): string {
+  const result = spawnSync('ssh', [...sshArguments(host), command], { encoding: 'utf8', input });
+  if (result.status !== 0)
+    throw new Error(`${host}: ${command}: exit ${result.status}: ${result.stderr}${result.stdout}`);
+  return result.stdout.trim();
 }

@@ -1,14 +1,13 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { changed, lab, labInventory, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { arm, vm } from '../lab/layout.ts';
-import { versionsOf } from '../lab/releases.ts';
+import { mirroredVersions } from '../lab/releases.ts';
 
-/** Two virtual machines of different processors in one inventory: each is given the programs of its own. No Kubernetes: the lab has none for arm64. */
+/** An amd64 VM and an arm64 VM in one inventory. Kubernetes is not installed, because the lab has no arm64 build of it. */
 
-const prepared =
-  'preflight,hostname,package-repos,swap,sysctl,chrony,runc,containerd,crictl,nerdctl,buildkit,cni-plugins';
-const both = (...words: readonly string[]): SiteRun => site(...labInventory('arm64'), '--tags', prepared, ...words);
-const well = { code: 0, failures: [] };
+const tags = 'preflight,hostname,package-repos,swap,sysctl,chrony,runc,containerd,crictl,nerdctl,buildkit,cni-plugins';
+const siteOnBoth = (...args: readonly string[]): SiteRun => site(...labInventory('arm64'), '--tags', tags, ...args);
+const succeeded = { code: 0, failures: [] };
 const names = [vm.name, arm.name];
 const hour = 3_600_000;
 
@@ -22,12 +21,12 @@ afterAll(() => {
 });
 
 it(
-  'are prepared by the changes that --check had listed',
+  'site prepares both hosts with the changes that --check listed',
   () => {
-    const predicted = both('--check');
-    expect(predicted).toMatchObject(well);
-    const run = both();
-    expect(run).toMatchObject(well);
+    const predicted = siteOnBoth('--check');
+    expect(predicted).toMatchObject(succeeded);
+    const run = siteOnBoth();
+    expect(run).toMatchObject(succeeded);
     expect(changed(run)).toEqual(changed(predicted));
   },
   hour,
@@ -36,24 +35,26 @@ it(
 it.each([
   [arm.name, 'aarch64', 'b7'],
   [vm.name, 'x86_64', '3e'],
-] as const)('%s runs programs of %s', (host, machine, elf) => {
-  expect(on(host, 'uname -m')).toBe(machine);
-  expect(on(host, 'systemctl is-active containerd buildkit chrony')).toBe('active\nactive\nactive');
-  expect(on(host, 'ctr version && runc --version && nerdctl --version')).toContain(versionsOf('containerd').at(-1));
-  // The byte of an ELF file that names the processor.
-  const kinds = 'cd /opt/cni/bin && for plugin in *; do od -An -tx1 -j18 -N1 "$plugin"; done | sort -u';
-  expect(on(host, kinds)).toBe(elf);
+] as const)('%s runs %s binaries', (host, machine, elf) => {
+  expect(ssh(host, 'uname -m')).toBe(machine);
+  expect(ssh(host, 'systemctl is-active containerd buildkit chrony')).toBe('active\nactive\nactive');
+  expect(ssh(host, 'ctr version && runc --version && nerdctl --version')).toContain(
+    mirroredVersions('containerd').at(-1),
+  );
+  // Byte 18 of an ELF header (e_machine) identifies the architecture.
+  const listElfMachines = 'cd /opt/cni/bin && for plugin in *; do od -An -tx1 -j18 -N1 "$plugin"; done | sort -u';
+  expect(ssh(host, listElfMachines)).toBe(elf);
 });
 
-it('have nothing left to do', () => {
-  const again = both();
-  expect(again).toMatchObject(well);
+it('a second run changes nothing', () => {
+  const again = siteOnBoth();
+  expect(again).toMatchObject(succeeded);
   expect(changed(again)).toEqual([]);
 });
 
-it('a program that is not known for its processor is missed before anything is changed', () => {
-  const words = ['versions.nerdctl=9.9.9', `checksums."nerdctl-9.9.9".amd64=${'a'.repeat(64)}`];
-  const run = both('--limit', arm.name, ...words.flatMap((word) => ['-e', word]));
+it('an artifact without a checksum for the architecture is refused before any change', () => {
+  const args = ['versions.nerdctl=9.9.9', `checksums."nerdctl-9.9.9".amd64=${'a'.repeat(64)}`];
+  const run = siteOnBoth('--limit', arm.name, ...args.flatMap((word) => ['-e', word]));
   expect(run.failures).toMatchObject([
     { error: { code: 'Refused', message: 'no file for arm64 is known of nerdctl-9.9.9' } },
   ]);

@@ -3,27 +3,27 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
+import { changed, lab, labInventory, playbook, site, ssh } from '../e2e/site.ts';
 import { bundle, cacheDir, hostNames, mirror, network } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
 import { setUpstreamReachable, trustLabRegistry } from './air-gap.ts';
 
-// A site without internet: a bundle is made, carried in, served by a worker, and a cluster comes out of it. The lab's mirror is upstream.
+// Air-gapped installation from a bundle that a worker serves. The lab's mirror acts as upstream.
 
 const home = mkdtempSync(join(tmpdir(), 'konverge-bundle-'));
 const folder = join(home, 'bundle');
 const bundled = labInventory('bundled');
-const well = { code: 0, failures: [] };
+const succeeded = { code: 0, failures: [] };
 
-/** In a home where skopeo knows that the lab's registry speaks HTTP. */
+/** Builds the bundle with a HOME that lets skopeo use the lab's registry without TLS. */
 function makeBundle(): string {
-  const words = [folder, '--for', 'debian12/amd64', ...labInventory('upstream')];
-  const done = spawnSync(process.execPath, ['--import', 'tsx', 'playbooks/bundle.ts', ...words], {
+  const args = [folder, '--for', 'debian12/amd64', ...labInventory('upstream')];
+  const result = spawnSync(process.execPath, ['--import', 'tsx', 'playbooks/bundle.ts', ...args], {
     encoding: 'utf8',
     env: { ...process.env, HOME: home, KONVERGE_LAB_CACHE: cacheDir, NO_COLOR: '1' },
   });
-  expect(done).toMatchObject({ status: 0 });
-  return done.stdout + done.stderr;
+  expect(result).toMatchObject({ status: 0 });
+  return result.stdout + result.stderr;
 }
 
 beforeAll(async () => {
@@ -37,26 +37,26 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-it('a bundle is made, carried to a worker, and upstream is gone', async () => {
-  expect(makeBundle()).toContain('has all that 5 hosts need');
+it('a bundle is built and mounted on a worker, and upstream is blocked', async () => {
+  expect(makeBundle()).toMatch(/is complete: \d+ files for 5 hosts/);
   vi.stubEnv('KONVERGE_LAB_BUNDLE', folder);
   lab('reset', bundle.host);
   vi.unstubAllEnvs();
-  const asked = `timeout 3 bash -c ': </dev/tcp/${network.mirror}/${mirror.port}' 2>/dev/null && echo yes || echo no`;
-  expect(on('wn01', asked)).toBe('yes');
+  const probe = `timeout 3 bash -c ': </dev/tcp/${network.mirror}/${mirror.port}' 2>/dev/null && echo yes || echo no`;
+  expect(ssh('wn01', probe)).toBe('yes');
   await setUpstreamReachable(false);
-  expect(on('wn01', asked)).toBe('no');
+  expect(ssh('wn01', probe)).toBe('no');
 });
 
-it('one byte of a file and one of an image are found before anything is installed', () => {
-  const [file, blob] = on(
+it('mirror detects one corrupted byte in a file and in an image before any change', () => {
+  const [file, blob] = ssh(
     bundle.host,
     `cd ${bundle.folder} && find github -type f | head -n 1 && find images/blobs -type f -size +100k | head -n 1`,
   ).split('\n');
-  for (const each of [file, blob]) {
-    on(
+  for (const path of [file, blob]) {
+    ssh(
       bundle.host,
-      `cd ${bundle.folder} && cp -p ${each} ${each}.kept && printf X | dd of=${each} bs=1 seek=999 conv=notrunc status=none`,
+      `cd ${bundle.folder} && cp -p ${path} ${path}.kept && printf X | dd of=${path} bs=1 seek=999 conv=notrunc status=none`,
     );
   }
   const refused = playbook('playbooks/mirror.ts', ...bundled);
@@ -64,21 +64,21 @@ it('one byte of a file and one of an image are found before anything is installe
   expect(refused.failures[0]?.error.message).toContain(file);
   expect(refused.failures[0]?.error.message).toContain(blob);
   expect(changed(refused)).toEqual([]);
-  for (const each of [file, blob]) on(bundle.host, `cd ${bundle.folder} && mv ${each}.kept ${each}`);
+  for (const path of [file, blob]) ssh(bundle.host, `cd ${bundle.folder} && mv ${path}.kept ${path}`);
 });
 
-it('a host serves it, and five bare hosts become a cluster out of it', () => {
-  expect(playbook('playbooks/mirror.ts', ...bundled)).toMatchObject(well);
-  expect(site(...bundled)).toMatchObject(well);
-  const nodes = on('mn01', 'kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers');
+it('site builds a five-node cluster from the bundle', () => {
+  expect(playbook('playbooks/mirror.ts', ...bundled)).toMatchObject(succeeded);
+  expect(site(...bundled)).toMatchObject(succeeded);
+  const nodes = ssh('mn01', 'kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers');
   expect(nodes.match(/ Ready /g)).toHaveLength(hostNames.length);
   const again = site(...bundled);
-  expect(again).toMatchObject(well);
+  expect(again).toMatchObject(succeeded);
   expect(changed(again)).toEqual([]);
 });
 
-it('the lab is as it was', async () => {
+it('cleanup: restores the default cluster', async () => {
   await setUpstreamReachable(true);
   lab('reset', ...hostNames);
-  expect(site()).toMatchObject(well);
+  expect(site()).toMatchObject(succeeded);
 });

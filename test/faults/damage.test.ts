@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest';
-import { changed, on, site, told } from '../e2e/site.ts';
+import { changed, predictedChanges, site, ssh } from '../e2e/site.ts';
 import { damages } from './damages.ts';
-import { roundsOf, untruths } from './rounds.ts';
+import { mispredictions, planRounds } from './rounds.ts';
 
 /**
- * Hosts of a cluster that stands are damaged, seven ways at a time. `--check` tells what the run then does; the run leaves a cluster
- * that is as it should be, and nothing to do. `KONVERGE_SEED` repeats the rounds that are printed, `-t 'round 4:'` one of them alone.
+ * Damages an existing cluster in seven ways per round. `--check` must predict the repairs, and a second run must change
+ * nothing. Set KONVERGE_SEED to repeat the rounds, and `-t 'round 4:'` to run only one.
  */
 const seed = Number(process.env['KONVERGE_SEED'] ?? Date.now() % 1e9);
-const rounds = roundsOf(seed);
+const rounds = planRounds(seed);
 
-describe('the rounds', () => {
-  it('have every damage once, and the same seed gives the same', () => {
+describe('round planning', () => {
+  it('includes every damage once, and is deterministic for a seed', () => {
     expect(damages.length).toBeGreaterThanOrEqual(40);
     expect(rounds.flat()).toHaveLength(damages.length);
-    expect(new Set(rounds.flat().map(({ by }) => by)).size).toBe(damages.length);
-    expect(roundsOf(seed)).toEqual(rounds);
-    expect(roundsOf(seed + 1)).not.toEqual(rounds);
+    expect(new Set(rounds.flat().map(({ command: by }) => by)).size).toBe(damages.length);
+    expect(planRounds(seed)).toEqual(rounds);
+    expect(planRounds(seed + 1)).not.toEqual(rounds);
   });
 
   it.each([
@@ -24,37 +24,39 @@ describe('the rounds', () => {
     { certain: ['a'], dependent: ['b'], made: ['a'], wrong: [] },
     { certain: ['a'], dependent: ['b'], made: ['a', 'b'], wrong: [] },
     { certain: ['a', 'b'], dependent: [], made: ['a'], wrong: ['not made: b'] },
-    { certain: ['a'], dependent: ['b'], made: ['a', 'c'], wrong: ['not told: c'] },
-  ])('told $certain, perhaps $dependent, made $made', ({ made, wrong, ...check }) => {
-    expect(untruths(check, made)).toEqual(wrong);
+    { certain: ['a'], dependent: ['b'], made: ['a', 'c'], wrong: ['not predicted: c'] },
+  ])('mispredictions: certain $certain, dependent $dependent, made $made', ({ made, wrong, ...check }) => {
+    expect(mispredictions(check, made)).toEqual(wrong);
   });
 });
 
 describe.sequential(`damage, KONVERGE_SEED=${seed}`, () => {
-  it('begins with nothing to do', () => {
+  it('the cluster starts converged', () => {
     const run = site();
     expect(run.failures).toEqual([]);
     expect(changed(site())).toEqual([]);
   });
 
   it.each(rounds.map((round, i) => ({ round, name: `round ${i + 1}:` })))(
-    '$name told, mended, nothing left',
-    (each) => {
-      for (const { host, by } of each.round) {
-        process.stdout.write(`${each.name} ${host}: ${by}\n`);
-        on(host, by);
+    '$name --check predicts the repairs, and site converges',
+    (testCase) => {
+      for (const { host, command: by } of testCase.round) {
+        process.stdout.write(`${testCase.name} ${host}: ${by}\n`);
+        ssh(host, by);
       }
       const check = site('--check');
       const run = site();
-      const { certain, dependent } = told(check);
+      const { certain, dependent } = predictedChanges(check);
       process.stdout.write(
-        `${each.name} ${certain.length} told, ${dependent.length} perhaps, ${changed(run).length} made\n`,
+        `${testCase.name} ${certain.length} certain, ${dependent.length} dependent, ${changed(run).length} made\n`,
       );
       expect.soft(check.failures).toEqual([]);
       expect.soft(run.failures).toEqual([]);
-      expect.soft(untruths({ certain, dependent }, changed(run))).toEqual([]);
-      // Each damage was seen.
-      const unseen = each.round.filter(({ found }) => !changed(check).some((line) => line.startsWith(found)));
+      expect.soft(mispredictions({ certain, dependent }, changed(run))).toEqual([]);
+      // --check must detect every damage.
+      const unseen = testCase.round.filter(
+        ({ resource: found }) => !changed(check).some((line) => line.startsWith(found)),
+      );
       expect.soft(unseen).toEqual([]);
       const again = site();
       expect.soft(again).toMatchObject({ code: 0, failures: [] });

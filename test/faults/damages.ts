@@ -1,26 +1,26 @@
 import { groups, type HostName, hostNames } from '../lab/layout.ts';
 
-/** What somebody, or something, does to a host of a cluster that stands. `HOST` is the name of that host. */
+/** A way to damage a host of an existing cluster. `HOST` is replaced with the host's name. */
 export interface Damage {
-  /** those that it can be done to */
+  /** The hosts to which it applies. */
   readonly hosts: readonly HostName[];
-  /** what is to be mended then, as `changed` tells it: role, kind, id; the id may go on */
-  readonly found: string;
-  /** run there as root; works whatever damages were done before */
-  readonly by: string;
+  /** The resource that repairs it, as a prefix of `ROLE KIND ID`. */
+  readonly resource: string;
+  /** Runs as root on the host. Must work after any earlier damage. */
+  readonly command: string;
 }
 
 const damage =
   (hosts: readonly HostName[]) =>
   (role: string) =>
-  (found: string, by: string): Damage => ({ hosts, found: `${role} ${found}`, by });
+  (resource: string, command: string): Damage => ({ hosts, resource: `${role} ${resource}`, command });
 const any = damage(hostNames);
 const controlPlane = damage(groups.controlPlane);
-/** Of the cluster's own objects: the first control plane that is healthy mends them. */
+/** Cluster objects are repaired by the first healthy control-plane node. */
 const cluster = damage([groups.controlPlane[0]]);
 
 const naming = any('hostname');
-const wayOut = any('way-out');
+const proxyAndCa = any('proxy-and-ca');
 const kernel = any('sysctl');
 const clock = any('chrony');
 const containerd = any('containerd');
@@ -43,11 +43,11 @@ const edited = (configMap: string, from: string, to: string): string =>
   `${kubectl} -n kube-system get configmap ${configMap} -o yaml | sed 's/${from}/${to}/' | ${kubectl} replace -f -`;
 const withoutImage = (name: string): string =>
   `c='/usr/local/bin/ctr -n k8s.io images'; $c rm $($c ls -q | grep /${name}:)`;
-const byHand = "printf '# by hand\\n' >>";
+const appendComment = "printf '# by hand\\n' >>";
 
-/** In the order in which they are done: what needs a tool comes before what breaks it. */
+/** Applied in this order, so a damage that needs a tool precedes the one that breaks it. */
 export const damages: readonly Damage[] = [
-  // The cluster's own objects.
+  // Cluster objects and control-plane configuration.
   calico('manifest calico', `${kubectl} -n kube-system set env daemonset/calico-node FELIX_IPV6SUPPORT=true`),
   calico('manifest calico', `${kubectl} -n kube-system delete serviceaccount calico-kube-controllers`),
   calico(
@@ -55,7 +55,7 @@ export const damages: readonly Damage[] = [
     `${kubectl} -n kube-system patch service calico-typha -p '{"spec":{"ports":[{"port":5473,"targetPort":"other"}]}}'`,
   ),
   controlPlane('kubeadm-join')(
-    'command Node HOST is marked as a control plane',
+    'command mark Node HOST as control plane',
     `${kubectl} label node HOST node-role.kubernetes.io/control-plane-`,
   ),
   cluster('kube-proxy-config')(
@@ -74,12 +74,12 @@ export const damages: readonly Damage[] = [
     'static-pod kube-controller-manager',
     `sed -i '/--use-service-account-credentials/d' ${manifests}/kube-controller-manager.yaml`,
   ),
-  settings('certificate of the API server', 'rm -f /etc/kubernetes/pki/apiserver.crt'),
+  settings('certificate kube-apiserver', 'rm -f /etc/kubernetes/pki/apiserver.crt'),
   any('kube-images')('images Kubernetes', withoutImage('coredns')),
-  // containerd fetches it by itself as soon as a pod starts there.
+  // containerd pulls this image again as soon as a pod starts.
   any('kube-images')('images Kubernetes', withoutImage('pause')),
 
-  // Names and the way to others.
+  // Host names, proxy and trusted CAs.
   naming('hostname HOST', 'echo another >/proc/sys/kernel/hostname'),
   naming('hostname HOST', 'echo another >/etc/hostname'),
   naming(
@@ -87,18 +87,18 @@ export const damages: readonly Damage[] = [
     "sed -i '/^# BEGIN cluster (konverge)$/,/^# END cluster (konverge)$/d' /etc/hosts",
   ),
   naming('block /etc/hosts: cluster', "sed -i 's/^10\\.77\\.0\\.100/10.77.0.101/' /etc/hosts"),
-  naming('edit /etc/hosts: HOST is on no loopback address', 'echo "127.0.1.1 HOST" >>/etc/hosts'),
-  wayOut(
+  naming('edit /etc/hosts: HOST does not resolve to loopback', 'echo "127.0.1.1 HOST" >>/etc/hosts'),
+  proxyAndCa(
     'blockAbsent /root/.curlrc: no proxy',
     "printf '# BEGIN proxy (konverge)\\n# END proxy (konverge)\\n' >>/root/.curlrc",
   ),
-  wayOut('absent /etc/apt/apt.conf.d/80konverge-proxy', "echo '// by hand' >/etc/apt/apt.conf.d/80konverge-proxy"),
-  wayOut(
-    'command list of trusted authorities',
+  proxyAndCa('absent /etc/apt/apt.conf.d/80konverge-proxy', "echo '// by hand' >/etc/apt/apt.conf.d/80konverge-proxy"),
+  proxyAndCa(
+    'command system trust store',
     'touch -d "1 minute ago" /etc/ssl/certs/ca-certificates.crt && touch /usr/local/share/ca-certificates',
   ),
 
-  // The kernel, and what is mounted.
+  // Swap, kernel parameters and modules.
   any('swap')('swapOff swap', "echo '/swapfile none swap sw 0 0' >>/etc/fstab"),
   any('swap')(
     'swapOff swap',
@@ -115,7 +115,7 @@ export const damages: readonly Damage[] = [
   // Time.
   clock('timezone Asia/Shanghai', 'ln -sfn /usr/share/zoneinfo/Europe/Paris /etc/localtime'),
   clock('timezone Asia/Shanghai', 'echo Europe/Paris >/etc/timezone'),
-  clock(`file ${chronyConf}`, `${byHand}${chronyConf}`),
+  clock(`file ${chronyConf}`, `${appendComment}${chronyConf}`),
   clock(`file ${chronyConf}`, `chmod 0600 ${chronyConf}; chown _chrony ${chronyConf}`),
   clock('service chrony.service', 'systemctl stop chrony'),
   clock('service chrony.service', 'systemctl disable --quiet chrony'),
@@ -125,11 +125,11 @@ export const damages: readonly Damage[] = [
   ),
   clock(
     'unit chrony.service.d/konverge-container.conf',
-    `${byHand}${systemd}/chrony.service.d/konverge-container.conf`,
+    `${appendComment}${systemd}/chrony.service.d/konverge-container.conf`,
   ),
   clock('unit chrony.service.d/konverge-container.conf', 'systemctl mask --now --quiet chrony'),
 
-  // Small tools and what they read.
+  // CLI tools and CNI plugins.
   any('crictl')('file /etc/crictl.yaml', 'rm -f /etc/crictl.yaml'),
   any('crictl')('file /etc/crictl.yaml', 'touch /etc/crictl.yaml; chown 1000:1000 /etc/crictl.yaml'),
   any('crictl')('archive crictl', 'rm -f /usr/local/bin/crictl'),
@@ -141,17 +141,17 @@ export const damages: readonly Damage[] = [
 
   // Repositories and packages.
   packages('packageRepo kubernetes', 'rm -f /etc/apt/sources.list.d/kubernetes.sources'),
-  packages('packageRepo kubernetes', `${byHand}/etc/apt/sources.list.d/kubernetes.sources`),
+  packages('packageRepo kubernetes', `${appendComment}/etc/apt/sources.list.d/kubernetes.sources`),
   packages('packageRepo kubernetes', 'rm -f /etc/apt/keyrings/kubernetes.asc'),
   packages(kubePackages, 'apt-mark unhold kubelet'),
   packages(kubePackages, 'apt-mark unhold kubeadm kubectl'),
   packages('service kubelet.service', 'systemctl disable --quiet kubelet'),
-  any('kubeadm-join')('command kubelet of HOST registers its Node', 'systemctl stop kubelet'),
+  any('kubeadm-join')('command restart the kubelet to register Node HOST', 'systemctl stop kubelet'),
   packages(kubePackages, 'dpkg --remove --force-depends --force-hold kubectl'),
   any('package-repos')('pkg ca-certificates', 'dpkg --remove --force-depends ethtool'),
 
-  // The one address of the API server.
-  haproxy('file /etc/haproxy/haproxy.cfg', `${byHand}/etc/haproxy/haproxy.cfg; systemctl reload haproxy || :`),
+  // API server load balancer, kubeconfig and Calico manifest.
+  haproxy('file /etc/haproxy/haproxy.cfg', `${appendComment}/etc/haproxy/haproxy.cfg; systemctl reload haproxy || :`),
   haproxy('file /etc/haproxy/haproxy.cfg', "sed -i 's/^.*maxconn.*$//' /etc/haproxy/haproxy.cfg"),
   haproxy('service haproxy.service', 'systemctl stop haproxy'),
   haproxy('service haproxy.service', 'systemctl mask --quiet haproxy'),
@@ -165,14 +165,14 @@ export const damages: readonly Damage[] = [
     'rm -f /etc/kubernetes/konverge/calico-upstream.yaml',
   ),
 
-  // What runs containers.
-  buildkit('file /etc/buildkit/buildkitd.toml', `${byHand}/etc/buildkit/buildkitd.toml`),
-  buildkit('unit buildkit.service', `${byHand}${systemd}/buildkit.service`),
+  // Container runtime.
+  buildkit('file /etc/buildkit/buildkitd.toml', `${appendComment}/etc/buildkit/buildkitd.toml`),
+  buildkit('unit buildkit.service', `${appendComment}${systemd}/buildkit.service`),
   buildkit('unit buildkit.service', `rm -f ${systemd}/buildkit.service`),
   buildkit('service buildkit.service', 'systemctl kill -s KILL buildkit; systemctl stop buildkit'),
   any('runc')('download /usr/local/sbin/runc', 'echo >>/usr/local/sbin/runc'),
   containerd('file /etc/containerd/certs.d/mirror:5000/hosts.toml', 'rm -rf /etc/containerd/certs.d'),
-  containerd(`file ${containerdConf}`, `${byHand}${containerdConf}; systemctl restart containerd || :`),
+  containerd(`file ${containerdConf}`, `${appendComment}${containerdConf}; systemctl restart containerd || :`),
   containerd(`file ${containerdConf}`, `rm -f ${containerdConf}`),
   containerd('unit containerd.service', `rm -f ${systemd}/containerd.service; systemctl daemon-reload`),
   containerd('unit containerd.service', `ln -sfn /dev/null ${systemd}/containerd.service; systemctl daemon-reload`),

@@ -1,28 +1,28 @@
 import { describe, expect, it } from 'vitest';
-import { changed, lab, labInventory, on, site } from '../e2e/site.ts';
+import { changed, lab, labInventory, site, ssh } from '../e2e/site.ts';
 import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 
-/** The external topology, from bare hosts; afterwards the lab has its ordinary cluster again. */
+/** External etcd on the control-plane nodes. The last test restores the default cluster. */
 
-const outside = (): ReturnType<typeof site> => site(...labInventory('external-etcd'));
+const siteWithExternalEtcd = (): ReturnType<typeof site> => site(...labInventory('external-etcd'));
 
-/** `mn01 started false`: name, status, whether it only learns; sorted. */
+/** Returns each member's name, status and learner flag, such as `mn01 started false`, sorted. */
 function members(via: HostName): readonly string[] {
   const pki = '/etc/etcd/pki';
   const files = `--cacert=${pki}/ca.crt --cert=${pki}/member.crt --key=${pki}/member.key`;
-  return on(via, `etcdctl --endpoints=https://${hosts[via].address}:2379 ${files} member list`)
+  return ssh(via, `etcdctl --endpoints=https://${hosts[via].address}:2379 ${files} member list`)
     .split('\n')
     .map((line) => line.split(', '))
     .map(([, status, name, , , learner]) => `${name} ${status} ${learner}`)
     .toSorted();
 }
 
-const whole = groups.controlPlane.map((name) => `${name} started false`);
-const kubectl = (via: HostName, words: string): string =>
-  on(via, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+const healthyMembers = groups.controlPlane.map((name) => `${name} started false`);
+const kubectl = (via: HostName, args: string): string =>
+  ssh(via, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 
-/** Every host is a Node and Ready, etcd is a service and no pod, and there is nothing left to do. */
-function isWhole(via: HostName): void {
+/** Expects five Ready nodes, etcd running as a service instead of a pod, and no pending changes. */
+function expectHealthy(via: HostName): void {
   expect(
     kubectl(via, 'get nodes --no-headers')
       .split('\n')
@@ -30,44 +30,44 @@ function isWhole(via: HostName): void {
   ).toHaveLength(5);
   expect(kubectl(via, '-n kube-system get pods -o name')).not.toMatch(/^pod\/etcd-/m);
   for (const name of groups.controlPlane) {
-    expect(on(name, 'ls /etc/kubernetes/manifests')).not.toContain('etcd.yaml');
-    expect(on(name, 'systemctl is-active etcd')).toBe('active');
-    expect(on(name, 'systemctl show -p User --value etcd')).toBe('etcd');
+    expect(ssh(name, 'ls /etc/kubernetes/manifests')).not.toContain('etcd.yaml');
+    expect(ssh(name, 'systemctl is-active etcd')).toBe('active');
+    expect(ssh(name, 'systemctl show -p User --value etcd')).toBe('etcd');
   }
-  expect(members(via)).toEqual(whole);
-  const again = outside();
+  expect(members(via)).toEqual(healthyMembers);
+  const again = siteWithExternalEtcd();
   expect(again.failures).toEqual([]);
   expect(changed(again)).toEqual([]);
 }
 
-describe('etcd by itself on the control planes', () => {
-  it('bare hosts become a cluster over it', () => {
+describe('external etcd on the control-plane nodes', () => {
+  it('site builds the cluster on fresh hosts', () => {
     lab('reset', ...hostNames);
-    const run = outside();
+    const run = siteWithExternalEtcd();
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    isWhole('mn01');
+    expectHealthy('mn01');
   });
 
-  it('a host with a member and a control plane is wiped: site.ts makes it both again', () => {
+  it('site rejoins a wiped host to etcd and the control plane', () => {
     lab('reset', 'mn02');
-    const run = outside();
+    const run = siteWithExternalEtcd();
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    const begun = run.resources.filter(({ kind, status }) => kind === 'etcd-ca' && status === 'changed');
-    expect(begun).toEqual([]);
-    isWhole('mn02');
+    const newCas = run.resources.filter(({ kind, status }) => kind === 'etcd-ca' && status === 'changed');
+    expect(newCas).toEqual([]);
+    expectHealthy('mn02');
   });
 
-  it('so is the one that made the CA, began etcd and started the cluster', () => {
+  it('site rejoins the wiped host that created the CA and bootstrapped the cluster', () => {
     lab('reset', 'mn01');
-    const run = outside();
+    const run = siteWithExternalEtcd();
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    isWhole('mn01');
+    expectHealthy('mn01');
   });
 
-  it('the ordinary cluster takes its place: the lab is as before', () => {
+  it('cleanup: restores the default cluster', () => {
     lab('reset', ...hostNames);
     const run = site();
     expect(run.failures).toEqual([]);

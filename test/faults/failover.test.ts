@@ -1,26 +1,26 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { changed, lab, on, site } from '../e2e/site.ts';
+import { changed, lab, site, ssh } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { groups, type HostName, network } from '../lab/layout.ts';
 
-const holder = (): HostName | undefined =>
-  groups.controlPlane.find((name) => on(name, 'ip -o addr').includes(` ${network.vip}/`));
+const findVipHolder = (): HostName | undefined =>
+  groups.controlPlane.find((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
 
-const answers = (): boolean =>
+const isApiReady = (): boolean =>
   spawnSync('ssh', [...sshArguments('wn01'), `curl -sk --max-time 1 https://${network.vip}:8443/readyz`], {
     encoding: 'utf8',
   }).stdout === 'ok';
 
-describe('the host that holds the VIP', () => {
-  it('is stopped: the API answers through the VIP again within 10 s', async () => {
-    const first = holder();
+describe('VIP failover', () => {
+  it('the API is reachable within 10 s after the VIP holder is stopped', async () => {
+    const first = findVipHolder();
     expect(first).toBeDefined();
     if (first === undefined) return;
     lab('stop', first);
     const stopped = performance.now();
-    while (!answers()) {
+    while (!isApiReady()) {
       expect(performance.now() - stopped).toBeLessThan(10_000);
       await sleep(250);
     }
@@ -30,7 +30,7 @@ describe('the host that holds the VIP', () => {
     lab('start', first);
   });
 
-  it('is started again: site.ts reports 0 changed', () => {
+  it('site reports no changes after the host restarts', () => {
     const run = site();
     expect(run.failures).toEqual([]);
     expect(changed(run)).toEqual([]);
@@ -38,15 +38,15 @@ describe('the host that holds the VIP', () => {
   });
 });
 
-describe('the control plane that made the cluster', () => {
-  it('is wiped and replaced by a bare host of the same name: site.ts makes it a member again', () => {
+describe('the node that initialized the cluster', () => {
+  it('rejoins after it is replaced by a fresh host with the same name', () => {
     lab('reset', 'mn01');
     const run = site();
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
-    const made = run.resources.filter(({ role, status }) => role === 'kubeadm-init' && status === 'changed');
-    expect(made).toEqual([]);
-    const nodes = on('mn02', 'kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers').split('\n');
+    const initChanges = run.resources.filter(({ role, status }) => role === 'kubeadm-init' && status === 'changed');
+    expect(initChanges).toEqual([]);
+    const nodes = ssh('mn02', 'kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers').split('\n');
     expect(nodes.filter((node) => / Ready /.test(node))).toHaveLength(5);
     expect(changed(site())).toEqual([]);
   });

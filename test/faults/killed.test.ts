@@ -1,45 +1,47 @@
 import { describe, expect, it } from 'vitest';
-import { killedIn } from '../e2e/killed.ts';
-import { changed, lab, on, playNames, site } from '../e2e/site.ts';
+import { changed, lab, playNames, site, ssh } from '../e2e/site.ts';
 import { hostNames } from '../lab/layout.ts';
 import { compareSnapshots, type Snapshot, takeSnapshot } from '../lab/snapshot.ts';
+import { killSiteInPlay } from './kill-playbook.ts';
 
-/** What is the same after every complete installation: not times, not what a cluster makes anew each time. */
-const settled = (snapshot: Snapshot): Snapshot =>
+/** Keeps the facts that are identical after every installation: no timestamps or generated files. */
+const stableFacts = (snapshot: Snapshot): Snapshot =>
   Object.fromEntries(
     Object.entries(snapshot)
-      .filter(([key]) => /^(file|package|host) /.test(key) && !madeAnew.test(key))
+      .filter(([key]) => /^(file|package|host) /.test(key) && !regenerated.test(key))
       .map(([key, fact]) => [key, Object.fromEntries(Object.entries(fact).filter(([label]) => label !== 'mtime'))]),
   );
-const madeAnew =
+const regenerated =
   /\/etc\/(kubernetes|ssl|machine-id|ssh)|\/root\/\.kube|\.pem$|~$|\/konverge\/(units|archives)|ld\.so\.cache|\/etc\/(shadow|passwd|group|gshadow|sub.id)-?$|\/etc\/cni/;
 
-/** They change nothing of a cluster that has just been made. */
-const withoutMiddle = ['Every host is fit for it', 'Control planes are set as today', 'It is what it should be'];
+/** These plays change nothing on a new cluster. */
+const playsWithoutChanges = ['Run preflight checks', 'Update control-plane configuration', 'Verify the cluster'];
 
-describe('SIGKILL in the middle of each play, once, and run again', () => {
-  it('ends in the state of a run that was left alone, with nothing half-written', async () => {
+describe('site is killed once in each play and rerun', () => {
+  it('ends in the same state as an uninterrupted run, with no partial files', async () => {
     expect(site()).toMatchObject({ code: 0, failures: [] });
-    const whole = await Promise.all(hostNames.map((name) => takeSnapshot(name)));
+    const uninterrupted = await Promise.all(hostNames.map((name) => takeSnapshot(name)));
     lab('reset', ...hostNames);
     const killed: string[] = [];
     for (const play of playNames()) {
-      const { inMiddle, failures } = await killedIn(play);
+      const { killedMidPlay: inMiddle, failures } = await killSiteInPlay(play);
       expect({ play, failures }).toEqual({ play, failures: [] });
       if (inMiddle) killed.push(play);
     }
     process.stdout.write(`killed in: ${killed.join(' · ')}\n`);
-    expect(killed).toEqual(playNames().filter((play) => !withoutMiddle.includes(play)));
+    expect(killed).toEqual(playNames().filter((play) => !playsWithoutChanges.includes(play)));
     const last = site();
     expect(last.failures).toEqual([]);
     expect(last.code).toBe(0);
     expect(changed(site())).toEqual([]);
     const again = await Promise.all(hostNames.map((name) => takeSnapshot(name)));
     const differences = hostNames.flatMap((name, i) =>
-      compareSnapshots(settled(whole[i] ?? {}), settled(again[i] ?? {})).map((line) => `${name} ${line}`),
+      compareSnapshots(stableFacts(uninterrupted[i] ?? {}), stableFacts(again[i] ?? {})).map(
+        (line) => `${name} ${line}`,
+      ),
     );
     expect(differences).toEqual([]);
-    const leftovers = hostNames.map((name) => on(name, "find /etc /usr/local /opt -name '.*.konverge.*'"));
+    const leftovers = hostNames.map((name) => ssh(name, "find /etc /usr/local /opt -name '.*.konverge.*'"));
     expect(leftovers).toEqual(hostNames.map(() => ''));
   });
 });

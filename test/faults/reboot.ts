@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lab, on } from '../e2e/site.ts';
+import { lab, ssh } from '../e2e/site.ts';
 import { vm } from '../lab/layout.ts';
 
-/** Afterwards the virtual machine has booted anew. */
+/** Reboots the VM and waits until it is up again. */
 export async function reboot(): Promise<void> {
-  const bootId = (): string => on(vm.name, 'cat /proc/sys/kernel/random/boot_id');
+  const bootId = (): string => ssh(vm.name, 'cat /proc/sys/kernel/random/boot_id');
   const before = bootId();
-  on(vm.name, 'systemctl --no-block reboot');
+  ssh(vm.name, 'systemctl --no-block reboot');
   for (;;) {
     lab('vm', 'up');
     if (bootId() !== before) return;

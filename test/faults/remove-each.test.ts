@@ -1,55 +1,53 @@
 import { expect, it } from 'vitest';
-import { kubectl, members, nodes, remove, until } from '../e2e/leaving.ts';
-import { changed, lab, on, site } from '../e2e/site.ts';
+import { kubectl, listEtcdMembers, listNodes, remove, waitUntil } from '../e2e/leaving.ts';
+import { changed, lab, site, ssh } from '../e2e/site.ts';
 import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 
-/** Each control plane leaves, running and switched off, and comes back under its name: three times over. */
+/** Removes and rejoins each control-plane node, both running and powered off, in three rounds. */
 
-const well = { code: 0, failures: [] };
-const each = [1, 2, 3].flatMap((round) =>
-  groups.controlPlane.flatMap((name) =>
-    (['running', 'switched off'] as const).map((state) => ({ round, name, state })),
-  ),
+const succeeded = { code: 0, failures: [] };
+const cases = [1, 2, 3].flatMap((round) =>
+  groups.controlPlane.flatMap((name) => (['running', 'powered off'] as const).map((state) => ({ round, name, state }))),
 );
 
-/** What still leads to it on the other hosts, and in what new nodes read first. */
-function traces(name: HostName, via: HostName): readonly string[] {
+/** Returns references to the node's address on the other hosts and in the cluster-info ConfigMap. */
+function findReferences(name: HostName, via: HostName): readonly string[] {
   const { address } = hosts[name];
-  const found = hostNames
+  const matches = hostNames
     .filter((other) => other !== name)
     .map((other) =>
-      on(
+      ssh(
         other,
         `grep -Fw ${address} /etc/hosts /etc/haproxy/haproxy.cfg /etc/keepalived/keepalived.conf 2>/dev/null || :`,
       ),
     );
   const info = kubectl('-n kube-public get configmap cluster-info -o yaml', via);
-  return [...found, info.includes(address) ? info : ''].filter((trace) => trace !== '');
+  return [...matches, info.includes(address) ? info : ''].filter((trace) => trace !== '');
 }
 
-it.each(each)('round $round: $name, $state, leaves without a trace and comes back', async ({ name, state }) => {
+it.each(cases)('round $round: $name ($state) is removed completely and rejoins', async ({ name, state }) => {
   const others = groups.controlPlane.filter((other) => other !== name);
   const [via = name] = others;
-  if (state === 'switched off') {
+  if (state === 'powered off') {
     lab('stop', name);
-    await until(
+    await waitUntil(
       'its Node is not Ready',
       120,
       () => !new RegExp(`^${name} +Ready`, 'm').test(kubectl('get nodes', via)),
     );
   }
-  expect(remove([name])).toMatchObject(well);
-  expect(members(via)).toEqual(others);
-  expect(nodes(via)).toEqual(hostNames.filter((other) => other !== name));
-  expect(traces(name, via)).toEqual([]);
-  // A machine that died is replaced by a new one.
-  if (state === 'switched off') lab('reset', name);
-  expect(site()).toMatchObject(well);
-  expect(members(via)).toEqual(groups.controlPlane);
-  expect(nodes(via)).toEqual(hostNames);
+  expect(remove([name])).toMatchObject(succeeded);
+  expect(listEtcdMembers(via)).toEqual(others);
+  expect(listNodes(via)).toEqual(hostNames.filter((other) => other !== name));
+  expect(findReferences(name, via)).toEqual([]);
+  // Replace the failed machine with a fresh one.
+  if (state === 'powered off') lab('reset', name);
+  expect(site()).toMatchObject(succeeded);
+  expect(listEtcdMembers(via)).toEqual(groups.controlPlane);
+  expect(listNodes(via)).toEqual(hostNames);
 });
 
-it('site.ts has nothing to do', async () => {
-  await until('nothing to do', 300, () => changed(site()).length === 0);
+it('site reports no changes afterwards', async () => {
+  await waitUntil('nothing to do', 300, () => changed(site()).length === 0);
   expect(changed(site())).toEqual([]);
 });

@@ -1,30 +1,44 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asked, beginAsking } from '../e2e/bystanders.ts';
-import { kubectl, members, nodes, remove, removeKilled, until, whileLeaving } from '../e2e/leaving.ts';
-import { changed, lab, labInventory, on, site } from '../e2e/site.ts';
-import { statusNow } from '../e2e/status.ts';
+import { kubectl, listEtcdMembers, listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';
+import { changed, lab, labInventory, site, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
 import { type HostName, hostNames, hosts, network, pauseImage } from '../lab/layout.ts';
+import { killAfter } from './kill-playbook.ts';
+import { startApiPoller, stopApiPoller } from './observers.ts';
 
-const without = (name: HostName): readonly string[] => hostNames.filter((each) => each !== name);
-const well = { code: 0, failures: [] };
-const holders = (): readonly string[] =>
-  hostNames.filter((name) => on(name, 'ip -o addr').includes(` ${network.vip}/`));
+const without = (name: HostName): readonly string[] => hostNames.filter((host) => host !== name);
+const succeeded = { code: 0, failures: [] };
+const vipHolders = (): readonly string[] =>
+  hostNames.filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
 
-/** Pods that were spread over other hosts may be missed for a while; then there is nothing to do. */
-const settles = (names: readonly HostName[]): Promise<void> =>
-  until('site.ts has nothing to do', 300, () => {
+/** Waits until site succeeds without changes. Evicted pods may need some time to become ready. */
+const waitUntilConverged = (names: readonly HostName[]): Promise<void> =>
+  waitUntil('site.ts has nothing to do', 300, () => {
     const run = names.length === 0 ? site() : whileLeaving(names, 'site');
     return run.code === 0 && changed(run).length === 0;
   });
 
-describe('a worker with a workload behind a budget', () => {
+/** Runs remove.ts several times, killing it after a random delay each time. */
+async function removeAndKill(names: readonly HostName[], times: number): Promise<void> {
+  process.env['LAB_LEAVING'] = names.join(',');
+  const delays: string[] = [];
+  for (let round = 0; round < times; round++) {
+    const seconds = 5 + Math.round(Math.random() * 25);
+    const args = [...labInventory('leaving'), '--yes', names.join(',')];
+    const wasKilled = await killAfter(seconds, 'playbooks/remove.ts', ...args);
+    delays.push(wasKilled ? `${seconds}` : `not within ${seconds}`);
+  }
+  process.stdout.write(`removal of ${names.join(',')} killed after ${delays.join(', ')} s\n`);
+}
+
+describe('removing a worker that has a pod disruption budget', () => {
   const shop = `create deployment shop --image=${pauseImage} --replicas=2`;
   beforeAll(async () => {
     kubectl(shop);
     kubectl('create poddisruptionbudget shop --selector=app=shop --min-available=2');
-    await until(
-      'the shop is open',
+    await waitUntil(
+      'both replicas are ready',
       120,
       () => kubectl('get deployment shop -o jsonpath={.status.readyReplicas}') === '2',
     );
@@ -36,18 +50,20 @@ describe('a worker with a workload behind a budget', () => {
   const cordoned = (): string =>
     kubectl('get node wn02 -o jsonpath={.spec.unschedulable}{.metadata.annotations.konverge/cordoned}');
 
-  it('stays, takes pods again, and pod and budget are named, when the budget never allows it', () => {
+  it('a blocked drain names the pod and the budget, and uncordons the node', () => {
     const run = remove(['wn02'], '--wait', '15');
     expect(run.code).toBe(2);
-    expect(run.failures[0]?.error.message).toMatch(/default\/shop-\S+ \(held by PodDisruptionBudget default\/shop\)/);
+    expect(run.failures[0]?.error.message).toMatch(
+      /default\/shop-\S+ \(blocked by PodDisruptionBudget default\/shop\)/,
+    );
     expect(cordoned()).toBe('');
   });
 
-  it('is not touched while it has a pod that nothing would make anew', () => {
+  it('a pod without a controller prevents the removal', () => {
     const spec = JSON.stringify({ spec: { nodeName: 'wn02' } });
     kubectl(`run alone --image=${pauseImage} --restart=Never --overrides='${spec}'`);
-    for (const words of [['--check'], []]) {
-      const run = remove(['wn02'], ...words);
+    for (const args of [['--check'], []]) {
+      const run = remove(['wn02'], ...args);
       expect(run.code).toBe(2);
       expect(run.failures[0]?.error.message).toContain('default/alone');
     }
@@ -55,81 +71,81 @@ describe('a worker with a workload behind a budget', () => {
     kubectl('delete pod alone --now');
   });
 
-  it('leaves once the budget allows it, exactly as --check had said, and joins again', async () => {
+  it('removal matches --check once the budget allows it, and the node can rejoin', async () => {
     kubectl('delete poddisruptionbudget shop');
     kubectl('create poddisruptionbudget shop --selector=app=shop --min-available=1');
-    await until(
-      'the budget allows one',
+    await waitUntil(
+      'the budget allows one disruption',
       60,
       () => kubectl('get poddisruptionbudget shop -o jsonpath={.status.disruptionsAllowed}') === '1',
     );
     const predicted = remove(['wn02'], '--check');
-    expect(predicted).toMatchObject(well);
-    expect(nodes()).toEqual(hostNames);
+    expect(predicted).toMatchObject(succeeded);
+    expect(listNodes()).toEqual(hostNames);
     const run = remove(['wn02']);
-    expect(run).toMatchObject(well);
+    expect(run).toMatchObject(succeeded);
     expect(changed(run)).toEqual(changed(predicted));
-    expect(nodes()).toEqual(without('wn02'));
+    expect(listNodes()).toEqual(without('wn02'));
     expect(changed(remove(['wn02']))).toEqual([]);
-    await settles(['wn02']);
-    expect(site()).toMatchObject(well);
-    expect(nodes()).toEqual(hostNames);
-    await settles([]);
+    await waitUntilConverged(['wn02']);
+    expect(site()).toMatchObject(succeeded);
+    expect(listNodes()).toEqual(hostNames);
+    await waitUntilConverged([]);
   });
 });
 
 describe.each<[string, HostName, HostName, number]>([
-  ['a control plane, though the run is killed five times', 'mn03', 'mn02', 5],
-  ['the one that made the cluster', 'mn01', 'mn02', 0],
+  ['a control-plane node whose removal is killed five times', 'mn03', 'mn02', 5],
+  ['the node that initialized the cluster', 'mn01', 'mn02', 0],
 ])('%s', (_what, name, via, kills) => {
-  it('leaves, and joins again', async () => {
-    if (kills > 0) await removeKilled([name], kills);
-    expect(remove([name])).toMatchObject(well);
-    expect(nodes(via)).toEqual(without(name));
-    expect(members(via)).toEqual(['mn01', 'mn02', 'mn03'].filter((each) => each !== name));
-    expect(holders()).toHaveLength(1);
-    await settles([name]);
-    expect(site()).toMatchObject(well);
-    expect(members(via)).toEqual(['mn01', 'mn02', 'mn03']);
-    await settles([]);
+  it('is removed and rejoins', async () => {
+    if (kills > 0) await removeAndKill([name], kills);
+    expect(remove([name])).toMatchObject(succeeded);
+    expect(listNodes(via)).toEqual(without(name));
+    expect(listEtcdMembers(via)).toEqual(['mn01', 'mn02', 'mn03'].filter((host) => host !== name));
+    expect(vipHolders()).toHaveLength(1);
+    await waitUntilConverged([name]);
+    expect(site()).toMatchObject(succeeded);
+    expect(listEtcdMembers(via)).toEqual(['mn01', 'mn02', 'mn03']);
+    await waitUntilConverged([]);
   });
 });
 
-describe('a control plane that is off', () => {
-  it('is removed without being asked, the one that made the cluster too; on again it is named, harms nobody, and is cleared', async () => {
-    const left = ['mn02', 'mn03'];
+describe('a powered-off control-plane node', () => {
+  it('is removed while unreachable; after a restart, status reports it and remove cleans it up', async () => {
+    const remaining = ['mn02', 'mn03'];
     lab('stop', 'mn01');
-    await until('its Node is not Ready', 120, () => !/^mn01 +Ready/m.test(kubectl('get nodes')));
+    await waitUntil('its Node is not Ready', 120, () => !/^mn01 +Ready/m.test(kubectl('get nodes')));
     const run = remove(['mn01']);
-    expect(run).toMatchObject(well);
-    expect(run.stdout).toContain('keep it off');
-    expect([nodes(), members()]).toEqual([without('mn01'), left]);
+    expect(run).toMatchObject(succeeded);
+    expect(run.stdout).toContain('keep it powered off');
+    expect([listNodes(), listEtcdMembers()]).toEqual([without('mn01'), remaining]);
     expect(kubectl('-n kube-public get configmap cluster-info -o yaml')).not.toContain(hosts.mn01.address);
-    await settles(['mn01']);
+    await waitUntilConverged(['mn01']);
     lab('start', 'mn01');
-    await until('status.ts names it', 180, () =>
-      statusNow(...labInventory('leaving')).findings.some((finding) => finding.includes('Node mn01 is')),
+    await waitUntil('status reports the Node', 180, () =>
+      runStatus(...labInventory('leaving')).findings.some((finding) => finding.includes('Node mn01 is')),
     );
-    // It claims the VIP too, and its haproxy still leads to API servers that live.
-    beginAsking();
+    // The removed node also claims the VIP, but its haproxy still forwards to running API servers.
+    startApiPoller();
     await sleep(10_000);
-    expect(asked().failed).toEqual([]);
-    expect(remove(['mn01'])).toMatchObject(well);
-    expect([nodes(), members(), holders().length]).toEqual([without('mn01'), left, 1]);
-    expect(site()).toMatchObject(well);
-    expect(members()).toEqual(['mn01', 'mn02', 'mn03']);
-    await settles([]);
+    expect(stopApiPoller().failed).toEqual([]);
+    expect(remove(['mn01'])).toMatchObject(succeeded);
+    expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn01'), remaining, 1]);
+    expect(site()).toMatchObject(succeeded);
+    expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+    await waitUntilConverged([]);
   });
 
-  it('forbids that a healthy one leaves: etcd would lose its quorum', async () => {
+  it('prevents removing a healthy node, because etcd would lose quorum', async () => {
     lab('stop', 'mn03');
-    await until('its Node is not Ready', 120, () => !/^mn03 +Ready/m.test(kubectl('get nodes')));
+    await waitUntil('its Node is not Ready', 120, () => !/^mn03 +Ready/m.test(kubectl('get nodes')));
     const run = remove(['mn01']);
     expect(run.code).not.toBe(0);
     expect(run.failures.map(({ error }) => error.message).join()).toContain('etcd would lose its quorum without mn01');
-    expect(members()).toEqual(['mn01', 'mn02', 'mn03']);
+    expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
     lab('start', 'mn03');
-    await until('site.ts is well', 300, () => site().code === 0);
-    await settles([]);
+    await waitUntil('site succeeds', 300, () => site().code === 0);
+    await waitUntilConverged([]);
   });
 });

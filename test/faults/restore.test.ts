@@ -1,96 +1,96 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { destroyed } from '../e2e/destroyed.ts';
-import { killedAtEachStep } from '../e2e/killed.ts';
-import { members, nodes, remove, whileLeaving } from '../e2e/leaving.ts';
-import { beginScheduler, endScheduler, podWithPort, schedulerRuns } from '../e2e/other-scheduler.ts';
-import { changed, inventoryFile, lab, on, playbook, site } from '../e2e/site.ts';
-import { statusNow } from '../e2e/status.ts';
+import { listEtcdMembers, listNodes, remove, whileLeaving } from '../e2e/leaving.ts';
+import { changed, inventoryFile, lab, playbook, site, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
 import { groups, type HostName, pauseImage } from '../lab/layout.ts';
+import { destroyEtcdData } from './destroy-etcd.ts';
+import { killAtEachChange } from './kill-playbook.ts';
+import { isSchedulerRunning, podWithPort, startScheduler, stopScheduler } from './second-scheduler.ts';
 
-/** The data of all three members are gone. A backup brings the cluster back, also when its restore is killed on the way. */
+/** Restores a backup after all three etcd members lose their data, even if the restore is killed repeatedly. */
 
-const k = (words: string, via: HostName = 'mn01'): string =>
-  on(via, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
-const begin = (pod: string): string => on('mn01', `kubectl create -f - <<'END'\n${podWithPort(pod)}\nEND`);
-const ready = (pod: string): string => k(`wait --for=condition=Ready pod/${pod} --timeout=60s`);
+const kubectl = (restoreArgs: string, via: HostName = 'mn01'): string =>
+  ssh(via, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${restoreArgs}`);
+const createPod = (pod: string): string => ssh('mn01', `kubectl create -f - <<'END'\n${podWithPort(pod)}\nEND`);
+const waitForPod = (pod: string): string => kubectl(`wait --for=condition=Ready pod/${pod} --timeout=60s`);
 let file = '';
-beforeAll(beginScheduler);
+beforeAll(startScheduler);
 afterAll(() => {
-  endScheduler();
+  stopScheduler();
   rmSync(file, { force: true });
 });
 
-it('a backup is taken, and then the data of every member are destroyed', async () => {
-  k('delete configmap before after --ignore-not-found');
-  k('create configmap before --from-literal=x=y');
+it('setup: takes a backup and destroys the data of every member', async () => {
+  kubectl('delete configmap before after --ignore-not-found');
+  kubectl('create configmap before --from-literal=x=y');
   expect(playbook('playbooks/backup.ts').code).toBe(0);
-  file = statusNow().status.backup?.file ?? '';
-  k('create configmap after --from-literal=x=y');
-  begin('with-port');
-  expect(ready('with-port')).toContain('condition met');
-  await destroyed(groups.controlPlane);
-  expect(statusNow().status.exitCode).not.toBe(0);
+  file = runStatus().status.backup?.file ?? '';
+  kubectl('create configmap after --from-literal=x=y');
+  createPod('with-port');
+  expect(waitForPod('with-port')).toContain('condition met');
+  await destroyEtcdData(groups.controlPlane);
+  expect(runStatus().status.exitCode).not.toBe(0);
 });
 
-it('the restore is killed while nothing serves the API, and then after each kind of change it makes', async () => {
-  const words = ['--from', file, '--yes', 'lab'];
-  const args = ['--import', 'tsx', 'playbooks/restore.ts', '--inventory', inventoryFile, '--json', ...words];
+it('restore finishes after being killed while the API is down, and after each kind of change', async () => {
+  const restoreArgs = ['--from', file, '--yes', 'lab'];
+  const args = ['--import', 'tsx', 'playbooks/restore.ts', '--inventory', inventoryFile, '--json', ...restoreArgs];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = new Promise((done) => child.on('close', done));
+  const ended = new Promise((resolve) => child.on('close', resolve));
   child.stdout.on('data', (text: Buffer) => {
-    if (text.includes('"play":"etcd has the data of the backup"')) child.kill('SIGKILL');
+    if (text.includes('"play":"Restore etcd from the snapshot"')) child.kill('SIGKILL');
   });
   await ended;
   expect(child.signalCode).toBe('SIGKILL');
-  expect(statusNow().status.unfinished.map(({ work }) => work)).toContain('restore');
+  expect(runStatus().status.unfinished.map(({ work }) => work)).toContain('restore');
 
-  const steps = await killedAtEachStep({ anyHost: true }, 'playbooks/restore.ts', ...words);
+  const steps = await killAtEachChange({ anyHost: true }, 'playbooks/restore.ts', ...restoreArgs);
   process.stdout.write(`killed ${steps.length} times:\n${steps.join('\n')}\n`);
   expect(steps).not.toEqual([]);
 });
 
-it('what was there before is there, what came after is not, and controllers see the truth', () => {
-  expect(k('get configmap before -o name')).toBe('configmap/before');
-  expect(k('get configmap after --ignore-not-found -o name')).toBe('');
-  // Somebody makes the pods of a new Deployment, and somebody runs them.
-  k(`create deployment witness --image=${pauseImage}`);
-  expect(k('rollout status deployment witness --timeout=120s')).toContain('successfully rolled out');
-  // No revision comes twice: whoever has watched since before the restore sees that he must ask anew.
-  expect(Number(k('get deployment witness -o jsonpath={.metadata.resourceVersion}'))).toBeGreaterThan(1e9);
-  k('delete deployment witness');
-  k('delete configmap before');
+it('only objects from before the backup exist, and controllers work', () => {
+  expect(kubectl('get configmap before -o name')).toBe('configmap/before');
+  expect(kubectl('get configmap after --ignore-not-found -o name')).toBe('');
+  // The controller manager, the scheduler and the kubelets must all work.
+  kubectl(`create deployment smoke-test --image=${pauseImage}`);
+  expect(kubectl('rollout status deployment smoke-test --timeout=120s')).toContain('successfully rolled out');
+  // The restore bumps the revision, which forces existing watchers to relist.
+  expect(Number(kubectl('get deployment smoke-test -o jsonpath={.metadata.resourceVersion}'))).toBeGreaterThan(1e9);
+  kubectl('delete deployment smoke-test');
+  kubectl('delete configmap before');
 });
 
-it('somebody else’s scheduler, which runs since before, sees that a pod is gone, and gives its port to the next one', () => {
-  begin('next-with-port');
-  expect(ready('next-with-port')).toContain('condition met');
-  expect(schedulerRuns()).toBe(true);
-  k('delete pod next-with-port --now');
+it('a scheduler that was not restarted notices the missing pod and reuses its host port', () => {
+  createPod('next-with-port');
+  expect(waitForPod('next-with-port')).toContain('condition met');
+  expect(isSchedulerRunning()).toBe(true);
+  kubectl('delete pod next-with-port --now');
 });
 
-it('site.ts has nothing to do', () => {
+it('site reports no changes afterwards', () => {
   const run = site();
   expect(run.failures).toEqual([]);
   expect(changed(run)).toEqual([]);
-  expect(statusNow().status.unfinished).toEqual([]);
-  for (const name of groups.controlPlane) on(name, 'rm -rf /var/lib/etcd/member.before-*');
+  expect(runStatus().status.unfinished).toEqual([]);
+  for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
 });
 
-it('one control plane is gone for good: marked as leaving, it is done without', async () => {
-  const well = { code: 0, failures: [] };
+it('restore works without a lost control-plane node that is marked as leaving', async () => {
+  const succeeded = { code: 0, failures: [] };
   lab('stop', 'mn03');
-  await destroyed(['mn01', 'mn02']);
-  expect(whileLeaving(['mn03'], 'restore', '--from', file, '--yes', 'lab')).toMatchObject(well);
-  expect(members()).toEqual(['mn01', 'mn02']);
-  expect(k('get configmap before -o name')).toBe('configmap/before');
-  expect(remove(['mn03'])).toMatchObject(well);
-  expect(nodes()).toEqual(['mn01', 'mn02', 'wn01', 'wn02']);
+  await destroyEtcdData(['mn01', 'mn02']);
+  expect(whileLeaving(['mn03'], 'restore', '--from', file, '--yes', 'lab')).toMatchObject(succeeded);
+  expect(listEtcdMembers()).toEqual(['mn01', 'mn02']);
+  expect(kubectl('get configmap before -o name')).toBe('configmap/before');
+  expect(remove(['mn03'])).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(['mn01', 'mn02', 'wn01', 'wn02']);
 
   lab('reset', 'mn03');
-  expect(site()).toMatchObject(well);
-  expect(members()).toEqual(['mn01', 'mn02', 'mn03']);
-  k('delete configmap before');
-  for (const name of groups.controlPlane) on(name, 'rm -rf /var/lib/etcd/member.before-*');
+  expect(site()).toMatchObject(succeeded);
+  expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+  kubectl('delete configmap before');
+  for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
 });

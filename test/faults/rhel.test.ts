@@ -3,18 +3,18 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { listHostPorts } from '../../cluster/role-vars/ports.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
-import { changed, inventoryFile, lab, on, type SiteRun, site, told } from '../e2e/site.ts';
+import { changed, inventoryFile, lab, predictedChanges, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { hostNames, hosts } from '../lab/layout.ts';
-import { movedBetween, snapshots } from '../lab/snapshot.ts';
-import { untruths } from './rounds.ts';
-import { letInFrom, letInStranger, listened } from './scan.ts';
+import { compareAllHosts, snapshotAllHosts } from '../lab/snapshot.ts';
+import { mispredictions } from './rounds.ts';
+import { listeningPorts, scanFromHost, scanFromOutside } from './scan.ts';
 
-/** Five hosts with dnf, whose firewalld runs from the beginning: made, tried port by port, damaged and mended. */
+/** Five el9 hosts with firewalld enabled: installation, port scans and drift repair. */
 
-const walled = (...words: readonly string[]): SiteRun => site('-e', 'firewall=rules', ...words);
-const kubectl = (words: string): string => on('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
-/** What is only there once a cluster is: `--check` on bare hosts names it in a note instead. */
+const siteWithFirewall = (...args: readonly string[]): SiteRun => site('-e', 'firewall=rules', ...args);
+const kubectl = (args: string): string => ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
+/** Omits resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
 const listed = (run: SiteRun): readonly string[] => changed(run).filter((line) => !/ (output|join data) /.test(line));
 
 beforeAll(() => {
@@ -24,62 +24,69 @@ beforeAll(() => {
 afterAll(() => void vi.unstubAllEnvs());
 
 describe('five hosts with dnf and firewalld', () => {
-  it('become a cluster, by the changes that --check had listed', () => {
-    const predicted = walled('--check');
+  it('site builds the cluster with the changes that --check listed', () => {
+    const predicted = siteWithFirewall('--check');
     expect(predicted.failures).toEqual([]);
-    const run = walled();
+    const run = siteWithFirewall();
     expect(run.failures).toEqual([]);
     expect(listed(run)).toEqual(listed(predicted));
     expect(kubectl('get nodes --no-headers').match(/ Ready /g)).toHaveLength(5);
   });
 
-  it('have nothing left to do, and nothing moves', async () => {
-    const before = await snapshots();
-    expect(changed(walled())).toEqual([]);
-    expect(movedBetween(before, await snapshots())).toEqual([]);
+  it('a second run leaves the hosts unchanged', async () => {
+    const before = await snapshotAllHosts();
+    expect(changed(siteWithFirewall())).toEqual([]);
+    expect(compareAllHosts(before, await snapshotAllHosts())).toEqual([]);
   });
 });
 
-describe('their firewalls', () => {
+describe('firewall rules', () => {
   const published = 30_080;
-  /** Somebody listens there on every host, and nobody has opened it. */
-  const unasked = 9100;
+  /** Every host listens on this port, but the firewall does not open it. */
+  const closedPort = 9100;
   let ports: readonly number[];
 
   beforeAll(() => {
     kubectl(`-n kube-system create service nodeport published --tcp=8080 --node-port=${published}`);
     kubectl('-n kube-system set selector service published k8s-app=kube-dns');
-    for (const name of hostNames) on(name, `systemd-run --quiet --unit=unasked python3 -m http.server ${unasked}`);
-    ports = [...new Set([...listened(), published])].toSorted((one, other) => one - other);
+    for (const name of hostNames)
+      ssh(name, `systemd-run --quiet --unit=closed-port python3 -m http.server ${closedPort}`);
+    ports = [...new Set([...listeningPorts(), published])].toSorted((a, b) => a - b);
     process.stdout.write(`tried: ${ports.join(' ')}\n`);
   });
 
-  it('let in from anywhere only what is meant for everyone', () => {
-    const seen = letInStranger(ports);
-    process.stdout.write(`a stranger: ${JSON.stringify(seen)}\n`);
+  it('allow only the public ports from outside', () => {
+    const reachable = scanFromOutside(ports);
+    process.stdout.write(`outside: ${JSON.stringify(reachable)}\n`);
     const [controlPlane, worker] = ['22 6443 8443 10256 30080', '22 10256 30080'];
-    expect(ports).toContain(unasked);
-    expect(seen).toEqual({ mn01: controlPlane, mn02: controlPlane, mn03: controlPlane, wn01: worker, wn02: worker });
+    expect(ports).toContain(closedPort);
+    expect(reachable).toEqual({
+      mn01: controlPlane,
+      mn02: controlPlane,
+      mn03: controlPlane,
+      wn01: worker,
+      wn02: worker,
+    });
   });
 
-  it('let in from a host of the cluster what it is asked for, and no more', async () => {
-    const seen = letInFrom('wn02', ports);
-    process.stdout.write(`wn02: ${JSON.stringify(seen)}\n`);
+  it('allow exactly the required ports from a cluster host', async () => {
+    const reachable = scanFromHost('wn02', ports);
+    process.stdout.write(`wn02: ${JSON.stringify(reachable)}\n`);
     const loaded = await loadInventory(inventory, { file: resolve(inventoryFile) });
     const others = loaded.hosts.filter(({ name }) => name !== 'wn02');
     const expected = others.map((host) => {
       const open = listHostPorts(host).filter(({ askedBy }) => askedBy !== 'itself');
       return [
         host.name,
-        ports.filter((port) => port === 22 || open.some((each) => includesTcpPort(each, port))).join(' '),
+        ports.filter((port) => port === 22 || open.some((entry) => includesTcpPort(entry, port))).join(' '),
       ];
     });
-    expect(seen).toEqual(Object.fromEntries(expected));
+    expect(reachable).toEqual(Object.fromEntries(expected));
   });
 
-  it('let pods answer through every host, wherever they run', () => {
+  it('allow a NodePort Service on every node', () => {
     for (const name of hostNames) {
-      expect(on('wn01', `curl -s -m 5 http://${hosts[name].address}:${published}/`)).toBe('OK');
+      expect(ssh('wn01', `curl -s -m 5 http://${hosts[name].address}:${published}/`)).toBe('OK');
     }
   });
 });
@@ -97,7 +104,7 @@ const damages = {
     ['firewalld file /etc/firewalld/services/konverge-hosts.xml', 'rm /etc/firewalld/services/konverge-hosts.xml'],
     ['firewalld service firewalld.service', 'systemctl disable --now --quiet firewalld'],
     [
-      'way-out blockAbsent /etc/dnf/dnf.conf',
+      'proxy-and-ca blockAbsent /etc/dnf/dnf.conf',
       "printf '# BEGIN proxy (konverge)\\nproxy=http://127.0.0.1:1\\n# END proxy (konverge)\\n' >>/etc/dnf/dnf.conf",
     ],
     ['package-repos pkg', 'rpm -e --nodeps socat'],
@@ -108,20 +115,24 @@ const damages = {
   ],
 } as const;
 
-it('what is damaged on them is told, and mended', () => {
-  const done = (['mn02', 'wn02'] as const).flatMap((name) => damages[name].map(([found, by]) => ({ name, found, by })));
-  for (const { name, by } of done) on(name, by);
-  const check = walled('--check');
-  const run = walled();
+it('--check predicts the repairs of damaged hosts, and site converges', () => {
+  const applied = (['mn02', 'wn02'] as const).flatMap((name) =>
+    damages[name].map(([resource, command]) => ({ name, found: resource, by: command })),
+  );
+  for (const { name, by: command } of applied) ssh(name, command);
+  const check = siteWithFirewall('--check');
+  const run = siteWithFirewall();
   expect.soft(check.failures).toEqual([]);
   expect.soft(run.failures).toEqual([]);
-  expect.soft(untruths(told(check), changed(run))).toEqual([]);
-  const unseen = done.filter(({ name, found }) => !changed(check).some((line) => line.startsWith(`${name} ${found}`)));
+  expect.soft(mispredictions(predictedChanges(check), changed(run))).toEqual([]);
+  const unseen = applied.filter(
+    ({ name, found: resource }) => !changed(check).some((line) => line.startsWith(`${name} ${resource}`)),
+  );
   expect.soft(unseen).toEqual([]);
-  expect(changed(walled())).toEqual([]);
+  expect(changed(siteWithFirewall())).toEqual([]);
 });
 
-it('a worker of Debian 12 takes the place of one of them, and the firewalls are ended when nobody wants them', () => {
+it('a Debian 12 worker replaces an el9 one, and the default firewall setting stops firewalld', () => {
   vi.stubEnv('KONVERGE_LAB_SYSTEMS', 'debian12');
   kubectl('delete node wn01');
   lab('reset', 'wn01');
@@ -129,11 +140,11 @@ it('a worker of Debian 12 takes the place of one of them, and the firewalls are 
   const nodes = kubectl('get nodes --no-headers -o wide').split('\n');
   expect(nodes.filter((node) => / Ready .* Rocky Linux 9/.test(node))).toHaveLength(4);
   expect(nodes.filter((node) => /^wn01 +Ready .* Debian GNU/.test(node))).toHaveLength(1);
-  for (const name of hostNames) expect(on(name, 'systemctl is-active firewalld || :')).toBe('inactive');
+  for (const name of hostNames) expect(ssh(name, 'systemctl is-active firewalld || :')).toBe('inactive');
   expect(changed(site())).toEqual([]);
 });
 
-it('the lab is as it was', () => {
+it('cleanup: restores the default cluster', () => {
   vi.unstubAllEnvs();
   lab('reset', ...hostNames);
   expect(site()).toMatchObject({ code: 0, failures: [] });

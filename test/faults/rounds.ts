@@ -2,53 +2,55 @@ import * as fc from 'fast-check';
 import type { HostName } from '../lab/layout.ts';
 import { type Damage, damages } from './damages.ts';
 
-/** A damage, and the host that has it. */
-export interface Done extends Omit<Damage, 'hosts'> {
+/** A damage assigned to a host. */
+export interface AppliedDamage extends Omit<Damage, 'hosts'> {
   readonly host: HostName;
 }
 
-/** Every damage once, in rounds of `size`, each on one of its hosts. The same seed gives the same; in a round they stand as in the table. */
-export function roundsOf(seed: number, size = 7): readonly (readonly Done[])[] {
-  const each = damages.map(({ hosts }, at) => fc.constantFrom(...hosts).map((host) => ({ at, host })));
+/** Shuffles all damages into rounds of `size`, deterministically for a seed. Each round keeps the order of `damages`. */
+export function planRounds(seed: number, size = 7): readonly (readonly AppliedDamage[])[] {
+  const placements = damages.map(({ hosts }, index) => fc.constantFrom(...hosts).map((host) => ({ at: index, host })));
   const all = fc
-    .tuple(...each)
-    .chain((dealt) => fc.shuffledSubarray(dealt, { minLength: dealt.length, maxLength: dealt.length }));
+    .tuple(...placements)
+    .chain((placed) => fc.shuffledSubarray(placed, { minLength: placed.length, maxLength: placed.length }));
   const [shuffled = []] = fc.sample(all, { seed, numRuns: 1 });
   return Array.from({ length: Math.ceil(shuffled.length / size) }, (_, round) =>
     shuffled
       .slice(round * size, (round + 1) * size)
-      .toSorted((one, other) => one.at - other.at)
-      .flatMap(({ at, host }) => (damages[at] === undefined ? [] : [doneTo(host, damages[at])])),
+      .toSorted((a, b) => a.at - b.at)
+      .flatMap(({ at: index, host }) => (damages[index] === undefined ? [] : [applyTo(host, damages[index])])),
   );
 }
 
-/** The first damage of each role, to the last of these hosts that can have it. */
-export function oneOfEachRole(names: readonly HostName[]): readonly Done[] {
-  const roles = damages.map(({ found }) => found.split(' ')[0]);
+/** Returns the first damage of each role, assigned to the last of these hosts to which it applies. */
+export function oneOfEachRole(names: readonly HostName[]): readonly AppliedDamage[] {
+  const roles = damages.map(({ resource }) => resource.split(' ')[0]);
   return damages
-    .filter((_, at) => roles.indexOf(roles[at]) === at)
-    .flatMap((each) =>
+    .filter((_, index) => roles.indexOf(roles[index]) === index)
+    .flatMap((damage) =>
       names
-        .filter((name) => each.hosts.includes(name))
+        .filter((name) => damage.hosts.includes(name))
         .slice(-1)
-        .map((name) => doneTo(name, each)),
+        .map((name) => applyTo(name, damage)),
     );
 }
 
-function doneTo(host: HostName, { found, by }: Damage): Done {
+function applyTo(host: HostName, { resource, command }: Damage): AppliedDamage {
   const named = (text: string): string => text.replaceAll('HOST', host);
-  return { host, found: `${host} ${named(found)}`, by: named(by) };
+  return { host, resource: `${host} ${named(resource)}`, command: named(command) };
 }
 
-export interface Told {
-  /** what `--check` says for sure */
+export interface Prediction {
+  /** Changes that `--check` predicts unconditionally. */
   readonly certain: readonly string[];
-  /** what it says to depend on something that comes before */
+  /** Changes that depend on an earlier change. */
   readonly dependent: readonly string[];
 }
 
-/** What the run did that was not told, and did not do that was; [] = the dry run was true. */
-export const untruths = ({ certain, dependent }: Told, made: readonly string[]): readonly string[] => [
-  ...made.filter((each) => !certain.includes(each) && !dependent.includes(each)).map((each) => `not told: ${each}`),
-  ...certain.filter((each) => !made.includes(each)).map((each) => `not made: ${each}`),
+/** Returns the changes that were made but not predicted, and those predicted as certain but not made. */
+export const mispredictions = ({ certain, dependent }: Prediction, applied: readonly string[]): readonly string[] => [
+  ...applied
+    .filter((change) => !certain.includes(change) && !dependent.includes(change))
+    .map((change) => `not predicted: ${change}`),
+  ...certain.filter((change) => !applied.includes(change)).map((change) => `not made: ${change}`),
 ];

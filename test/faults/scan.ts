@@ -1,44 +1,44 @@
 import { spawnSync } from 'node:child_process';
-import { on } from '../e2e/site.ts';
+import { ssh } from '../e2e/site.ts';
 import { type HostName, hostNames, hosts } from '../lab/layout.ts';
 
-/** TCP ports of the lab's hosts, tried by curl: from one of them, and from this machine in the name of a stranger. */
+/** Checks the TCP ports of the lab's hosts with curl, from a lab host or from an external source address. */
 
-/** An address of no network of the lab's (RFC 5737). */
-const stranger = '198.51.100.7';
+/** A documentation address (RFC 5737) outside the lab's networks. */
+const externalAddress = '198.51.100.7';
 
-function here(command: string): string {
-  const done = spawnSync('sh', ['-c', command], { encoding: 'utf8' });
-  if (done.status !== 0) throw new Error(`${command}: exit ${done.status}: ${done.stderr}`);
-  return done.stdout.trim();
+function runLocally(command: string): string {
+  const result = spawnSync('sh', ['-c', command], { encoding: 'utf8' });
+  if (result.status !== 0) throw new Error(`${command}: exit ${result.status}: ${result.stderr}`);
+  return result.stdout.trim();
 }
 
-/** Ports on which any host listens, other than for itself alone. */
-export function listened(): readonly number[] {
-  const found = hostNames.flatMap((name) =>
-    [...on(name, 'ss -Hltn').matchAll(/^(?:\S+ +){3}(\S+):(\d+) /gm)].flatMap(([, address = '', port]) =>
+/** Returns the ports on which any host listens, excluding loopback. */
+export function listeningPorts(): readonly number[] {
+  const ports = hostNames.flatMap((name) =>
+    [...ssh(name, 'ss -Hltn').matchAll(/^(?:\S+ +){3}(\S+):(\d+) /gm)].flatMap(([, address = '', port]) =>
       /^(127\.|\[::1\])/.test(address) ? [] : Number(port),
     ),
   );
-  return [...new Set(found)].toSorted((one, other) => one - other);
+  return [...new Set(ports)].toSorted((a, b) => a - b);
 }
 
 /**
- * `22 6443` by host: the ports that let one in, whether somebody listens there (one is connected) or not (one is refused). What a
- * firewall keeps out hears of no route, or nothing.
+ * The ports that each host's firewall allows, such as `22 6443`. A refused connection counts as allowed; a blocked one
+ * gets "no route to host" or times out.
  */
-export type LetIn = Readonly<Partial<Record<HostName, string>>>;
+export type ReachablePorts = Readonly<Partial<Record<HostName, string>>>;
 
-export function letInFrom(host: HostName, ports: readonly number[]): LetIn {
-  return tried({ ports, targets: hostNames.filter((name) => name !== host), run: (command) => on(host, command) });
+export function scanFromHost(host: HostName, ports: readonly number[]): ReachablePorts {
+  return scan({ ports, targets: hostNames.filter((name) => name !== host), run: (command) => ssh(host, command) });
 }
 
-export function letInStranger(ports: readonly number[]): LetIn {
-  here(`ip address replace ${stranger}/32 dev lo`);
+export function scanFromOutside(ports: readonly number[]): ReachablePorts {
+  runLocally(`ip address replace ${externalAddress}/32 dev lo`);
   try {
-    return tried({ ports, targets: hostNames, run: here, words: `--interface ${stranger}` });
+    return scan({ ports, targets: hostNames, run: runLocally, curlArgs: `--interface ${externalAddress}` });
   } finally {
-    here(`ip address del ${stranger}/32 dev lo`);
+    runLocally(`ip address del ${externalAddress}/32 dev lo`);
   }
 }
 
@@ -46,16 +46,15 @@ interface Scan {
   readonly ports: readonly number[];
   readonly targets: readonly HostName[];
   readonly run: (command: string) => string;
-  /** more words for curl */
-  readonly words?: string;
+  readonly curlArgs?: string;
 }
 
-function tried({ ports, targets, run, words = '' }: Scan): LetIn {
+function scan({ ports, targets, run, curlArgs = '' }: Scan): ReachablePorts {
   const at = (name: HostName, port: number): string => `${hosts[name].address}:${port}`;
   const all = targets.flatMap((name) => ports.map((port) => at(name, port)));
-  const ask = `curl -sv ${words} --connect-timeout 3 -m 4 http://{}/ 2>&1 | grep -qE "Connected to|refused" && echo {} || :`;
-  const answered = new Set(run(`printf '%s\\n' ${all.join(' ')} | xargs -P 20 -I{} sh -c '${ask}'`).split('\n'));
+  const probe = `curl -sv ${curlArgs} --connect-timeout 3 -m 4 http://{}/ 2>&1 | grep -qE "Connected to|refused" && echo {} || :`;
+  const reachable = new Set(run(`printf '%s\\n' ${all.join(' ')} | xargs -P 20 -I{} sh -c '${probe}'`).split('\n'));
   return Object.fromEntries(
-    targets.map((name) => [name, ports.filter((port) => answered.has(at(name, port))).join(' ')]),
+    targets.map((name) => [name, ports.filter((port) => reachable.has(at(name, port))).join(' ')]),
   );
 }

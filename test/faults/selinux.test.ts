@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { changed, lab, labInventory, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { vm } from '../lab/layout.ts';
 
-/** Debian's own policy, enforced, in the virtual machine: what konverge installs there runs, and has the labels of that policy. */
+/** With Debian's SELinux policy enforced in the VM, the installed software must run and have the correct labels. */
 
 const host = (mode: 'enforcing' | 'permissive'): SiteRun =>
   site(...labInventory('vm'), '--tags', 'package-repos,selinux,runc,containerd,cni-plugins', '-e', `selinux=${mode}`);
-const run = (command: string): string => on(vm.name, command);
-const well = { code: 0, failures: [] };
+const run = (command: string): string => ssh(vm.name, command);
+const succeeded = { code: 0, failures: [] };
 
 beforeAll(() => {
   process.env['KONVERGE_LAB_VM_WITH'] = 'selinux';
@@ -18,18 +18,18 @@ beforeAll(() => {
 
 afterAll(() => void lab('vm', 'down'));
 
-it('a host that enforces is prepared, and goes on enforcing', () => {
-  expect(host('enforcing')).toMatchObject(well);
+it('site prepares an enforcing host and keeps it enforcing', () => {
+  expect(host('enforcing')).toMatchObject(succeeded);
   expect(run('getenforce')).toBe('Enforcing');
   expect(run('systemctl is-active containerd')).toBe('active');
 });
 
-it('every new file and folder has the label that the policy has for it', () => {
-  // containerd makes /opt/containerd by itself.
+it('every new file and directory has the label that the policy specifies', () => {
+  // containerd creates /opt/containerd itself.
   expect(run('restorecon -Rnv -e /opt/containerd /etc /opt /usr /var')).toBe('');
 });
 
-it('becomes permissive where that is wished, and has nothing left to do', () => {
+it('selinux=permissive switches the mode, and a second run changes nothing', () => {
   expect(changed(host('permissive'))).toEqual([
     'vm01 selinux command setenforce 0',
     'vm01 selinux line /etc/selinux/config: SELINUX=permissive',

@@ -1,19 +1,16 @@
 import { createServer } from 'node:http';
 import { vm } from '../lab/layout.ts';
 
-/** Of a cluster with these two Services: their addresses, and the port that one has on every address of a Node. */
+/** The cluster IPs of the stub's two Services, and the NodePort of `shop`. */
 export const services = { kubernetes: '172.16.0.1', shop: '172.16.7.7', nodePort: 30080 } as const;
 
-/**
- * STAND-IN for an API server: answers what kube-proxy asks it, for a cluster of one Node and two Services in which nothing happens. Listens on
- * this machine; resolves to its port, and what ends it.
- */
+/** Starts a stub API server on loopback that serves one Node and two Services to kube-proxy. Watches never emit an event. */
 export function serveServices(): Promise<{ readonly port: number; readonly end: () => void }> {
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
     response.setHeader('content-type', 'application/json');
     if (searchParams.has('watch')) response.flushHeaders();
-    else response.end(JSON.stringify(answers[pathname] ?? { apiVersion: 'v1', kind: 'Status', code: 404 }));
+    else response.end(JSON.stringify(responses[pathname] ?? { apiVersion: 'v1', kind: 'Status', code: 404 }));
   });
   return new Promise((resolve) =>
     server.listen(0, '127.0.0.1', () => {
@@ -32,7 +29,7 @@ const list = (apiVersion: string, kind: string, items: readonly object[]) => ({
   items,
 });
 
-const service = (name: 'kubernetes' | 'shop', port: object, more: object = {}) => ({
+const service = (name: 'kubernetes' | 'shop', port: object, extraSpec: object = {}) => ({
   metadata: metadata(name),
   spec: {
     type: 'ClusterIP',
@@ -42,7 +39,7 @@ const service = (name: 'kubernetes' | 'shop', port: object, more: object = {}) =
     sessionAffinity: 'None',
     internalTrafficPolicy: 'Cluster',
     ports: [{ protocol: 'TCP', ...port }],
-    ...more,
+    ...extraSpec,
   },
 });
 
@@ -60,7 +57,7 @@ const node = {
   status: { addresses: [{ type: 'InternalIP', address: vm.address }] },
 };
 
-const answers: Readonly<Record<string, object>> = {
+const responses: Readonly<Record<string, object>> = {
   [`/api/v1/nodes/${vm.name}`]: node,
   '/api/v1/nodes': list('v1', 'NodeList', [node]),
   '/api/v1/services': list('v1', 'ServiceList', [

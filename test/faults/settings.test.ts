@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { asked, beginAsking } from '../e2e/bystanders.ts';
 import { kubectl } from '../e2e/leaving.ts';
-import { changed, on, site } from '../e2e/site.ts';
+import { changed, site, ssh } from '../e2e/site.ts';
 import { groups, hosts } from '../lab/layout.ts';
+import { startApiPoller, stopApiPoller } from './observers.ts';
 
-/** What vars say of control planes reaches a cluster that stands, and one that says nonsense harms nobody. */
+/** Applies control-plane settings to an existing cluster, and checks that an invalid one is rolled back. */
 
 const settings = [
   "kubeadm.apiServerExtraArgs.profiling='true'",
@@ -12,57 +12,57 @@ const settings = [
   "kubeadm.etcdExtraArgs.quota-backend-bytes='4294967296'",
   'cluster.certSANs=[api.example.test]',
   'kubeadm.kubeProxy.metricsBindAddress=0.0.0.0:10249',
-].flatMap((each) => ['-e', each]);
-const well = { code: 0, failures: [] };
+].flatMap((setting) => ['-e', setting]);
+const succeeded = { code: 0, failures: [] };
 
-const flagged = (flag: string): readonly boolean[] =>
-  groups.controlPlane.map((name) => on(name, 'ps -eo args').includes(` ${flag}`));
+const runsWithFlag = (flag: string): readonly boolean[] =>
+  groups.controlPlane.map((name) => ssh(name, 'ps -eo args').includes(` ${flag}`));
 const everywhere = groups.controlPlane.map(() => true);
 const nowhere = groups.controlPlane.map(() => false);
 
-it('--check lists what the run then does, and clients are served meanwhile', () => {
+it('site makes the changes that --check listed without a failed request', () => {
   const predicted = site('--check', ...settings);
-  beginAsking();
+  startApiPoller();
   const run = site(...settings);
-  const answers = asked();
-  process.stdout.write(`set in ${run.seconds.toFixed(0)} s; ${JSON.stringify(answers)}\n`);
-  expect(run).toMatchObject(well);
+  const requests = stopApiPoller();
+  process.stdout.write(`set in ${run.seconds.toFixed(0)} s; ${JSON.stringify(requests)}\n`);
+  expect(run).toMatchObject(succeeded);
   expect(changed(run)).toEqual(changed(predicted));
-  expect(answers.failed).toEqual([]);
+  expect(requests.failed).toEqual([]);
 });
 
-it('every control plane runs by it, shows the new name, and there is nothing left to do', () => {
+it('every control-plane node has the new flags and SAN, and a second run changes nothing', () => {
   for (const flag of ['--profiling=true', '--v=3', '--quota-backend-bytes=4294967296']) {
-    expect(flagged(flag)).toEqual(everywhere);
+    expect(runsWithFlag(flag)).toEqual(everywhere);
   }
   const names = (address: string): string =>
-    on(
+    ssh(
       'mn01',
       `openssl s_client -connect ${address}:6443 </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName`,
     );
   for (const name of groups.controlPlane) expect(names(hosts[name].address)).toContain('DNS:api.example.test');
   expect(kubectl('-n kube-system get configmap kubeadm-config -o yaml')).toContain('quota-backend-bytes');
-  expect(on('wn01', "curl -s -o /dev/null -w '%{http_code}' http://10.77.0.200:10249/metrics")).toBe('200');
+  expect(ssh('wn01', "curl -s -o /dev/null -w '%{http_code}' http://10.77.0.200:10249/metrics")).toBe('200');
   expect(changed(site(...settings))).toEqual([]);
 });
 
-it('a flag that does not exist: the first control plane runs as before again, and no other gets it', () => {
+it('an unknown flag is rolled back on the first node and reaches no other', () => {
   const run = site(...settings, '-e', "kubeadm.controllerManagerExtraArgs.nonsense='1'");
   expect(run.failures.map(({ host }) => host)).toEqual(['mn01']);
   expect(run.failures[0]?.error.message).toContain('kube-controller-manager');
   expect(run.stdout).toContain('unknown flag: --nonsense');
-  expect(flagged('--nonsense=1')).toEqual(nowhere);
+  expect(runsWithFlag('--nonsense=1')).toEqual(nowhere);
   expect(changed(site(...settings))).toEqual([]);
 });
 
-it('another network for pods is refused', () => {
+it('changing the pod subnet is refused', () => {
   const run = site('--check', '-e', 'cluster.podSubnet=10.99.0.0/16');
-  expect(run.failures[0]?.error.message).toContain('cluster.podSubnet would be 10.99.0.0/16');
+  expect(run.failures[0]?.error.message).toContain('cluster.podSubnet would change from 10.244.0.0/16 to 10.99.0.0/16');
 });
 
-it('without them all is as it was', () => {
-  expect(site()).toMatchObject(well);
-  expect(flagged('--profiling=true')).toEqual(nowhere);
+it('removing the settings restores the defaults', () => {
+  expect(site()).toMatchObject(succeeded);
+  expect(runsWithFlag('--profiling=true')).toEqual(nowhere);
   site('--tags', 'kube-proxy-config', '-e', "kubeadm.kubeProxy.metricsBindAddress=''");
   expect(changed(site())).toEqual([]);
 });

@@ -1,24 +1,24 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { changed, lab, labInventory, on, playbook, type SiteRun, site, told } from '../e2e/site.ts';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
+import { changed, lab, labInventory, playbook, predictedChanges, type SiteRun, site, ssh } from '../e2e/site.ts';
+import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
-import { oneOfEachRole, untruths } from './rounds.ts';
+import { mispredictions, oneOfEachRole } from './rounds.ts';
 
-/** Two hosts of other systems, from bare to a cluster; afterwards the lab has its ordinary cluster again. */
+/** Two-node clusters on other operating systems. The last test restores the default cluster. */
 
 const pair = labInventory('pair');
-const before = at(kubernetes.before);
-const kubectl = (words: string): string => on('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
+const previousPatch = versionArgs(kubernetes.previousPatch);
+const kubectl = (args: string): string => ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 
-/** What is only there once a cluster is: `--check` on bare hosts names it in a note instead. */
+/** Omits resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
 const listed = (run: SiteRun): readonly string[] => changed(run).filter((line) => !/ (output|join data) /.test(line));
 
 beforeAll(() => void lab('stop', 'mn02', 'mn03', 'wn02'));
 afterAll(() => void vi.unstubAllEnvs());
 
 describe.each([
-  ['two hosts of Debian 13', 'debian13'],
-  ['a control plane of Debian 13 and a worker of Debian 12', 'mn01=debian13,wn01=debian12'],
+  ['two Debian 13 hosts', 'debian13'],
+  ['a Debian 13 control-plane node and a Debian 12 worker', 'mn01=debian13,wn01=debian12'],
   ['two hosts with dnf', 'el9'],
 ])('%s', (_, systems) => {
   beforeAll(() => {
@@ -26,56 +26,58 @@ describe.each([
     lab('reset', 'mn01', 'wn01');
   });
 
-  it('become a cluster, by the changes that --check had listed', () => {
-    const predicted = site(...pair, ...before, '--check');
+  it('site builds the cluster with the changes that --check listed', () => {
+    const predicted = site(...pair, ...previousPatch, '--check');
     expect(predicted.failures).toEqual([]);
-    const run = site(...pair, ...before);
+    const run = site(...pair, ...previousPatch);
     expect(run.failures).toEqual([]);
     expect(listed(run)).toEqual(listed(predicted));
     expect(kubectl('get nodes --no-headers').match(/ Ready /g)).toHaveLength(2);
   });
 
-  it('have nothing left to do, and nothing moves', async () => {
-    const seen = () => Promise.all((['mn01', 'wn01'] as const).map(takeSnapshot));
-    const stood = await seen();
-    expect(changed(site(...pair, ...before))).toEqual([]);
-    expect((await seen()).flatMap((after, i) => compareSnapshots(stood[i] ?? {}, after))).toEqual([]);
+  it('a second run leaves the hosts unchanged', async () => {
+    const snapshotPair = () => Promise.all((['mn01', 'wn01'] as const).map(takeSnapshot));
+    const initial = await snapshotPair();
+    expect(changed(site(...pair, ...previousPatch))).toEqual([]);
+    expect((await snapshotPair()).flatMap((after, i) => compareSnapshots(initial[i] ?? {}, after))).toEqual([]);
   });
 
-  it('have nothing left to do either for somebody who logs in without root', () => {
-    const run = site(...labInventory('pair-sudo'), ...before);
+  it('a run as a sudo user changes nothing', () => {
+    const run = site(...labInventory('pair-sudo'), ...previousPatch);
     expect(run).toMatchObject({ code: 0, failures: [] });
     expect(changed(run)).toEqual([]);
   });
 
-  // Those with dnf have a drill of their own: rhel.test.ts.
-  it.skipIf(systems === 'el9')('are mended, as --check had told, when one thing of each role is damaged', () => {
-    const done = oneOfEachRole(['mn01', 'wn01']);
-    for (const { host, by } of done) on(host, by);
-    const check = site(...pair, ...before, '--check');
-    const run = site(...pair, ...before);
-    process.stdout.write(`${done.length} damages, ${changed(run).length} changes\n`);
+  // rhel.test.ts covers this for el9.
+  it.skipIf(systems === 'el9')('site repairs one damage per role, as --check predicted', () => {
+    const applied = oneOfEachRole(['mn01', 'wn01']);
+    for (const { host, command: by } of applied) ssh(host, by);
+    const check = site(...pair, ...previousPatch, '--check');
+    const run = site(...pair, ...previousPatch);
+    process.stdout.write(`${applied.length} damages, ${changed(run).length} changes\n`);
     expect.soft(check.failures).toEqual([]);
     expect.soft(run.failures).toEqual([]);
-    expect.soft(untruths(told(check), changed(run))).toEqual([]);
-    expect.soft(done.filter(({ found }) => !changed(check).some((line) => line.startsWith(found)))).toEqual([]);
-    expect(changed(site(...pair, ...before))).toEqual([]);
+    expect.soft(mispredictions(predictedChanges(check), changed(run))).toEqual([]);
+    expect
+      .soft(applied.filter(({ resource: found }) => !changed(check).some((line) => line.startsWith(found))))
+      .toEqual([]);
+    expect(changed(site(...pair, ...previousPatch))).toEqual([]);
   });
 
-  it.runIf(systems === 'el9')('stay a cluster when firewalld runs', () => {
-    const run = site(...pair, ...before, '-e', 'firewall=rules');
+  it.runIf(systems === 'el9')('the cluster keeps working with firewalld enabled', () => {
+    const run = site(...pair, ...previousPatch, '-e', 'firewall=rules');
     expect(run.failures).toEqual([]);
-    expect(on('wn01', 'firewall-cmd --state 2>&1')).toBe('running');
+    expect(ssh('wn01', 'firewall-cmd --state 2>&1')).toBe('running');
   });
 
-  it('are upgraded, though a lone API server cannot be taken out of service', () => {
+  it('upgrade works with a single API server', () => {
     const run = playbook('playbooks/upgrade.ts', ...pair);
     expect(run.failures).toEqual([]);
-    expect(kubectl('get nodes --no-headers').split(` v${kubernetes.own}`)).toHaveLength(3);
+    expect(kubectl('get nodes --no-headers').split(` v${kubernetes.default}`)).toHaveLength(3);
   });
 });
 
-it('the lab is as it was', () => {
+it('cleanup: restores the default cluster', () => {
   vi.unstubAllEnvs();
   lab('reset', ...hostNames);
   expect(site()).toMatchObject({ code: 0, failures: [] });

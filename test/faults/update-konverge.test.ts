@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { changed, lab, on, playbook } from '../e2e/site.ts';
+import { changed, lab, playbook, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { bundle, cacheDir, hostNames, hosts, kubernetes, mirror } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
@@ -57,7 +57,7 @@ function install(checkout: string): void {
 const inProject = ['--inventory', join(project, 'hosts.ts')];
 const konverge = (name: string, ...args: string[]) =>
   playbook(join(installed, `playbooks/${name}.ts`), ...inProject, ...args);
-const kubectl = (args: string) => on('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
+const kubectl = (args: string) => ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 
 beforeAll(async () => {
   await installMissing(['skopeo']);
@@ -115,7 +115,7 @@ test('after the update, site lists and makes only the announced changes', () => 
 test('site keeps installed versions that differ from the defaults, and upgrade would replace them', () => {
   // Every lab build has another version than the default, apart from Calico and the CNI plugins.
   const { calico, cniPlugins, runc, containerd } = newestVersions();
-  writeVars({ versions: { kubernetes: kubernetes.own, calico, cniPlugins } });
+  writeVars({ versions: { kubernetes: kubernetes.default, calico, cniPlugins } });
   const run = konverge('site');
   expect(run).toMatchObject(succeeded);
   expect(changed(run)).toEqual([]);
@@ -139,7 +139,7 @@ test(`bare hosts become a cluster from the bundle of ${release}`, async () => {
   lab('reset', ...hostNames);
   vi.unstubAllEnvs();
   await setUpstreamReachable(false);
-  expect(() => on('wn01', `timeout 3 bash -c ': </dev/tcp/mirror/${mirror.port}'`)).toThrow('exit 1');
+  expect(() => ssh('wn01', `timeout 3 bash -c ': </dev/tcp/mirror/${mirror.port}'`)).toThrow('exit 1');
   writeVars({ mirror: `http://${hosts[bundle.host].address}:${bundle.port}` });
   expect(konverge('mirror')).toMatchObject(succeeded);
   expect(konverge('site')).toMatchObject(succeeded);

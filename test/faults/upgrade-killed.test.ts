@@ -1,40 +1,40 @@
 import { beforeAll, expect, it } from 'vitest';
-import { allAt, versions } from '../e2e/bystanders.ts';
-import { killedAtEachStep } from '../e2e/killed.ts';
-import { changed, lab, on, playbook, site } from '../e2e/site.ts';
-import { at, groups, hostNames, kubernetes } from '../lab/layout.ts';
-import { deathsOfKubeadm, killKubeadm } from './killed-kubeadm.ts';
-import { installOlderSet } from './older-set.ts';
+import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
+import { groups, hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { collectKubeadmKills, killKubeadm } from './kill-kubeadm.ts';
+import { killAtEachChange } from './kill-playbook.ts';
+import { expectedVersions, readVersions } from './observers.ts';
+import { installOlderVersions } from './older-versions.ts';
 
-/** An upgrade to the next minor version that is killed at every step there is. */
+/** Kills a minor version upgrade at every step. */
 
-const toNext = at(kubernetes.own);
+const toNext = versionArgs(kubernetes.default);
 
-beforeAll(installOlderSet);
+beforeAll(installOlderVersions);
 const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
-/** What kubeadm writes after the last manifest. */
-const leftOld =
+/** kubeadm rewrites these files after the last manifest, so an older file indicates an incomplete upgrade. */
+const findStaleFiles =
   'find /etc/kubernetes/admin.conf /var/lib/kubelet/config.yaml ! -newer /etc/kubernetes/manifests/kube-scheduler.yaml';
 const atRandom = (): readonly number[] => Array.from({ length: 8 }, () => (5 + Math.round(Math.random() * 75)) / 10);
 
-it('konverge is killed after each change, and kubeadm between its renames and at random: fifty times and more', {
+it('upgrade completes after konverge and kubeadm are killed at least fifty times', {
   timeout: 60 * 60_000,
 }, async () => {
   killKubeadm('mn01', pods);
   killKubeadm('mn02', ['late', ...atRandom()]);
   killKubeadm('mn03', atRandom());
-  const caused = /kubeadm upgrade \w+ failed \(exit 137/;
-  const steps = await killedAtEachStep({ caused }, 'playbooks/upgrade.ts', ...toNext);
-  const moments = [...deathsOfKubeadm('mn02'), ...deathsOfKubeadm('mn03')];
-  process.stdout.write(`konverge was killed ${steps.length} times, kubeadm at ${moments.join(', ')}\n`);
-  expect(deathsOfKubeadm('mn01')).toEqual(pods);
-  expect(versions()).toEqual(allAt(kubernetes.own));
-  expect(groups.controlPlane.map((name) => on(name, leftOld))).toEqual(['', '', '']);
+  const expectedFailure = /kubeadm upgrade \w+ failed \(exit 137/;
+  const steps = await killAtEachChange({ expectedFailure }, 'playbooks/upgrade.ts', ...toNext);
+  const triggers = [...collectKubeadmKills('mn02'), ...collectKubeadmKills('mn03')];
+  process.stdout.write(`konverge was killed ${steps.length} times, kubeadm at ${triggers.join(', ')}\n`);
+  expect(collectKubeadmKills('mn01')).toEqual(pods);
+  expect(readVersions()).toEqual(expectedVersions(kubernetes.default));
+  expect(groups.controlPlane.map((name) => ssh(name, findStaleFiles))).toEqual(['', '', '']);
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
-  expect(steps.length + pods.length + moments.length).toBeGreaterThanOrEqual(50);
+  expect(steps.length + pods.length + triggers.length).toBeGreaterThanOrEqual(50);
 });
 
-it('the lab is as it was', () => {
+it('cleanup: restores the default cluster', () => {
   lab('reset', ...hostNames);
   expect(site()).toMatchObject({ code: 0, failures: [] });
 });

@@ -1,64 +1,71 @@
 import { beforeAll, expect, it } from 'vitest';
-import { allAt, asked, beginAsking, beginWorkload, served, versions } from '../e2e/bystanders.ts';
-import { changed, lab, on, playbook, site } from '../e2e/site.ts';
-import { at, hostNames, kubernetes } from '../lab/layout.ts';
+import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
+import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
+import {
+  expectedVersions,
+  readVersions,
+  startApiPoller,
+  startWorkload,
+  stopApiPoller,
+  stopWorkload,
+} from './observers.ts';
 
-/** The cluster comes to the next patch while it is used. */
+/** A patch upgrade of a cluster that is in use. */
 
-const upgrade = (...words: readonly string[]) => playbook('playbooks/upgrade.ts', ...words);
+const upgrade = (...args: readonly string[]) => playbook('playbooks/upgrade.ts', ...args);
 
 beforeAll(() => {
   lab('reset', ...hostNames);
-  const { code, stderr } = site(...at(kubernetes.before));
+  const { code, stderr } = site(...versionArgs(kubernetes.previousPatch));
   if (code !== 0) throw new Error(`site failed: ${stderr}`);
 });
 
-it('site.ts refuses, and says what to type', () => {
+it('site refuses the version change and suggests the upgrade command', () => {
   const run = site();
   expect(run.code).toBe(2);
   expect(JSON.stringify(run.failures[0]?.error)).toContain('npx konverge upgrade');
   expect(changed(run)).toEqual([]);
 });
 
-it('--check plans it without a write, and begins no Job', async () => {
+it('--check lists the upgrade, writes nothing and starts no Job', async () => {
   const snapshots = () => Promise.all((['mn01', 'wn02'] as const).map(takeSnapshot));
   const before = await snapshots();
   const plan = upgrade('--check');
   expect((await snapshots()).flatMap((after, i) => compareSnapshots(before[i] ?? {}, after))).toEqual([]);
-  expect(on('mn01', 'kubectl -n kube-system get jobs,events -o name | grep -i upgrade || :')).toBe('');
+  expect(ssh('mn01', 'kubectl -n kube-system get jobs,events -o name | grep -i upgrade || :')).toBe('');
   expect(plan.failures).toEqual([]);
   expect(changed(plan)).toEqual(
     expect.arrayContaining([
       'mn01 kubeadm-upgrade kubeadm-upgrade mn01',
-      `wn02 kubelet-upgrade command the kubelet of wn02 runs at ${kubernetes.own}`,
+      `wn02 kubelet-upgrade command restart the kubelet of wn02 at ${kubernetes.default}`,
     ]),
   );
-  expect(versions()).toEqual(allAt(kubernetes.before));
+  expect(readVersions()).toEqual(expectedVersions(kubernetes.previousPatch));
 });
 
-it('every host gets it; no request fails, and the workload keeps its budget', () => {
-  beginWorkload();
-  beginAsking();
+it('upgrade updates every node without a failed request or a budget violation', () => {
+  startWorkload();
+  startApiPoller();
   const run = upgrade();
-  const [answers, { fewest, longestGap }] = [asked(), served()];
+  const [requests, { minAvailable: fewest, longestGap }] = [stopApiPoller(), stopWorkload()];
   process.stdout.write(
-    `upgraded in ${run.seconds.toFixed(0)} s; ${JSON.stringify(answers)}; at least ${fewest} of 3 pods; ${longestGap} s without a write\n`,
+    `upgraded in ${run.seconds.toFixed(0)} s; ${JSON.stringify(requests)}; at least ${fewest} of 3 pods; ${longestGap} s without a write\n`,
   );
   expect(run).toMatchObject({ code: 0, failures: [] });
-  expect(versions()).toEqual(allAt(kubernetes.own));
-  expect(answers.failed).toEqual([]);
+  expect(readVersions()).toEqual(expectedVersions(kubernetes.default));
+  expect(requests.failed).toEqual([]);
   expect([2, 3]).toContain(fewest);
 });
 
-it('nothing is left to do, for itself and for site.ts', () => {
+it('upgrade and site then change nothing', () => {
   expect(changed(upgrade('--check'))).toEqual([]);
   expect(changed(upgrade())).toEqual([]);
   expect(changed(site())).toEqual([]);
 });
 
-it('there is no way back', () => {
-  const run = upgrade(...at(kubernetes.before));
+it('a downgrade is refused', () => {
+  const run = upgrade(...versionArgs(kubernetes.previousPatch));
   expect(run.code).toBe(2);
-  expect(run.failures[0]?.error.message).toContain(`newer than ${kubernetes.before}`);
+  expect(run.failures[0]?.error.message).toContain(`newer than ${kubernetes.previousPatch}`);
 });

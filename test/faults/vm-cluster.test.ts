@@ -2,21 +2,21 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { until } from '../e2e/leaving.ts';
-import { changed, lab, labInventory, on, playbook, site } from '../e2e/site.ts';
+import { waitUntil } from '../e2e/leaving.ts';
+import { changed, lab, labInventory, playbook, site, ssh } from '../e2e/site.ts';
 import { calicoManifestUrl, mirror, vm } from '../lab/layout.ts';
 import { reboot } from './reboot.ts';
 
-/** A cluster of one in the virtual machine, on a kernel of its own: services by IPVS; and a reboot, after which nobody helps. */
+/** A single-node cluster on the VM, to test IPVS and unattended recovery after a reboot. */
 
-const run = (command: string): string => on(vm.name, command);
-const kubectl = (words: string): string => run(`kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
-const well = { code: 0, failures: [] };
-const hours = 3_600_000;
+const run = (command: string): string => ssh(vm.name, command);
+const kubectl = (args: string): string => run(`kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
+const succeeded = { code: 0, failures: [] };
+const hour = 3_600_000;
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-vm-'));
 const plugin = join(folder, 'calico.yaml');
-const words = [...labInventory('vm'), '-e', 'network.plugin=manifest', '-e', `network.manifest.file=${plugin}`];
+const args = [...labInventory('vm'), '-e', 'network.plugin=manifest', '-e', `network.manifest.file=${plugin}`];
 
 beforeAll(async () => {
   process.env['KONVERGE_LAB_VM_TIME'] = 'own';
@@ -32,39 +32,39 @@ afterAll(() => {
 });
 
 it(
-  'the machine becomes a cluster',
+  'site builds a cluster on the VM',
   () => {
-    expect(site(...words)).toMatchObject(well);
+    expect(site(...args)).toMatchObject(succeeded);
     expect(kubectl('get nodes --no-headers').split(/ +/)).toMatchObject({ 0: vm.name, 1: 'Ready' });
   },
-  3 * hours,
+  3 * hour,
 );
 
-it('its services are those of IPVS', () => {
+it('Services use IPVS', () => {
   const address = kubectl('get service kubernetes -o jsonpath={.spec.clusterIP}');
   expect(run('ip -o address show dev kube-ipvs0')).toContain(` ${address}/32 `);
   expect(run(`curl -sk https://${address}/readyz`)).toBe('ok');
 });
 
 it(
-  'after a reboot it is Ready again by itself',
+  'the node becomes Ready after a reboot without intervention',
   async () => {
     await reboot();
-    // The API tells of a Node what its kubelet said last, which may have been before the reboot: by its boot id it is known.
+    // The Ready condition may predate the reboot, so also compare the boot id.
     const template = `jsonpath='{.status.nodeInfo.bootID} {.status.conditions[?(@.type=="Ready")].status}'`;
     const booted = run('cat /proc/sys/kernel/random/boot_id');
-    await until('Ready', 3600, () => kubectl(`get node ${vm.name} -o ${template}`) === `${booted} True`);
-    expect(playbook('playbooks/verify.ts', ...words)).toMatchObject(well);
+    await waitUntil('Ready', 3600, () => kubectl(`get node ${vm.name} -o ${template}`) === `${booted} True`);
+    expect(playbook('playbooks/verify.ts', ...args)).toMatchObject(succeeded);
   },
-  2 * hours,
+  2 * hour,
 );
 
 it(
-  'and nothing is left to do',
+  '--check reports no changes after the reboot',
   () => {
-    const again = site(...words, '--check');
-    expect(again).toMatchObject(well);
+    const again = site(...args, '--check');
+    expect(again).toMatchObject(succeeded);
     expect(changed(again)).toEqual([]);
   },
-  hours,
+  hour,
 );

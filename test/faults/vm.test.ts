@@ -1,21 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { changed, lab, labInventory, on, type SiteRun, site } from '../e2e/site.ts';
+import { changed, lab, labInventory, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { vm } from '../lab/layout.ts';
 import { inventory } from '../lab/variants/vm.ts';
 import { reboot } from './reboot.ts';
 
-/** What containers cannot show, in the virtual machine: modules, kernel settings, swap, a clock of its own, and a reboot. */
+/** Tests what containers cannot: kernel modules, kernel parameters, swap, clock skew and a reboot. */
 
-const host = (...words: readonly string[]): SiteRun =>
-  site(
-    ...labInventory('vm'),
-    '--tags',
-    'preflight,hostname,package-repos,swap,sysctl,chrony,runc,containerd',
-    ...words,
-  );
-const run = (command: string): string => on(vm.name, command);
-const well = { code: 0, failures: [] };
+const host = (...args: readonly string[]): SiteRun =>
+  site(...labInventory('vm'), '--tags', 'preflight,hostname,package-repos,swap,sysctl,chrony,runc,containerd', ...args);
+const run = (command: string): string => ssh(vm.name, command);
+const succeeded = { code: 0, failures: [] };
 const { kernelModules, sysctl } = inventory.hosts[vm.name].vars;
 const minutesOff = (): number => (Number(run('date +%s')) - Date.now() / 1000) / 60;
 
@@ -26,7 +21,7 @@ beforeAll(() => {
 
 afterAll(() => void lab('vm', 'down'));
 
-it('a machine has swap in a file, on a partition and in memory, and a clock that is off', () => {
+it('setup: the VM has file, partition and zram swap, and a skewed clock', () => {
   run(
     'fallocate -l 64M /swapfile && chmod 600 /swapfile && mkswap /swapfile && echo "/swapfile none swap sw 0 0" >>/etc/fstab',
   );
@@ -35,27 +30,27 @@ it('a machine has swap in a file, on a partition and in memory, and a clock that
     'echo "UUID=$(blkid -s UUID -o value /dev/vdb1) none swap sw 0 0" >>/etc/fstab && systemctl daemon-reload && swapon -a',
   );
   expect(run('tail -n +2 /proc/swaps').split('\n')).toHaveLength(3);
-  // A second maker of swap in memory, which finds its device taken for as long as the first one is on.
+  // zramswap is a second zram provider. It cannot start while zram-generator holds the device.
   expect(run('systemctl is-enabled zramswap')).toBe('enabled');
   run('date -s "+7 minutes"');
   expect(minutesOff()).toBeCloseTo(7, 0);
 });
 
-it('site.ts leaves a host alone whose clock is off, and chrony sets it', async () => {
+it('preflight refuses a host with a skewed clock, and chrony corrects it', async () => {
   const refused = host();
   expect(refused.failures).toMatchObject([{ error: { message: expect.stringMatching(/clock is .* ahead/) } }]);
   expect(changed(refused)).toEqual([]);
-  expect(site(...labInventory('vm'), '--tags', 'chrony')).toMatchObject(well);
+  expect(site(...labInventory('vm'), '--tags', 'chrony')).toMatchObject(succeeded);
   while (Math.abs(minutesOff()) > 0.1) await sleep(1000);
 });
 
-it('is prepared, and every kernel setting of the example can be set', () => {
+it('site prepares the host and sets every kernel parameter of the example', () => {
   const prepared = host();
-  expect(prepared).toMatchObject(well);
-  expect(prepared.stdout).not.toContain('not settable');
+  expect(prepared).toMatchObject(succeeded);
+  expect(prepared.stdout).not.toContain('cannot be set on this host');
 });
 
-it('is after a reboot as it was prepared', async () => {
+it('the configuration survives a reboot', async () => {
   await reboot();
   const names = Object.keys(sysctl);
   const values = run(`sysctl -n ${names.join(' ')}`)
@@ -70,6 +65,6 @@ it('is after a reboot as it was prepared', async () => {
   expect(run('date +%Z')).toBe('CST');
   expect(run('systemctl is-active chrony containerd')).toBe('active\nactive');
   const again = host('--check');
-  expect(again).toMatchObject(well);
+  expect(again).toMatchObject(succeeded);
   expect(changed(again)).toEqual([]);
 });

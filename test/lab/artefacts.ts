@@ -134,11 +134,11 @@ export const mirrorTreeArm64 = forArm64(mirrorTree, {
 });
 
 /** The artefacts that every lab needs. Their inputs are built with them. */
-export const needed: readonly Artefact[] = [rootfs, signingKey, mirrorRootfs, mirrorTree, images];
+export const requiredArtefacts: readonly Artefact[] = [rootfs, signingKey, mirrorRootfs, mirrorTree, images];
 
 /** The artefacts that `prune` keeps, together with their inputs. */
-export const current: readonly Artefact[] = [
-  ...needed,
+export const allArtefacts: readonly Artefact[] = [
+  ...requiredArtefacts,
   vm,
   ...Object.values(vmWith),
   vmArm64,

@@ -3,40 +3,40 @@ import { $ } from 'zx/core';
 import { build } from './artefact.ts';
 import { signingKey } from './artefacts.ts';
 import { sshArguments } from './identity.ts';
-import { type AnyHostName, arm, hostOf, mirror, network, stateDir, users, vmNetwork } from './layout.ts';
+import { type AnyHostName, arm, getHost, mirror, network, stateDir, users, vmNetwork } from './layout.ts';
 
-/** What every host goes through, be it a container or a virtual machine: it is given an identity, and boots. */
+/** Boot steps shared by containers and virtual machines. */
 
-/** Gives a host that has not booted yet its own identity; `root`: where its file system lies. */
+/** Installs keys, users and package sources in the file system at `root`, before the host's first boot. */
 export async function prepareHost(name: AnyHostName, root: string): Promise<void> {
-  const { asking } = users;
+  const { passwordSudoer } = users;
   const env = {
     ...process.env,
     MIRROR_URL: mirror.url,
-    ASKING_HOST: asking.host,
-    ASKING_USER: asking.name,
-    ASKING_PASSWORD: asking.password,
+    ASKING_HOST: passwordSudoer.host,
+    ASKING_USER: passwordSudoer.name,
+    ASKING_PASSWORD: passwordSudoer.password,
   };
   const script = `${import.meta.dirname}/recipes/prepare-host.sh`;
-  // 127.0.1.1 is how Debian's installer leaves it, and one of the things a role must set right.
+  // Debian's installer maps the host name to 127.0.1.1, which the hostname role must correct.
   const mirrorAddress = name === arm.name ? vmNetwork.mirror : network.mirror;
   const etcHosts = `127.0.0.1\tlocalhost\n127.0.1.1\t${name}\n::1\tlocalhost ip6-localhost ip6-loopback\n${mirrorAddress}\t${mirror.name}\n`;
   await $({ quiet: true, env, input: etcHosts })`sh ${script} ${root} ${stateDir} ${name} ${await build(signingKey)}`;
 }
 
-/** Afterwards the host has booted. @throws when it has no sshd by then */
-export async function answersSsh(name: AnyHostName, seconds = 60): Promise<void> {
-  const waits = Math.ceil(seconds / 20);
+/** Waits until the host has booted. @throws Error if sshd does not respond within `seconds` */
+export async function waitForSsh(name: AnyHostName, seconds = 60): Promise<void> {
+  const connectTimeout = Math.ceil(seconds / 20);
   const deadline = Date.now() + seconds * 1000;
   for (;;) {
     const ssh = await $({
       nothrow: true,
       quiet: true,
-    })`ssh -o ConnectTimeout=${waits} ${sshArguments(name)} systemctl is-system-running --wait`;
-    // "degraded" has a failed unit, but it has booted; 255 is ssh's own failure.
+    })`ssh -o ConnectTimeout=${connectTimeout} ${sshArguments(name)} systemctl is-system-running --wait`;
+    // A degraded system has still booted. Exit code 255 means that ssh itself failed.
     if (ssh.exitCode !== 255) return;
     if (Date.now() > deadline)
-      throw new Error(`${name} does not answer on port ${hostOf(name).port}: ${ssh.stderr.trim()}`);
+      throw new Error(`${name} is not reachable on port ${getHost(name).port}: ${ssh.stderr.trim()}`);
     await sleep(300);
   }
 }

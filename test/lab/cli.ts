@@ -1,6 +1,6 @@
 import { $ } from 'zx/core';
-import { build, prune, say } from './artefact.ts';
-import { current, needed } from './artefacts.ts';
+import { build, logProgress, prune } from './artefact.ts';
+import { allArtefacts, requiredArtefacts } from './artefacts.ts';
 import * as containers from './containers.ts';
 import { ensureLoginKey, sshArguments } from './identity.ts';
 import {
@@ -15,7 +15,7 @@ import {
   mirrorContainer,
   vm,
 } from './layout.ts';
-import { locked } from './lock.ts';
+import { withLock } from './lock.ts';
 import { fenceNetwork, installMissing, raiseInotifyLimit, requireRoot, unfenceNetwork } from './machine.ts';
 import { upMirror } from './mirror.ts';
 import {
@@ -26,7 +26,7 @@ import {
   removeOldImages,
   writePodmanSettings,
 } from './podman.ts';
-import { keepSnapshot } from './snapshot.ts';
+import { saveSnapshot } from './snapshot.ts';
 import { downVm, upVm } from './vm.ts';
 
 const usage =
@@ -39,13 +39,13 @@ export async function up(names: readonly HostName[]): Promise<void> {
   raiseInotifyLimit();
   await ensureLoginKey();
   // Most recipes use one core, or wait for downloads.
-  await Promise.all(needed.map(build));
+  await Promise.all(requiredArtefacts.map(build));
   await ensureNetwork();
   await upMirror();
-  say(`the mirror answers on 127.0.0.1:${mirror.publishedPort} (inside the lab: ${mirror.url})`);
+  logProgress(`the mirror listens on 127.0.0.1:${mirror.publishedPort} (inside the lab: ${mirror.url})`);
   for (const name of names) {
     await containers.upHost(name);
-    say(`${name} answers on 127.0.0.1:${hosts[name].port}`);
+    logProgress(`${name} listens on 127.0.0.1:${hosts[name].port}`);
   }
   await fenceNetwork(await bridgeName());
 }
@@ -68,10 +68,10 @@ async function status(): Promise<void> {
   }
 }
 
-/** Frees what older recipes made; the running lab uses none of it once it has been brought up. */
+/** Removes outdated artefacts and images. Runs `up` first, so that the mirror no longer uses them. */
 async function pruneCache(): Promise<void> {
   await up(hostNames);
-  for (const path of prune(current)) say(`removed ${path}`);
+  for (const path of prune(allArtefacts)) logProgress(`removed ${path}`);
   await removeOldImages();
 }
 
@@ -79,35 +79,35 @@ async function shell(name: AnyHostName): Promise<void> {
   await $({ stdio: 'inherit', nothrow: true })`ssh -t ${sshArguments(name)}`;
 }
 
-/** Virtual machines live beside the lab, and wait for nobody who changes it. */
+/** Virtual machines are independent of the containers, so these commands do not take the lock. */
 async function runVm([command = '', name = vm.name]: readonly string[]): Promise<void> {
-  const does = { up: upVm, down: downVm, shell }[command];
-  if (does === undefined || !isVmName(name)) throw new Error(usage);
-  await does(name);
+  const action = { up: upVm, down: downVm, shell }[command];
+  if (action === undefined || !isVmName(name)) throw new Error(usage);
+  await action(name);
 }
 
-async function run(words: readonly string[]): Promise<void> {
-  const [command = '', ...rest] = words;
+async function run(args: readonly string[]): Promise<void> {
+  const [command = '', ...rest] = args;
   if (command === 'vm') return runVm(rest);
   const names = containers.parseHostNames(rest, isHostName);
   const [first] = names;
-  if (command === 'up') return locked(() => up(names.length > 0 ? names : hostNames));
-  if (command === 'down') return locked(down);
-  if (command === 'prune') return locked(pruneCache);
+  if (command === 'up') return withLock(() => up(names.length > 0 ? names : hostNames));
+  if (command === 'down') return withLock(down);
+  if (command === 'prune') return withLock(pruneCache);
   if (command === 'status') return status();
   if (command === 'reset' && first !== undefined) {
     await writePodmanSettings();
-    return locked(() => containers.resetHosts(names));
+    return withLock(() => containers.resetHosts(names));
   }
-  const each = {
-    stop: (name: HostName) => locked(() => containers.stopHost(name)),
-    start: (name: HostName) => locked(() => containers.upHost(name)),
-    snapshot: keepSnapshot,
+  const action = {
+    stop: (name: HostName) => withLock(() => containers.stopHost(name)),
+    start: (name: HostName) => withLock(() => containers.upHost(name)),
+    snapshot: saveSnapshot,
     shell,
   }[command];
-  if (each === undefined || first === undefined) throw new Error(usage);
+  if (action === undefined || first === undefined) throw new Error(usage);
   await writePodmanSettings();
-  for (const name of names) await each(name);
+  for (const name of names) await action(name);
 }
 
 // demo.ts imports this file for `up`.

@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { say } from './artefact.ts';
+import { logProgress } from './artefact.ts';
 import { up } from './cli.ts';
 import { resetHosts } from './containers.ts';
 import { cacheDir, hostNames } from './layout.ts';
-import { locked } from './lock.ts';
+import { withLock } from './lock.ts';
 
-/** The README's quick start on five bare hosts of the lab, up to a request between two pods. Arguments go to `site`. */
+/** Runs the README's quick start on five fresh lab hosts, then a pod-to-pod request. Arguments are passed to `site`. */
 
-await locked(async () => {
+await withLock(async () => {
   await up(hostNames);
   await resetHosts(hostNames);
 });
@@ -21,15 +21,15 @@ const folder = join(cacheDir, 'demo');
 const project = join(folder, 'my-cluster');
 
 function konverge(...args: readonly string[]): void {
-  say(`npx konverge ${args.join(' ')}`);
+  logProgress(`npx konverge ${args.join(' ')}`);
   execFileSync('npx', ['konverge', ...args], { cwd: project, stdio: 'inherit' });
 }
 
 rmSync(folder, { recursive: true, force: true });
-say(`packing konverge, installing it in ${project}, and running konverge init`);
+logProgress(`packing konverge, installing it in ${project}, and running konverge init`);
 createProject(project, pack(folder));
 konverge('site', ...process.argv.slice(2));
 konverge('kubeconfig');
 console.log(kubectl(project, ['get', 'nodes', '-o', 'wide']));
-say('a pod on worker1 requests http://web, a Service in front of a pod on worker2');
+logProgress('a pod on worker1 requests http://web, a Service in front of a pod on worker2');
 console.log(callWorkload(project));

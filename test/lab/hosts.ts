@@ -3,7 +3,7 @@ import { checkCluster, clusterVars } from 'konverge/cluster';
 import { groups, type HostName, hosts, keyPath, knownHostsPath, users } from './layout.ts';
 import { overrides } from './overrides.ts';
 
-/** The lab as an inventory: reached through ports of this machine, speaking to each other inside the lab's network. */
+/** SSH goes through ports published on 127.0.0.1. The hosts reach each other on the lab network. */
 const entry = (name: HostName) => ({
   address: hosts[name].address,
   ssh: {

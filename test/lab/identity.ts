@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { $ } from 'zx/core';
-import { type AnyHostName, hostNames, hostOf, isVmName, keyPath, knownHostsOf, stateDir } from './layout.ts';
+import { type AnyHostName, getHost, hostNames, isVmName, keyPath, knownHostsFile, stateDir } from './layout.ts';
 
-/** Keys: the lab's own for logging in, one per host for being recognised. */
+/** SSH keys: one login key for the lab, and a host key for each host. */
 
 const hostKeysDir = join(stateDir, 'host-keys');
 
@@ -16,7 +16,7 @@ export async function newHostKey(name: AnyHostName): Promise<void> {
   const path = join(hostKeysDir, name);
   for (const file of [path, `${path}.pub`]) rmSync(file, { force: true });
   await generate(path, name);
-  writeKnownHosts(knownHostsOf(name), isVmName(name) ? [name] : hostNames);
+  writeKnownHosts(knownHostsFile(name), isVmName(name) ? [name] : hostNames);
 }
 
 async function generate(path: string, comment: string): Promise<void> {
@@ -26,13 +26,13 @@ async function generate(path: string, comment: string): Promise<void> {
   renameSync(`${path}.new`, path);
 }
 
-/** Every host under the name its sshd is published by, and under its address inside the lab. */
+/** Lists each host by its published port and by its address on the lab network. */
 function writeKnownHosts(file: string, names: readonly AnyHostName[]): void {
   const lines = names.flatMap((name) => {
     const path = join(hostKeysDir, `${name}.pub`);
     if (!existsSync(path)) return [];
     const [type, key] = readFileSync(path, 'utf8').trim().split(' ');
-    return [`[127.0.0.1]:${hostOf(name).port},${hostOf(name).address} ${type} ${key}`];
+    return [`[127.0.0.1]:${getHost(name).port},${getHost(name).address} ${type} ${key}`];
   });
   writeFileSync(`${file}.new`, `${lines.join('\n')}\n`);
   renameSync(`${file}.new`, file);
@@ -42,9 +42,9 @@ export function sshArguments(name: AnyHostName, user = 'root'): readonly string[
   const options = [
     'IdentitiesOnly=yes',
     'StrictHostKeyChecking=yes',
-    `UserKnownHostsFile=${knownHostsOf(name)}`,
+    `UserKnownHostsFile=${knownHostsFile(name)}`,
     'BatchMode=yes',
   ];
-  const port = String(hostOf(name).port);
+  const port = String(getHost(name).port);
   return ['-F', 'none', '-i', keyPath, '-p', port, ...options.flatMap((text) => ['-o', text]), `${user}@127.0.0.1`];
 }

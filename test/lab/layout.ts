@@ -1,12 +1,12 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-/** Every constant of the lab: names, addresses, ports, users, paths. Nothing else in the lab repeats one of them. */
+/** The lab's names, addresses, ports, users and paths. */
 
 export interface LabHost {
   readonly name: string;
   readonly address: string;
-  /** Where the host's sshd is published, on 127.0.0.1. */
+  /** The port on 127.0.0.1 that forwards to the host's sshd. */
   readonly port: number;
 }
 
@@ -15,7 +15,7 @@ export const network = {
   subnet: '10.77.0.0/24',
   gateway: '10.77.0.1',
   mirror: '10.77.0.2',
-  /** Nobody's, until keepalived claims it. */
+  /** Unused until keepalived claims it. */
   vip: '10.77.0.240',
 } as const;
 
@@ -34,9 +34,9 @@ export const groups = {
   workers: ['wn01', 'wn02'],
 } as const satisfies Record<string, readonly HostName[]>;
 
-/** A virtual machine: a host with a kernel, a clock and disks of its own. */
+/** A virtual machine, which has its own kernel, clock and disks. */
 export const vm = { name: 'vm01', address: '10.77.1.50', port: 22051 } as const satisfies LabHost;
-/** Another one, whose processor is of another kind. */
+/** An arm64 virtual machine. */
 export const arm = { name: 'arm01', address: '10.77.1.64', port: 22064 } as const satisfies LabHost;
 
 const vms = { vm01: vm, arm01: arm } as const;
@@ -44,74 +44,74 @@ export type VmName = keyof typeof vms;
 export const isVmName = (name: string): name is VmName => Object.hasOwn(vms, name);
 
 /**
- * Each has a network of its own. It is qemu's, not the lab's bridge, which comes and goes with the lab: qemu speaks to the mirror in its name.
- * The default gateway is an address that nobody has, so that it reaches nothing else.
+ * Each VM has its own qemu user-mode network, because the lab's bridge is removed by `down`. qemu forwards connections to
+ * the mirror. The default gateway is an unused address, so nothing else is reachable.
  */
 export const vmNetwork = {
   subnet: '10.77.1.0/24',
   gateway: '10.77.1.1',
-  nobody: '10.77.1.254',
-  /** Where the machine of arm64 has a mirror of its own, which is a program that its qemu runs for each request. */
+  unused: '10.77.1.254',
+  /** The arm64 VM's mirror: an HTTP server that qemu spawns for each request. */
   mirror: '10.77.1.2',
   vip: '10.77.1.240',
 } as const;
 
 /**
- * How time passes in a virtual machine whose processor is emulated. `own`: as its processor gets on, so that it finds itself on a machine
- * of usual speed, and what has a minute there has enough of it. In real time, on a busy machine, an API server ended before it was ready.
+ * The clock of an emulated VM. With `own`, time advances with the instruction count, so timeouts in the guest do not
+ * depend on emulation speed. In real time on a busy machine, the API server exits before it becomes ready.
  */
 export const vmTime = (): 'real' | 'own' => (process.env['KONVERGE_LAB_VM_TIME'] === 'own' ? 'own' : 'real');
 
 /**
- * What the next vm01 that is made has besides. `selinux`: Debian's policy, permissive, and every file labelled. `neighbours`: programs that
- * may share a host with Kubernetes.
+ * Optional additions to vm01. `selinux`: Debian's policy in permissive mode, with all files labelled. `neighbours`:
+ * software that may share a host with Kubernetes.
  */
 const vmExtras = ['selinux', 'neighbours'] as const;
 export type VmExtra = (typeof vmExtras)[number];
 export const vmExtra = (): VmExtra | undefined =>
   vmExtras.find((extra) => extra === process.env['KONVERGE_LAB_VM_WITH']);
 
-/** Whoever has an sshd. */
+/** A container or a virtual machine. */
 export type AnyHostName = HostName | VmName;
-export const hostOf = (name: AnyHostName): LabHost => (isVmName(name) ? vms[name] : hosts[name]);
+export const getHost = (name: AnyHostName): LabHost => (isVmName(name) ? vms[name] : hosts[name]);
 
 export const users = {
   root: 'root',
   /** sudo without a password, on every host. */
   sudoer: 'ops',
-  /** sudo asks for the password; on `askingHost` only. */
-  asking: { name: 'opspw', password: 'lab-password', host: 'wn02' },
+  /** sudo requires a password. Exists only on `host`. */
+  passwordSudoer: { name: 'opspw', password: 'lab-password', host: 'wn02' },
 } as const;
 
-/** What a host can run; `systems` in artefacts.ts says what each is made of. */
+/** The available operating systems, defined by `systems` in artefacts.ts. */
 export const systemNames = ['debian12', 'debian13', 'el9'] as const;
 export type SystemName = (typeof systemNames)[number];
 
 /**
- * What a host runs when it is made: Debian 12, unless KONVERGE_LAB_SYSTEMS says otherwise, for all (`el9`) or for some
- * (`mn01=el9,wn01=el9`).
+ * Returns the operating system for a new host. The default is Debian 12; KONVERGE_LAB_SYSTEMS overrides it for all hosts
+ * (`el9`) or for some (`mn01=el9,wn01=el9`).
  */
-export function systemOf(host: HostName): SystemName {
-  const words = (process.env['KONVERGE_LAB_SYSTEMS'] ?? '').split(',').filter((word) => word !== '');
-  const wished = words.findLast((word) => word.startsWith(`${host}=`) || !word.includes('='))?.replace(/^.*=/, '');
-  const found = wished === undefined ? 'debian12' : systemNames.find((name) => name === wished);
-  if (found !== undefined) return found;
-  throw new Error(`KONVERGE_LAB_SYSTEMS: there is no system ${wished} (the lab has ${systemNames.join(', ')})`);
+export function selectedSystem(host: HostName): SystemName {
+  const entries = (process.env['KONVERGE_LAB_SYSTEMS'] ?? '').split(',').filter((word) => word !== '');
+  const requested = entries.findLast((word) => word.startsWith(`${host}=`) || !word.includes('='))?.replace(/^.*=/, '');
+  const system = requested === undefined ? 'debian12' : systemNames.find((name) => name === requested);
+  if (system !== undefined) return system;
+  throw new Error(`KONVERGE_LAB_SYSTEMS: unknown system ${requested} (the lab has ${systemNames.join(', ')})`);
 }
 
-/** The mirror as a host of the lab sees it. */
+/** The mirror's addresses on the lab network. */
 export const mirror = {
   name: 'mirror',
   port: 80,
   registryPort: 5000,
   url: 'http://mirror',
   registry: 'mirror:5000',
-  /** The same two on 127.0.0.1, for tests on this machine. */
+  /** The ports published on 127.0.0.1. */
   publishedPort: 22080,
   publishedRegistryPort: 22050,
 } as const;
 
-/** A host that has a bundle (docs/bundle.md) when it is made: the folder that KONVERGE_LAB_BUNDLE names. Port: where it is served. */
+/** The directory in KONVERGE_LAB_BUNDLE is mounted on this host when it is created. See docs/bundle.md. */
 export const bundle = {
   host: 'wn02',
   folder: '/srv/bundle',
@@ -119,16 +119,20 @@ export const bundle = {
   from: () => process.env['KONVERGE_LAB_BUNDLE'],
 } as const;
 
-/** Versions of Kubernetes that the mirror has (recipes/kubernetes.sh), in order; `own` is the default. */
-export const kubernetes = { older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'], before: '1.34.0', own: '1.34.3' } as const;
+/** The Kubernetes versions on the mirror (recipes/kubernetes.sh), oldest first. */
+export const kubernetes = {
+  older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'],
+  previousPatch: '1.34.0',
+  default: '1.34.3',
+} as const;
 
-/** The manifest of the Calico stub, as this machine reaches it. */
+/** The manifest of the Calico stub, at the mirror's published port. */
 export const calicoManifestUrl = `http://127.0.0.1:${mirror.publishedPort}/calico/v3.31.7/manifests/calico-typha.yaml`;
 
-/** The words that ask for another version than the default. */
-export const at = (version: string): readonly string[] => ['-e', `versions.kubernetes=${version}`];
+/** Returns the arguments that select a Kubernetes version. */
+export const versionArgs = (version: string): readonly string[] => ['-e', `versions.kubernetes=${version}`];
 
-/** An image that does nothing, for pods that only have to be there. */
+/** An image for pods that only need to exist. */
 export const pauseImage = `${mirror.registry}/pause:3.10`;
 
 /** An image with a shell, a web server and a web client. */
@@ -138,14 +142,14 @@ export const cacheDir = process.env['KONVERGE_LAB_CACHE'] ?? join(homedir(), '.c
 export const stateDir = join(cacheDir, 'state');
 export const keyPath = join(stateDir, 'id_ed25519');
 export const knownHostsPath = join(stateDir, 'known_hosts');
-/** What a virtual machine is while it runs: disks, process, key, console. */
-export const vmDirOf = (name: VmName): string => join(stateDir, name);
-export const knownHostsOf = (name: AnyHostName): string =>
-  isVmName(name) ? join(vmDirOf(name), 'known_hosts') : knownHostsPath;
-/** path on the mirror → sha256 */
+/** The directory with a VM's disks, pid file, known_hosts and console log. */
+export const vmDirectory = (name: VmName): string => join(stateDir, name);
+export const knownHostsFile = (name: AnyHostName): string =>
+  isVmName(name) ? join(vmDirectory(name), 'known_hosts') : knownHostsPath;
+/** A JSON file that maps each path on the mirror to its sha256. */
 export const lockPath = join(stateDir, 'lab-lock.json');
-/** The same of the mirror of arm64; there as long as its machine is. */
-export const armLockPath = join(vmDirOf(arm.name), 'lab-lock.json');
+/** The lock file of the arm64 mirror. Exists only while the VM does. */
+export const armLockPath = join(vmDirectory(arm.name), 'lab-lock.json');
 
 export const containerPrefix = 'konverge-lab-';
 export const mirrorContainer = `${containerPrefix}mirror`;

@@ -1,16 +1,16 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { say } from './artefact.ts';
+import { logProgress } from './artefact.ts';
 import { cacheDir } from './layout.ts';
 
 const path = join(cacheDir, 'lock');
 
-/** There is one lab a machine: commands that change it wait for each other. A lock whose holder died is taken over. */
-export async function locked<T>(run: () => Promise<T>): Promise<T> {
+/** Serializes the commands that change the lab, of which a machine has only one. Takes over a stale lock. */
+export async function withLock<T>(run: () => Promise<T>): Promise<T> {
   mkdirSync(cacheDir, { recursive: true });
-  for (let told = false; !take(); told = true) {
-    if (!told) say(`waiting for process ${holder()}, which is changing the lab`);
+  for (let logged = false; !tryAcquire(); logged = true) {
+    if (!logged) logProgress(`waiting for process ${readOwnerPid()}, which is changing the lab`);
     await sleep(500);
   }
   try {
@@ -20,19 +20,19 @@ export async function locked<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
-function take(): boolean {
+function tryAcquire(): boolean {
   try {
     writeFileSync(path, String(process.pid), { flag: 'wx' });
     return true;
   } catch {
-    const pid = holder();
-    // Between creating the file and writing to it the holder is still unknown.
+    const pid = readOwnerPid();
+    // The pid is 0 if the owner has created the file but not yet written to it.
     if (pid !== 0 && !isAlive(pid)) rmSync(path, { force: true });
     return false;
   }
 }
 
-function holder(): number {
+function readOwnerPid(): number {
   try {
     return Number(readFileSync(path, 'utf8'));
   } catch {

@@ -1,25 +1,25 @@
 import { copyFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Artefact, build, isBuilt, pathOf } from './artefact.ts';
+import { type Artefact, artefactPath, build, isBuilt } from './artefact.ts';
 import { images, mirrorRootfs, mirrorTree, systems } from './artefacts.ts';
 import { lockPath, mirror, mirrorContainer, network } from './layout.ts';
-import { imageOf, podman, removeContainer, stateOf } from './podman.ts';
+import { containerState, ensureImage, podman, removeContainer } from './podman.ts';
 
 /**
- * The mirror: one container with a web server and a registry, both reading from the cache. It serves what other systems than
- * Debian 12 need as soon as that has been made; `wanted` is made now.
+ * Starts the mirror, a container whose web server and registry serve files from the cache. Files for systems other than
+ * Debian 12 are served if they have been built; `required` is built first.
  */
-export async function upMirror(wanted: readonly Artefact[] = []): Promise<void> {
-  for (const artefact of wanted) await build(artefact);
-  const besides = Object.values(systems)
+export async function upMirror(required: readonly Artefact[] = []): Promise<void> {
+  for (const artefact of required) await build(artefact);
+  const extraTrees = Object.values(systems)
     .flatMap(({ served }) => served)
     .filter(isBuilt)
-    .map((artefact) => ({ name: artefact.name, path: `${pathOf(artefact)}/www` }));
-  const image = await imageOf(mirrorRootfs);
+    .map((artefact) => ({ name: artefact.name, path: `${artefactPath(artefact)}/www` }));
+  const image = await ensureImage(mirrorRootfs);
   const tree = await build(mirrorTree);
   const registry = await build(images);
   copyFileSync(`${tree}/www/lab-lock.json`, lockPath);
-  const parts = [image, tree, registry, ...besides.map(({ path }) => path)];
+  const parts = [image, tree, registry, ...extraTrees.map(({ path }) => path)];
   if (!(await isCurrent(parts))) {
     await removeContainer(mirrorContainer);
     const options = [
@@ -27,26 +27,26 @@ export async function upMirror(wanted: readonly Artefact[] = []): Promise<void> 
       ['--publish', `127.0.0.1:${mirror.publishedPort}:${mirror.port}`],
       ['--publish', `127.0.0.1:${mirror.publishedRegistryPort}:${mirror.registryPort}`],
       ['--volume', `${tree}/www:/srv/www:ro`, '--volume', `${registry}:/srv/registry:ro`, '--stop-timeout', '2'],
-      ...besides.map(({ name, path }) => ['--volume', `${path}:/srv/besides/${name}:ro`]),
-      ['--label', `${contentLabel}=${contentOf(parts)}`],
+      ...extraTrees.map(({ name, path }) => ['--volume', `${path}:/srv/besides/${name}:ro`]),
+      ['--label', `${contentLabel}=${labelValue(parts)}`],
     ].flat();
     await podman`podman run --detach ${options} ${image} sh /lab/serve.sh`;
   }
-  await answers(`http://127.0.0.1:${mirror.publishedPort}/SHA256SUMS`);
-  await answers(`http://127.0.0.1:${mirror.publishedRegistryPort}/v2/`);
+  await waitForHttp(`http://127.0.0.1:${mirror.publishedPort}/SHA256SUMS`);
+  await waitForHttp(`http://127.0.0.1:${mirror.publishedRegistryPort}/v2/`);
 }
 
 const contentLabel = 'konverge-lab.content';
-const contentOf = (parts: readonly string[]): string => parts.join(' ');
+const labelValue = (parts: readonly string[]): string => parts.join(' ');
 
 async function isCurrent(parts: readonly string[]): Promise<boolean> {
-  if ((await stateOf(mirrorContainer)) !== 'running') return false;
+  if ((await containerState(mirrorContainer)) !== 'running') return false;
   const format = `{{index .Config.Labels "${contentLabel}"}}`;
-  const shown = await podman`podman inspect --type container --format ${format} ${mirrorContainer}`;
-  return shown.stdout.trim() === contentOf(parts);
+  const result = await podman`podman inspect --type container --format ${format} ${mirrorContainer}`;
+  return result.stdout.trim() === labelValue(parts);
 }
 
-export async function answers(url: string): Promise<void> {
+export async function waitForHttp(url: string): Promise<void> {
   const deadline = Date.now() + 30_000;
   for (;;) {
     const status = await fetch(url).then(
@@ -54,7 +54,7 @@ export async function answers(url: string): Promise<void> {
       () => 0,
     );
     if (status === 200) return;
-    if (Date.now() > deadline) throw new Error(`the mirror does not answer: ${url} (last status ${status})`);
+    if (Date.now() > deadline) throw new Error(`the mirror is not reachable: ${url} (last status ${status})`);
     await sleep(200);
   }
 }

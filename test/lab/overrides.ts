@@ -13,7 +13,7 @@ export const overrides = {
   },
   chrony: { servers: [network.mirror], pools: [] },
   // The mirror has Debian's and conda-forge's builds, which have their own versions and checksums.
-  versions: { kubernetes: kubernetes.own, ...newestVersions() },
+  versions: { kubernetes: kubernetes.default, ...newestVersions() },
   checksums: checksums(),
   containerd: {
     // The mirror's registry has no TLS.

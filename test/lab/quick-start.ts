@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import { pathOf } from './artefact.ts';
+import { artefactPath } from './artefact.ts';
 import { kubernetes as programs } from './artefacts.ts';
 import { busyboxImage, hosts, keyPath, knownHostsPath, kubernetes, network, users } from './layout.ts';
 import { overrides } from './overrides.ts';
@@ -20,7 +20,7 @@ export function pack(folder: string): string {
   return join(folder, run(root, 'npm', ['pack', '--silent', '--pack-destination', folder]));
 }
 
-/** The starter's example addresses, and what they are in the lab. */
+/** Maps the starter's example addresses to those of the lab. */
 const addresses = {
   '192.0.2.0/24': network.subnet,
   '192.0.2.10': network.vip,
@@ -31,7 +31,7 @@ const addresses = {
   '192.0.2.22': hosts.wn02.address,
 };
 
-/** What a user has in ~/.ssh/config. */
+/** The settings that a user would have in ~/.ssh/config. */
 const ssh = { user: users.sudoer, identity: keyPath, knownHosts: knownHostsPath };
 
 function edit(path: string, change: (text: string) => string): void {
@@ -57,7 +57,12 @@ export function createProject(folder: string, source: string): void {
 
 /** Runs kubectl on this machine with the kubeconfig that `konverge kubeconfig` wrote into the project. */
 export const kubectl = (project: string, args: readonly string[], input?: string): string =>
-  run(project, join(pathOf(programs), kubernetes.own, 'kubectl'), ['--kubeconfig', 'kubeconfig', ...args], input);
+  run(
+    project,
+    join(artefactPath(programs), kubernetes.default, 'kubectl'),
+    ['--kubeconfig', 'kubeconfig', ...args],
+    input,
+  );
 
 const pod = (name: string, nodeName: string, script: string): object => ({
   apiVersion: 'v1',

@@ -12,13 +12,13 @@ interface Release {
   readonly sha256: string;
 }
 
-const namesOfRepositories: Readonly<Record<string, string>> = { plugins: 'cni-plugins', 'cri-tools': 'crictl' };
+const componentByRepository: Readonly<Record<string, string>> = { plugins: 'cni-plugins', 'cri-tools': 'crictl' };
 
-function releaseAt(path: string, sha256: string): readonly Release[] {
+function parseRelease(path: string, sha256: string): readonly Release[] {
   const [, repository, version] = /^github\/[^/]+\/([^/]+)\/releases\/download\/v([\d.]+)\//.exec(path) ?? [];
   if (repository !== undefined && version !== undefined) {
     const arch = path.includes('arm64') ? 'arm64' : 'amd64';
-    return [{ name: namesOfRepositories[repository] ?? repository, version, arch, sha256 }];
+    return [{ name: componentByRepository[repository] ?? repository, version, arch, sha256 }];
   }
   const [, tag, name] = /^calico\/v([\d.]+)\/manifests\/(.*)\.yaml$/.exec(path) ?? [];
   return tag === undefined || name === undefined ? [] : [{ name, version: tag, arch: undefined, sha256 }];
@@ -28,10 +28,10 @@ const releases = (): readonly Release[] =>
   [lockPath, armLockPath]
     .filter((path) => existsSync(path))
     .flatMap((path) => Object.entries(z.record(z.string(), z.string()).parse(JSON.parse(readFileSync(path, 'utf8')))))
-    .flatMap(([path, sha256]) => releaseAt(path, sha256));
+    .flatMap(([path, sha256]) => parseRelease(path, sha256));
 
 /** The versions of a component on the mirror, oldest first. */
-export const versionsOf = (name: string): readonly string[] =>
+export const mirroredVersions = (name: string): readonly string[] =>
   releases()
     .filter((release) => release.name === name && release.arch !== 'arm64')
     .map(({ version }) => version)
@@ -43,7 +43,7 @@ export function newestVersions(): Record<string, string> {
   const sameName = ['containerd', 'runc', 'crictl', 'nerdctl', 'buildkit', 'etcd'].map((name) => [name, name] as const);
   return Object.fromEntries(
     [...sameName, ...Object.entries(names)].flatMap(([key, name]) =>
-      versionsOf(name)
+      mirroredVersions(name)
         .slice(-1)
         .map((version) => [key, version]),
     ),

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '../..');
 
-/** The folder is the top of a repository of a user's own: konverge is found by its name, and what one needs besides. */
+/** Turns the folder into a user's project, with konverge and its tooling linked into node_modules. */
 export function installIn(folder: string): void {
   writeFileSync(join(folder, 'package.json'), '{ "name": "mine", "type": "module" }\n');
   const modules = join(folder, 'node_modules');

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-/** What the tests run for real, and the Debian package it comes from. */
+/** Binaries that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
   '/usr/bin/busybox': 'busybox',
   '/usr/bin/createrepo_c': 'createrepo-c',
@@ -35,7 +35,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/sbin/sshd': 'openssh-server',
 };
 
-// The packages' daemons must not start on the machine: policy-rc.d(8) forbids it while they are installed.
+// policy-rc.d(8) keeps the packages from starting their daemons during installation.
 const install = `
 set -eu
 export DEBIAN_FRONTEND=noninteractive
@@ -49,7 +49,7 @@ apt-get -qq update
 apt-get -qq install -y --no-install-recommends "$@"
 `;
 
-/** Before the first test, so that no file runs ahead of what another one installs. @throws Error telling what to type */
+/** Installs missing packages before any test starts. @throws Error with the install command if not run as root */
 export function setup(): void {
   const missing = Object.entries(programs).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
   if (missing.length === 0) return;

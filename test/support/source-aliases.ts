@@ -2,8 +2,8 @@ import { resolve } from 'node:path';
 
 const root = resolve(import.meta.dirname, '../..');
 
-/** For vitest: `konverge` and `konverge/roles/NAME` are the sources, which the tests import by their paths too. */
-export const sourcesByName = [
+/** Resolves `konverge` and its subpaths to the sources, so that tests get the same modules by name and by path. */
+export const sourceAliases = [
   { find: /^konverge$/, replacement: `${root}/lib/index.ts` },
   { find: /^konverge\/(cluster|roles)$/, replacement: `${root}/$1/index.ts` },
   { find: /^konverge\/(kubernetes|testing)$/, replacement: `${root}/lib/$1/index.ts` },

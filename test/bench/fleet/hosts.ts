@@ -5,46 +5,46 @@ import { inventory as lab } from '../../lab/hosts.ts';
 import { hostNames, knownHostsPath, hosts as machines } from '../../lab/layout.ts';
 
 /**
- * The lab under many names: `FLEET_HOSTS` hosts on its five machines, the first five as they are, all others workers. The
- * ports of the machines are `FLEET_SHIFT` higher, where a proxy that takes its time listens. The last `FLEET_DEAD` are at
- * port `FLEET_SILENT`, where nobody answers.
+ * An inventory of `FLEET_HOSTS` hosts on the lab's five machines; the additional hosts are workers. `FLEET_SHIFT` is added
+ * to the SSH ports to reach the delay proxies. The last `FLEET_DEAD` hosts use the port `FLEET_SILENT`, which never
+ * responds.
  */
 const count = Number(process.env['FLEET_HOSTS'] ?? hostNames.length);
 const shift = Number(process.env['FLEET_SHIFT'] ?? 0);
 const firstDead = count - Number(process.env['FLEET_DEAD'] ?? 0);
 const silent = Number(process.env['FLEET_SILENT'] ?? 0);
 
-/** The same keys, at the ports of the proxy. */
+/** Returns a known_hosts file for the ports of the delay proxies. */
 function knownHosts(): string {
   if (shift === 0) return knownHostsPath;
   const path = `${knownHostsPath}-${shift}`;
-  const known = readFileSync(knownHostsPath, 'utf8');
+  const template = readFileSync(knownHostsPath, 'utf8');
   writeFileSync(
     path,
-    known.replaceAll(/\]:(\d+)/g, (_, port) => `]:${Number(port) + shift}`),
+    template.replaceAll(/\]:(\d+)/g, (_, port) => `]:${Number(port) + shift}`),
   );
   return path;
 }
 
 const keys = knownHosts();
 
-const more = Array.from({ length: Math.max(0, count - hostNames.length) }, (_, i) => ({
+const extraHosts = Array.from({ length: Math.max(0, count - hostNames.length) }, (_, i) => ({
   name: `more${i + 1}`,
   address: `10.77.${Math.floor(i / 250) + 1}.${(i % 250) + 1}`,
 }));
 
 function entry(name: string, i: number): HostEntry {
   const { address, port } = machines[hostNames[i % hostNames.length] ?? 'mn01'];
-  const own = more.find((each) => each.name === name);
-  const { ssh, ...known } = lab.hosts['mn01'] ?? { address };
+  const extra = extraHosts.find((host) => host.name === name);
+  const { ssh, ...template } = lab.hosts['mn01'] ?? { address };
   return {
-    ...known,
-    address: own?.address ?? address,
+    ...template,
+    address: extra?.address ?? address,
     ssh: { ...ssh, port: i < firstDead ? port + shift : silent, knownHosts: keys },
   };
 }
 
-const names = [...hostNames, ...more.map(({ name }) => name)];
+const names = [...hostNames, ...extraHosts.map(({ name }) => name)];
 
 export const inventory: typeof lab = {
   ...lab,

@@ -4,43 +4,43 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 
-/** Where the hosts are that do not answer. */
+/** The SSH port of unresponsive hosts. */
 export const silentPort = 31_999;
 
-export interface Way {
+export interface Scenario {
   readonly hosts: number;
   readonly shift: number;
-  /** how many of them do not answer */
+  /** The number of unresponsive hosts. */
   readonly dead: number;
-  /** what site.ts is told besides */
+  /** Additional arguments for site.ts. */
   readonly flags: readonly string[];
 }
 
-export interface Figures {
-  /** seconds, from the start of the program to its end */
+export interface Measurement {
+  /** Wall time in seconds. */
   readonly wall: number;
-  /** milliseconds of processor time of the program itself */
+  /** CPU time in milliseconds, excluding child processes. */
   readonly cpu: number;
-  /** megabytes at most */
+  /** Peak RSS in megabytes. */
   readonly memory: number;
-  /** milliseconds of processor time of the longest turn of its event loop */
+  /** CPU time of the longest event loop iteration, in milliseconds. */
   readonly held: number;
-  /** round trips of the host with the most */
+  /** The highest number of round trips to one host. */
   readonly trips: number;
   readonly changed: number;
 }
 
 const usage = z.object({ cpu: z.number(), memory: z.number(), held: z.number() });
-const ending = z.object({
+const runEnd = z.object({
   recap: z.array(z.object({ trips: z.number(), changed: z.number(), unreachable: z.boolean() })),
 });
 
-/** site.ts of the clone in `folder`, once. @throws when it fails */
-export async function measure(folder: string, { hosts, shift, dead, flags }: Way): Promise<Figures> {
-  const own = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
-  const usageFile = join(own, 'usage.json');
+/** Runs site.ts once in the checkout at `folder`. @throws Error if it fails */
+export async function measure(folder: string, { hosts, shift, dead, flags }: Scenario): Promise<Measurement> {
+  const tempDir = mkdtempSync(join(tmpdir(), 'konverge-bench-'));
+  const usageFile = join(tempDir, 'usage.json');
   const preload = ['--import', 'tsx', '--import', join(import.meta.dirname, 'usage.ts')];
-  const began = performance.now();
+  const startedAt = performance.now();
   const program = spawn(
     process.execPath,
     [...preload, 'playbooks/site.ts', '--inventory', 'test/bench/fleet/hosts.ts', '--json', ...flags],
@@ -62,16 +62,18 @@ export async function measure(folder: string, { hosts, shift, dead, flags }: Way
     last = (last + text).split('\n').slice(-2).join('\n');
   });
   const code = await new Promise((resolve) => program.on('close', resolve));
-  const wall = (performance.now() - began) / 1000;
+  const wall = (performance.now() - startedAt) / 1000;
   if (last.trim() === '')
-    throw new Error(`site.ts in ${folder} ended with ${String(code)} before its run began: see above`);
-  const { recap } = ending.parse(JSON.parse(last.trim()));
-  const lost = recap.filter(({ unreachable }) => unreachable).length;
-  if (lost !== dead || (code !== 0 && dead === 0)) {
-    throw new Error(`site.ts ended with ${String(code)}, ${lost} hosts unreachable: ${last.slice(0, 2000)}`);
+    throw new Error(`site.ts in ${folder} exited with ${String(code)} before the run started: see above`);
+  const { recap } = runEnd.parse(JSON.parse(last.trim()));
+  const unreachableCount = recap.filter(({ unreachable }) => unreachable).length;
+  if (unreachableCount !== dead || (code !== 0 && dead === 0)) {
+    throw new Error(
+      `site.ts exited with ${String(code)}, ${unreachableCount} hosts unreachable: ${last.slice(0, 2000)}`,
+    );
   }
   const used = usage.parse(JSON.parse(readFileSync(usageFile, 'utf8')));
-  rmSync(own, { recursive: true });
+  rmSync(tempDir, { recursive: true });
   return {
     ...used,
     wall,

@@ -1,64 +1,64 @@
 import { openSync, readSync } from 'node:fs';
 
-/** What held the event loop up. */
+/** Event loop statistics. */
 export interface LoopWatch {
-  /** turns that came more than 50 ms late by the clock; other programs on the machine count too */
+  /** Iterations that were more than 50 ms late in wall time, which includes delays caused by other processes. */
   readonly late: number;
-  /** turns that took more than 50 ms of processor time of the thread itself: what it did, whoever else wanted the processor */
+  /** Iterations that used more than 50 ms of this thread's CPU time. */
   readonly busy: number;
-  /** the longest of these, milliseconds */
+  /** CPU time of the longest iteration, in milliseconds. */
   readonly busiest: number;
-  /** the processor time of the whole watch, and its wall time */
+  /** Total CPU time and wall time, in milliseconds. */
   readonly busyInAll: number;
   readonly wallInAll: number;
 }
 
 const everyMs = 5;
 const longMs = 50;
-// It stays open: what the watch costs counts as the program's.
+// Kept open, because the cost of sampling is part of the measurement.
 const schedstat = openSync('/proc/self/schedstat', 'r');
 const line = Buffer.alloc(64);
 
-/** Begins to watch; the answer ends it. */
+/** Starts sampling. The returned function stops it and returns the statistics. */
 export function watchLoop(): () => LoopWatch {
-  const began = { busy: threadMs(), wall: performance.now() };
-  let last = began;
+  const startedAt = { busy: threadMs(), wall: performance.now() };
+  let last = startedAt;
   const long = { late: 0, busy: 0, busiest: 0 };
-  const look = (): void => {
+  const sample = (): void => {
     const now = { busy: threadMs(), wall: performance.now() };
     long.busiest = Math.max(long.busiest, now.busy - last.busy);
     if (now.busy - last.busy > longMs) long.busy += 1;
     if (now.wall - last.wall > longMs + everyMs) long.late += 1;
     last = now;
   };
-  const timer = setInterval(look, everyMs).unref();
+  const timer = setInterval(sample, everyMs).unref();
   return () => {
-    look();
+    sample();
     clearInterval(timer);
-    return { ...long, busyInAll: last.busy - began.busy, wallInAll: last.wall - began.wall };
+    return { ...long, busyInAll: last.busy - startedAt.busy, wallInAll: last.wall - startedAt.wall };
   };
 }
 
 /**
- * Begins to watch; the answer is the longest turn so far, in milliseconds of processor time. It looks at the end of each turn and
- * wakes nobody: the timer of `watchLoop` costs a program that mostly waits more than all its work.
+ * Returns a function that reports the CPU time of the longest iteration so far, in milliseconds. Samples without waking
+ * the event loop, because the timer of `watchLoop` would dominate the CPU time of a mostly idle process.
  */
 export function watchTurns(): () => number {
   let [last, longest] = [threadMs(), 0];
-  const look = (): number => {
+  const sample = (): number => {
     const now = threadMs();
     [last, longest] = [now, Math.max(longest, now - last)];
     return longest;
   };
   const eachTurn = (): void => {
-    look();
+    sample();
     setImmediate(eachTurn).unref();
   };
   eachTurn();
-  return look;
+  return sample;
 }
 
-/** proc(5), schedstat: nanoseconds that this thread, the one that runs JavaScript, has had a processor. */
+/** Returns the CPU time of the main thread in milliseconds. See schedstat in proc(5). */
 function threadMs(): number {
   const length = readSync(schedstat, line, 0, line.length, 0);
   return Number.parseInt(line.toString('latin1', 0, length), 10) / 1e6;

@@ -3,7 +3,7 @@ import { absent, command, defineRole, directory, file, main, play, playbook, sh 
 import { z } from 'zod';
 import { type LoopWatch, watchLoop } from './loop-watch.ts';
 
-// Run by hundred.test.ts as a program of its own. Every host has a /run of its own, and all that is written goes there.
+// Spawned by hundred.test.ts. Writes only under /run, which is private to each host.
 
 const folder = '/run/konverge-hundred';
 
@@ -14,11 +14,11 @@ const files = defineRole({
   vars: z.strictObject({ text: z.string() }),
   async run({ ensure, note, host }, { text }) {
     await ensure(directory(folder));
-    const wished = Array.from({ length: 4 }, (_, i) => file(`${folder}/${i}.conf`, { content: `${i}\n${text}` }));
-    // What is as wished costs the host little, and this process as much as anything else.
+    const configs = Array.from({ length: 4 }, (_, i) => file(`${folder}/${i}.conf`, { content: `${i}\n${text}` }));
+    // An up-to-date resource is cheap for the host, but costs the controller as much as any other.
     const gone = Array.from({ length: 30 }, (_, i) => absent(`${folder}/${i}.gone`));
-    await ensure(...wished, ...gone);
-    await ensure(...wished, ...gone);
+    await ensure(...configs, ...gone);
+    await ensure(...configs, ...gone);
     note(`${host.name} has its files`);
   },
 });
@@ -27,11 +27,11 @@ const talk = defineRole({
   name: 'talk',
   vars: z.strictObject({}),
   async run({ ensure }) {
-    const said = `${folder}/said`;
+    const marker = `${folder}/done`;
     await ensure(
       command('talk', {
-        run: sh`i=0; while [ $i -lt 300 ]; do echo "line $i of what a long command has to say"; i=$((i+1)); done; sleep 0.5; : >${said}`,
-        unless: sh`[ -e ${said} ]`,
+        run: sh`i=0; while [ $i -lt 300 ]; do echo "line $i of the output of a long command"; i=$((i+1)); done; sleep 0.5; : >${marker}`,
+        unless: sh`[ -e ${marker} ]`,
       }),
     );
   },
@@ -42,10 +42,10 @@ const text = Array.from({ length: 40 }, (_, i) => `setting.${i} = a value that i
 );
 
 const hundred = playbook('hundred', ({ all }) => [
-  play('Every host has its files', all, [files({ text })]),
-  play('Every host talks', all, [
+  play('Write files', all, [files({ text })]),
+  play('Run a verbose command', all, [
     talk.for(({ name }) => {
-      // The last host of the last play: all that is left before the first connection is the start of the run itself.
+      // Start measuring when the last vars are resolved, just before the run starts.
       if (name === all.hosts.at(-1)?.name) stop ??= watchLoop();
       return {};
     }),
@@ -53,6 +53,6 @@ const hundred = playbook('hundred', ({ all }) => [
 ]);
 
 await main(import.meta, hundred);
-const seen = stop?.();
+const result = stop?.();
 const out = process.env['KONVERGE_LOOP_FILE'];
-if (seen !== undefined && out !== undefined) writeFileSync(out, JSON.stringify(seen));
+if (result !== undefined && out !== undefined) writeFileSync(out, JSON.stringify(result));

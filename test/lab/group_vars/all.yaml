@@ -18,7 +18,7 @@ sysctl:
   net.ipv4.tcp_max_syn_backlog: 8096
   net.ipv4.tcp_fin_timeout: 30
   net.ipv4.tcp_keepalive_time: 600
-  # These belong to the whole machine and cannot be set from a container; the role must say so.
+  # These are not namespaced and cannot be set from a container; the role must report that.
   vm.max_map_count: 262144
   fs.inotify.max_user_watches: 524288
 

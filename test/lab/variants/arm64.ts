@@ -1,12 +1,12 @@
-import { arm, hostOf, knownHostsOf, type VmName, vm } from '../layout.ts';
+import { arm, getHost, knownHostsFile, type VmName, vm } from '../layout.ts';
 import { inventory as machine } from './vm.ts';
 
-/** Two processors in one cluster: the virtual machine, and the one of arm64. */
-const { ssh, ...usual } = machine.hosts[vm.name];
+/** A cluster of the amd64 VM and the arm64 VM. */
+const { ssh, ...common } = machine.hosts[vm.name];
 const entry = (name: VmName) => ({
-  ...usual,
-  address: hostOf(name).address,
-  ssh: { ...ssh, port: hostOf(name).port, knownHosts: knownHostsOf(name) },
+  ...common,
+  address: getHost(name).address,
+  ssh: { ...ssh, port: getHost(name).port, knownHosts: knownHostsFile(name) },
 });
 
 export const inventory = {

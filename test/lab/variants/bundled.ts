@@ -2,7 +2,7 @@ import type { HostEntry } from 'konverge';
 import { bundle, hosts } from '../layout.ts';
 import { variant } from './variant.ts';
 
-/** Everything comes from the bundle that a worker has, and serves. */
+/** Installs everything from the bundle that a worker serves. */
 const bundled = (entry: HostEntry): HostEntry => ({
   ...entry,
   vars: { ...entry.vars, mirror: `http://${hosts[bundle.host].address}:${bundle.port}` },

@@ -2,12 +2,18 @@ import type { HostEntry } from 'konverge';
 import { groups } from '../layout.ts';
 import { variant } from './variant.ts';
 
-/** etcd runs by itself on the three control planes, as a service beside their API servers. */
-const outside = (entry: HostEntry): HostEntry => ({
+/** External etcd, as a systemd service on the three control-plane nodes. */
+const withExternalEtcd = (entry: HostEntry): HostEntry => ({
   ...entry,
   vars: { ...entry.vars, cluster: { etcd: 'external' } },
 });
 
-const inside = variant({ mn01: outside, mn02: outside, mn03: outside, wn01: outside, wn02: outside });
+const base = variant({
+  mn01: withExternalEtcd,
+  mn02: withExternalEtcd,
+  mn03: withExternalEtcd,
+  wn01: withExternalEtcd,
+  wn02: withExternalEtcd,
+});
 
-export const inventory = { ...inside, groups: { ...inside.groups, etcd: [...groups.controlPlane] } };
+export const inventory = { ...base, groups: { ...base.groups, etcd: [...groups.controlPlane] } };

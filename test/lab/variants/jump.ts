@@ -1,23 +1,23 @@
 import { secret } from 'konverge';
 import { hosts, users } from '../layout.ts';
-import { as, variant } from './variant.ts';
+import { asUser, variant } from './variant.ts';
 
 /**
- * wn02 as a machine behind a bastion: reached through mn01 by its address inside, as a user whose sudo asks for a password.
- * LAB_LOCKED_KEY names a private key with a passphrase; the agent has it open.
+ * wn02 is reached through mn01 as a bastion, as a user who needs a sudo password. LAB_LOCKED_KEY is the path of an
+ * encrypted private key that is loaded in ssh-agent.
  */
-const locked = process.env['LAB_LOCKED_KEY'];
+const encryptedKey = process.env['LAB_LOCKED_KEY'];
 
 export const inventory = variant({
   wn02: (entry) => ({
-    ...as(users.asking.name, { method: 'sudo', password: secret(users.asking.password) })(entry),
+    ...asUser(users.passwordSudoer.name, { method: 'sudo', password: secret(users.passwordSudoer.password) })(entry),
     ssh: {
       ...entry.ssh,
       host: hosts.wn02.address,
       port: 22,
-      user: users.asking.name,
+      user: users.passwordSudoer.name,
       jump: `${users.sudoer}@127.0.0.1:${hosts.mn01.port}`,
-      ...(locked === undefined ? {} : { identity: locked }),
+      ...(encryptedKey === undefined ? {} : { identity: encryptedKey }),
     },
   }),
 });

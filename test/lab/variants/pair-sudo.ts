@@ -1,9 +1,9 @@
 import { users } from '../layout.ts';
 import { inventory as pair } from './pair.ts';
-import { as } from './variant.ts';
+import { asUser } from './variant.ts';
 
-/** The pair, and nobody logs in as root. */
+/** The two-node cluster, with a sudo user instead of root. */
 export const inventory = {
   ...pair,
-  hosts: Object.fromEntries(Object.entries(pair.hosts).map(([name, entry]) => [name, as(users.sudoer)(entry)])),
+  hosts: Object.fromEntries(Object.entries(pair.hosts).map(([name, entry]) => [name, asUser(users.sudoer)(entry)])),
 };

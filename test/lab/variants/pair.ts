@@ -1,14 +1,17 @@
 import type { HostEntry } from 'konverge';
 import { variant } from './variant.ts';
 
-/** One control plane and one worker, for a machine that has no room for five. */
+/** One control-plane node and one worker, for machines that cannot run five hosts. */
 const names = ['mn01', 'wn01'];
-// Typha wants a host for each replica.
-const small = (entry: HostEntry): HostEntry => ({ ...entry, vars: { ...entry.vars, calico: { typhaReplicas: 2 } } });
-const five = variant({ mn01: small, wn01: small });
+// Each Typha replica needs its own node.
+const withTwoTyphas = (entry: HostEntry): HostEntry => ({
+  ...entry,
+  vars: { ...entry.vars, calico: { typhaReplicas: 2 } },
+});
+const base = variant({ mn01: withTwoTyphas, wn01: withTwoTyphas });
 
 export const inventory = {
-  ...five,
-  hosts: Object.fromEntries(Object.entries(five.hosts).filter(([name]) => names.includes(name))),
+  ...base,
+  hosts: Object.fromEntries(Object.entries(base.hosts).filter(([name]) => names.includes(name))),
   groups: { controlPlane: ['mn01'], workers: ['wn01'] },
 };

@@ -1,14 +1,14 @@
 import { secret } from 'konverge';
 import { users } from '../layout.ts';
-import { as, variant } from './variant.ts';
+import { asUser, variant } from './variant.ts';
 
-/** Nobody logs in as root: wn02 asks for a password, the others do not. */
-const plain = as(users.sudoer);
+/** Logs in as a sudo user on every host. Only wn02 requires a password. */
+const plain = asUser(users.sudoer);
 
 export const inventory = variant({
   mn01: plain,
   mn02: plain,
   mn03: plain,
   wn01: plain,
-  wn02: as(users.asking.name, { method: 'sudo', password: secret(users.asking.password) }),
+  wn02: asUser(users.passwordSudoer.name, { method: 'sudo', password: secret(users.passwordSudoer.password) }),
 });

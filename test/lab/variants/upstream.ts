@@ -2,7 +2,7 @@ import type { HostEntry } from 'konverge';
 import { mirror } from '../layout.ts';
 import { variant } from './variant.ts';
 
-/** The lab's mirror under the addresses of this machine: what a bundle is made from, in place of the internet. */
+/** The lab's mirror at its published ports, as the upstream for building bundles. */
 const web = `http://127.0.0.1:${mirror.publishedPort}`;
 const registry = `127.0.0.1:${mirror.publishedRegistryPort}`;
 
@@ -14,6 +14,15 @@ export const publishedMirror = {
   calicoManifests: `${web}/calico`,
 };
 
-const fromHere = (entry: HostEntry): HostEntry => ({ ...entry, vars: { ...entry.vars, mirror: publishedMirror } });
+const withPublishedMirror = (entry: HostEntry): HostEntry => ({
+  ...entry,
+  vars: { ...entry.vars, mirror: publishedMirror },
+});
 
-export const inventory = variant({ mn01: fromHere, mn02: fromHere, mn03: fromHere, wn01: fromHere, wn02: fromHere });
+export const inventory = variant({
+  mn01: withPublishedMirror,
+  mn02: withPublishedMirror,
+  mn03: withPublishedMirror,
+  wn01: withPublishedMirror,
+  wn02: withPublishedMirror,
+});

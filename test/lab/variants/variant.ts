@@ -3,7 +3,7 @@ import type { HostEntry } from 'konverge';
 import { inventory } from '../hosts.ts';
 import type { HostName } from '../layout.ts';
 
-/** The lab's inventory with some hosts otherwise. Its vars stay where they are. */
+/** Returns the lab's inventory with some host entries changed, and the same group_vars. */
 export function variant(changes: Partial<Record<HostName, (entry: HostEntry) => HostEntry>>): typeof inventory {
   const hosts = Object.fromEntries(
     Object.entries(inventory.hosts).map(([name, entry]) => {
@@ -15,7 +15,7 @@ export function variant(changes: Partial<Record<HostName, (entry: HostEntry) => 
   return { ...inventory, hosts, vars };
 }
 
-/** The same host, reached as another user. */
-export const as =
+/** Changes the SSH user and the become settings of a host entry. */
+export const asUser =
   (user: string, become: HostEntry['become'] = { method: 'sudo' }) =>
   (entry: HostEntry): HostEntry => ({ ...entry, ssh: { ...entry.ssh, user }, become });

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { keyPath, knownHostsOf, users, vm, vmNetwork, vmTime } from '../layout.ts';
+import { keyPath, knownHostsFile, users, vm, vmNetwork, vmTime } from '../layout.ts';
 import { overrides } from '../overrides.ts';
 import { variant } from './variant.ts';
 
-/** The virtual machine as a cluster of one. What containers may not be asked for is as on machines: the kernel settings of the example. */
+/** A single-node cluster on the VM, with the example's kernel settings, which containers cannot apply. */
 const example = z
   .looseObject({
     sysctl: z.record(z.string(), z.union([z.string(), z.number()])),
@@ -16,31 +16,37 @@ const example = z
 
 const lab = variant({});
 
-/** One processor, and a clock that nobody else's agrees with: it serves the time by itself. */
-const ownTime = {
+/** With KONVERGE_LAB_VM_TIME=own, the VM has one CPU and a clock that drifts, so it is its own time source. */
+const virtualTimeVars = {
   preflight: { minimum: { cpus: 1 }, clockSkew: 1e6 },
   chrony: { ...overrides.chrony, allow: [vmNetwork.subnet] },
   kubeadm: { ignorePreflightErrors: ['NumCPU'] },
 };
 const kubeadm = { ignorePreflightErrors: [], kubeProxy: { mode: 'ipvs' }, taintControlPlanes: false };
-const { kubeadm: ignoring, ...others } = vmTime() === 'own' ? ownTime : { kubeadm: {} };
+const { kubeadm: kubeadmOverrides, ...otherVars } = vmTime() === 'own' ? virtualTimeVars : { kubeadm: {} };
 
 export const inventory = {
   ...lab,
   hosts: {
     [vm.name]: {
       address: vm.address,
-      // Where its processor is emulated; elsewhere nothing is waited for that long.
-      patience: 10,
-      ssh: { host: '127.0.0.1', port: vm.port, user: users.root, identity: keyPath, knownHosts: knownHostsOf(vm.name) },
+      // Emulation needs much longer timeouts.
+      timeoutMultiplier: 10,
+      ssh: {
+        host: '127.0.0.1',
+        port: vm.port,
+        user: users.root,
+        identity: keyPath,
+        knownHosts: knownHostsFile(vm.name),
+      },
       vars: {
         ...lab.hosts['mn01']?.vars,
         cluster: { nodeNetwork: vmNetwork.subnet, endpoint: { vip: vmNetwork.vip } },
         sysctl: example.sysctl,
         kernelModules: [...example.kernelModules, 'ip_vs', 'ip_vs_rr', 'ipip'],
         containerd: { ...overrides.containerd, restrictOomScoreAdj: false },
-        kubeadm: { ...kubeadm, ...ignoring },
-        ...others,
+        kubeadm: { ...kubeadm, ...kubeadmOverrides },
+        ...otherVars,
       },
     },
   },

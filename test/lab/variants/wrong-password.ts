@@ -1,7 +1,7 @@
 import { secret } from 'konverge';
 import { users } from '../layout.ts';
-import { as, variant } from './variant.ts';
+import { asUser, variant } from './variant.ts';
 
 export const inventory = variant({
-  wn02: as(users.asking.name, { method: 'sudo', password: secret('not-the-password') }),
+  wn02: asUser(users.passwordSudoer.name, { method: 'sudo', password: secret('not-the-password') }),
 });

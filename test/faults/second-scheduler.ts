@@ -1,14 +1,14 @@
+import { ssh } from '../e2e/site.ts';
 import { kubernetes, mirror, pauseImage } from '../lab/layout.ts';
-import { on } from './site.ts';
 
 /**
- * A scheduler of somebody else on a worker: a program that has watched the cluster (by informers) since before something happened to
- * it, and that nobody restarts. It places the pods that name it.
+ * A second kube-scheduler on a worker, which konverge never restarts. It represents third-party controllers whose informer
+ * caches predate a restore.
  */
 
 const unit = 'others-scheduler';
 const folder = '/run/others';
-const image = `${mirror.registry}/kube-scheduler:v${kubernetes.own}`;
+const image = `${mirror.registry}/kube-scheduler:v${kubernetes.default}`;
 
 const configuration = `
 apiVersion: kubescheduler.config.k8s.io/v1
@@ -18,11 +18,11 @@ leaderElection: { leaderElect: false }
 profiles: [{ schedulerName: others }]
 `;
 
-export function beginScheduler(): void {
-  endScheduler();
-  const kubeconfig = on('mn01', 'cat /etc/kubernetes/admin.conf');
+export function startScheduler(): void {
+  stopScheduler();
+  const kubeconfig = ssh('mn01', 'cat /etc/kubernetes/admin.conf');
   const mounts = [folder, '/etc/hosts'].map((path) => `--mount type=bind,src=${path},dst=${path},options=rbind:ro`);
-  on(
+  ssh(
     'wn02',
     `umask 077; mkdir -p ${folder}
 cat >${folder}/kubeconfig <<'END'
@@ -37,10 +37,10 @@ systemd-run --quiet --unit=${unit} ctr -n others run --rm --net-host ${mounts.jo
   );
 }
 
-export const schedulerRuns = (): boolean => on('wn02', `systemctl is-active ${unit} || :`) === 'active';
+export const isSchedulerRunning = (): boolean => ssh('wn02', `systemctl is-active ${unit} || :`) === 'active';
 
-export function endScheduler(): void {
-  on(
+export function stopScheduler(): void {
+  ssh(
     'wn02',
     `systemctl stop ${unit} 2>/dev/null; systemctl reset-failed ${unit} 2>/dev/null
 ctr -n others tasks kill -s KILL ${unit} 2>/dev/null; ctr -n others containers rm ${unit} 2>/dev/null
@@ -48,7 +48,7 @@ ctr -n others images rm ${image} >/dev/null 2>&1; ctr namespaces rm others >/dev
   );
 }
 
-/** A pod that this scheduler is to place on wn01, where it needs a port for itself alone: another one like it has to be gone. */
+/** Returns a pod for this scheduler with a host port on wn01. Only one such pod can be scheduled at a time. */
 export const podWithPort = (name: string): string =>
   JSON.stringify({
     apiVersion: 'v1',

@@ -4,22 +4,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../architecture/imports.ts';
-import { lab, on, site } from '../e2e/site.ts';
+import { lab, site, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { calicoManifestUrl, hostNames, mirror } from '../lab/layout.ts';
 
-// A cluster from a folder of its own, where the packed konverge is installed, with a network plugin that konverge does not know.
+// Builds a cluster from a separate project with the packed konverge, using a custom network plugin or none.
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-own-'));
 const inFolder = (program: string, ...args: readonly string[]) =>
   spawnSync(program, args, { cwd: folder, encoding: 'utf8', env: { ...process.env, NO_COLOR: '1' } });
-const ownSite = (...args: readonly string[]) => inFolder('npx', 'tsx', 'playbooks/site.ts', ...args);
+const projectSite = (...args: readonly string[]) => inFolder('npx', 'tsx', 'playbooks/site.ts', ...args);
 
-/** The manifest of the Calico stub: the lab has no other plugin, and nothing of our role is in this one. */
+/** Returns the manifest of the Calico stub, the lab's only plugin, without the edits of the calico role. */
 async function pluginFile(): Promise<string> {
-  const answer = await fetch(calicoManifestUrl);
-  if (!answer.ok) throw new Error(`${calicoManifestUrl}: ${answer.status}`);
-  return (await answer.text()).replaceAll(/quay\.io\/calico/g, `${mirror.registry}/calico`);
+  const response = await fetch(calicoManifestUrl);
+  if (!response.ok) throw new Error(`${calicoManifestUrl}: ${response.status}`);
+  return (await response.text()).replaceAll(/quay\.io\/calico/g, `${mirror.registry}/calico`);
 }
 
 const hostsFile = `import { defineInventory, groupVars } from 'konverge';
@@ -32,7 +32,7 @@ export const inventory = defineInventory({
 `;
 
 const nodes = (): string =>
-  on(
+  ssh(
     'mn01',
     "kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes --no-headers | awk '{ print $2 }' | sort | uniq -c",
   );
@@ -55,32 +55,32 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const own = ['-e', 'network.plugin=manifest', '-e', 'network.manifest.file=plugin.yaml'];
+const pluginArgs = ['-e', 'network.plugin=manifest', '-e', 'network.manifest.file=plugin.yaml'];
 
-describe('with a plugin of one’s own', () => {
-  it('is planned without Calico', () => {
-    expect(ownSite('--validate', ...own)).toMatchObject({ status: 0 });
-    const listed = ownSite('--list-tasks', ...own).stdout;
+describe('with a custom network plugin', () => {
+  it('the task list has no calico role', () => {
+    expect(projectSite('--validate', ...pluginArgs)).toMatchObject({ status: 0 });
+    const listed = projectSite('--list-tasks', ...pluginArgs).stdout;
     expect(listed).toContain('network-manifest');
     expect(listed).not.toMatch(/^\s*calico\b/m);
   });
 
-  it('is built, and then there is nothing to do', () => {
-    const built = ownSite('--plain', ...own);
+  it('site builds the cluster, and a second run changes nothing', () => {
+    const built = projectSite('--plain', ...pluginArgs);
     expect(built).toMatchObject({ status: 0 });
     expect(nodes()).toBe('5 Ready');
-    expect(ownSite('--plain', ...own).stdout).toContain('Nothing to do');
+    expect(projectSite('--plain', ...pluginArgs).stdout).toContain('Nothing to do');
   });
 });
 
-describe('without any', () => {
-  it('is built all the same; its Nodes wait for a network, and nothing of Calico is on a host', () => {
+describe('without a network plugin', () => {
+  it('site builds the cluster with NotReady nodes and no Calico files', () => {
     lab('reset', ...hostNames);
-    const built = ownSite('--plain', '-e', 'network.plugin=none');
+    const built = projectSite('--plain', '-e', 'network.plugin=none');
     expect(built).toMatchObject({ status: 0 });
     expect(nodes()).toBe('5 NotReady');
     for (const host of hostNames) {
-      expect(on(host, 'ls /etc/cni/net.d /etc/kubernetes/konverge 2>/dev/null | grep -i calico || echo none')).toBe(
+      expect(ssh(host, 'ls /etc/cni/net.d /etc/kubernetes/konverge 2>/dev/null | grep -i calico || echo none')).toBe(
         'none',
       );
     }
@@ -88,7 +88,7 @@ describe('without any', () => {
   });
 });
 
-it('the lab is as it was', () => {
+it('cleanup: restores the default cluster', () => {
   lab('reset', ...hostNames);
   expect(site()).toMatchObject({ code: 0, failures: [] });
 });

@@ -1,0 +1,101 @@
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { z } from 'zod';
+import { describeResource, env, failure, playbookArgs, type ResourceEvent, resourceEvent } from '../e2e/site.ts';
+
+/** Runs playbooks and kills them with SIGKILL. */
+
+export interface KillResult {
+  /** False if the play made no change and printed no output before it ended. */
+  readonly killedMidPlay: boolean;
+  /** `HOST: MESSAGE` for each host that failed before the kill. */
+  readonly failures: readonly string[];
+}
+
+/** Runs site.ts and kills it shortly after the first change or command output in `play`, or at the end of that play. */
+export function killSiteInPlay(play: string): Promise<KillResult> {
+  const child = spawn(process.execPath, playbookArgs('playbooks/site.ts', []), {
+    env: env(),
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const failures: string[] = [];
+  let inPlay = false;
+  let killedMidPlay = false;
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    if (!line.startsWith('{')) return;
+    const event = z
+      .looseObject({ type: z.string(), play: z.string().optional(), status: z.string().optional() })
+      .parse(JSON.parse(line));
+    const failed = failure.safeParse(event).data;
+    if (failed !== undefined) failures.push(`${failed.host}: ${failed.error.message}`);
+    if (event.type === 'play-start') inPlay = event.play === play;
+    if (inPlay && event.type === 'play-end') child.kill('SIGKILL');
+    if (!inPlay || killedMidPlay || !(event.type === 'output' || event.status === 'changed')) return;
+    killedMidPlay = true;
+    setTimeout(() => child.kill('SIGKILL'), 300);
+  });
+  return new Promise((resolve) =>
+    child.on('close', (_code, signal) => resolve({ killedMidPlay: killedMidPlay && signal === 'SIGKILL', failures })),
+  );
+}
+
+/** Runs a playbook and kills it after `seconds`. Resolves to false if it finished first. */
+export function killAfter(seconds: number, file: string, ...args: readonly string[]): Promise<boolean> {
+  const child = spawn(process.execPath, playbookArgs(file, args), { env: env(), stdio: 'ignore' });
+  const timer = setTimeout(() => child.kill('SIGKILL'), seconds * 1000);
+  return new Promise((resolve) =>
+    child.on('close', (_code, signal) => {
+      clearTimeout(timer);
+      resolve(signal === 'SIGKILL');
+    }),
+  );
+}
+
+/**
+ * Reruns a playbook until it finishes, killing it after each change that no earlier run made. Returns those changes in
+ * order. With `anyHost`, the same change on another host does not count as new. A run whose failures match
+ * `expectedFailure` is repeated.
+ * @throws Error on any other host failure
+ */
+export async function killAtEachChange(
+  { anyHost = false, expectedFailure }: { readonly anyHost?: boolean; readonly expectedFailure?: RegExp },
+  file: string,
+  ...args: readonly string[]
+): Promise<readonly string[]> {
+  const stepKey = anyHost ? ({ role, kind, id }: ResourceEvent) => `${role} ${kind} ${id}` : describeResource;
+  const steps: string[] = [];
+  for (;;) {
+    const { step, failures } = await killAtNewChange(steps, stepKey, file, args);
+    process.stdout.write(`${step === undefined ? `ended ${failures.join('; ')}` : `killed after ${step}`}\n`);
+    if (step !== undefined) steps.push(step);
+    else if (failures.length === 0) return steps;
+    else if (!failures.every((message) => expectedFailure?.test(message) === true)) {
+      throw new Error(`after ${steps.length} kills:\n${failures.join('\n')}`);
+    }
+  }
+}
+
+/** Resolves to the change that triggered the kill. `step` is undefined if the run finished without a new change. */
+function killAtNewChange(
+  known: readonly string[],
+  stepKey: (event: ResourceEvent) => string,
+  file: string,
+  args: readonly string[],
+): Promise<{ readonly step: string | undefined; readonly failures: readonly string[] }> {
+  const child = spawn(process.execPath, playbookArgs(file, args), { env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
+  let killedAt: string | undefined;
+  const failures: string[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    if (killedAt !== undefined || !line.startsWith('{')) return;
+    const event: unknown = JSON.parse(line);
+    const failed = failure.safeParse(event).data;
+    if (failed !== undefined) failures.push(`${failed.host}: ${failed.error.message}`);
+    const resource = resourceEvent.safeParse(event).data;
+    if (resource?.status !== 'changed') return;
+    const step = stepKey(resource);
+    if (known.includes(step)) return;
+    killedAt = step;
+    child.kill('SIGKILL');
+  });
+  return new Promise((resolve) => child.on('close', () => resolve({ step: killedAt, failures })));
+}

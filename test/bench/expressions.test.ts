@@ -43,7 +43,7 @@ const milliseconds = (expression: RegExp, text: string): number => {
 const isSlow = (expression: RegExp, text: string): boolean =>
   [1, 2, 3].every(() => milliseconds(expression, text) > 20);
 
-test('no expression takes time by the square of the length of what it reads', () => {
+test('no regular expression takes quadratic time', () => {
   const all = sources(sourceDirs).flatMap(findRegExps);
   const texts = prefixes.flatMap((start) =>
     fillers.map((filler) => `${start}${filler.repeat(16_000 / filler.length)}\u0001!`),

@@ -72,7 +72,7 @@ describe('drift after --check --out', () => {
       {
         host: 'mn03',
         error: {
-          message: expect.stringContaining('it has drifted from the plan: nothing was planned'),
+          message: expect.stringContaining('drifted from the plan (planned: no change; now: '),
           place: { host: 'mn03', role: 'crictl', resource: 'file /etc/crictl.yaml' },
         },
       },

@@ -56,7 +56,7 @@ it('an artifact without a checksum for the architecture is refused before any ch
   const args = ['versions.nerdctl=9.9.9', `checksums."nerdctl-9.9.9".amd64=${'a'.repeat(64)}`];
   const run = siteOnBoth('--limit', arm.name, ...args.flatMap((word) => ['-e', word]));
   expect(run.failures).toMatchObject([
-    { error: { code: 'Refused', message: 'no file for arm64 is known of nerdctl-9.9.9' } },
+    { error: { code: 'Refused', message: 'no arm64 checksum is known for nerdctl-9.9.9' } },
   ]);
   expect(changed(run)).toEqual([]);
 });

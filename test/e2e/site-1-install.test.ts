@@ -101,5 +101,5 @@ describe('drift', () => {
 
 /** Matches resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
 function needsCluster(line: string): boolean {
-  return / (output|join data|coredns) /.test(line);
+  return / (output|revoke the join credentials|coredns) /.test(line);
 }

@@ -15,7 +15,8 @@ import { listeningPorts, scanFromHost, scanFromOutside } from './scan.ts';
 const siteWithFirewall = (...args: readonly string[]): SiteRun => site('-e', 'firewall=rules', ...args);
 const kubectl = (args: string): string => ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 /** Omits resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
-const listed = (run: SiteRun): readonly string[] => changed(run).filter((line) => !/ (output|join data) /.test(line));
+const listed = (run: SiteRun): readonly string[] =>
+  changed(run).filter((line) => !/ (output|revoke the join credentials) /.test(line));
 
 beforeAll(() => {
   vi.stubEnv('KONVERGE_LAB_SYSTEMS', 'el9');
@@ -117,16 +118,16 @@ const damages = {
 
 it('--check predicts the repairs of damaged hosts, and site converges', () => {
   const applied = (['mn02', 'wn02'] as const).flatMap((name) =>
-    damages[name].map(([resource, command]) => ({ name, found: resource, by: command })),
+    damages[name].map(([resource, command]) => ({ name, resource, command })),
   );
-  for (const { name, by: command } of applied) ssh(name, command);
+  for (const { name, command } of applied) ssh(name, command);
   const check = siteWithFirewall('--check');
   const run = siteWithFirewall();
   expect.soft(check.failures).toEqual([]);
   expect.soft(run.failures).toEqual([]);
   expect.soft(mispredictions(predictedChanges(check), changed(run))).toEqual([]);
   const unseen = applied.filter(
-    ({ name, found: resource }) => !changed(check).some((line) => line.startsWith(`${name} ${resource}`)),
+    ({ name, resource }) => !changed(check).some((line) => line.startsWith(`${name} ${resource}`)),
   );
   expect.soft(unseen).toEqual([]);
   expect(changed(siteWithFirewall())).toEqual([]);

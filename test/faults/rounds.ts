@@ -9,7 +9,7 @@ export interface AppliedDamage extends Omit<Damage, 'hosts'> {
 
 /** Shuffles all damages into rounds of `size`, deterministically for a seed. Each round keeps the order of `damages`. */
 export function planRounds(seed: number, size = 7): readonly (readonly AppliedDamage[])[] {
-  const placements = damages.map(({ hosts }, index) => fc.constantFrom(...hosts).map((host) => ({ at: index, host })));
+  const placements = damages.map(({ hosts }, index) => fc.constantFrom(...hosts).map((host) => ({ index, host })));
   const all = fc
     .tuple(...placements)
     .chain((placed) => fc.shuffledSubarray(placed, { minLength: placed.length, maxLength: placed.length }));
@@ -17,8 +17,8 @@ export function planRounds(seed: number, size = 7): readonly (readonly AppliedDa
   return Array.from({ length: Math.ceil(shuffled.length / size) }, (_, round) =>
     shuffled
       .slice(round * size, (round + 1) * size)
-      .toSorted((a, b) => a.at - b.at)
-      .flatMap(({ at: index, host }) => (damages[index] === undefined ? [] : [applyTo(host, damages[index])])),
+      .toSorted((a, b) => a.index - b.index)
+      .flatMap(({ index, host }) => (damages[index] === undefined ? [] : [applyTo(host, damages[index])])),
   );
 }
 

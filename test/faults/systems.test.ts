@@ -11,7 +11,8 @@ const previousPatch = versionArgs(kubernetes.previousPatch);
 const kubectl = (args: string): string => ssh('mn01', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${args}`);
 
 /** Omits resources that need a running cluster. On fresh hosts, `--check` mentions them only in a note. */
-const listed = (run: SiteRun): readonly string[] => changed(run).filter((line) => !/ (output|join data) /.test(line));
+const listed = (run: SiteRun): readonly string[] =>
+  changed(run).filter((line) => !/ (output|revoke the join credentials) /.test(line));
 
 beforeAll(() => void lab('stop', 'mn02', 'mn03', 'wn02'));
 afterAll(() => void vi.unstubAllEnvs());

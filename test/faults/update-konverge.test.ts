@@ -67,7 +67,10 @@ beforeAll(async () => {
   }
   execFileSync('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', release, previous], { cwd: current });
   execFileSync('npm', ['ci', '--silent', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: previous });
-  const entries = Object.entries(inventory.hosts).map(([name, { address, ssh }]) => [name, { address, ssh }]);
+  const entries = Object.entries(inventory.hosts).map(([name, host]) => [
+    name,
+    { address: host.address, ssh: host.ssh },
+  ]);
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n');
   writeFileSync(
     join(project, 'hosts.ts'),

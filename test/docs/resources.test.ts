@@ -1,76 +1,57 @@
 import { expect, it } from 'vitest';
 import { read, sources } from '../architecture/imports.ts';
-import { page } from './pages.ts';
 
-const text = page('resources.md');
-const code = sources(['lib/resources']).map(read);
+const reference = read('docs/reference/resources.md');
+const sourceTexts = sources(['lib/resources']).map(read);
 
-/** Questions and words that roles of the house share; no resources. */
-const shared = new Set([
-  'aptRivals',
-  'dnfRivals',
-  'rivalry',
-  'oldestRelease',
-  'otherVersion',
-  'sameSysctl',
-  'sysctlKey',
-]);
-
-/** What lib/index.ts exports from the resources, types left out. */
+/** The values that lib/index.ts exports from lib/resources. */
 const exported = [...read('lib/index.ts').matchAll(/^export \{([^}]*)\} from '\.\/resources\//gm)]
   .flatMap(([, names = '']) => names.split(',').flatMap((name) => name.trim() || []))
-  .filter((name) => !shared.has(name));
+  .filter((name) => !name.startsWith('type '));
 
-/** The calls in the first column of the table, and what is listed below it. */
-const calls = [...text.matchAll(/^\| (`\w+\(.*?)\s+\| /gm)].flatMap(([, cell = '']) => [
-  ...cell.matchAll(/`(\w+)\((.*?)\)`/g),
-]);
-const helpers = [...text.matchAll(/^- `(\w+)/gm)].map(([, name = '']) => name);
+/** The name and parameters of each factory in the first column of the tables. */
+const factories = [...reference.matchAll(/^\| (`\w+\(.*?)\s+\| /gm)]
+  .flatMap(([, cell = '']) => [...cell.matchAll(/`(\w+)\((.*?)\)`/g)])
+  .map(([, name = '', parameters = '']) => ({ name, parameters }));
+const helpers = [...reference.matchAll(/^- `(\w+)/gm)].map(([, name = '']) => name);
 
-it('names what is exported, and nothing else', () => {
-  expect([...calls.map(([, name = '']) => name), ...helpers].toSorted()).toEqual(exported.toSorted());
+it('the resource reference lists exactly the exported resources and helpers', () => {
+  expect([...factories.map(({ name }) => name), ...helpers].toSorted()).toEqual(exported.toSorted());
   expect(exported.length).toBeGreaterThan(20);
 });
 
-interface Shape {
-  readonly parent: string | undefined;
-  readonly members: readonly string[];
-}
+const declaration = /^export (?:interface (\w+)(?:<\w+>)?(?: extends (\w+))?|type (\w+) = (\w+) &) \{\n([^]*?)^\}/gm;
 
-/** Interfaces by name: `mode?` for `readonly mode?: number`. */
-const shapes: ReadonlyMap<string, Shape> = new Map(
-  code
-    .flatMap((source) => [...source.matchAll(/^export interface (\w+)(?:<\w+>)?(?: extends (\w+))? \{\n([^]*?)^\}/gm)])
-    .map(([, name = '', parent, body = '']) => {
+/** Object types by name. A member is written `mode?` for `readonly mode?: number`. */
+const objectTypes = new Map(
+  sourceTexts
+    .flatMap((source) => [...source.matchAll(declaration)])
+    .map(([, interfaceName, extended, aliasName, intersected, body = '']) => {
       const members = [...body.matchAll(/^ {2}readonly (\w+\??):/gm)].map(([, member = '']) => member);
-      return [name, { parent, members }];
+      return [interfaceName ?? aliasName, { parent: extended ?? intersected, members }];
     }),
 );
 
-const membersOf = (name: string | undefined): readonly string[] => {
-  const shape = shapes.get(name ?? '');
-  return shape === undefined ? [] : [...shape.members, ...membersOf(shape.parent)];
-};
-
-/** The members of the last parameter, when that is an object with named options. */
-function optionsOf(factory: string): readonly string[] {
-  const signature = new RegExp(`^export (?:function|const) ${factory}\\b([^]*?)\\): Resource`, 'm');
-  const [given = ''] = code.flatMap((source) => signature.exec(source)?.[1] ?? []);
-  return membersOf(/: (\w+(?:Options|Wish))(?:<\w+>)?(?: = \{\})?,?\s*$/.exec(given)?.[1]);
+function listMembers(name: string | undefined): readonly string[] {
+  if (name === 'RequiredFix') return ['fix'];
+  const type = objectTypes.get(name);
+  return type === undefined ? [] : [...type.members, ...listMembers(type.parent)];
 }
 
-const withOptions = calls.filter(([, name]) => name !== 'sysctls');
+/** Returns the members of a factory's last parameter, if that is an options object. */
+function listOptions(factory: string): readonly string[] {
+  const signature = new RegExp(`^export (?:function|const) ${factory}\\b([^]*?)\\): Resource`, 'm');
+  const [parameters = ''] = sourceTexts.flatMap((source) => signature.exec(source)?.[1] ?? []);
+  return listMembers(/: (\w+Options)(?:<\w+>)?(?: = \{\})?,?\s*$/.exec(parameters)?.[1]);
+}
 
-it.each(withOptions.map(([, name = '', given = '']) => [name, given]))(
-  '%s: every option, and no other',
-  (name, given) => {
-    const [, options = ''] = /\{(.*)\}/.exec(given) ?? [];
-    const listed = options.split(',').flatMap((each) => each.trim().replace(/:.*$/, '') || []);
-    expect(listed.toSorted()).toEqual(optionsOf(name).toSorted());
-  },
-);
+it.each(factories)('the documented options of $name match its type', ({ name, parameters }) => {
+  const [, options = ''] = /\{(.*)\}/.exec(parameters) ?? [];
+  const documented = options.split(',').flatMap((option) => option.trim() || []);
+  expect(documented.toSorted()).toEqual(listOptions(name).toSorted());
+});
 
-it('finds the options of those that have some', () => {
-  expect(optionsOf('archive')).toEqual(['name', 'members', 'strip?', 'mode?', 'urls', 'sha256']);
-  expect(withOptions.filter(([, name = '']) => optionsOf(name).length > 0).length).toBeGreaterThan(15);
+it('options are read from the source, including inherited ones', () => {
+  expect(listOptions('archive')).toEqual(['name', 'members', 'strip?', 'mode?', 'urls', 'sha256']);
+  expect(factories.filter(({ name }) => listOptions(name).length > 0).length).toBeGreaterThan(15);
 });

@@ -10,16 +10,16 @@ import { applyRole, createRoleMachine } from '../support/role-machine.ts';
 import { sandbox } from '../support/sandbox.ts';
 import { consoleOf, filesOf, page, repository, runIn, typeProblems } from './pages.ts';
 
-// Each script mounts its machine anew: seconds, and more where others work on the same processors.
+// Each script sets up its sandbox mounts, which takes seconds on a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
-// The pages writing-a-role and writing-a-resource, as one repository of a user's own.
+// Runs the examples in docs/extending as one user project.
 
-const aRole = page('writing-a-role.md');
-const aResource = page('writing-a-resource.md');
+const roleGuide = page('extending/roles.md');
+const resourceGuide = page('extending/resources.md');
 
-/** What the page on roles says does not compile. */
-const wrong = `
+/** The mistakes that the role guide describes as compile errors. */
+const invalidPlaybook = `
 import { play, playbook } from 'konverge';
 import type { inventory } from './hosts.ts';
 import { journald } from './roles/journald/index.ts';
@@ -34,14 +34,14 @@ export const logs = playbook<typeof inventory>('logs', ({ group }) => [
 let folder: string;
 
 beforeAll(() => {
-  folder = repository(new Map([...filesOf(aRole), ...filesOf(aResource), ['wrong.ts', wrong]]));
+  folder = repository(new Map([...filesOf(roleGuide), ...filesOf(resourceGuide), ['wrong.ts', invalidPlaybook]]));
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-type AnyVars = Role<z.ZodType>;
-const isRole = (value: unknown): value is AnyVars => typeof value === 'function' && 'schema' in value;
+type AnyRole = Role<z.ZodType>;
+const isRole = (value: unknown): value is AnyRole => typeof value === 'function' && 'schema' in value;
 
-async function roleOf(name: string): Promise<AnyVars> {
+async function loadRole(name: string): Promise<AnyRole> {
   const path = join(folder, 'roles', name, 'index.ts');
   const module: Readonly<Record<string, unknown>> = await import(pathToFileURL(path).href);
   const role = module[name];
@@ -49,8 +49,8 @@ async function roleOf(name: string): Promise<AnyVars> {
   throw new Error(`${path} exports no role`);
 }
 
-it('the pages show the files they speak of', () => {
-  expect([...filesOf(aRole).keys()]).toEqual([
+it('the guides contain the expected example files', () => {
+  expect([...filesOf(roleGuide).keys()]).toEqual([
     'tsconfig.json',
     'roles/journald/index.ts',
     'roles/journald/templates/limits.conf.ejs',
@@ -59,10 +59,10 @@ it('the pages show the files they speak of', () => {
     'playbooks/logs.ts',
     'roles/journald/index.test.ts',
   ]);
-  expect([...filesOf(aResource).keys()]).toEqual(['resources/group.ts', 'roles/operators/index.ts']);
+  expect([...filesOf(resourceGuide).keys()]).toEqual(['resources/group.ts', 'roles/operators/index.ts']);
 });
 
-it('all of it compiles, and what is said not to compile does not', async () => {
+it('the examples compile, and a wrong group, var or type does not', async () => {
   const problems = (await typeProblems(folder)).split('\n').filter((line) => /^\S.*error TS/.test(line));
   expect(problems).toEqual([
     expect.stringMatching(/^wrong\.ts\(7,.*'"dbs"'/),
@@ -71,44 +71,44 @@ it('all of it compiles, and what is said not to compile does not', async () => {
   ]);
 }, 120_000);
 
-const typed = (command: string): readonly string[] => {
+const toNodeArguments = (command: string): readonly string[] => {
   expect(command).toMatch(/^npx (konverge|tsx) /);
   const [, program, ...rest] = command.split(' ');
   return program === 'tsx' ? ['--import', 'tsx', ...rest] : ['node_modules/konverge/dist/program.js', ...rest];
 };
 
-describe('the playbook', () => {
-  it('prints what the page says', async () => {
-    const [shown] = consoleOf(aRole);
-    expect(shown?.command).toContain('--list-tasks');
-    const { code, stdout, stderr } = await runIn(folder, 'node', typed(shown?.command ?? ''));
+describe('the example playbook', () => {
+  it('prints the documented task list', async () => {
+    const [example] = consoleOf(roleGuide);
+    expect(example?.command).toContain('--list-tasks');
+    const { code, stdout, stderr } = await runIn(folder, 'node', toNodeArguments(example?.command ?? ''));
     expect({ code, stdout, stderr }).toEqual({
       code: 0,
-      stdout: shown?.prints,
+      stdout: example?.prints,
       stderr: `inventory: ${folder}/hosts.ts\n`,
     });
   }, 60_000);
 
-  it('has a role whose own tests pass', async () => {
-    const [, shown] = consoleOf(aRole);
-    const { code, stdout, stderr } = await runIn(folder, 'node', typed(shown?.command ?? ''));
+  it('passes the documented role tests', async () => {
+    const [, example] = consoleOf(roleGuide);
+    const { code, stdout, stderr } = await runIn(folder, 'node', toNodeArguments(example?.command ?? ''));
     expect({ code, stdout: stdout.trimEnd(), stderr }).toEqual({
       code: 0,
-      stdout: shown?.prints.trimEnd(),
+      stdout: example?.prints.trimEnd(),
       stderr: '',
     });
   }, 60_000);
 
-  it('stops at vars that the role refuses, before anything is contacted', async () => {
+  it('exits with 3 for vars that the role refuses', async () => {
     const args = ['--import', 'tsx', 'playbooks/logs.ts', '-e', 'journal.maxUse=0M'];
-    const ended = await runIn(folder, 'node', args);
-    expect(ended).toMatchObject({ code: 3, stderr: expect.stringContaining('a limit of 0 for none at all') });
+    const result = await runIn(folder, 'node', args);
+    expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining('a maxUse of 0') });
   }, 60_000);
 });
 
-describe('the role journald', () => {
-  it('does on a machine what it says', async () => {
-    const journald = await roleOf('journald');
+describe('the journald role', () => {
+  it('writes the limits and restarts journald only when they change', async () => {
+    const journald = await loadRole('journald');
     const host = await createRoleMachine();
     const limits = '/etc/systemd/journald.conf.d/50-limits.conf';
     for (const family of ['debian', 'rhel'] as const) {
@@ -122,15 +122,15 @@ describe('the role journald', () => {
     expect(await run({ maxUse: '500M', days: 7 })).toEqual(both);
   });
 
-  it('leaves a container alone', async () => {
-    const journald = await roleOf('journald');
+  it('declares no resources in a container', async () => {
+    const journald = await loadRole('journald');
     expect(resourceTitles(await planRole(journald({ maxUse: '1G' }), { facts: { container: 'podman' } }))).toEqual([]);
   });
 });
 
-describe.each(shells)('the resource group, in %s', (shell) => {
-  it('makes the group, mends it, and is quiet', async () => {
-    const operators = await roleOf('operators');
+describe.each(shells)('the group resource in %s', (shell) => {
+  it('creates the group, corrects its gid and is idempotent', async () => {
+    const operators = await loadRole('operators');
     const host = await sandbox();
     const run = async (vars: object) => {
       const {
@@ -147,9 +147,9 @@ describe.each(shells)('the resource group, in %s', (shell) => {
   });
 });
 
-it('the resource refuses an odd name', async () => {
+it('the group resource rejects an invalid name', async () => {
   const path = pathToFileURL(join(folder, 'resources/group.ts')).href;
   const { group }: Readonly<Record<string, unknown>> = await import(path);
-  const make = (): unknown => (typeof group === 'function' ? group('a b', { gid: 2000 }) : undefined);
-  expect(make).toThrow("not the name of a group: 'a b'");
+  const create = (): unknown => (typeof group === 'function' ? group('a b', { gid: 2000 }) : undefined);
+  expect(create).toThrow("'a b' is not a valid group name");
 });

@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import * as cluster from '../../cluster/index.ts';
+import * as deprecatedCluster from '../../lib/compat/exports/cluster.ts';
+import * as deprecatedKonverge from '../../lib/compat/exports/konverge.ts';
+import * as deprecatedKubernetes from '../../lib/compat/exports/kubernetes.ts';
+import * as deprecatedTesting from '../../lib/compat/exports/testing.ts';
+import * as konverge from '../../lib/index.ts';
+import * as kubernetes from '../../lib/kubernetes/index.ts';
+import * as testing from '../../lib/testing/index.ts';
+import { read } from '../architecture/imports.ts';
+
+const sections = read('docs/reference/api.md').split('\n## ');
+
+it.each([
+  ['konverge', konverge, deprecatedKonverge],
+  ['konverge/cluster', cluster, deprecatedCluster],
+  ['konverge/kubernetes', kubernetes, deprecatedKubernetes],
+  ['konverge/testing', testing, deprecatedTesting],
+])('the API reference mentions every value of %s that is not deprecated', (entryPoint, exported, deprecated) => {
+  const section = sections.find((text) => text.startsWith(`${entryPoint}\n`)) ?? '';
+  const names = Object.keys(exported).filter((name) => !(name in deprecated));
+  expect(names).not.toEqual([]);
+  expect(names.filter((name) => !section.includes(`\`${name}\``))).toEqual([]);
+});

@@ -24,7 +24,7 @@ export const initCommand: Command = async (args) => {
   const manifest = buildProjectManifest(folder, packageRoot);
   const files = new Map([
     ...readStarterFiles(),
-    ['.gitignore', 'node_modules\n.konverge/\n/kubeconfig\n/kubeconfig.part\n'] as const,
+    ['.gitignore', 'node_modules\n.konverge/\n/backups/\n/kubeconfig\n/kubeconfig.part\n'] as const,
   ]);
   const report = [...files].map(([path, text]) => writeIfMissing(join(folder, path), text));
   return print([...report, writeManifest(folder, manifest), '', ...formatNextSteps(folder, manifest)].join('\n'));

@@ -7,7 +7,7 @@ import { runStatus } from '../e2e/status.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { groups, hostNames } from '../lab/layout.ts';
 
-/** Recovers a cluster on new machines from a backup, following docs/backup.md. */
+/** Recovers a cluster on new machines from a backup, following docs/operations/backup-restore.md. */
 
 const succeeded = { code: 0, failures: [] };
 

@@ -73,7 +73,7 @@ describe('resetting a worker', () => {
     expect(changed(reset())).toEqual([]);
   });
 
-  it('restores the state before the join, apart from the exceptions in docs/remove.md', async () => {
+  it('restores the state before the join, apart from the exceptions in docs/operations/add-remove-nodes.md', async () => {
     // kubeadm refuses to join a host that already has a static pod manifest.
     ssh('wn02', 'rm /etc/kubernetes/manifests/.theirs');
     const differences = compareSnapshots(stableFacts(before), stableFacts(await takeSnapshot('wn02')));

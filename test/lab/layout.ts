@@ -111,7 +111,7 @@ export const mirror = {
   publishedRegistryPort: 22050,
 } as const;
 
-/** The directory in KONVERGE_LAB_BUNDLE is mounted on this host when it is created. See docs/bundle.md. */
+/** The directory in KONVERGE_LAB_BUNDLE is mounted on this host when it is created. See docs/operations/air-gapped.md. */
 export const bundle = {
   host: 'wn02',
   folder: '/srv/bundle',

@@ -28,7 +28,7 @@ test('init creates a complete project in a new directory', async () => {
     dependencies: { konverge: `file:${relative(join(folder, 'Our Cluster'), root)}` },
     devDependencies: { typescript: expect.any(String), '@types/node': expect.any(String) },
   });
-  expect(read('Our Cluster/.gitignore')).toContain('node_modules\n');
+  expect(read('Our Cluster/.gitignore')).toMatch(/^node_modules$[^]*^\/backups\/$/m);
 });
 
 test('init keeps existing files', async () => {

@@ -1,4 +1,4 @@
-import { commandFailed, type ErrorDetails, type KonvergeError } from '../core/errors.ts';
+import { commandFailed } from '../core/errors.ts';
 import { secret as registerSecret } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
 import type { Change, Probe, Resource } from './contract.ts';
@@ -58,7 +58,8 @@ export interface OutputOptions<Out> {
  * `parse` throws, `apply` throws CommandFailed.
  */
 export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
-  const { run, unless, parse, timeout, secret = false } = options;
+  const { run, unless, parse, ...runOptions } = options;
+  const { secret = false } = options;
   const self: Resource<ConditionState, Out> = {
     kind: 'output',
     id,
@@ -66,27 +67,21 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
     // Without `unless`, the only sign that the command has run is that this resource changed.
     diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: 'run command' }]),
     async apply(host) {
-      const { stdout } = await host.run(run, {
-        what: id,
-        ...(timeout === undefined ? {} : { timeout }),
-        ...(secret ? { secret } : {}),
-      });
+      const { stdout } = await host.run(run, { ...runOptions, what: id });
       const text = stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(
         () => parse(text),
-        // A parser's error may quote its input.
-        (cause) => parseError(id, run, secret ? {} : { cause }),
+        (cause) =>
+          commandFailed(`${id}: cannot parse the command's output`, {
+            // A parser's error may quote its input.
+            ...(secret ? {} : { cause }),
+            ran: run.text,
+            fix: 'run the command on the host and check its output for a different version, a wrapper script or a warning',
+            touched: true,
+          }),
       );
     },
   };
   return self;
 }
-
-const parseError = (id: string, run: Script, details: ErrorDetails): KonvergeError =>
-  commandFailed(`${id}: cannot parse the command's output`, {
-    ...details,
-    ran: run.text,
-    fix: 'run the command on the host and check its output for a different version, a wrapper script or a warning',
-    touched: true,
-  });

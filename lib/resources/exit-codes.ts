@@ -1,20 +1,11 @@
-import { commandFailed } from '../core/errors.ts';
+import { commandFailed, type ErrorDetails } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
 import type { CommandResult, WriteOptions, Writer } from './contract.ts';
 import { suggestFix } from './suggest-fix.ts';
 
-/** The error to throw for one exit code of a script. */
-export interface ExitCodeError {
-  readonly message: string;
-  readonly ran?: string;
-  readonly fix?: string;
-  /** Whether the host may have changed. Omit it if that is unknown. */
-  readonly touched?: boolean;
-}
-
-/** Errors by exit code. Use 64–99, which avoids the codes of shells and of the tools that the script calls. */
-export type ExitCodeErrors = Readonly<Record<number, ExitCodeError>>;
+/** The error for each exit code. Use 64–99, which avoids the codes of shells and of the tools that a script calls. */
+export type ExitCodeErrors = Readonly<Record<number, ErrorDetails & { readonly message: string }>>;
 
 /**
  * Runs a script whose exit code identifies the step that failed.
@@ -31,11 +22,6 @@ export async function runWithExitCodes(
   const error = errors[result.code];
   if (error === undefined) return result;
   const output = redact(result.stderr.toString('utf8').trim());
-  const fix = error.fix ?? suggestFix(output);
-  throw commandFailed(error.message, {
-    ...(output === '' ? {} : { said: output }),
-    ...(error.ran === undefined ? {} : { ran: error.ran }),
-    ...(fix === undefined ? {} : { fix }),
-    ...(error.touched === undefined ? {} : { touched: error.touched }),
-  });
+  const { message, fix = suggestFix(output), ...details } = error;
+  throw commandFailed(message, { ...details, ...(output && { said: output }), ...(fix && { fix }) });
 }

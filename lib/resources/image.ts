@@ -1,7 +1,7 @@
 import { badInput } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
 import type { Resource, Writer } from './contract.ts';
-import { type ExitCodeError, type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
+import { type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
 
 export interface ImageOptions {
   /** The containerd namespace. Default: `k8s.io`, which the kubelet uses. */
@@ -113,10 +113,10 @@ const exitCodeErrors = (names: readonly string[]): ExitCodeErrors => ({
     fix: 'install crictl or ctr',
     touched: false,
   },
-  ...Object.fromEntries(names.map((name, i) => [firstPullExitCode + i, pullError(name)])),
+  ...Object.fromEntries(
+    names.map((name, i) => [firstPullExitCode + i, { message: `cannot pull ${name}`, fix: pullFix }]),
+  ),
 });
 
-const pullError = (name: string): ExitCodeError => ({
-  message: `cannot pull ${name}`,
-  fix: 'check the name, the tag and the mirrors in /etc/containerd/certs.d; for details, run ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d IMAGE',
-});
+const pullFix =
+  'check the name, the tag and the mirrors in /etc/containerd/certs.d; for details, run ctr -n k8s.io images pull --hosts-dir /etc/containerd/certs.d IMAGE';

@@ -14,6 +14,8 @@ export function parseOrThrow<Out>(parse: () => Out, toError: (cause: unknown) =>
   }
 }
 
+export const nonEmptyLines = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '');
+
 /** Splits probe output at `#name` header lines. Returns a lookup of each section's trimmed, non-empty lines. */
 export function parseSections(text: string): (name: string) => readonly string[] {
   const sections = new Map<string, string[]>();

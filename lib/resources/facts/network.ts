@@ -34,8 +34,9 @@ interface Address {
 /** Parses `2: eth0    inet 10.0.0.1 peer 10.0.0.2/24 scope …`. If there is a peer, the prefix length follows it. */
 function parseAddress(line: string): Address {
   const [, dev, text = '', peer = ''] = /^\d+:\s+(\S+)\s+inet6? (\S+)(?: peer (\S+))?/.exec(line) ?? [];
-  const prefix = (peer === '' ? text : peer).split('/')[1];
-  return { dev, cidr: withPrefix(`${text.split('/')[0]}${prefix === undefined ? '' : `/${prefix}`}`) };
+  const [address = ''] = text.split('/');
+  const [, prefix] = (peer || text).split('/');
+  return { dev, cidr: prefix === undefined ? withPrefix(address) : `${address}/${prefix}` };
 }
 
 interface RouteLine {
@@ -59,7 +60,7 @@ function parseRoute(line: string): RouteLine {
   };
 }
 
-const findPreferredDevice = (routes: readonly RouteLine[]): string | undefined =>
+const findPreferredDevice = (routes: readonly Pick<RouteLine, 'dev' | 'metric'>[]): string | undefined =>
   routes.toSorted((a, b) => a.metric - b.metric)[0]?.dev;
 
 function withPrefix(address: string): string {
@@ -89,19 +90,11 @@ function parseProcNet(section: Sections): Network {
       };
     }),
     routes: unique(table.flatMap(({ to, mask }) => (mask === 0 ? [] : `${formatIpv4(to)}/${prefixLength(mask)}`))),
-    defaultInterface: findPreferredDevice(table.flatMap(toDefaultRoute)),
+    defaultInterface: findPreferredDevice(table.filter(({ mask }) => mask === 0)),
   };
 }
 
-interface KernelRoute {
-  readonly dev: string;
-  readonly to: number;
-  readonly gateway: number;
-  readonly mask: number;
-  readonly metric: number;
-}
-
-function parseKernelRoute(line: string): KernelRoute {
+function parseKernelRoute(line: string) {
   const [dev = '', to = '', gateway = '', , , , metric, mask = ''] = line.split(/\s+/);
   return {
     dev,
@@ -111,9 +104,6 @@ function parseKernelRoute(line: string): KernelRoute {
     metric: Number(metric),
   };
 }
-
-const toDefaultRoute = ({ dev, mask, metric }: KernelRoute): readonly RouteLine[] =>
-  mask === 0 ? [{ to: undefined, isDefault: true, dev, metric }] : [];
 
 /** Parses a little-endian word (amd64 and arm64): `0100A8C0` is 192.168.0.1. */
 const parseHexWord = (word: string): number => Buffer.from(word, 'hex').reduceRight((sum, byte) => sum * 256 + byte, 0);

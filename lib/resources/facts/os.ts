@@ -27,18 +27,12 @@ export function detectOs(text: string): Facts['os'] {
   const values = parseOsRelease(text);
   const id = values.get('ID') ?? 'linux';
   const name = values.get('PRETTY_NAME') ?? id;
-  const family = detectFamily([id, ...(values.get('ID_LIKE') ?? '').split(' ')], name);
+  const family = detectFamily([id, ...(values.get('ID_LIKE') ?? '').split(' ')]);
+  if (family === undefined) throw unsupportedSystem(`${name} is not in the RHEL or Debian family`);
   const version = values.get('VERSION_ID') ?? '';
   // Debian testing, sid and other rolling releases are moving targets that cannot be tested.
-  if (!/^\d/.test(version))
-    throw refused(`unsupported operating system: ${name} has no release number`, { fix: supportedSystemsFix });
-  return {
-    family,
-    id,
-    version,
-    major: Number(version.split('.')[0]),
-    codename: values.get('VERSION_CODENAME'),
-  };
+  if (!/^\d/.test(version)) throw unsupportedSystem(`${name} has no release number`);
+  return { family, id, version, major: Number(version.split('.')[0]), codename: values.get('VERSION_CODENAME') };
 }
 
 /** Parses assignments as a shell would, removing quotes, backslashes and comments, including trailing ones. */
@@ -46,8 +40,7 @@ export function parseOsRelease(text: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const line of text.split('\n')) {
     const [, name, raw] = /^([A-Z][A-Z0-9_]*)=(.*)$/.exec(line.trim()) ?? [];
-    if (name === undefined || raw === undefined) continue;
-    values.set(name, unquote(raw));
+    if (name !== undefined && raw !== undefined) values.set(name, unquote(raw));
   }
   return values;
 }
@@ -59,15 +52,10 @@ function unquote(raw: string): string {
   return (double ?? bare.trimEnd()).replace(/\\(.)/g, '$1');
 }
 
-const families: readonly (readonly [OsFamily, readonly string[]])[] = [
-  ['rhel', ['rhel', 'centos', 'fedora', 'rocky', 'almalinux']],
-  ['debian', ['debian', 'ubuntu']],
-];
-
-function detectFamily(ids: readonly string[], name: string): OsFamily {
-  const family = families.find(([, members]) => ids.some((id) => members.includes(id)))?.[0];
-  if (family !== undefined) return family;
-  throw refused(`unsupported operating system: ${name} is not in the RHEL or Debian family`, {
-    fix: supportedSystemsFix,
-  });
+function detectFamily(ids: readonly string[]): OsFamily | undefined {
+  if (['rhel', 'centos', 'fedora', 'rocky', 'almalinux'].some((id) => ids.includes(id))) return 'rhel';
+  return ['debian', 'ubuntu'].some((id) => ids.includes(id)) ? 'debian' : undefined;
 }
+
+const unsupportedSystem = (reason: string): Error =>
+  refused(`unsupported operating system: ${reason}`, { fix: supportedSystemsFix });

@@ -67,7 +67,7 @@ export function parseFacts(out: Buffer, times: RequestTimes): Facts {
   const section = parseSections(out.toString());
   // uname(1) prints the fields in this order regardless of the order of the flags (POSIX).
   const [hostname = '', kernel = '', machine = ''] = section('uname')[0]?.split(' ') ?? [];
-  const [enforce, ...others] = section('selinux');
+  const [, systemdVersion] = /^systemd (\d+)/.exec(section('systemd')[0] ?? '') ?? [];
   return {
     os: detectOs(section('os').join('\n')),
     arch: parseArch(machine),
@@ -79,34 +79,26 @@ export function parseFacts(out: Buffer, times: RequestTimes): Facts {
     memory: Math.floor(Number(/\d+/.exec(section('memory').join())?.[0]) / 1024),
     ...parseNetwork(section),
     container: section('container').find((word) => word !== 'none'),
-    systemd: parseSystemdVersion(section('systemd')[0]),
-    selinux: parseSelinux(enforce, others),
+    systemd: systemdVersion === undefined ? undefined : Number(systemdVersion),
+    selinux: parseSelinux(section('selinux')),
     clockSkew: computeClockSkew(section('clock'), times),
   };
 }
 
 function parseArch(machine: string): Arch {
   const arch = (['amd64', 'arm64'] as const).find((candidate) => unameMachines[candidate] === machine);
-  if (arch === undefined) {
-    throw refused(`unsupported CPU architecture: ${machine}`, { fix: 'use an x86_64 (amd64) or aarch64 (arm64) host' });
-  }
-  return arch;
-}
-
-/** Parses `systemd 252 (252.36-1~deb12u1)`. */
-function parseSystemdVersion(line: string | undefined): number | undefined {
-  const version = /^systemd (\d+)/.exec(line ?? '')?.[1];
-  return version === undefined ? undefined : Number(version);
+  if (arch !== undefined) return arch;
+  throw refused(`unsupported CPU architecture: ${machine}`, { fix: 'use an x86_64 (amd64) or aarch64 (arm64) host' });
 }
 
 /**
  * /sys/fs/selinux/enforce exists while SELinux is enabled, regardless of /etc/selinux/config (selinux(8)). Without that
  * config file no policy is loaded: the kernel can have SELinux enabled although none of its packages is installed.
  */
-function parseSelinux(first: string | undefined, others: readonly string[]): Facts['selinux'] {
-  if (first === '1') return 'enforcing';
-  if (first === '0') return others.includes('configured') ? 'permissive' : 'absent';
-  return first === 'configured' || others.includes('configured') ? 'disabled' : 'absent';
+function parseSelinux(lines: readonly string[]): Facts['selinux'] {
+  if (lines[0] === '1') return 'enforcing';
+  if (!lines.includes('configured')) return 'absent';
+  return lines[0] === '0' ? 'permissive' : 'disabled';
 }
 
 /**

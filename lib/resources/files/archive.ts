@@ -2,7 +2,8 @@ import { badInput } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
+import type { Source } from '../needs.ts';
+import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
 import { chownAndChmod, formatMode } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
@@ -59,14 +60,12 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
     kind: 'archive',
     id: name,
     probe: { script: archiveProbe(`${dirs.receipts}/${name}`, paths), parse: parseArchive },
-    diff: (state) => archiveChanges(state, { sha256, paths, mode }),
+    diff: (state) => archiveChanges(state, sha256, paths, mode),
     async apply(host) {
       const what = `install ${name}`;
       const errors = { ...fetchErrors(what), ...exitCodeErrors(name) };
-      await runWithExitCodes(host, installScript(dirs, targetDir, options, mode, paths), errors, {
-        what,
-        timeout: fetchTimeout,
-      });
+      const script = installScript(dirs, targetDir, { ...options, mode }, paths);
+      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout });
     },
     evidence: { paths, digest: sha256 },
     needs: { files: [{ urls: options.urls, sha256 }] },
@@ -78,8 +77,7 @@ export function archiveIn(dirs: ArchiveDirs, dir: string, options: ArchiveOption
 function installScript(
   dirs: ArchiveDirs,
   dir: string,
-  options: ArchiveOptions,
-  mode: number,
+  options: ArchiveOptions & { readonly mode: number },
   paths: readonly string[],
 ): Script {
   const pairs = Object.entries(options.members).flatMap(([from, to]) => [from.replace(/^\.\//, ''), to]);
@@ -99,7 +97,7 @@ trap 'exit 143' HUP INT TERM
 remove_tree "$x" && mkdir "$x" || exit 70
 case $(od -An -tx1 -N2 "$part" | tr -d ' ') in 1f8b) z=z ;; 425a) z=j ;; fd37) z=J ;; *) z= ;; esac
 tar "-x\${z}omf" "$part" -C "$x" --strip-components ${options.strip ?? 0} || exit 71
-${installMembers(pairs, mode)}
+${installMembers(pairs, options.mode)}
 ${statIdentities(paths)} >>"$r"
 sync "$r" || exit 73
 mv -fT "$r" "$receipts/$name" && sync "$receipts" || exit 73
@@ -214,7 +212,9 @@ const parseChecksums = (text: string): ReadonlyMap<string, string> =>
 /** Compares the current files with an installation of the archive `sha256`. */
 function archiveChanges(
   state: ArchiveState,
-  { sha256, paths, mode }: { readonly sha256: string; readonly paths: readonly string[]; readonly mode: number },
+  sha256: string,
+  paths: readonly string[],
+  mode: number,
 ): readonly Change[] {
   const reinstall = (path: string, reason: string): readonly Change[] => [{ path: `reinstall ${path} (${reason})` }];
   const changes = paths.flatMap((path): readonly Change[] => {
@@ -229,6 +229,5 @@ function archiveChanges(
       : [{ path: `${path} mode`, from: formatMode(current.mode), to: formatMode(mode) }];
   });
   if (state.archive === sha256) return changes;
-  const from = state.archive === undefined ? {} : { from: state.archive.slice(0, 12) };
-  return [{ path: 'archive', ...from, to: sha256.slice(0, 12) }, ...changes];
+  return [{ path: 'archive', from: state.archive?.slice(0, 12), to: sha256.slice(0, 12) }, ...changes];
 }

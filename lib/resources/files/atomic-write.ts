@@ -17,7 +17,7 @@ export interface WriteRequest extends Ownership {
   readonly backup?: boolean | undefined;
 }
 
-export interface RewriteRequest {
+interface RewriteRequest {
   readonly content: Buffer;
   /** The content that the edit was based on. If the file has changed since, it is not written. */
   readonly before: Buffer;
@@ -86,6 +86,10 @@ async function write(
   // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
   const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
   const validate = desired.validate?.(temp);
+  const runValidation =
+    validate &&
+    sh`( ${validate}
+) </dev/null >&2 || exit 73`;
   const script = sh`
 umask 077
 p=${path} d=${parentDir(path)} t=${temp}
@@ -97,12 +101,7 @@ trap 'rm -f "$t" "$t.old"' EXIT
 trap 'exit 143' HUP INT TERM
 ${strategy.createTemp}
 [ "$(wc -c <"$t")" -eq ${contentToBuffer(desired.content).length} ] || exit 72
-${
-  validate === undefined
-    ? sh``
-    : sh`( ${validate}
-) </dev/null >&2 || exit 73`
-}
+${runValidation ?? sh``}
 ${strategy.setAttributes(sh`"$t"`)} || exit 74
 selinux=
 if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then selinux=1; fi
@@ -127,7 +126,7 @@ fi
 sync "$d" || :`;
 
 /** Returns the errors for the exit codes of the write script. */
-function writeErrors(path: string, validate?: Script): ExitCodeErrors {
+export function writeErrors(path: string, validate?: Script): ExitCodeErrors {
   const intact = { touched: false };
   return {
     69: {

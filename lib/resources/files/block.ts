@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import type { TextState } from './edit.ts';
-import { editResource } from './edit.ts';
+import { editResource, type TextState } from './edit.ts';
 import { absolutePath } from './paths.ts';
 import { fromByteString, insertLines, joinLines, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
@@ -109,16 +108,15 @@ interface Blocks {
 
 function findBlocks(lines: readonly TextLine[], name: string): Blocks {
   const { begin, end } = blockMarkers(name);
-  const markers = lines.flatMap(({ body }, i) =>
-    body === begin || body === end ? [{ i, opens: body === begin }] : [],
-  );
-  const pairs = markers.map((marker, k) => ({ mark: marker, next: markers[k + 1], before: markers[k - 1] }));
-  return {
-    spans: pairs.flatMap(({ mark: marker, next }) =>
-      marker.opens && next?.opens === false ? [[marker.i, next.i] as const] : [],
-    ),
-    unpaired: pairs.find(({ mark: marker, next, before }) =>
-      marker.opens ? next?.opens !== false : before?.opens !== true,
-    )?.mark.i,
-  };
+  const spans: [number, number][] = [];
+  let unpaired: number | undefined;
+  let start: number | undefined;
+  for (const [i, { body }] of lines.entries()) {
+    if (body !== begin && body !== end) continue;
+    if (body === begin) unpaired ??= start;
+    else if (start === undefined) unpaired ??= i;
+    else spans.push([start, i]);
+    start = body === begin ? i : undefined;
+  }
+  return { spans, unpaired: unpaired ?? start };
 }

@@ -11,11 +11,9 @@ import {
   ownershipChanges,
   resolveOwnership,
 } from './ownership.ts';
-import { type Absent, inspectPath, type Node, parsePathState, statFormat, typeChange } from './path-probe.ts';
+import { inspectPath, type PathState, parsePathState, statFormat, typeChange } from './path-probe.ts';
 import { absolutePath, parentDir } from './paths.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
-
-export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonly target: string };
 
 /**
  * Manages a directory's mode (default 0755) and owner (default root:root), but not its contents. Missing parents are
@@ -23,7 +21,7 @@ export type DirectoryState = Absent | Node | { readonly type: 'symlink'; readonl
  * disk that way. Any other file type, or a symlink to a system directory, is refused.
  * @throws BadInput if a mode or owner is set for a system directory such as `/etc`, since other software relies on them
  */
-export function directory(path: string, options: OwnershipOptions = {}): Resource<DirectoryState> {
+export function directory(path: string, options: OwnershipOptions = {}): Resource<PathState> {
   const target = absolutePath('directory', path);
   const isSystem = systemDirectories.has(target);
   if (isSystem && Object.values(options).some((value) => value !== undefined)) {
@@ -32,7 +30,7 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     });
   }
   const desired = resolveOwnership(options, 0o755);
-  const resource: Resource<DirectoryState> = {
+  const resource: Resource<PathState> = {
     kind: 'directory',
     id: path,
     probe: {

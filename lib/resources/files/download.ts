@@ -1,9 +1,10 @@
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
-import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
-import { setOwnership } from './atomic-write.ts';
-import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout, type Source } from './fetch.ts';
-import { chownAndChmod, formatOwnership, ownershipChanges, resolveOwnership } from './ownership.ts';
+import { runWithExitCodes } from '../exit-codes.ts';
+import type { Source } from '../needs.ts';
+import { setOwnership, writeErrors } from './atomic-write.ts';
+import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
+import { chownAndChmod, formatOwnership, type Ownership, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { makeDirs, restoreLabel } from './selinux.ts';
@@ -38,11 +39,13 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
     async apply(host, state) {
       if (state.type === 'file' && state.sha256 === sha256) return setOwnership(host, target, desired);
       const what = `download ${baseName(target)}`;
-      const errors = { ...fetchErrors(what), ...exitCodeErrors(target) };
-      await runWithExitCodes(host, downloadScript(target, options, desired.mode), errors, {
-        what,
-        timeout: fetchTimeout,
-      });
+      const errors = {
+        ...writeErrors(target),
+        ...fetchErrors(what),
+        71: { message: `cannot move the download to ${target}; the path is unchanged`, touched: false },
+      };
+      const script = downloadScript(target, options, desired);
+      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout });
     },
     evidence: { paths: [target], digest: sha256 },
     needs: { files: [{ urls: options.urls, sha256 }] },
@@ -54,7 +57,7 @@ const checksumScript = sh`${defineSumOf}
 
 const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
 
-const downloadScript = (path: string, source: Source, mode: number) => sh`
+const downloadScript = (path: string, source: Source, ownership: Ownership) => sh`
 umask 077
 p=${path} d=${parentDir(path)}
 [ -d "$d" ] || ${makeDirs(sh`"$d"`)} || exit 70
@@ -62,16 +65,6 @@ if [ -e "$p" ] && [ ! -f "$p" ] && [ ! -h "$p" ]; then exit 69; fi
 part=${`${tempPathPrefix(path)}.${source.sha256.slice(0, 12)}.part`}
 for old in ${tempPathPrefix(path)}.*; do [ "$old" = "$part" ] || rm -f "$old"; done
 ${fetchScript(source)}
-touch "$part" && ${chownAndChmod({ mode, owner: 'root', group: 'root' }, sh`"$part"`)} && sync "$part" && mv -fT "$part" "$p" || exit 71
+touch "$part" && ${chownAndChmod(ownership, sh`"$part"`)} && sync "$part" && mv -fT "$part" "$p" || exit 71
 ${restoreLabel(sh`"$p"`)}
 sync "$d" || :`;
-
-const exitCodeErrors = (path: string): ExitCodeErrors => ({
-  69: {
-    message: `${path} is not a regular file`,
-    fix: 'inspect the path, then move it or remove it with absent()',
-    touched: false,
-  },
-  70: { message: `cannot create directory ${parentDir(path)}` },
-  71: { message: `cannot move the download to ${path}; the path is unchanged`, touched: false },
-});

@@ -61,15 +61,14 @@ export interface Edit {
   readonly mode?: number | undefined;
 }
 
-const currentContent = (state: TextState): Buffer => state.content ?? Buffer.alloc(0);
-
-const applyToBytes = (before: Buffer, spec: Edit): Buffer =>
-  Buffer.from(spec.edit(before.toString('latin1')), 'latin1');
+function editContent(state: TextState, desired: Edit): { readonly before: Buffer; readonly after: Buffer } {
+  const before = state.content ?? Buffer.alloc(0);
+  return { before, after: Buffer.from(desired.edit(before.toString('latin1')), 'latin1') };
+}
 
 export function editChanges(state: TextState, desired: Edit): readonly Change[] {
   if (state.type !== 'file' && state.type !== 'absent') return [typeChange(state, 'file')];
-  const before = currentContent(state);
-  const after = applyToBytes(before, desired);
+  const { before, after } = editContent(state, desired);
   const changes: Change[] = [];
   if (!before.equals(after)) {
     const isPrivate = state.type === 'file' && (state.mode & 0o004) === 0;
@@ -103,8 +102,7 @@ function omitCommonLines(text: string, other: string): string {
  * @throws Refused if the path is not a regular file, or is missing and `create` is not set
  */
 export async function applyEdit(host: Writer, path: string, desired: Edit, state: TextState): Promise<void> {
-  const before = currentContent(state);
-  const content = applyToBytes(before, desired);
+  const { before, after: content } = editContent(state, desired);
   if (state.type === 'file') return atomicRewrite(host, path, { content, before, mode: desired.mode });
   if (state.type !== 'absent') {
     throw refused(`${path} is a ${describeType(state)}`, {

@@ -4,13 +4,6 @@ import { type Script, sh } from '../../script/sh.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
 
-export type { Source } from '../needs.ts';
-
-interface StallOptions {
-  /** A source fails after this many seconds below 1000 bytes per second. */
-  readonly patience?: number;
-}
-
 /** Downloads are limited by a minimum speed. This timeout, in seconds, only ends one that hangs regardless. */
 export const fetchTimeout = 3600;
 
@@ -33,9 +26,9 @@ export function checkSource(what: string, { urls, sha256 }: Source): void {
  * Downloads to `$part`, which the caller sets, and verifies the checksum. On failure it exits with a code from
  * `fetchErrors`. An interrupted download is resumed, and data with a wrong checksum is discarded. Each failed source is
  * reported on stderr with the reason. `sum_of` and `$expected` remain defined. busybox wget is called without -T, which
- * crashes the Debian 12 build.
+ * crashes the Debian 12 build. A source fails after `stallSeconds` below 1000 bytes per second.
  */
-export const fetchScript = ({ urls, sha256, patience = 60 }: Source & StallOptions): Script => sh`
+export const fetchScript = ({ urls, sha256 }: Source, stallSeconds = 60): Script => sh`
 expected=${sha256}
 touch "$part" || exit 83
 [ -s "$part" ] || rm -f "$part"
@@ -43,9 +36,9 @@ ${defineSumOf}
 is_complete() { [ -f "$part" ] && [ "$(sum_of "$part")" = "$expected" ]; }
 get() {
   if command -v curl >/dev/null 2>&1; then
-    curl -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${patience} -C - -o "$part" "$1"
+    curl -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${stallSeconds} -C - -o "$part" "$1"
   elif ! command -v wget >/dev/null 2>&1; then exit 80
-  elif wget --version >/dev/null 2>&1; then wget -nv -c -T ${patience} -t 1 -O "$part" "$1"
+  elif wget --version >/dev/null 2>&1; then wget -nv -c -T ${stallSeconds} -t 1 -O "$part" "$1"
   else wget -q -c -O "$part" "$1"; fi
 }
 attempt() {

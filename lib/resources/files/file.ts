@@ -4,13 +4,7 @@ import { isSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Resource } from '../contract.ts';
 import { atomicWrite, type Content, contentToBuffer, setOwnership } from './atomic-write.ts';
-import {
-  formatOwnership,
-  type Ownership,
-  type OwnershipOptions,
-  ownershipChanges,
-  resolveOwnership,
-} from './ownership.ts';
+import { formatOwnership, type OwnershipOptions, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 
@@ -44,7 +38,19 @@ export function file(path: string, options: FileOptions): Resource<FileState> {
       script: inspectPath(target, isHidden ? checksumScript : checksumAndContentScript(digest), true),
       parse: parseFileState,
     },
-    diff: (state) => fileChanges(state, desired, { bytes, digest, isHidden }),
+    diff(state) {
+      if (state.type === 'absent') {
+        const to = formatOwnership(desired);
+        if (isHidden) return [{ path: 'create file (secret)', to }];
+        return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), bytes) }];
+      }
+      if (state.type !== 'file') return [typeChange(state, 'file')];
+      const attributeChanges = ownershipChanges(state, desired);
+      if (state.sha256 === digest) return attributeChanges;
+      if (isHidden) return [{ path: 'content differs (secret)' }, ...attributeChanges];
+      const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
+      return [{ path: 'content', ...checksums, ...diffText(state.content, bytes) }, ...attributeChanges];
+    },
     async apply(host, state) {
       if (state.type === 'file' && state.sha256 === digest) await setOwnership(host, target, desired);
       else await atomicWrite(host, target, { ...options, ...desired });
@@ -63,43 +69,10 @@ current=$(sha256sum <"$p") || exit
 echo "$current"
 if [ "\${current%% *}" != ${digest} ] && [ "$(wc -c <"$p")" -le ${maxDiffBytes} ]; then echo content; cat "$p"; fi`;
 
-interface DesiredContent {
-  readonly bytes: Buffer;
-  readonly digest: string;
-  readonly isHidden: boolean;
-}
-
-function fileChanges(
-  state: FileState,
-  desired: Ownership,
-  { bytes, digest, isHidden }: DesiredContent,
-): readonly Change[] {
-  const text = (before: Buffer | undefined): Pick<Change, 'text'> => (isHidden ? {} : diffText(before, bytes));
-  if (state.type === 'absent') {
-    return [
-      {
-        path: isHidden ? 'create file (secret)' : 'create file',
-        to: formatOwnership(desired),
-        ...text(Buffer.alloc(0)),
-      },
-    ];
-  }
-  if (state.type !== 'file') return [typeChange(state, 'file')];
-  const attributeChanges = ownershipChanges(state, desired);
-  if (state.sha256 === digest) return attributeChanges;
-  if (isHidden) return [{ path: 'content differs (secret)' }, ...attributeChanges];
-  const from = `sha256 ${state.sha256?.slice(0, 12)}`;
-  return [{ path: 'content', from, to: `sha256 ${digest.slice(0, 12)}`, ...text(state.content) }, ...attributeChanges];
-}
-
 /** Returns both sides of the diff, unless one of them is binary or missing. */
 function diffText(before: Buffer | undefined, after: Buffer): Pick<Change, 'text'> {
-  const current = before === undefined ? undefined : decodeText(before);
-  const desired = decodeText(after);
-  return current === undefined || desired === undefined ? {} : { text: { before: current, after: desired } };
+  if (before === undefined || !isText(before) || !isText(after)) return {};
+  return { text: { before: before.toString(), after: after.toString() } };
 }
 
-/** Decodes UTF-8 text. Returns undefined for binary data: invalid UTF-8 or a NUL byte. */
-function decodeText(bytes: Buffer): string | undefined {
-  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString('utf8') : undefined;
-}
+const isText = (bytes: Buffer): boolean => isUtf8(bytes) && !bytes.includes(0);

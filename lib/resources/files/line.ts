@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
-import type { TextState } from './edit.ts';
-import { editResource } from './edit.ts';
+import { editResource, type TextState } from './edit.ts';
 import { absolutePath } from './paths.ts';
 import { insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 

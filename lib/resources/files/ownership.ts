@@ -10,10 +10,7 @@ export interface Ownership {
 }
 
 /** The current attributes from stat(1). Both names and ids are kept, because either may be specified. */
-export interface Attributes {
-  readonly mode: number;
-  readonly owner: string;
-  readonly group: string;
+export interface Attributes extends Ownership {
   readonly uid: string;
   readonly gid: string;
 }

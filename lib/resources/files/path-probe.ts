@@ -4,18 +4,13 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 import type { Attributes } from './ownership.ts';
 
-export interface Absent {
-  readonly type: 'absent';
-}
-export interface Link {
-  readonly type: 'symlink';
-  readonly target: string;
-}
 export interface Node extends Attributes {
   readonly type: 'file' | 'directory' | 'device, socket or pipe';
 }
+type AbsentOrLink = { readonly type: 'absent' } | { readonly type: 'symlink'; readonly target: string };
+
 /** The state of a path. Symlinks are never followed. */
-export type PathState = Absent | Link | Node;
+export type PathState = AbsentOrLink | Node;
 
 /**
  * Prints `absent`, or `symlink` and the target, or a `statFormat` line followed by the output of `extra`. In `extra`,
@@ -33,13 +28,8 @@ stat -c ${statFormat} "$p" || exit
 ${extra}`,
   });
 
-export interface ParsedPath {
-  readonly state: PathState;
-  /** The output after the first line. */
-  readonly rest: Buffer;
-}
-
-export function parsePathState(out: Buffer): ParsedPath {
+/** Parses the output of `inspectPath`. `rest` is the output after the first line. */
+export function parsePathState(out: Buffer): { readonly state: PathState; readonly rest: Buffer } {
   const end = out.indexOf('\n');
   const head = out.toString('utf8', 0, end);
   const rest = out.subarray(end + 1);
@@ -69,7 +59,7 @@ export const describeType = (state: PathState): string =>
 export const typeChange = (state: PathState, to: string): Change => ({ path: 'type', from: describeType(state), to });
 
 /** `sha256` and `content` are set for a regular file if the probe printed them. */
-export type FileState = Absent | Link | (Node & { readonly sha256?: string; readonly content?: Buffer });
+export type FileState = AbsentOrLink | (Node & { readonly sha256?: string; readonly content?: Buffer });
 
 /** Parses the output of `inspectPath`, a sha256sum(1) line and an optional `content` line with the content. */
 export function parseFileState(out: Buffer): FileState {

@@ -21,13 +21,9 @@ export function splitLines(text: string): readonly TextLine[] {
 
 export const joinLines = (lines: readonly TextLine[]): string => lines.map((line) => line.body + line.end).join('');
 
-/** Returns the ending for new lines: CRLF if the first line has it, otherwise LF. */
-export const detectLineEnding = (lines: readonly TextLine[]): '\n' | '\r\n' =>
-  lines[0]?.end === '\r\n' ? '\r\n' : '\n';
-
-/** Inserts lines before `index`. An unterminated line before them gets a line ending. */
+/** Inserts lines before `index`. They get the ending of the first line, as does an unterminated line before them. */
 export function insertLines(lines: readonly TextLine[], index: number, bodies: readonly string[]): readonly TextLine[] {
-  const end = detectLineEnding(lines);
+  const end: TextLine['end'] = lines[0]?.end === '\r\n' ? '\r\n' : '\n';
   const added = bodies.map((body) => ({ body, end }));
   const before = lines.slice(0, index).map((line) => (line.end === '' ? { ...line, end } : line));
   return [...before, ...added, ...lines.slice(index)];

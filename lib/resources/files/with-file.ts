@@ -1,23 +1,17 @@
 import { type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, PriorChanges, Probe, Resource, Writer } from '../contract.ts';
-import type { FileState } from './path-probe.ts';
-import { batchedPathScript } from './path-probe.ts';
-
-/** The state of a resource that consists of a file and additional state. */
-export interface WithFile<State = FileState> {
-  readonly file: State;
-  /** The non-empty output lines of the additional script. */
-  readonly extra: readonly string[];
-}
+import { nonEmptyLines } from '../parse.ts';
+import { batchedPathScript, type FileState } from './path-probe.ts';
 
 /** Precedes the output of the file's probe. */
 export const fileSectionMarker = '--- file';
 
-/** Combines an additional script, which prints lines and runs in its own subshell, with a file's probe. */
-export function probeWithFile<State>(
-  { probe, evidence }: Pick<Resource<State>, 'probe' | 'evidence'>,
+/** Combines a file's probe with an extra script. `parse` receives the file's state and the script's non-empty lines. */
+export function probeWithFile<File, State>(
+  { probe, evidence }: Pick<Resource<File>, 'probe' | 'evidence'>,
   extra: Script,
-): Probe<WithFile<State>> {
+  parse: (file: File, lines: readonly string[]) => State,
+): Probe<State> {
   const script = sh`
 ( ${extra}
 ) || exit
@@ -29,11 +23,8 @@ echo ${fileSectionMarker}
     script: path === undefined ? script : batchedPathScript({ path, needsChecksum: true, script }),
     parse(out) {
       const end = out.indexOf(`${fileSectionMarker}\n`);
-      const lines = out
-        .toString('utf8', 0, end)
-        .split('\n')
-        .filter((line) => line !== '');
-      return { file: probe.parse(out.subarray(end + fileSectionMarker.length + 1)), extra: lines };
+      const file = probe.parse(out.subarray(end + fileSectionMarker.length + 1));
+      return parse(file, nonEmptyLines(out.toString('utf8', 0, end)));
     },
   };
 }

@@ -22,12 +22,8 @@ export function* manifestDocuments(text: string): Generator<unknown, void> {
   for (const part of text.split(/^(?=---\s)/m)) {
     const documents = parsePart(part, line);
     if (part.includes('&') && exceedsValueLimit(documents)) {
-      throw badInput(
-        `the manifest has recursive or excessively nested aliases (*name) in the document at line ${line}`,
-        {
-          fix: 'replace the aliases with their values',
-        },
-      );
+      const message = `the manifest has recursive or excessively nested aliases (*name) in the document at line ${line}`;
+      throw badInput(message, { fix: 'replace the aliases with their values' });
     }
     yield* documents;
     line += part.split('\n').length - 1;

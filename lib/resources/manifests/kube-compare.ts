@@ -64,11 +64,14 @@ function compareLists(
   location: FieldLocation,
 ): readonly FieldDifference[] {
   const keys = location.builtIn ? mergeKeys.get(lastField(location.path)) : undefined;
-  const itemKeys = keys === undefined || ![...desired, ...live].every(isRecord) ? undefined : keys;
-  if (itemKeys === undefined) return compareAtomic(desired, live, location);
+  if (keys === undefined || ![...desired, ...live].every(isRecord)) {
+    // An atomic list must match in length and order. The server may still add defaults inside an item.
+    if (desired.length !== live.length) return [{ path: location.path, from: live, to: desired }];
+    return desired.flatMap((item, i) => compare(item, live[i], childLocation(location, `[${i}]`)));
+  }
   return desired.flatMap((item) => {
-    const id = mergeKey(item, itemKeys);
-    const liveItem = live.find((other) => mergeKey(other, itemKeys) === id);
+    const id = mergeKey(item, keys);
+    const liveItem = live.find((other) => mergeKey(other, keys) === id);
     const itemLocation = childLocation(location, `[${id}]`);
     return liveItem === undefined
       ? [{ path: itemLocation.path, from: undefined, to: item }]
@@ -76,21 +79,11 @@ function compareLists(
   });
 }
 
-/** Compares an atomic list, which must match in length and order. The server may still add defaults inside an item. */
-function compareAtomic(
-  desired: readonly unknown[],
-  live: readonly unknown[],
-  location: FieldLocation,
-): readonly FieldDifference[] {
-  if (desired.length !== live.length) return [{ path: location.path, from: live, to: desired }];
-  return desired.flatMap((item, i) => compare(item, live[i], childLocation(location, `[${i}]`)));
-}
-
 const lastField = (path: string): string => path.replace(/\[[^\]]*\]$/, '').replace(/^.*\./, '');
 
 /**
  * The lists that the API merges by key (`x-kubernetes-list-type: map` in the OpenAPI schemas of apps, batch and core).
- * All others are atomic. A key field that an item omits has its default value.
+ * All others are atomic. A port without a protocol uses TCP.
  */
 const mergeKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ['containers', ['name']],
@@ -107,12 +100,10 @@ const mergeKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ['ownerReferences', ['uid']],
 ]);
 
-const keyDefaults: ReadonlyMap<string, string> = new Map([['protocol', 'TCP']]);
-
 function mergeKey(item: unknown, keys: readonly string[]): string {
   return keys
     .flatMap((key) => {
-      const value = getOwn(asRecord(item), key) ?? keyDefaults.get(key);
+      const value = getOwn(asRecord(item), key) ?? (key === 'protocol' ? 'TCP' : undefined);
       return typeof value === 'string' || typeof value === 'number' ? `${key}=${value}` : [];
     })
     .join(',');

@@ -1,4 +1,5 @@
 import { probeFailed } from '../../core/errors.ts';
+import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { scaledTimeout } from '../../script/timeout.ts';
@@ -17,10 +18,8 @@ export interface ManifestState {
  * leaves nothing in /tmp. The discovery cache is pointed at an unwritable directory to keep it out of $HOME.
  */
 export function manifestProbe(kubeconfig: string, objects: readonly KubeObject[]): Probe<ManifestState> {
-  const buildScript = scriptBuilders.get(kubeconfig) ?? createScriptBuilder(kubeconfig);
-  scriptBuilders.set(kubeconfig, buildScript);
   return {
-    script: buildScript({ objects }),
+    script: getScriptBuilder(kubeconfig)({ objects }),
     parse: (out) => parseState(out.toString(), groupIntoBatches(objects).size),
   };
 }
@@ -29,10 +28,8 @@ interface ManifestQuery {
   readonly objects: readonly KubeObject[];
 }
 
-const scriptBuilders = new Map<string, (query: ManifestQuery) => Script>();
-
-/** Creates a script builder that batches all manifests with this kubeconfig into the same kubectl calls. */
-const createScriptBuilder = (kubeconfig: string): ((query: ManifestQuery) => Script) => {
+/** Returns the script builder that batches all manifests with this kubeconfig into the same kubectl calls. */
+const getScriptBuilder = memoize((kubeconfig: string): ((query: ManifestQuery) => Script) => {
   const script = (batches: Batches): Script => lines(preamble(kubeconfig), ...[...batches.values()].map(getScript));
   return batchable<ManifestQuery>(
     ({ objects }) => script(groupIntoBatches(objects)),
@@ -44,7 +41,7 @@ const createScriptBuilder = (kubeconfig: string): ((query: ManifestQuery) => Scr
       };
     },
   );
-};
+});
 
 /** Gives each query the output of its batches. Objects of other queries in that output are harmless. */
 function splitBatchOutput(
@@ -74,17 +71,14 @@ get() {
   printf '\n#said %s\n%s\n#end\n' "$code" "$stderr"
 }`;
 
-const getScript = (batch: readonly KubeObject[]): Script => sh`printf %s ${JSON.stringify(referenceList(batch))} | get`;
-
-const referenceList = (batch: readonly KubeObject[]): object => ({
-  apiVersion: 'v1',
-  kind: 'List',
-  items: batch.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
+function getScript(batch: readonly KubeObject[]): Script {
+  const items = batch.map(({ apiVersion, kind, metadata: { name, namespace } }) => ({
     apiVersion,
     kind,
-    metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-  })),
-});
+    metadata: { name, namespace },
+  }));
+  return sh`printf %s ${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })} | get`;
+}
 
 type Batches = ReadonlyMap<string, readonly KubeObject[]>;
 

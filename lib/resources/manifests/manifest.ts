@@ -1,7 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import type { Change, Resource } from '../contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
-import { describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
+import { apiGroup, describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';
 import { applyObjects, digestAnnotation, prepareForApply } from './manifest-apply.ts';
 import { type ManifestState, manifestProbe } from './manifest-probe.ts';
 
@@ -27,12 +27,11 @@ export function manifest(
   const objects = parseKubeObjects(documents).map(prepareForApply);
   if (objects.length === 0)
     throw badInput(`manifest ${id} contains no objects`, { fix: 'check the source of its documents' });
-  const titles = objects.map(describeObject);
-  const duplicate = titles.find(
-    (title, i) => titles.indexOf(title) !== i && isDuplicate(objects, i, titles.indexOf(title)),
-  );
+  // Objects with the same title are distinct if their API groups differ.
+  const keys = objects.map((object) => `${apiGroup(object)} ${describeObject(object)}`);
+  const duplicate = objects.find((_, i) => keys.indexOf(keys[i] ?? '') !== i);
   if (duplicate !== undefined)
-    throw badInput(`manifest ${id} contains ${duplicate} twice`, { fix: 'remove one of them' });
+    throw badInput(`manifest ${id} contains ${describeObject(duplicate)} twice`, { fix: 'remove one of them' });
   const pending = (state: ManifestState): readonly KubeObject[] =>
     objects.filter((object) => objectChanges(object, state, owned).length > 0);
   return {
@@ -45,12 +44,6 @@ export function manifest(
         : [{ path: `apply ${objects.length} objects (${state.problem})`, dependsOn: 'the cluster state' }],
     apply: (host, state) => applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects),
   };
-}
-
-/** Objects with the same title are distinct if their API groups differ. */
-function isDuplicate(objects: readonly KubeObject[], i: number, k: number): boolean {
-  const [first, second] = [objects[i], objects[k]];
-  return first !== undefined && second !== undefined && isSameObject(first, second);
 }
 
 /** Limits the differences that are reported per object. */

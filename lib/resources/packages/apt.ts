@@ -3,7 +3,7 @@ import type { Writer } from '../contract.ts';
 import { packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
 import { runTools } from './package-tools.ts';
-import { meetsPin } from './package-version.ts';
+import { meetsPin, parseVersions } from './package-version.ts';
 
 /**
  * Makes apt and dpkg non-interactive, keeps the operator's configuration files, and prevents packages from starting
@@ -45,41 +45,19 @@ export const defineRefresh: Script = sh`
 update() { apt-get -q -o Acquire::Retries=3 -o APT::Update::Error-Mode=any "$@" update >&2; }
 refresh() { tool 'apt-get update' update "$@"; }`;
 
-/** Completes an interrupted dpkg run, then prints the available versions. */
-const repairAndListVersions = (names: readonly string[]): Script => sh`
-tool 'dpkg --configure -a' finish || fail
-${listVersions(names)}`;
+const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || fail`;
 
 const listVersions = (names: readonly string[]): Script =>
   sh`tool 'apt-cache madison' apt-cache madison -- ${names} || fail`;
 
-const installScript = (specs: readonly string[], options: readonly string[]): Script => {
-  const title = `apt-get install ${specs.join(' ')}`;
-  return sh`
-tool ${title} apt install ${options} --download-only -- ${specs} || refresh
-tool ${title} apt install ${options} -- ${specs} || fail`;
-};
-
-/** Parses the `name | version | source` rows of `apt-cache madison`, which lists the newest version first. */
-export function parseMadison(out: string): ReadonlyMap<string, readonly string[]> {
-  const versions = new Map<string, string[]>();
-  for (const line of out.split('\n')) {
-    const [name, version] = line.split('|').map((cell) => cell.trim());
-    if (name === undefined || version === undefined) continue;
-    versions.set(name, [...(versions.get(name) ?? []), version]);
-  }
-  return versions;
-}
-
 /**
- * Returns the install argument for each name, `name=version` if pinned. @throws PackageMissing with the available
- * versions
+ * Returns the install argument for each name, `name=version` if pinned. `out` has the `name | version | source` rows of
+ * `apt-cache madison`, which lists the newest version first.
+ * @throws PackageMissing with the available versions
  */
-function buildSpecs(names: readonly string[], desired: PackageOptions, out: string, stderr = ''): readonly string[] {
-  const available = parseMadison(out);
+function buildSpecs(names: readonly string[], pin: string | undefined, out: string, stderr = ''): readonly string[] {
   return names.map((name) => {
-    const versions = available.get(name) ?? [];
-    const pin = desired.version;
+    const versions = parseVersions(out, name);
     const version = pin === undefined ? versions[0] : versions.find((candidate) => meetsPin(candidate, pin));
     if (version === undefined) throw packageMissing(name, pin, versions, stderr);
     return pin === undefined ? name : `${name}=${version}`;
@@ -88,36 +66,32 @@ function buildSpecs(names: readonly string[], desired: PackageOptions, out: stri
 
 /** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
 export async function aptInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
-  const specs = await resolveSpecs(host, names, desired);
+  const specs = await resolveSpecs(host, names, desired.version);
   const options = ['--allow-change-held-packages', ...(desired.allowDowngrade === true ? ['--allow-downgrades'] : [])];
   const what = `apt-get install ${specs.join(' ')}`;
-  await runTools(host, lines(aptEnvironment, defineRefresh, installScript(specs, options)), { what });
+  const install = sh`
+tool ${what} apt install ${options} --download-only -- ${specs} || refresh
+tool ${what} apt install ${options} -- ${specs} || fail`;
+  await runTools(host, lines(aptEnvironment, defineRefresh, install), { what });
 }
 
-async function resolveSpecs(
-  host: Writer,
-  names: readonly string[],
-  desired: PackageOptions,
-): Promise<readonly string[]> {
-  const cached = await runTools(host, lines(aptEnvironment, repairAndListVersions(names)), {
-    what: 'apt-cache madison',
-  });
+async function resolveSpecs(host: Writer, names: readonly string[], pin?: string): Promise<readonly string[]> {
+  const repairAndList = lines(aptEnvironment, finishInterruptedRun, listVersions(names));
+  const cached = await runTools(host, repairAndList, { what: 'apt-cache madison' });
   try {
-    return buildSpecs(names, desired, cached.stdout.toString());
+    return buildSpecs(names, pin, cached.stdout.toString());
   } catch {
     // The package lists may be outdated or missing, so update them and retry.
     const refreshAndList = lines(defineRefresh, sh`refresh`, listVersions(names));
     const updated = await runTools(host, refreshAndList, { what: 'apt-get update' });
-    return buildSpecs(names, desired, updated.stdout.toString(), updated.stderr.toString());
+    return buildSpecs(names, pin, updated.stdout.toString(), updated.stderr.toString());
   }
 }
 
 export async function aptRemove(host: Writer, names: readonly string[]): Promise<void> {
   const what = `apt-get remove ${names.join(' ')}`;
-  const remove = sh`
-tool 'dpkg --configure -a' finish || fail
-tool ${what} apt remove --allow-change-held-packages -- ${names} || fail`;
-  await runTools(host, lines(aptEnvironment, remove), { what });
+  const remove = sh`tool ${what} apt remove --allow-change-held-packages -- ${names} || fail`;
+  await runTools(host, lines(aptEnvironment, finishInterruptedRun, remove), { what });
 }
 
 export async function aptHold(host: Writer, names: readonly string[], held: boolean): Promise<void> {

@@ -5,7 +5,7 @@ import { withExcludes } from './dnf-excludes.ts';
 import { packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
 import { runTools } from './package-tools.ts';
-import { defineNewestFirst, meetsPin } from './package-version.ts';
+import { defineNewestFirst, meetsPin, parseVersions } from './package-version.ts';
 
 // `all` disables every exclude list in dnf 4, and `*` does in dnf5, which has no --disableexcludes. Without
 // exit_on_lock, both wait silently and forever for another dnf; `tool` waits with a timeout instead.
@@ -21,34 +21,24 @@ list_versions() {
 }
 tool 'dnf repoquery' list_versions || fail`;
 
-/**
- * Installs in one transaction. RPM packages do not start services. The operator's excludes are respected, except with a
- * version or hold option, which must override the exclude that implements the hold.
- */
-const installScript = (specs: readonly string[], desired: PackageOptions): Script => {
-  const ignoresExcludes = desired.version !== undefined || desired.hold !== undefined;
-  const title = `dnf install ${specs.join(' ')}`;
-  return sh`tool ${title} ${ignoresExcludes ? 'dnf_without_excludes' : 'dnf'} --setopt=install_weak_deps=False install -- ${specs} || fail`;
-};
-
 /** Returns `name-version-release` for each name. @throws PackageMissing with the available versions */
 function buildSpecs(names: readonly string[], pin: string, result: CommandResult): readonly string[] {
-  const rows = result.stdout
-    .toString()
-    .split('\n')
-    .map((row) => row.trim().split('|'));
   return names.map((name) => {
-    const versions = rows.flatMap(([rowName, version]) => (rowName === name && version !== undefined ? version : []));
+    const versions = parseVersions(result.stdout.toString(), name);
     const version = versions.find((candidate) => meetsPin(candidate, pin));
     if (version === undefined) throw packageMissing(name, pin, [...new Set(versions)], result.stderr.toString());
     return `${name}-${version}`;
   });
 }
 
-/** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
+/** Installs in one transaction. RPM packages do not start services. @throws PackageMissing, CommandFailed */
 export async function dnfInstall(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
   const specs = desired.version === undefined ? names : await resolveSpecs(host, names, desired.version);
-  await runTools(host, lines(defineDnf, installScript(specs, desired)), { what: `dnf install ${specs.join(' ')}` });
+  // The operator's excludes apply, except with a version or hold, because a hold is itself an exclude.
+  const dnf = desired.version === undefined && desired.hold === undefined ? 'dnf' : 'dnf_without_excludes';
+  const what = `dnf install ${specs.join(' ')}`;
+  const install = sh`tool ${what} ${dnf} --setopt=install_weak_deps=False install -- ${specs} || fail`;
+  await runTools(host, lines(defineDnf, install), { what });
 }
 
 async function resolveSpecs(host: Writer, names: readonly string[], pin: string): Promise<readonly string[]> {

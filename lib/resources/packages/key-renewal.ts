@@ -12,8 +12,7 @@ import {
   unknownFingerprints,
 } from './key-expiry.ts';
 import { type PublicKey, readKeys, toArmored } from './openpgp.ts';
-import type { RepoLayout } from './repo-definition.ts';
-import { keyChange } from './repo-definition.ts';
+import { keyChange, type RepoLayout } from './repo-definition.ts';
 
 /** What a host reports about the expiry of a repository's key. */
 export interface ExpiryState {
@@ -122,8 +121,14 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
   const installed = readKeys(file);
   const offered = isRenewalDue(installed, now) ? readKeys(state.offered) : [];
   const unknown = unknownFingerprints(installed, offered);
-  if (unknown.length > 0)
-    return { ...noRenewal, refusal: fingerprintMismatchError(name, layout, installed, unknown, now) };
+  if (unknown.length > 0) {
+    const message = `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has a different fingerprint; the installed key was kept`;
+    const refusal = refused(message, {
+      said: `installed: ${listFingerprints(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
+      fix: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
+    });
+    return { ...noRenewal, refusal };
+  }
   const extended = isExtension(installed, offered, now);
   const current = extended ? offered : installed;
   const replaced = keyChange(layout.key, file).length > 0;
@@ -144,22 +149,6 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
     ...(offered.length > 0 ? { checkedKey: toArmored(extended ? state.offered : file) } : {}),
     staleImports: new Map(stale.map(([id, keys]) => [id, change(`rpm ${id}`, keys)])),
   };
-}
-
-function fingerprintMismatchError(
-  name: string,
-  layout: RepoLayout,
-  installed: readonly PublicKey[],
-  unknown: readonly string[],
-  now: number,
-): KonvergeError {
-  return refused(
-    `repository ${name}: its key ${describeExpiry(installed, now)}, and the key at ${renewalUrl(layout)} has a different fingerprint; the installed key was kept`,
-    {
-      said: `installed: ${listFingerprints(installed).join(', ')}\noffered:   ${unknown.join(', ')}`,
-      fix: `check the offered fingerprint with the publisher. If it is theirs, delete ${layout.keyPath} on the host and run again; otherwise correct the key's URL`,
-    },
-  );
 }
 
 function expiredKeyError(

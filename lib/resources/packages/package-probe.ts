@@ -31,12 +31,8 @@ export function packageProbe(names: readonly string[], pin?: string): Probe<Pack
   return { script: lines(detectManager, query(names), newerThan(pin), dnfConf), parse };
 }
 
-interface PackageQuery {
-  readonly names: readonly string[];
-}
-
 /** dpkg-query(1) reads its whole database even for one package, so batched probes share one query and its output. */
-const unpinnedQuery = batchable<PackageQuery>(
+const unpinnedQuery = batchable<{ readonly names: readonly string[] }>(
   ({ names }) => lines(detectManager, query(names), dnfConf),
   (queries) => ({
     script: lines(detectManager, query([...new Set(queries.flatMap(({ names }) => names))]), dnfConf),

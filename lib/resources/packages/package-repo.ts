@@ -1,5 +1,5 @@
 import { badInput, refused } from '../../core/errors.ts';
-import { lines, type Script, sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
 import { isRenewalDue } from './key-expiry.ts';
@@ -7,7 +7,7 @@ import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal,
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { configureRepository, reimportKey } from './repo-apply.ts';
 import { repoConflictError } from './repo-conflicts.ts';
-import { checkKey, keyChange, type RepoLayout, repoLayout } from './repo-definition.ts';
+import { aptLayout, checkKey, dnfLayout, keyChange, type RepoLayout } from './repo-definition.ts';
 
 export interface PackageRepoState {
   readonly manager: PackageManager;
@@ -30,7 +30,10 @@ export interface PackageRepoState {
  */
 export function packageRepo(name: string, options: PackageRepoOptions): Resource<PackageRepoState> {
   checkOptions(name, options);
-  const layouts = { apt: repoLayout(name, 'apt', options), dnf: repoLayout(name, 'dnf', options) };
+  const layouts = {
+    apt: options.deb && aptLayout(name, options.deb),
+    dnf: options.rpm && dnfLayout(name, options.rpm),
+  };
   const selectLayout = (manager: PackageManager): RepoLayout => {
     const layout = layouts[manager];
     if (layout !== undefined) return layout;
@@ -40,7 +43,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
   };
   const renewal = ({ manager, key, expiry }: PackageRepoState): Renewal =>
     planRenewal(name, selectLayout(manager), key, expiry);
-  const probe = repoProbe(layouts);
+  const probe = repoProbe(layouts.apt, layouts.dnf);
   return {
     kind: 'packageRepo',
     id: name,
@@ -88,15 +91,8 @@ function repoChanges(state: PackageRepoState, layout: RepoLayout, renewal: Renew
   return changes;
 }
 
-interface Layouts {
-  readonly apt: RepoLayout | undefined;
-  readonly dnf: RepoLayout | undefined;
-}
-
-const repoProbe = ({ apt, dnf }: Layouts): Probe<PackageRepoState> => ({
-  script: lines(
-    detectManager,
-    sh`
+const repoProbe = (apt: RepoLayout | undefined, dnf: RepoLayout | undefined): Probe<PackageRepoState> => ({
+  script: sh`${detectManager}
 emit() { if [ -f "$1" ]; then wc -c <"$1"; cat "$1"; else echo absent; fi; }
 select_repo() { definition=$1 key=$2; shift 2; for file; do [ -s "$file" ] && fetched=yes; done; }
 conflicts() { :; }
@@ -107,7 +103,6 @@ apt) ${layoutScript(apt)} ;;
 dnf) ${layoutScript(dnf)} ;;
 esac
 echo "$fetched"; emit "$definition"; emit "$key"; conflicts; expiry; exit 0`,
-  ),
   parse(out) {
     const cursor = createReader(out);
     const state = {
@@ -131,14 +126,8 @@ conflicts() { ${layout.conflicts}
 expiry() { ${expiryScript(layout)}
 }`;
 
-interface Reader {
-  line(): string;
-  blob(): Buffer | undefined;
-  rest(): string;
-}
-
 /** Reads lines and length-prefixed byte strings from probe output. */
-function createReader(out: Buffer): Reader {
+function createReader(out: Buffer) {
   let offset = 0;
   const line = (): string => {
     const end = out.indexOf('\n', offset);

@@ -1,4 +1,4 @@
-import { type KonvergeError, timedOut } from '../../core/errors.ts';
+import { timedOut } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { CommandResult, WriteOptions, Writer } from '../contract.ts';
@@ -65,17 +65,14 @@ export async function runTools(host: Writer, script: Script, options: WriteOptio
   if (result.code !== failedCode && result.code !== busyCode) return result;
   const stderr = result.stderr.toString().trim();
   const lastLine = stderr.lastIndexOf('\n') + 1;
-  if (result.code === busyCode) throw lockTimeoutError(stderr.slice(lastLine));
-  throw packageToolError(
-    stderr.slice(lastLine),
-    redact(`${stderr.slice(0, lastLine)}${result.stdout.toString()}`.trim()),
-  );
+  const summary = stderr.slice(lastLine);
+  if (result.code === busyCode) {
+    throw timedOut(`timed out after ${lockTimeout / 60} minutes waiting to run ${summary}`, {
+      fix: 'wait for that process to finish, or stop it if it is hung, then run again',
+    });
+  }
+  throw packageToolError(summary, redact(`${stderr.slice(0, lastLine)}${result.stdout.toString()}`.trim()));
 }
-
-const lockTimeoutError = (reason: string): KonvergeError =>
-  timedOut(`timed out after ${lockTimeout / 60} minutes waiting to run ${reason}`, {
-    fix: 'wait for that process to finish, or stop it if it is hung, then run again',
-  });
 
 /** Wraps a Writer so that all its scripts can use `tool` and `fail`. */
 export const withPackageTools = (host: Writer): Pick<Writer, 'run'> => ({

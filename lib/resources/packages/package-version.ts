@@ -13,6 +13,13 @@ export function meetsPin(version: string, pin: string): boolean {
   return [version, withoutEpoch, upstream].includes(pin) || upstream.startsWith(`${pin}+`);
 }
 
+/** Returns the versions of a package from rows that start with `name | version`. */
+export const parseVersions = (rows: string, name: string): readonly string[] =>
+  rows.split('\n').flatMap((row) => {
+    const [rowName, version] = row.split('|').map((cell) => cell.trim());
+    return rowName === name ? (version ?? []) : [];
+  });
+
 /** @throws BadInput if `pin` is not a valid dpkg or RPM version */
 export function checkPin(pin: string): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9.+~^_:-]*$/.test(pin))

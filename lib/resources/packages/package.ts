@@ -2,8 +2,7 @@ import { type KonvergeError, refused } from '../../core/errors.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { aptHold, aptInstall, aptRemove } from './apt.ts';
 import { dnfHold, dnfInstall, dnfRemove } from './dnf.ts';
-import type { PackageOptions } from './package-manager.ts';
-import { packageNames } from './package-manager.ts';
+import { type PackageOptions, packageNames } from './package-manager.ts';
 import { findPackage, type InstalledPackage, listInstalled, type PackageState, packageProbe } from './package-probe.ts';
 import { checkPin, meetsPin } from './package-version.ts';
 
@@ -70,8 +69,7 @@ function versionChange(
 }
 
 function holdChange(name: string, current: InstalledPackage | undefined, { hold }: PackageOptions): readonly Change[] {
-  const held = current?.held ?? false;
-  if (hold === undefined || held === hold) return [];
+  if (hold === undefined || hold === (current?.held ?? false)) return [];
   return [{ path: `${hold ? 'hold' : 'unhold'} ${name}` }];
 }
 
@@ -85,9 +83,7 @@ async function install(
   const differing = names.filter((name) => versionChange(name, findCurrent(state, name, desired), desired).length > 0);
   // With a pinned version, install all packages so that those with exact dependencies on each other move together.
   const toInstall = desired.version === undefined ? differing : names;
-  if (differing.length > 0) {
-    await (manager === 'apt' ? aptInstall(host, toInstall, desired) : dnfInstall(host, toInstall, desired));
-  }
+  if (differing.length > 0) await (manager === 'apt' ? aptInstall : dnfInstall)(host, toInstall, desired);
   if (desired.hold !== undefined) await (manager === 'apt' ? aptHold : dnfHold)(host, names, desired.hold);
 }
 

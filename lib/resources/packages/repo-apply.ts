@@ -8,8 +8,7 @@ import { defineRefresh } from './apt.ts';
 import { expiredKeyFix } from './key-expiry.ts';
 import { outdatedSignature, outdatedSignatureFix } from './package-errors.ts';
 import { runTools, withPackageTools } from './package-tools.ts';
-import type { RepoLayout } from './repo-definition.ts';
-import { keyText } from './repo-definition.ts';
+import { keyText, type RepoLayout } from './repo-definition.ts';
 
 /**
  * Reads the repository from a staging directory first, and installs the key and the definition only if that succeeds
@@ -42,37 +41,30 @@ trap 'exit 143' HUP INT TERM`,
  * Writes the armored key to $staging/key. apt requires armor in `.asc` files, so binary keys are converted with
  * base64(1).
  */
-const fetchKey = (key: RepositoryKey): Script =>
-  'text' in key
-    ? sh`printf %s ${keyText(key.text)} >"$staging/key" || exit 70`
-    : lines(
-        sh`
+function fetchKey(key: RepositoryKey): Script {
+  if ('text' in key) return sh`printf %s ${keyText(key.text)} >"$staging/key" || exit 70`;
+  return sh`
 url=${key.url}
 if command -v curl >/dev/null; then curl -fsSL --connect-timeout 20 --max-time 120 --retry 3 -o "$staging/raw" "$url"
 elif command -v wget >/dev/null; then wget -nv -T 60 -O "$staging/raw" "$url"
-else exit 71; fi || exit 72`,
-        key.sha256 === undefined
-          ? sh`:`
-          : sh`
-sum=$(sha256sum <"$staging/raw" | cut -c 1-64)
-[ "$sum" = ${key.sha256} ] || { echo "actual sha256: $sum" >&2; exit 73; }`,
-        sh`
+else exit 71; fi || exit 72
+${key.sha256 === undefined ? sh`` : verifyChecksum(key.sha256)}
 if grep -q 'BEGIN PGP PUBLIC KEY BLOCK' "$staging/raw"; then cp "$staging/raw" "$staging/key"
 elif head -c 256 "$staging/raw" | grep -qi -e '<html' -e '<!doctype'; then exit 74
 else
   { echo '-----BEGIN PGP PUBLIC KEY BLOCK-----'; echo; base64 "$staging/raw"; echo '-----END PGP PUBLIC KEY BLOCK-----'; } >"$staging/key"
-fi`,
-      );
+fi`;
+}
 
-const checkAptRepo = (stagingDir: string, name: string, layout: RepoLayout): Script =>
-  lines(
-    defineRefresh,
-    sh`
+const verifyChecksum = (sha256: string): Script => sh`
+sum=$(sha256sum <"$staging/raw" | cut -c 1-64)
+[ "$sum" = ${sha256} ] || { echo "actual sha256: $sum" >&2; exit 73; }`;
+
+const checkAptRepo = (stagingDir: string, name: string, layout: RepoLayout): Script => sh`${defineRefresh}
 printf %s ${layout.definition(`${stagingDir}/key.asc`)} >"$staging/"${name}.sources && mv "$staging/key" "$staging/key.asc" || exit 70
 chmod 644 "$staging"/*
 refresh -o Dir::Etc::sourcelist=${`${stagingDir}/${name}.sources`} -o Dir::Etc::sourceparts=/dev/null -o APT::Get::List-Cleanup=0 || case $stderr in *${outdatedSignature}*) exit 77 ;; *EXPKEYSIG* | *'Expired on'*) exit 78 ;; *) exit 75 ;; esac
-mv "$staging/key.asc" "$staging/key"`,
-  );
+mv "$staging/key.asc" "$staging/key"`;
 
 const checkDnfRepo = (stagingDir: string, name: string, layout: RepoLayout): Script => sh`${removal}
 printf %s ${layout.definition(`${stagingDir}/key`)} >"$staging/"${name}.repo || exit 70
@@ -102,53 +94,33 @@ tool 'rpm --import' rpm --import ${keyPath} || fail`;
 
 function exitCodeErrors(name: string, layout: RepoLayout): ExitCodeErrors {
   const keySource = 'url' in layout.key ? layout.key.url : 'the key text';
-  const intact = { touched: false };
+  const index = layout.manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml';
+  const untouched = (message: string, fix: string) => ({ message, fix, touched: false });
   return {
-    70: { message: `repository ${name}: cannot write to /var/lib/konverge`, ...intact },
-    71: {
-      message: `repository ${name}: neither curl nor wget is installed`,
-      fix: 'install curl on the host',
-      ...intact,
-    },
-    72: {
-      message: `repository ${name}: cannot download the key from ${keySource}`,
-      fix: `test ${keySource} on the host with curl -v`,
-      ...intact,
-    },
-    73: {
-      message: `repository ${name}: checksum mismatch for the key at ${keySource}`,
-      fix: 'verify the key with the publisher; if it was renewed, update its sha256 in the vars',
-      ...intact,
-    },
-    74: {
-      message: `repository ${name}: ${keySource} returned a web page instead of a key`,
-      fix: 'correct the key URL',
-      ...intact,
-    },
+    70: { message: `repository ${name}: cannot write to /var/lib/konverge`, touched: false },
+    71: untouched(`repository ${name}: neither curl nor wget is installed`, 'install curl on the host'),
+    72: untouched(
+      `repository ${name}: cannot download the key from ${keySource}`,
+      `test ${keySource} on the host with curl -v`,
+    ),
+    73: untouched(
+      `repository ${name}: checksum mismatch for the key at ${keySource}`,
+      'verify the key with the publisher; if it was renewed, update its sha256 in the vars',
+    ),
+    74: untouched(`repository ${name}: ${keySource} returned a web page instead of a key`, 'correct the key URL'),
+    75: untouched(
+      `repository ${name} is unreadable or has an invalid signature; nothing was configured`,
+      `check the URL (it must serve ${index}) and that the key is the repository's signing key`,
+    ),
     76: {
       message: `repository ${name}: cannot write ${layout.path} or ${layout.keyPath}`,
       fix: 'check that the file system is writable, and remove anything at these paths that is not a regular file',
       touched: true,
     },
-    ...metadataErrors(name, layout),
+    77: untouched(
+      `repository ${name} uses a signature that apt on this host no longer accepts; nothing was configured`,
+      outdatedSignatureFix,
+    ),
+    78: untouched(`repository ${name}: its key has expired; nothing was configured`, expiredKeyFix),
   };
 }
-
-/** Returns the errors for the metadata check, which runs before anything is installed. */
-const metadataErrors = (name: string, { manager }: RepoLayout): ExitCodeErrors => ({
-  75: {
-    message: `repository ${name} is unreadable or has an invalid signature; nothing was configured`,
-    fix: `check the URL (it must serve ${manager === 'apt' ? 'InRelease or Release' : 'repodata/repomd.xml'}) and that the key is the repository's signing key`,
-    touched: false,
-  },
-  77: {
-    message: `repository ${name} uses a signature that apt on this host no longer accepts; nothing was configured`,
-    fix: outdatedSignatureFix,
-    touched: false,
-  },
-  78: {
-    message: `repository ${name}: its key has expired; nothing was configured`,
-    fix: expiredKeyFix,
-    touched: false,
-  },
-});

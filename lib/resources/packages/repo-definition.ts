@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
-import type { AptRepository, DnfRepository, PackageRepoOptions, RepositoryKey } from '../needs.ts';
+import type { AptRepository, DnfRepository, RepositoryKey } from '../needs.ts';
 import type { PackageManager } from './package-manager.ts';
 import { aptConflictsScript, dnfConflictsScript } from './repo-conflicts.ts';
 
@@ -22,18 +22,9 @@ export interface RepoLayout {
   definition(keyPath: string): string;
 }
 
-export function repoLayout(
-  name: string,
-  manager: PackageManager,
-  { deb, rpm }: PackageRepoOptions,
-): RepoLayout | undefined {
-  if (manager === 'apt') return deb === undefined ? undefined : aptLayout(name, deb);
-  return rpm === undefined ? undefined : dnfLayout(name, rpm);
-}
-
 const header = 'Written by konverge: changes made by hand do not last.';
 
-function aptLayout(name: string, repository: AptRepository): RepoLayout {
+export function aptLayout(name: string, repository: AptRepository): RepoLayout {
   const { uri, suite, components = [], key } = repository;
   const isFlat = suite.endsWith('/');
   if (isFlat === components.length > 0) {
@@ -74,7 +65,10 @@ export function listPrefix(uri: string, suite: string): string {
   return `/var/lib/apt/lists/${escaped.replaceAll('/', '_')}`;
 }
 
-function dnfLayout(name: string, { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository): RepoLayout {
+export function dnfLayout(
+  name: string,
+  { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository,
+): RepoLayout {
   checkSingleWords(name, baseurl, ...exclude);
   const path = `/etc/yum.repos.d/${name}.repo`;
   return {
@@ -143,12 +137,10 @@ export function keyChange(key: RepositoryKey, current: Buffer | undefined): read
 
 function isDesiredKey(key: RepositoryKey, current: Buffer): boolean {
   if ('text' in key) return current.toString() === keyText(key.text);
-  return key.sha256 === undefined || [current, dearmor(current)].some((bytes) => sha256(bytes) === key.sha256);
+  return key.sha256 === undefined || [current, dearmor(current)].some((bytes) => hash('sha256', bytes) === key.sha256);
 }
 
 export const keyText = (text: string): string => `${text.trim()}\n`;
-
-const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
 /** Recovers the downloaded bytes of a binary key, which repo-apply.ts stores armored (RFC 9580 §6.2). */
 function dearmor(armored: Buffer): Buffer {

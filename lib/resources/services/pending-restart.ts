@@ -48,16 +48,10 @@ export function findPendingAction(
   reload: Dependencies,
   prior: PriorChanges,
 ): PendingAction | undefined {
-  const times = state.modified;
-  const restarts = findOutdated(
-    restart,
-    times.slice(0, restart.paths.length),
-    state,
-    state.record?.restartDigest,
-    prior,
-  );
+  const { modified, record } = state;
+  const restarts = findOutdated(restart, modified.slice(0, restart.paths.length), state, record?.restartDigest, prior);
   if (restarts.length > 0) return { action: 'restart', outdated: restarts };
-  const reloads = findOutdated(reload, times.slice(restart.paths.length), state, state.record?.reloadDigest, prior);
+  const reloads = findOutdated(reload, modified.slice(restart.paths.length), state, record?.reloadDigest, prior);
   return reloads.length > 0 ? { action: 'reload', outdated: reloads } : undefined;
 }
 

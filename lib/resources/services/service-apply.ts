@@ -2,7 +2,7 @@ import { commandFailed } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import type { PendingAction } from './pending-restart.ts';
-import { type ServiceState, startRecordDir } from './service-probe.ts';
+import { type ServiceState, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
 
 export interface Digests {
@@ -33,23 +33,21 @@ const failureExitCode = 91;
 
 /** Applies the plan in one round trip. @throws CommandFailed with systemd's error and the last 20 journal lines */
 export async function applyService(host: Writer, update: ServiceUpdate): Promise<void> {
+  const { unit } = update;
   const script = applyScript(update);
-  const result = await host.run(script, { okCodes: [0, failureExitCode], what: `systemctl: ${update.unit}` });
+  const result = await host.run(script, { okCodes: [0, failureExitCode], what: `systemctl: ${unit}` });
   if (result.code === 0) return;
   const [failure = '', ...output] = result.stdout.toString().split('\n');
-  throw commandFailed(`${update.unit} ${failure}`, {
-    command: `systemctl: ${update.unit}`,
+  throw commandFailed(`${unit} ${failure}`, {
+    command: `systemctl: ${unit}`,
     ran: script.text,
     said: output.join('\n').trim(),
-    fix: suggestServiceFix(update),
+    fix:
+      update.state.load === 'not-found'
+        ? `install the package that provides ${unit}, or correct the unit name`
+        : `fix the error in the journal (journalctl -u ${unit} on the host), then run again`,
     touched: true,
   });
-}
-
-function suggestServiceFix({ unit, state }: ServiceUpdate): string {
-  return state.load === 'not-found'
-    ? `install the package that provides ${unit}, or correct the unit name`
-    : `fix the error in the journal (journalctl -u ${unit} on the host), then run again`;
 }
 
 function applyScript({ unit, plan, state, digests, mustStayUp }: ServiceUpdate): Script {
@@ -62,9 +60,9 @@ function applyScript({ unit, plan, state, digests, mustStayUp }: ServiceUpdate):
     masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
     masked === false ? unmaskScript(unit, id) : sh``,
     enabled === true ? sh`systemctl enable -- ${id} || fail 'could not be enabled'` : sh``,
-    running === true ? startScript(unit) : sh``,
-    pending?.action === 'restart' ? restartScript(unit) : sh``,
-    pending?.action === 'reload' ? reloadScript(unit) : sh``,
+    running === true ? startScript(unit, 'start') : sh``,
+    pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
+    pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
     digests === undefined ? sh`` : startRecordScript(unit, digests),
     (running === true || pending !== undefined) && mustStayUp
       ? stabilityCheck(unit, pending?.action === 'reload')
@@ -72,8 +70,7 @@ function applyScript({ unit, plan, state, digests, mustStayUp }: ServiceUpdate):
   );
 }
 
-function prelude(unit: string): Script {
-  return sh`
+const prelude = (unit: string): Script => sh`
 log=$(mktemp) || exit
 trap 'rm -f "$log"' EXIT
 exec 3>&1 >"$log" 2>&1
@@ -85,7 +82,6 @@ fail() {
 if [ "$(property NeedDaemonReload)" = yes ]; then
   systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'
 fi`;
-}
 
 /** Removes both the runtime and the persistent enablement. Each command only removes one of them. */
 const disableScript = (id: string): Script =>
@@ -98,16 +94,9 @@ if [ "$(property LoadState)" = masked ]; then
 fi`;
 
 // reset-failed clears a previous start-limit-hit, which would block the start.
-const startScript = (unit: string): Script => sh`
+const startScript = (unit: string, verb: 'start' | 'restart'): Script => sh`
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl start -- ${unit} || fail 'failed to start'`;
-
-const restartScript = (unit: string): Script => sh`
-systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl restart -- ${unit} || fail 'failed to restart'`;
-
-const reloadScript = (unit: string): Script => sh`
-systemctl reload-or-restart -- ${unit} || fail 'failed to reload'`;
+systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
 
 /**
  * Writes the start record. This happens on every apply, because no restart is pending any more and a later start reads
@@ -115,7 +104,7 @@ systemctl reload-or-restart -- ${unit} || fail 'failed to reload'`;
  * invocation was started with. The invocation is `-` if the unit is not running.
  */
 function startRecordScript(unit: string, digests: Digests): Script {
-  const path = `${startRecordDir}/${unit}`;
+  const path = startRecordPath(unit);
   return sh`
 invocation=$(property InvocationID)
 mkdir -p ${startRecordDir} && printf '%s %s %s\n' "\${invocation:--}" ${digests.restart} ${digests.reload} > ${path}.new &&
@@ -127,8 +116,7 @@ mv -f ${path}.new ${path} || fail 'was updated, but its start record could not b
  * moment to show. Type=notify has reported readiness (systemd.service(5)) and only gets the first check, except after a
  * reload, where it may not have reported.
  */
-function stabilityCheck(unit: string, isReloaded: boolean): Script {
-  return sh`
+const stabilityCheck = (unit: string, isReloaded: boolean): Script => sh`
 restarts=$(property NRestarts)
 set -- 0.2 0.3 0.5
 ${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}
@@ -140,4 +128,3 @@ for delay; do
   esac
 done
 if [ "$(property NRestarts)" != "$restarts" ]; then fail 'is in a restart loop'; fi`;
-}

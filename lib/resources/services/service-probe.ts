@@ -45,7 +45,7 @@ export function serviceProbe(unit: string, paths: readonly string[]): Probe<Serv
   };
 }
 
-const startRecordPath = (unit: string): string => `${startRecordDir}/${unit}`;
+export const startRecordPath = (unit: string): string => `${startRecordDir}/${unit}`;
 
 /**
  * Exits 0 if none of these files was modified or replaced since `service` last started or changed the unit. It compares
@@ -95,8 +95,8 @@ export function parseServiceState(
   out: string,
   { recordPath, paths }: { readonly recordPath: string; readonly paths: readonly string[] },
 ): ServiceState {
-  const pairs = out.split('\n').map(splitPair);
-  const value = (key: string): string => pairs.find(([name]) => name === key)?.[1] ?? '';
+  const lines = out.split('\n');
+  const value = (key: string): string => lines.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
   return {
     id: value('Id'),
     load: value('LoadState'),
@@ -118,11 +118,6 @@ function parseBootState(value: (key: string) => string): Pick<ServiceState, 'fil
   const source = value('SourcePath');
   if (/\/init\.d\//.test(source)) return { file: isWanted ? 'enabled' : 'disabled', generatedFrom: undefined };
   return { file, generatedFrom: isWanted ? source || 'a generator' : undefined };
-}
-
-function splitPair(line: string): readonly [string, string] {
-  const index = line.indexOf('=');
-  return index < 0 ? ['', ''] : [line.slice(0, index), line.slice(index + 1)];
 }
 
 function parseStartRecord(text: string, writtenAt: number | undefined): StartRecord | undefined {

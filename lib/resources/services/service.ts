@@ -42,7 +42,7 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     probe: serviceProbe(unit, [...restart.paths, ...reload.paths]),
     diff: (state, prior) =>
       describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
-    refuse: (state) => generatedUnitError(unit, state, desired),
+    refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
     apply: (host, state, prior) =>
       applyService(host, { unit, plan: buildPlan(state, prior), state, digests, mustStayUp: desired.running === true }),
   };
@@ -74,16 +74,12 @@ const startsAtBoot: ReadonlySet<string> = new Set(['enabled', 'static', 'indirec
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 
 /** Refuses to disable a generated unit, which systemctl cannot do. */
-const generatedUnitError = (
-  unit: string,
-  { generatedFrom }: ServiceState,
-  { enabled }: ServiceOptions,
-): KonvergeError | undefined =>
-  enabled !== false || generatedFrom === undefined
-    ? undefined
-    : refused(`${unit} is generated from ${generatedFrom} at boot, so systemctl cannot disable it`, {
-        fix: `remove it from ${generatedFrom}, or set masked: true`,
-      });
+function generatedUnitError(unit: string, { generatedFrom }: ServiceState): KonvergeError | undefined {
+  if (generatedFrom === undefined) return undefined;
+  return refused(`${unit} is generated from ${generatedFrom} at boot, so systemctl cannot disable it`, {
+    fix: `remove it from ${generatedFrom}, or set masked: true`,
+  });
+}
 
 function planEnabled(state: ServiceState, { enabled }: ServiceOptions): boolean | undefined {
   const isUpToDate = enabled ? startsAtBoot.has(state.file) : !canBeDisabled.has(state.file);

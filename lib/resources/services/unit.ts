@@ -33,6 +33,7 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
   // The mask occupies the path of the unit file, so the file is absent after unmasking.
   const unmaskedFile = ({ file: current, masked }: UnitState): FileState =>
     masked && dropIn === undefined ? { type: 'absent' } : current;
+  const isNew = ({ load }: UnitState): boolean => dropIn === undefined && load === 'not-found';
   return {
     kind: 'unit',
     id: dropIn === undefined ? name : `${name}.d/${dropIn}.conf`,
@@ -40,12 +41,12 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
       if (state.masked) return [{ path: 'unmask' }, ...fileChanges];
-      return [...fileChanges, ...reloadChanges(fileChanges, state, dropIn)];
+      return fileChanges.length > 0 ? fileChanges : reloadChanges(state, isNew(state));
     },
     async apply(host, state, prior) {
       if (state.masked) await host.run(unmask(name), { what: `systemctl unmask ${name}` });
       await applyFile(host, unitFile, unmaskedFile(state), prior);
-      await loadUnit(host, name, path, dropIn === undefined && state.load === 'not-found');
+      await loadUnit(host, name, path, isNew(state));
     },
     ...pickRestartTrigger(unitFile),
   };
@@ -66,31 +67,19 @@ function unitProbe(name: string, unitFile: Resource<FileState>): Probe<UnitState
   const loadStateScript = sh`
 for path in ${maskPaths}; do if [ -e "$path" ] && [ ! -s "$path" ]; then echo masked; fi; done
 systemctl show -p LoadState,NeedDaemonReload -- ${name}`;
-  const probe = probeWithFile(unitFile, loadStateScript);
-  return {
-    script: probe.script,
-    parse(out) {
-      const { file: state, extra } = probe.parse(out);
-      const load = extra.find((line) => line.startsWith('LoadState='))?.slice('LoadState='.length) ?? '';
-      return { file: state, load, outdated: extra.includes('NeedDaemonReload=yes'), masked: extra.includes('masked') };
-    },
-  };
+  return probeWithFile(unitFile, loadStateScript, (state, lines) => ({
+    file: state,
+    load: lines.find((line) => line.startsWith('LoadState='))?.slice('LoadState='.length) ?? '',
+    outdated: lines.includes('NeedDaemonReload=yes'),
+    masked: lines.includes('masked'),
+  }));
 }
 
-/**
- * Reports a daemon-reload that is pending although the file is up to date, as after an interrupted run or a manual
- * edit.
- */
-function reloadChanges(
-  fileChanges: readonly Change[],
-  state: UnitState,
-  dropIn: string | undefined,
-): readonly Change[] {
-  const unknown = dropIn === undefined && state.load === 'not-found';
-  const masked = state.load === 'masked';
-  if (fileChanges.length > 0 || !(state.outdated || unknown || masked)) return [];
-  const reason = unknown ? 'unit is not loaded' : masked ? 'unit is loaded as masked' : 'loaded unit is outdated';
-  return [{ path: `reload systemd (${reason})` }];
+/** Reports a daemon-reload that is pending after an interrupted run or a manual edit. */
+function reloadChanges({ load, outdated }: UnitState, isNew: boolean): readonly Change[] {
+  if (isNew) return [{ path: 'reload systemd (unit is not loaded)' }];
+  if (load === 'masked') return [{ path: 'reload systemd (unit is loaded as masked)' }];
+  return outdated ? [{ path: 'reload systemd (loaded unit is outdated)' }] : [];
 }
 
 /** Loads the unit. systemd reads a new unit on first access, which avoids reloading all units and generators. */
@@ -98,7 +87,12 @@ async function loadUnit(host: Writer, name: string, path: string, isNew: boolean
   const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${name})" = loaded ]` : sh`false`;
   const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${name}; }`;
   const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
-  if (/^LoadState=masked$/m.test(output)) throw maskedByPackageError(name);
+  if (/^LoadState=masked$/m.test(output)) {
+    throw refused(`${name} is masked by its package`, {
+      fix: `use the unit that the package provides instead (see systemctl cat ${name} on the host)`,
+      touched: true,
+    });
+  }
   if (!/^LoadState=(bad-setting|error)$/m.test(output)) return;
   throw commandFailed(`systemd cannot load ${name}`, {
     said: output.trim(),
@@ -110,9 +104,3 @@ async function loadUnit(host: Writer, name: string, path: string, isNew: boolean
 /** Removes both the runtime and the persistent mask. Each command only removes one of them. */
 export const unmask = (name: string): Script =>
   sh`systemctl unmask --runtime -- ${name} && systemctl unmask -- ${name}`;
-
-const maskedByPackageError = (name: string): Error =>
-  refused(`${name} is masked by its package`, {
-    fix: `use the unit that the package provides instead (see systemctl cat ${name} on the host)`,
-    touched: true,
-  });

@@ -1,6 +1,6 @@
 import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
-import type { Change, Resource } from '../contract.ts';
+import type { Resource } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 
 export interface HostnameState {
@@ -35,7 +35,10 @@ done </etc/hostname`,
         return { live: live.trim(), saved: saved.trim() };
       },
     },
-    diff: (state) => hostnameChanges(name, state),
+    diff: ({ live, saved }) => [
+      ...(saved === name ? [] : [{ path: '/etc/hostname', from: saved || undefined, to: name }]),
+      ...(live === name ? [] : [{ path: 'kernel hostname', from: live, to: name }]),
+    ],
     async apply(host, { live, saved }) {
       if (saved !== name) {
         await atomicWrite(host, '/etc/hostname', { content: `${name}\n`, mode: 0o644, owner: 'root', group: 'root' });
@@ -48,11 +51,4 @@ done </etc/hostname`,
     },
     evidence: { paths: ['/etc/hostname'], digest: name },
   };
-}
-
-function hostnameChanges(name: string, { live, saved }: HostnameState): readonly Change[] {
-  const changes: Change[] = [];
-  if (saved !== name) changes.push({ path: '/etc/hostname', from: saved || undefined, to: name });
-  if (live !== name) changes.push({ path: 'kernel hostname', from: live, to: name });
-  return changes;
 }

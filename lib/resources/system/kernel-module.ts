@@ -5,6 +5,7 @@ import type { Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { nonEmptyLines } from '../parse.ts';
 
 export interface KernelModuleOptions {
   /** Also loads the modules at boot, through /etc/modules-load.d/PERSIST.conf (modules-load.d(5)). */
@@ -20,11 +21,6 @@ export interface KernelModuleState {
   readonly blockingRules: readonly string[];
 }
 
-function checkName(name: string): void {
-  if (kernelModuleName.safeParse(name).success) return;
-  throw badInput(`${name} is not a valid kernel module name`, { fix: 'use a name such as br_netfilter' });
-}
-
 /**
  * Loads kernel modules unless they are built in and, with `persist`, also loads them at boot. The resource owns the
  * whole file, so two resources must not share a `persist` name. The id is the list of names.
@@ -35,25 +31,18 @@ export function kernelModule(
   { persist }: KernelModuleOptions = {},
 ): Resource<KernelModuleState> {
   const modules = typeof names === 'string' ? [names] : names;
-  for (const name of [...modules, persist ?? 'none']) checkName(name);
-  const bootFile = persist === undefined ? undefined : modulesLoadFile(persist, modules);
-  const extra = lines(findMissingScript(modules), findBlockingRulesScript(modules, persist !== undefined));
-  const withFile = bootFile && probeWithFile(bootFile, extra);
+  const invalid = [...modules, persist ?? 'none'].find((name) => !kernelModuleName.safeParse(name).success);
+  if (invalid !== undefined)
+    throw badInput(`${invalid} is not a valid kernel module name`, { fix: 'use a name such as br_netfilter' });
+  const content = modules.map((name) => `${name}\n`).join('');
+  const bootFile = persist === undefined ? undefined : file(`/etc/modules-load.d/${persist}.conf`, { content });
+  const script = lines(findMissingScript(modules), findBlockingRulesScript(modules, persist !== undefined));
   return {
     kind: 'kernelModule',
     id: modules.join(' '),
-    probe: {
-      script: withFile?.script ?? extra,
-      parse(out) {
-        const combined = withFile?.parse(out);
-        const rows = combined?.extra ?? nonEmptyLines(out);
-        return {
-          file: combined?.file ?? { type: 'absent' },
-          missing: rows.filter((row) => !row.includes(':')),
-          blockingRules: rows.filter((row) => row.includes(':')),
-        };
-      },
-    },
+    probe: bootFile
+      ? probeWithFile(bootFile, script, parseState)
+      : { script, parse: (out) => parseState({ type: 'absent' }, nonEmptyLines(out.toString())) },
     diff: (state, prior) => [
       ...state.missing.map((name) => ({ path: `load ${name}` })),
       ...(bootFile?.diff(state.file, prior) ?? []),
@@ -67,14 +56,11 @@ export function kernelModule(
   };
 }
 
-const nonEmptyLines = (out: Buffer): readonly string[] =>
-  out
-    .toString()
-    .split('\n')
-    .filter((line) => line !== '');
-
-const modulesLoadFile = (persist: string, names: readonly string[]): Resource<FileState> =>
-  file(`/etc/modules-load.d/${persist}.conf`, { content: names.map((name) => `${name}\n`).join('') });
+const parseState = (bootFile: FileState, rows: readonly string[]): KernelModuleState => ({
+  file: bootFile,
+  missing: rows.filter((row) => !row.includes(':')),
+  blockingRules: rows.filter((row) => row.includes(':')),
+});
 
 /**
  * Fallback checks for a module. A built-in module without parameters has no /sys/module directory, and a container has

@@ -3,7 +3,7 @@ import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { applyEdit, type Edit, editChanges, editFile, type TextState, textProbe } from '../files/edit.ts';
 import { mapLines } from '../files/text-lines.ts';
-import { probeWithFile, type WithFile } from '../files/with-file.ts';
+import { probeWithFile } from '../files/with-file.ts';
 import { parseSections } from '../parse.ts';
 
 export interface SwapState {
@@ -24,13 +24,12 @@ export interface SwapState {
  * (systemd-gpt-auto-generator(8)).
  */
 export function swapOff(): Resource<SwapState> {
-  const probe = probeWithFile({ probe: textProbe('/etc/fstab') }, probeScript);
   return {
     kind: 'swapOff',
     id: 'swap',
-    probe: { script: probe.script, parse: (out) => parseSwap(probe.parse(out)) },
+    probe: probeWithFile({ probe: textProbe('/etc/fstab') }, probeScript, parseSwap),
     diff: swapChanges,
-    apply: (host, state) => turnOff(host, state),
+    apply: turnOff,
   };
 }
 
@@ -57,8 +56,8 @@ for generator in /usr/lib/systemd/system-generators/zram-generator /lib/systemd/
 done
 exit 0`;
 
-function parseSwap({ file, extra }: WithFile<TextState>): SwapState {
-  const section = parseSections(extra.join('\n'));
+function parseSwap(fstab: TextState, lines: readonly string[]): SwapState {
+  const section = parseSections(lines.join('\n'));
   return {
     active: section('active').map((line) => unescapeOctal(line.replace(/\s.*$/, ''))),
     units: section('units').flatMap((line) => {
@@ -67,7 +66,7 @@ function parseSwap({ file, extra }: WithFile<TextState>): SwapState {
     }),
     services: [...new Set(section('services'))],
     zram: section('zram').includes('on'),
-    fstab: file,
+    fstab,
   };
 }
 

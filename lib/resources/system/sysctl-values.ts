@@ -86,20 +86,15 @@ function validateValue(key: string, raw: string | number): string {
   if (value === '') throw invalidValue('the value is empty', 'set a value or remove the key');
   if (typeof raw === 'number' && !Number.isSafeInteger(raw))
     throw invalidValue('the number is not a safe integer', 'quote the value');
-  if (!/^[\x20-\x7e]+$/.test(value))
-    throw invalidValue(
-      'the value is not ASCII; the kernel silently ignores text after a number',
-      'write only the number',
-    );
+  const truncated = (reason: string): KonvergeError =>
+    invalidValue(`${reason}; the kernel silently ignores text after a number`, 'write only the number');
+  if (!/^[\x20-\x7e]+$/.test(value)) throw truncated('the value is not ASCII');
   // A value that starts with a digit must consist entirely of numbers, lists or ranges.
   if (isMask(key) || !/^-?\d/.test(value) || value.split(' ').every(isNumeric)) return value;
   const isOctal = value.split(' ').some((token) => /^-?0\d+$/.test(token));
   throw isOctal
     ? invalidValue('the kernel parses a number with a leading 0 as octal', 'remove the leading 0')
-    : invalidValue(
-        'the value is not a valid number; the kernel silently ignores text after a number',
-        'write only the number',
-      );
+    : truncated('the value is not a valid number');
 }
 
 /** Returns true for keys whose value is hex without a `0x` prefix, such as `net.core.flow_limit_cpu_bitmap`. */

@@ -5,6 +5,7 @@ import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { nonEmptyLines } from '../parse.ts';
 import {
   formatSysctls,
   normalizeWhitespace,
@@ -43,17 +44,13 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
-  const probe = probeWithFile(confFile, liveScript(settings));
   return {
     kind: 'sysctls',
     id: name,
-    probe: {
-      script: probe.script,
-      parse(out) {
-        const combined = probe.parse(out);
-        return { file: combined.file, live: parseLive(settings, combined.extra) };
-      },
-    },
+    probe: probeWithFile(confFile, liveScript(settings), (state, rows) => ({
+      file: state,
+      live: parseLive(settings, rows),
+    })),
     diff: (state, prior) => [
       ...confFile.diff(state.file, prior),
       ...findDiffering(settings, state).map(({ key, value }) => ({
@@ -65,7 +62,9 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
     refuse: ({ live }) => writeOnlyError(live),
     async apply(host, state, prior) {
       await applyFile(host, confFile, state.file, prior);
-      return setLive(host, selectKeysToSet(settings, state), state);
+      const readOnly = [...state.live].filter(([, { value, writable }]) => value !== undefined && !writable);
+      const unsettable = await setSysctls(host, selectKeysToSet(settings, state));
+      return { notSettable: [...readOnly.map(([key]) => `${key}: read-only on this host`), ...unsettable] };
     },
     ...pickRestartTrigger(confFile),
   };
@@ -97,22 +96,22 @@ const separator = '--';
 function parseLive(settings: readonly SysctlSetting[], extra: readonly string[]): ReadonlyMap<string, LiveSysctl> {
   const first = extra.indexOf(separator);
   const second = extra.indexOf(separator, first + 1);
-  const attributeLines = new Set(extra.slice(0, first));
+  const attributeLines = extra.slice(0, first);
   const valueLines = extra.slice(first + 1, second);
   const attempts = new Set(extra.slice(second + 1));
   return new Map(
     settings.map(({ key, value, path }) => {
-      const mode = extra.slice(0, first).find((line) => /^-\S+ /.test(line) && line.endsWith(` ${path}`));
+      const mode = attributeLines.find((line) => /^-\S+ /.test(line) && line.endsWith(` ${path}`));
       const values = valueLines
         .filter((line) => line.startsWith(`${path}:`))
         .map((line) => line.slice(path.length + 1));
       const current = mode === undefined ? undefined : normalizeWhitespace(values.join(' '));
-      const writable = attributeLines.has(`w ${path}`) && mode?.[2] === 'w';
-      const reason = (['absent', 'denied'] as const).find((candidate) => attempts.has(`${key}=${value} ${candidate}`));
-      return [
-        key,
-        { value: current, writable, writeOnly: mode !== undefined && mode[1] !== 'r', previousFailure: reason },
-      ];
+      const writable = attributeLines.includes(`w ${path}`) && mode?.[2] === 'w';
+      const writeOnly = mode !== undefined && mode[1] !== 'r';
+      const previousFailure = (['absent', 'denied'] as const).find((reason) =>
+        attempts.has(`${key}=${value} ${reason}`),
+      );
+      return [key, { value: current, writable, writeOnly, previousFailure }];
     }),
   );
 }
@@ -134,9 +133,9 @@ function writeOnlyError(live: SysctlState['live']): KonvergeError | undefined {
 }
 
 /** An attempt on an absent key is ignored once the key exists, for example after its module is loaded. */
-function isUnsettable({ value, writable, previousFailure: attempts }: LiveSysctl): boolean {
-  if (value === undefined) return attempts === 'absent';
-  return !writable || attempts === 'denied';
+function isUnsettable({ value, writable, previousFailure }: LiveSysctl): boolean {
+  if (value === undefined) return previousFailure === 'absent';
+  return !writable || previousFailure === 'denied';
 }
 
 /** Returns the keys that differ, or all writable keys if one of those resets others. */
@@ -144,18 +143,6 @@ function selectKeysToSet(settings: readonly SysctlSetting[], state: SysctlState)
   const differing = findDiffering(settings, state);
   if (!differing.some(({ key }) => resettingKeys.has(key))) return differing;
   return settings.filter((setting) => differing.includes(setting) || state.live.get(setting.key)?.writable === true);
-}
-
-async function setLive(
-  host: Writer,
-  settings: readonly SysctlSetting[],
-  { live }: SysctlState,
-): Promise<SysctlOutcome> {
-  const readOnlyKeys = [...live]
-    .filter(([, { value, writable }]) => value !== undefined && !writable)
-    .map(([key]) => key);
-  const notes = readOnlyKeys.map((key) => `${key}: read-only on this host`);
-  return { notSettable: [...notes, ...(settings.length === 0 ? [] : await setSysctls(host, settings))] };
 }
 
 /** The result of `apply`: the keys that this host cannot set, each with the reason. */
@@ -171,22 +158,26 @@ const unsettableFile = '/var/lib/konverge/sysctl-unsettable';
  * @throws CommandFailed listing the values that the kernel rejected or altered
  */
 export async function setSysctls(host: Writer, settings: readonly SysctlSetting[]): Promise<readonly string[]> {
+  if (settings.length === 0) return [];
   const { stdout } = await host.run(setScript(settings), { what: `set ${settings.length} kernel parameters` });
-  const results = stdout
-    .toString()
-    .split('\n')
-    .flatMap((row): readonly SetResult[] => {
-      const [, index, status = '', detail = ''] = /^(\d+) (\w+) ?(.*?) *$/.exec(row) ?? [];
-      const setting = settings[Number(index)];
-      return setting === undefined ? [] : [{ ...setting, status, detail }];
-    });
+  const results = nonEmptyLines(stdout.toString()).flatMap((row): readonly SetResult[] => {
+    const [, index, status = '', detail = ''] = /^(\d+) (\w+) ?(.*?) *$/.exec(row) ?? [];
+    const setting = settings[Number(index)];
+    return setting === undefined ? [] : [{ ...setting, status, detail }];
+  });
   const unsettable = results.filter(isDeniedOrAbsent);
   await recordUnsettable(host, unsettable);
   const rejected = results.filter((result) => !isDeniedOrAbsent(result)).flatMap(describeRejection);
-  if (rejected.length > 0) throw rejectedError(rejected);
-  return unsettable.map(
-    ({ key, value, status }) => `${key} = ${value}: ${unsettableReasons[status === 'absent' ? status : 'denied']}`,
-  );
+  if (rejected.length > 0) {
+    throw commandFailed(`the kernel rejected ${rejected.join('; ')}`, {
+      fix: 'use a value that this kernel accepts; see admin-guide/sysctl and networking/ip-sysctl in its documentation',
+      touched: true,
+    });
+  }
+  return unsettable.map(({ key, value, status }) => {
+    const reason = status === 'absent' ? 'the kernel has no such key' : 'permission denied by the kernel';
+    return `${key} = ${value}: ${reason}`;
+  });
 }
 
 interface SetResult extends SysctlSetting {
@@ -195,21 +186,17 @@ interface SetResult extends SysctlSetting {
   readonly detail: string;
 }
 
-const unsettableReasons = { absent: 'the kernel has no such key', denied: 'permission denied by the kernel' } as const;
-
 /** Writes each value and reads it back. Uses printf(1), because the builtin does not report the kernel's error. */
 function setScript(settings: readonly SysctlSetting[]): Script {
   const writes = settings.map(({ path, value }, i) => sh`put ${i} ${`/proc/sys/${path}`} ${value}`);
-  return lines(
-    sh`
+  return sh`
 put() {
   if [ ! -e "$2" ]; then echo "$1 absent"
   elif error=$( { env printf '%s\n' "$3" >"$2"; } 2>&1); then echo "$1 now $(tr '\n' ' ' <"$2")"
   else echo "$1 refused \${error##*: }"; fi
-}`,
-    ...writes,
-    sh`exit 0`,
-  );
+}
+${lines(...writes)}
+exit 0`;
 }
 
 /** A container cannot set host-wide parameters, regardless of the file mode. */
@@ -221,19 +208,11 @@ function describeRejection({ key, value, status, detail }: SetResult): readonly 
   return sameSysctl(key, detail, value) ? [] : [`${key} = ${value}: reads back as ${detail}`];
 }
 
-const rejectedError = (rejected: readonly string[]): KonvergeError =>
-  commandFailed(`the kernel rejected ${rejected.join('; ')}`, {
-    fix: 'use a value that this kernel accepts; see admin-guide/sysctl and networking/ip-sysctl in its documentation',
-    touched: true,
-  });
-
 /** Replaces the recorded attempts for these keys and keeps the others, which may belong to another sysctl.d file. */
 async function recordUnsettable(host: Writer, failed: readonly SetResult[]): Promise<void> {
   if (failed.length === 0) return;
-  const kept = (await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read unsettable sysctls' })).stdout
-    .toString()
-    .split('\n')
-    .filter((line) => line !== '' && !failed.some(({ key }) => line.startsWith(`${key}=`)));
+  const { stdout } = await host.run(sh`cat ${unsettableFile} 2>/dev/null; :`, { what: 'read unsettable sysctls' });
+  const kept = nonEmptyLines(stdout.toString()).filter((line) => !failed.some(({ key }) => line.startsWith(`${key}=`)));
   const added = failed.map(({ key, value, status }) => `${key}=${value} ${status === 'absent' ? status : 'denied'}`);
   const content = [...kept, ...added].map((line) => `${line}\n`).join('');
   await atomicWrite(host, unsettableFile, { content, mode: 0o644, owner: 'root', group: 'root' });

@@ -1,7 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { suggestTimeZone } from '../../schema/time-zones.ts';
 import { sh } from '../../script/sh.ts';
-import type { Change, Resource, Writer } from '../contract.ts';
+import type { Resource, Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 
@@ -35,7 +35,10 @@ if [ -f /etc/timezone ] && { read -r zone || [ "$zone" ]; } </etc/timezone; then
 exit 0`,
       parse: parseTimezone,
     },
-    diff: (state) => timezoneChanges(name, state),
+    diff: ({ link, timezoneFile = name }) => [
+      ...(link === name ? [] : [{ path: '/etc/localtime', from: link || undefined, to: name }]),
+      ...(timezoneFile === name ? [] : [{ path: '/etc/timezone', from: timezoneFile || undefined, to: name }]),
+    ],
     apply: (host, state) => setTimezone(host, name, state),
     evidence: { paths: ['/etc/localtime'], digest: name },
   };
@@ -47,14 +50,6 @@ function parseTimezone(out: Buffer): TimezoneState {
     link: /\/zoneinfo\/(.+)$/.exec(target)?.[1] ?? '',
     timezoneFile: debian === 'debian' ? timezoneFile.trim() : undefined,
   };
-}
-
-function timezoneChanges(name: string, { link, timezoneFile }: TimezoneState): readonly Change[] {
-  const changes: Change[] = [];
-  if (link !== name) changes.push({ path: '/etc/localtime', from: link || undefined, to: name });
-  if (timezoneFile !== undefined && timezoneFile !== name)
-    changes.push({ path: '/etc/timezone', from: timezoneFile || undefined, to: name });
-  return changes;
 }
 
 async function setTimezone(host: Writer, name: string, { timezoneFile }: TimezoneState): Promise<void> {

@@ -9,7 +9,7 @@ import { runOn, shells, tempDir } from '../../../support/resource-harness.ts';
 test.each(shells)('probeWithFile returns the extra lines and the exact file content under %s', async (shell) => {
   const path = `${await tempDir()}/x`;
   const resource = file(path, { content: '--- file\nabsent\n' });
-  const probe = probeWithFile(resource, sh`echo one; exit 0`);
+  const probe = probeWithFile(resource, sh`echo one; exit 0`, (state, extra) => ({ file: state, extra }));
   expect(probe.parse((await runOn(shell, probe.script)).stdout)).toEqual({ file: { type: 'absent' }, extra: ['one'] });
   await runOn(shell, sh`printf '%s\n' '--- file' 'absent ' >${path}`);
   const current = probe.parse((await runOn(shell, probe.script)).stdout);
@@ -18,7 +18,7 @@ test.each(shells)('probeWithFile returns the extra lines and the exact file cont
 });
 
 test('probeWithFile fails if the extra script fails', async () => {
-  const probe = probeWithFile(file('/x', { content: '' }), sh`exit 3`);
+  const probe = probeWithFile(file('/x', { content: '' }), sh`exit 3`, () => undefined);
   expect((await runOn('dash', probe.script)).code).toBe(3);
 });
 

@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterAll, assert, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeExpiry, isExtension, isRenewalDue } from '../../../../lib/resources/packages/key-expiry.ts';
 import { expiryMarker, expiryScript, parseExpiry } from '../../../../lib/resources/packages/key-renewal.ts';
 import { readKeys, toArmored } from '../../../../lib/resources/packages/openpgp.ts';
-import { repoLayout } from '../../../../lib/resources/packages/repo-definition.ts';
+import { aptLayout } from '../../../../lib/resources/packages/repo-definition.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
 import { runOn, shells } from '../../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../../support/signing.ts';
@@ -58,8 +58,7 @@ test.each(shells)(
   async (shell) => {
     expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
     const keyPath = join(home, 'installed.asc');
-    const layout = repoLayout('a', 'apt', { deb: { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } } });
-    assert(layout);
+    const layout = aptLayout('a', { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } });
     for (const [name, text] of Object.entries(files)) {
       await writeFile(keyPath, text);
       const { stdout } = await runOn(shell, expiryScript({ ...layout, keyPath }));

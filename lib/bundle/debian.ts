@@ -109,12 +109,8 @@ function writeAptConfig({ folder, workDir }: Store, arch: string, archives: read
     'Acquire::ForceHash': 'SHA256',
   };
   const config = join(home, 'apt.conf');
-  writeFileSync(
-    config,
-    Object.entries(settings)
-      .map(([name, value]) => `${name} "${value}";\n`)
-      .join(''),
-  );
+  const rows = Object.entries(settings).map(([name, value]) => `${name} "${value}";\n`);
+  writeFileSync(config, rows.join(''));
   return config;
 }
 

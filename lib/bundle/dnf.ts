@@ -8,18 +8,11 @@ export interface DnfRequest {
   readonly machine: string;
   /** The module platform, such as `el9`. */
   readonly platform: string;
-  readonly repositories: readonly DnfRepository[];
+  /** Repository options of dnf.conf(5). */
+  readonly repositories: readonly { repoid: string; baseurl: readonly string[]; excludepkgs: readonly string[] }[];
   /** Specs: `name`, `name-version` or `@group`. */
   readonly packages: readonly string[];
-  /** Skips dependencies. */
   readonly noDependencies: boolean;
-}
-
-/** Repository options of dnf.conf(5). */
-export interface DnfRepository {
-  readonly repoid: string;
-  readonly baseurl: readonly string[];
-  readonly excludepkgs: readonly string[];
 }
 
 /**

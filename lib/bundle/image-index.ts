@@ -25,15 +25,11 @@ export interface Manifest {
 
 /** @throws CommandFailed if the text is not a supported manifest; a registry or proxy may return anything */
 export function parseImageManifest(text: string, archs: readonly string[]): Manifest {
-  const {
-    mediaType,
-    manifests,
-    config,
-    layers = [],
-  } = parseOrThrow(
+  const parsed = parseOrThrow(
     () => manifest.parse(JSON.parse(text)),
     (cause) => commandFailed('the response is not an image manifest', { cause }),
   );
+  const { mediaType, manifests, config, layers = [] } = parsed;
   const type = mediaType ?? `application/vnd.oci.image.${manifests === undefined ? 'manifest' : 'index'}.v1+json`;
   const kind = Object.entries(manifestKinds).find(([known]) => known === type)?.[1];
   if (kind === undefined) throw commandFailed(`the manifest has the type ${type}, which containerd does not support`);

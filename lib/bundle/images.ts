@@ -28,12 +28,14 @@ export async function fetchImage(store: Store, image: ImageSpec): Promise<void> 
   }
   const failures: string[] = [];
   for (const name of image.names) {
-    const error = await tryCopyImage(store, image, name).catch(toFailureMessage);
-    if (error === undefined) {
+    try {
+      await copyImage(store, image, name);
       for (const failure of failures) store.warn(`${image.ref}: ${failure}; used the next source`);
       return;
+    } catch (error) {
+      if (!(error instanceof KonvergeError)) throw error;
+      failures.push(`${name}: ${error.message}`);
     }
-    failures.push(`${name}: ${error}`);
   }
   throw commandFailed(`${image.ref}: pull failed from every source`, {
     said: failures.join('\n'),
@@ -41,31 +43,28 @@ export async function fetchImage(store: Store, image: ImageSpec): Promise<void> 
   });
 }
 
-/** Returns the message of a source's failure, so that the next source is tried. Rethrows unexpected errors. */
-function toFailureMessage(error: unknown): string {
-  if (error instanceof KonvergeError) return error.message;
-  throw error;
+async function runSkopeo(...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runLocal(sh`skopeo ${args}`);
+  if (code !== 0) throw commandFailed(parseSkopeoError(stderr));
+  return stdout;
 }
 
-/** Returns an error message, or undefined on success. The tag is written last, so its presence implies a complete image. */
-async function tryCopyImage(store: Store, { ref, archs }: ImageSpec, source: string): Promise<string | undefined> {
+/** Writes the tag last, so that its presence implies a complete image. */
+async function copyImage(store: Store, { ref, archs }: ImageSpec, source: string): Promise<void> {
   const tempDir = mkdtempSync(join(store.workDir, 'image-'));
-  const raw = await runLocal(sh`skopeo inspect --raw ${`docker://${source}`}`);
-  if (raw.code !== 0) return parseSkopeoError(raw.stderr);
-  const { images } = parseImageManifest(raw.stdout, archs);
-  if (images?.length === 0) return `it has no image for ${archs.join(' and ')}`;
+  const raw = await runSkopeo('inspect', '--raw', `docker://${source}`);
+  const { images } = parseImageManifest(raw, archs);
+  if (images?.length === 0) throw commandFailed(`it has no image for ${archs.join(' and ')}`);
   const repository = source.replace(/(?::[\w.-]+)?(?:@sha256:[0-9a-f]{64})?$/, '');
   for (const [i, from] of (images?.map((hex) => `${repository}@sha256:${hex}`) ?? [source]).entries()) {
     const folder = join(tempDir, String(i));
-    const copy = await runLocal(sh`skopeo copy --quiet --preserve-digests ${`docker://${from}`} ${`dir:${folder}`}`);
-    if (copy.code !== 0) return parseSkopeoError(copy.stderr);
+    await runSkopeo('copy', '--quiet', '--preserve-digests', `docker://${from}`, `dir:${folder}`);
     for (const name of readdirSync(folder).filter((file) => /^[0-9a-f]{64}$/.test(file))) {
       store.put(`images/blobs/${name}`, join(folder, name), name);
     }
     putManifest(store, readFileSync(join(folder, 'manifest.json')), undefined);
   }
-  putManifest(store, Buffer.from(raw.stdout), imageTagPath(ref));
-  return undefined;
+  putManifest(store, Buffer.from(raw), imageTagPath(ref));
 }
 
 /** Stores a manifest under its digest, and then under its tag. */

@@ -29,8 +29,7 @@ function formatSize(bytes: number): string {
  */
 export function startProgress(folder: string, out: NodeJS.WriteStream): () => void {
   const isTerminal = out.isTTY;
-  const start = directorySize(folder);
-  let previous = { bytes: start, at: Date.now() };
+  let previous = { bytes: directorySize(folder), at: Date.now() };
   const tick = (): void => {
     const now = { bytes: directorySize(folder), at: Date.now() };
     const rate = Math.max(0, now.bytes - previous.bytes) / ((now.at - previous.at) / 1000);

@@ -50,8 +50,8 @@ async function writeKeyFile({ store, sources }: BundleContext, target: string, k
 }
 
 /**
- * Replaces a key of the bundle that is about to expire with the first extended copy that a source has, and reports the result.
- * @throws Refused when a source has a key with another fingerprint; the bundle keeps its key
+ * Replaces a bundled key that expires soon with the first extended copy from a source, and reports the result.
+ * @throws Refused if a source has a key with a different fingerprint; the bundled key is kept
  */
 async function renewKey(store: Store, { path, urls }: BundleFile): Promise<void> {
   const now = Date.now() / 1000;

@@ -1,15 +1,10 @@
-/** A metadata file, with its path relative to the repository. */
-export interface MetadataFile {
-  readonly path: string;
-  /** Undefined if repomd.xml has no SHA-256 checksum for it. */
-  readonly sha256: string | undefined;
-}
+import type { BundleFile } from './store.ts';
 
 /**
- * Returns the files in repomd.xml that dnf may fetch, which is all except yum's databases.
+ * Returns the files in repomd.xml that dnf may fetch (all except yum's databases), relative to the repository.
  * https://github.com/rpm-software-management/createrepo_c, "Repository metadata"
  */
-export function parseRepomd(repomd: string): readonly MetadataFile[] {
+export function parseRepomd(repomd: string): readonly Omit<BundleFile, 'urls'>[] {
   const entries = [...repomd.matchAll(/<data type="([^"]+)">(.*?)<\/data>/gs)];
   return entries.flatMap(([, type = '', body = '']) => {
     const [, path] = /<location [^>]*href="([^"]+)"/.exec(body) ?? [];

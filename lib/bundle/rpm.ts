@@ -84,7 +84,6 @@ function fetchRepodata(context: BundleContext, { path, signedBy, repoGpgcheck = 
 interface PackageQuery {
   readonly repositories: readonly RpmRepository[];
   readonly names: readonly string[];
-  /** Skips dependencies. */
   readonly noDependencies?: boolean;
 }
 

@@ -44,9 +44,10 @@ export function openStore(folder: string, { warn, stallSeconds = 15 }: StoreOpti
   mkdirSync(workDir, { recursive: true });
   const previous = readChecksums(folder);
   const checksums = new Map<string, string>();
-  const moveIntoBundle = (path: string, from: string): void => {
+  const put: Store['put'] = (path, from, sha256) => {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     renameSync(from, join(folder, path));
+    checksums.set(path, sha256);
   };
   return {
     folder,
@@ -57,18 +58,16 @@ export function openStore(folder: string, { warn, stallSeconds = 15 }: StoreOpti
       if (path.split('/').includes('..')) throw commandFailed(`${path} is outside the bundle`);
       const file = join(folder, path);
       const actual = existsSync(file) ? await hashFile(file) : undefined;
-      if (actual === undefined || actual !== (sha256 ?? checksums.get(path) ?? previous?.get(path) ?? actual)) {
-        const part = join(workDir, path.replaceAll('/', '_'));
-        const failures = await download(part, { path, sha256, urls }, stallSeconds);
-        for (const failure of failures) warn(`${path}: ${failure}; used the next source`);
-        moveIntoBundle(path, part);
+      if (actual !== undefined && actual === (sha256 ?? checksums.get(path) ?? previous?.get(path) ?? actual)) {
+        checksums.set(path, actual);
+        return;
       }
-      checksums.set(path, sha256 ?? (await hashFile(file)));
+      const part = join(workDir, path.replaceAll('/', '_'));
+      const failures = await download(part, { path, sha256, urls }, stallSeconds);
+      for (const failure of failures) warn(`${path}: ${failure}; used the next source`);
+      put(path, part, sha256 ?? (await hashFile(part)));
     },
-    put(path, from, sha256) {
-      moveIntoBundle(path, from);
-      checksums.set(path, sha256);
-    },
+    put,
     keep: (path, sha256) => checksums.set(path, sha256),
     lock: () => checksums,
   };
@@ -90,7 +89,7 @@ async function download(
 ): Promise<readonly string[]> {
   // Wait for any curl from a killed run that is still writing to the file.
   const takeLock = sh`part=${part}; exec 9>${`${part}.lock`} && flock 9 || exit 83`;
-  const script = sha256 === undefined ? fetchUnpinned(urls) : fetchScript({ urls, sha256, patience: stallSeconds });
+  const script = sha256 === undefined ? fetchUnpinned(urls) : fetchScript({ urls, sha256 }, stallSeconds);
   const { code, stderr } = await runLocal(lines(takeLock, script));
   if (code === 0) return stderr.split('\n').filter((line) => line !== '');
   throw commandFailed(`${path}: download failed from every source`, {

@@ -1,3 +1,4 @@
+import { getOwn } from '../core/objects.ts';
 import { unameMachines } from '../resources/facts/arch.ts';
 import type { Arch } from '../resources/facts/facts.ts';
 import type { DebianSystem } from './debian.ts';
@@ -18,8 +19,7 @@ const releases: Readonly<Record<string, (arch: Arch) => System>> = {
 /** Parses a name such as `debian12/amd64`. Returns undefined if the system is not supported. */
 export function parseSystem(name: string): System | undefined {
   const [release = '', arch] = name.split('/');
-  if (!Object.hasOwn(releases, release) || (arch !== 'amd64' && arch !== 'arm64')) return undefined;
-  return releases[release]?.(arch);
+  return arch === 'amd64' || arch === 'arm64' ? getOwn(releases, release)?.(arch) : undefined;
 }
 
 export const systemNames = Object.keys(releases).map((name) => `${name}/amd64`);

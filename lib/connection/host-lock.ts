@@ -5,8 +5,7 @@ import { type Script, sh } from '../script/sh.ts';
  * Acquires the lock on file descriptor 9 of the shell itself (a bare frame), so it is held until that shell exits. The
  * lock is an flock(1), so it cannot go stale; the file's content only names the holder.
  */
-export function lockScript(file: string, holder: string, waitSeconds: number): Script {
-  return sh`
+export const lockScript = (file: string, holder: string, waitSeconds: number): Script => sh`
 if ! command -v flock >/dev/null 2>&1; then
   echo missing
 elif ! error=$( (umask 022; : >>${file}) 2>&1 ); then
@@ -29,18 +28,17 @@ else
     cat ${file}
   fi
 fi`;
-}
 
 /** Converts the output of `lockScript` into an error to throw, or undefined if the lock was acquired. */
 export function parseLockResult(host: string, file: string, output: string): KonvergeError | undefined {
   const [status, ...rest] = output.split('\n');
   if (status === 'taken') return undefined;
   const place = { host };
+  const detail = rest.join('\n').trim();
   if (status === 'busy') {
-    const holder = rest.join('\n').trim();
-    return refused(`${host}: locked by another run: ${holder === '' ? 'unknown holder' : holder}`, {
+    return refused(`${host}: locked by another run: ${detail || 'unknown holder'}`, {
       place,
-      said: holder,
+      said: detail,
       fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}`,
     });
   }
@@ -52,7 +50,7 @@ export function parseLockResult(host: string, file: string, output: string): Kon
   }
   return refused(`${host}: cannot write the lock file ${file}`, {
     place,
-    said: rest.join('\n').trim(),
+    said: detail,
     fix: 'check that its file system is mounted, writable and not full, and that `become` makes the user root',
   });
 }

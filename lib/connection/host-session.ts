@@ -8,7 +8,7 @@ import { Reconnector, type SessionConfig } from './reconnector.ts';
 import type { RunOptions, Session } from './session.ts';
 import { inlineLimit } from './shell/frame.ts';
 import type { Job } from './shell/shell.ts';
-import { bufferToSource, prepareUpload, type Upload } from './shell/upload.ts';
+import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
 const defaultTimeoutMs = 300_000;
 /** The upload timeout assumes at least 50 kB/s. */
@@ -18,17 +18,12 @@ const maxAttempts = 5;
 /** Shorter probes (in characters) print too little to justify two extra processes that buffer their output. */
 const minBufferedLength = 1000;
 
-interface RunningCall {
-  readonly controller: AbortController;
-  readonly settled: Promise<unknown>;
-}
-
 /** Implements `Session` on top of a reconnecting shell. */
 export class HostSession implements Session {
   readonly host: string;
   readonly #reconnector: Reconnector;
   readonly #timeoutMultiplier: number;
-  #call: RunningCall | undefined;
+  #call: { readonly controller: AbortController; readonly settled: Promise<unknown> } | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #trips = 0;
   #isClosed = false;
@@ -55,21 +50,20 @@ export class HostSession implements Session {
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
     if (scripts.length === 0) return Promise.resolve([]);
     const { stdin, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
-    const job = (): Promise<Job> =>
-      Promise.resolve({
-        scripts: scripts.map(({ text }) => text),
-        buffered: isProbe(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > minBufferedLength,
-        stdin: stdin !== undefined && stdin.length > inlineLimit ? bufferToSource(stdin) : stdin,
-        onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
-      });
+    const job = (): Job => ({
+      scripts: scripts.map(({ text }) => text),
+      buffered: isProbe(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > minBufferedLength,
+      stdin: stdin !== undefined && stdin.length > inlineLimit ? bufferToSource(stdin) : stdin,
+      onLine: options.onLine && ((line, stream) => options.onLine?.(line, stream)),
+    });
     return this.#enqueue(timeoutMs, (signal) => this.#runWithRetry(job, repeatable, signal));
   }
 
   async upload(localPath: string, remotePath: string): Promise<void> {
-    const first = await prepareUpload(this.host, localPath, remotePath);
-    const timeoutMs = defaultTimeoutMs + first.source.size / minUploadBytesPerMs;
+    let upload = await prepareUpload(this.host, localPath, remotePath);
+    const timeoutMs = defaultTimeoutMs + upload.source.size / minUploadBytesPerMs;
     await this.#enqueue(timeoutMs, async (signal) => {
-      let upload: Upload = first;
+      // Each attempt needs a fresh read stream.
       const job = async (): Promise<Job> => {
         upload = await prepareUpload(this.host, localPath, remotePath);
         return { scripts: [upload.script.text], stdin: upload.source };
@@ -132,7 +126,7 @@ export class HostSession implements Session {
   }
 
   async #runWithRetry(
-    createJob: () => Promise<Job>,
+    createJob: () => Job | Promise<Job>,
     repeatable: boolean,
     signal: AbortSignal,
   ): Promise<readonly CommandResult[]> {
@@ -159,6 +153,4 @@ const ignore = (): void => undefined;
 const isProbe = (options: RunOptions): boolean =>
   options.repeatable === true && options.stdin === undefined && options.onLine === undefined;
 
-function isConnectionLost(error: unknown): boolean {
-  return error instanceof KonvergeError && error.code === 'ConnectionLost';
-}
+const isConnectionLost = (error: unknown): boolean => error instanceof KonvergeError && error.code === 'ConnectionLost';

@@ -16,12 +16,8 @@ export type { ConnectOptions, Target } from './target.ts';
  */
 export function connect(target: Target, options: ConnectOptions = {}): Promise<Session> {
   const { name: host, become, timeoutMultiplier } = target;
-  return HostSession.open({
-    host,
-    become,
-    dial: createSshDialer(target, options),
-    limits: resolveLimits(options, timeoutMultiplier),
-  });
+  const limits = resolveLimits(options, timeoutMultiplier);
+  return HostSession.open({ host, become, dial: createSshDialer(target, options), limits });
 }
 
 export interface LocalOptions extends Pick<ConnectOptions, 'lockFile' | 'maxOutput' | 'becomeTimeoutMs'> {

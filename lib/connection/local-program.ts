@@ -1,6 +1,5 @@
 import pLimit from 'p-limit';
 import { yieldToEventLoop } from '../core/event-loop.ts';
-import type { CommandResult } from '../resources/contract.ts';
 import { sh } from '../script/sh.ts';
 import { type LocalChannel, spawnLocalShell } from './local-transport.ts';
 import { createShell, type Shell } from './shell/shell.ts';
@@ -17,13 +16,8 @@ const limit = pLimit(4);
 
 const maxOutput = 4 * 1024 * 1024;
 
-interface HelperShell {
-  readonly shell: Shell;
-  readonly channel: LocalChannel;
-}
-
 /** Idle shells are reused and do not keep this process alive. */
-const idleShells: HelperShell[] = [];
+const idleShells: { readonly shell: Shell; readonly channel: LocalChannel }[] = [];
 
 /**
  * Runs an OpenSSH tool on the controller, in the C locale and without a terminal. Never rejects. A helper shell starts
@@ -37,11 +31,10 @@ export function runProgram(argv: readonly string[]): Promise<ProgramResult> {
     helper.channel.setRef(true);
     try {
       const [result] = await helper.shell.run({ scripts: [sh`LC_ALL=C; export LC_ALL; exec ${argv}`.text] });
-      return result === undefined
-        ? failedResult('the shell returned no result')
-        : { ...decodeOutput(result), code: result.code };
+      if (result === undefined) throw new Error('the shell returned no result');
+      return { code: result.code, stdout: result.stdout.toString(), stderr: result.stderr.toString() };
     } catch (error) {
-      return failedResult(error instanceof Error ? error.message : String(error));
+      return { code: null, stdout: '', stderr: error instanceof Error ? error.message : String(error) };
     } finally {
       helper.channel.setRef(false);
       if (helper.shell.alive) idleShells.push(helper);
@@ -49,14 +42,7 @@ export function runProgram(argv: readonly string[]): Promise<ProgramResult> {
   });
 }
 
-function startHelperShell(): HelperShell {
+function startHelperShell() {
   const channel = spawnLocalShell();
-  return { channel, shell: createShell(channel, { id: 'local', uid: process.getuid?.() ?? 0, maxOutput }) };
+  return { channel, shell: createShell(channel, { id: 'local', maxOutput }) };
 }
-
-const decodeOutput = ({ stdout, stderr }: CommandResult) => ({
-  stdout: stdout.toString('utf8'),
-  stderr: stderr.toString('utf8'),
-});
-
-const failedResult = (stderr: string): ProgramResult => ({ code: null, stdout: '', stderr });

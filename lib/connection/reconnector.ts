@@ -3,7 +3,7 @@ import { resolveWithin } from '../core/async.ts';
 import { connectionLost, KonvergeError } from '../core/errors.ts';
 import { lockScript, parseLockResult } from './host-lock.ts';
 import { openShell, type ShellConfig } from './shell/become.ts';
-import { killScript, type Orphan, orphanStillRunningError, waitScript } from './shell/orphan.ts';
+import { killScript, type Orphan, waitScript } from './shell/orphan.ts';
 import type { Shell } from './shell/shell.ts';
 import type { Dialer, Transport } from './transport.ts';
 
@@ -20,7 +20,6 @@ interface ActiveShell {
 /** Time for a disconnected shell to exit and release the host lock. */
 const lockWaitMs = 10_000;
 const killTimeoutMs = 12_000;
-const backoffMs = [500, 1000, 2000, 4000];
 
 /** Maintains one transport and one shell for a session, and reopens either when it is lost. */
 export class Reconnector {
@@ -154,7 +153,7 @@ async function reconnectWithBackoff(config: SessionConfig, signal: AbortSignal):
     try {
       return await openActiveShell(config);
     } catch (error) {
-      const delay = backoffMs[attempt] ?? 4000;
+      const delay = Math.min(500 * 2 ** attempt, 4000);
       if (isPermanent(error) || signal.aborted) throw error;
       if (performance.now() + delay > deadline) throw reconnectTimeoutError(host, limits.reconnectTimeoutMs, error);
       await sleep(delay, undefined, { signal }).catch(() => undefined);
@@ -195,7 +194,13 @@ async function openShellWithRetry(transport: Transport, config: ShellConfig): Pr
 async function resolveOrphan(shell: Shell, orphan: Orphan, { host, limits }: ShellConfig): Promise<void> {
   const script = orphan.kill ? killScript(orphan.id) : waitScript(orphan.id, limits.orphanTimeoutMs / 1000);
   const [result] = await shell.run({ scripts: [script.text] });
-  if (result?.code !== 0) throw orphanStillRunningError(host, orphan);
+  if (result?.code === 0) return;
+  const [pid] = orphan.id.split(' ');
+  throw connectionLost(`${host}: a command from the lost connection is still running (process ${pid})`, {
+    place: { host },
+    touched: true,
+    fix: `wait for it to finish (ps --ppid ${pid}), then run the command again`,
+  });
 }
 
 /** Throws Refused, naming the holder, if another run has the lock. */

@@ -37,19 +37,12 @@ export interface ConnectOptions {
 }
 
 /** The options with defaults and the timeout multiplier applied. */
-export interface Limits {
-  readonly timeoutMultiplier: number;
-  readonly reconnectTimeoutMs: number;
-  readonly orphanTimeoutMs: number;
-  readonly becomeTimeoutMs: number;
-  readonly maxOutput: number;
-  readonly lockFile: string;
-}
+export type Limits = Readonly<ReturnType<typeof resolveLimits>>;
 
 export const defaultConnectTimeoutMs = 15_000;
 export const defaultKeepalive = { intervalMs: 10_000, count: 3 };
 
-export function resolveLimits(options: ConnectOptions, timeoutMultiplier = 1): Limits {
+export function resolveLimits(options: ConnectOptions, timeoutMultiplier = 1) {
   return {
     timeoutMultiplier,
     reconnectTimeoutMs: (options.reconnectTimeoutMs ?? 30_000) * timeoutMultiplier,

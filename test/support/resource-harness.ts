@@ -72,7 +72,7 @@ async function launch(script: Script, stdin: Buffer | string): Promise<CommandRe
 async function createLauncher(): Promise<Launcher> {
   const pipe = await spawnLocalCommand('cd / && exec env -i sh');
   pipe.setRef(false);
-  return createShell(pipe, { id: 'starter', uid: 0, maxOutput: 16 * 1024 * 1024 });
+  return createShell(pipe, { id: 'starter', maxOutput: 16 * 1024 * 1024 });
 }
 
 /** Runs the resource's probe on this machine. @throws ProbeFailed, as the engine does */

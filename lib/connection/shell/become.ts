@@ -4,7 +4,7 @@ import { redact, reveal } from '../../core/secret.ts';
 import type { BecomeSettings } from '../../inventory/types.ts';
 import type { Limits } from '../target.ts';
 import type { Channel, Transport } from '../transport.ts';
-import { buildBootCommand, type Escalation, readyPattern, startLine } from './boot.ts';
+import { buildBootCommand, readyPattern, startLine } from './boot.ts';
 import { createShell, type Shell } from './shell.ts';
 
 export interface ShellConfig {
@@ -21,35 +21,25 @@ export async function openShell(transport: Transport, config: ShellConfig): Prom
   const { host, become, limits } = config;
   const marker = randomBytes(16).toString('hex');
   const prompt = `konverge-${randomBytes(8).toString('hex')}:`;
-  const command = buildBootCommand(marker, chooseEscalation(become, prompt), limits.timeoutMultiplier);
+  const command = buildBootCommand(marker, become, prompt, limits.timeoutMultiplier);
   const channel = await transport.exec(command).catch((error: unknown) => {
     throw toChannelError(error, host);
   });
   try {
-    const { id, uid } = await waitUntilReady(channel, marker, prompt, config);
+    const id = await waitUntilReady(channel, marker, prompt, config);
     void channel.write(Buffer.from(startLine(marker)));
-    return createShell(channel, { id, uid, maxOutput: limits.maxOutput });
+    return createShell(channel, { id, maxOutput: limits.maxOutput });
   } catch (error) {
     channel.destroy();
     throw error;
   }
 }
 
-function chooseEscalation(become: BecomeSettings, prompt: string): Escalation {
-  if (become.method === 'none') return { kind: 'none' };
-  return { kind: 'sudo', prompt: become.password === undefined ? undefined : prompt };
-}
-
 /**
- * Waits for the shell's ready line and answers sudo's password prompt once; a second prompt means a wrong password.
- * sudo-rs adds its own text around the prompt.
+ * Returns the shell's id from its ready line. Answers sudo's password prompt once; a second prompt means a wrong
+ * password. sudo-rs adds its own text around the prompt.
  */
-function waitUntilReady(
-  channel: Channel,
-  marker: string,
-  prompt: string,
-  config: ShellConfig,
-): Promise<{ id: string; uid: number }> {
+function waitUntilReady(channel: Channel, marker: string, prompt: string, config: ShellConfig): Promise<string> {
   return new Promise((resolve, reject) => {
     let stdout = '';
     let stderr = '';
@@ -61,10 +51,10 @@ function waitUntilReady(
     const timer = setTimeout(() => fail('timeout'), config.limits.becomeTimeoutMs);
     const onStdout = (chunk: Buffer): void => {
       stdout = (stdout + chunk.toString('latin1')).slice(-4096);
-      const groups = readyPattern(marker).exec(stdout)?.groups;
-      if (groups === undefined) return;
+      const id = readyPattern(marker).exec(stdout)?.groups?.['id'];
+      if (id === undefined) return;
       clearTimeout(timer);
-      resolve({ id: groups['id'] ?? '', uid: Number(groups['uid']) });
+      resolve(id);
     };
     const onStderr = (chunk: Buffer): void => {
       stderr = (stderr + chunk.toString('utf8')).slice(-8192);

@@ -1,19 +1,21 @@
+import type { BecomeSettings } from '../../inventory/types.ts';
 import { quote } from '../../script/sh.ts';
 import { timeoutMultiplierVariable } from '../../script/timeout.ts';
 
 const path = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-export type Escalation =
-  | { readonly kind: 'none' }
-  /** `prompt` is the text that sudo prints to request the password. */
-  | { readonly kind: 'sudo'; readonly prompt?: string | undefined };
-
 /**
  * Builds the command that replaces any login shell with our `sh`. It contains no nested single quotes, backslashes or
- * exclamation marks, which csh and fish parse differently. root never uses sudo.
+ * exclamation marks, which csh and fish parse differently. root never uses sudo. sudo prints `prompt` to request
+ * the password.
  */
-export function buildBootCommand(marker: string, escalation: Escalation, timeoutMultiplier: number): string {
-  return `exec sh -c '${buildEscalation(escalation)}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
+export function buildBootCommand(
+  marker: string,
+  become: BecomeSettings,
+  prompt: string,
+  timeoutMultiplier: number,
+): string {
+  return `exec sh -c '${buildEscalation(become, prompt)}' sh '${buildShellSetup(marker, timeoutMultiplier)}'`;
 }
 
 /** Matches the shell's ready line: its identity (PID and start time from proc(5), boot ID) and its user ID. */
@@ -23,10 +25,10 @@ export const readyPattern = (marker: string): RegExp =>
 /** Starts the shell. All earlier input is discarded, including a password that sudo did not read. */
 export const startLine = (marker: string): string => `${marker}\n`;
 
-function buildEscalation(escalation: Escalation): string {
+function buildEscalation({ method, password }: BecomeSettings, prompt: string): string {
   const locale = 'LC_ALL=C; export LC_ALL;';
-  if (escalation.kind === 'none') return `${locale} exec sh -c "$1"`;
-  const flags = escalation.prompt === undefined ? '-n' : `-S -p ${quote(escalation.prompt)}`;
+  if (method === 'none') return `${locale} exec sh -c "$1"`;
+  const flags = password === undefined ? '-n' : `-S -p ${quote(prompt)}`;
   return `${locale} if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; else exec sudo ${flags} -H -- sh -c "$1"; fi`;
 }
 

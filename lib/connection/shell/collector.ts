@@ -20,13 +20,8 @@ export interface CollectorOptions {
   onError(error: KonvergeError): void;
 }
 
-export interface Collector {
-  readonly stdout: (chunk: Buffer) => void;
-  readonly stderr: (chunk: Buffer) => void;
-}
-
 /** Splits the stdout and stderr of a frame into each script's output, exit code and duration. */
-export function createCollector(options: CollectorOptions): Collector {
+export function createCollector(options: CollectorOptions): Record<StreamName, (chunk: Buffer) => void> {
   const exits: { code: number; at: number }[] = [];
   const started = performance.now();
   let failed = false;
@@ -35,20 +30,19 @@ export function createCollector(options: CollectorOptions): Collector {
     options.onError(error);
   };
   const finish = (): void => {
-    if (failed || exits.length < options.count || stderrCollector.done < options.count) return;
-    options.onDone(exits.map(({ code, at }, i) => buildResult(i, code, at, exits[i - 1]?.at ?? started)));
+    if (failed || exits.length < options.count || stderrCollector.outputs.length < options.count) return;
+    const results = exits.map(({ code, at }, i) => ({
+      code,
+      stdout: stdoutCollector.outputs[i] ?? Buffer.alloc(0),
+      stderr: stderrCollector.outputs[i] ?? Buffer.alloc(0),
+      ms: at - (exits[i - 1]?.at ?? started),
+    }));
+    options.onDone(results);
   };
-  const buildResult = (i: number, code: number, at: number, startedAt: number): CommandResult => ({
-    code,
-    stdout: stdoutCollector.getOutput(i),
-    stderr: stderrCollector.getOutput(i),
-    ms: at - startedAt,
-  });
   const stdoutCollector = collectStream('stdout', options, fail, (suffix) => {
     if (suffix === ':go') return options.onGo();
-    const code = Number(suffix.slice(1));
     if (!/^:\d+$/.test(suffix)) return fail(connectionLost('the remote shell sent an unexpected response'));
-    exits.push({ code, at: performance.now() });
+    exits.push({ code: Number(suffix.slice(1)), at: performance.now() });
     stdoutCollector.next();
     finish();
   });
@@ -63,10 +57,10 @@ export function createCollector(options: CollectorOptions): Collector {
 }
 
 interface StreamCollector {
-  readonly done: number;
+  /** The output of each finished script. */
+  readonly outputs: readonly Buffer[];
   feed(chunk: Buffer): void;
   next(): void;
-  getOutput(script: number): Buffer;
 }
 
 function collectStream(
@@ -87,16 +81,13 @@ function collectStream(
     if (outputs.length === 0) lines?.feed(part);
   };
   return {
-    get done() {
-      return outputs.length;
-    },
+    outputs,
     feed: splitAtMarkers(options.marker, { onBytes, onMarker }),
     next() {
       lines?.flush();
       outputs.push(Buffer.concat(parts));
       parts = [];
     },
-    getOutput: (script) => outputs[script] ?? Buffer.alloc(0),
   };
 }
 

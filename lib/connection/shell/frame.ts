@@ -19,8 +19,8 @@ export type FrameInput =
  */
 export function buildFrame(marker: string, scripts: readonly string[], input: FrameInput): string {
   const parts = scripts.map((text, i) => {
-    const command =
-      i === 0 ? withInput(marker, wrapInSubshell(text), input) : `${wrapInSubshell(text)} </dev/null 9>&-`;
+    // The space keeps bash from reading a script that starts with a dash as an option of `eval`.
+    const command = withInput(marker, `( eval ${quote(` ${text}`)} )`, i === 0 ? input : { kind: 'none' });
     return `${command}\n${buildEndMarker(marker)}`;
   });
   return `{\n${parts.join('\n')}\n}\n`;
@@ -44,18 +44,9 @@ export function buildBareFrame(marker: string, text: string): string {
 }
 
 /** Follows the streamed bytes. A missing trailer means that the stream was truncated. */
-export function streamTrailer(marker: string): string {
-  return `${marker}\n`;
-}
+export const streamTrailer = (marker: string): string => `${marker}\n`;
 
-function buildEndMarker(marker: string): string {
-  return `printf '${marker}:%s;' $?\nprintf '${marker};' >&2`;
-}
-
-// The space keeps bash from reading a script that starts with a dash as an option of `eval`.
-function wrapInSubshell(text: string): string {
-  return `( eval ${quote(` ${text}`)} )`;
-}
+const buildEndMarker = (marker: string): string => `printf '${marker}:%s;' $?\nprintf '${marker};' >&2`;
 
 function withInput(marker: string, command: string, input: FrameInput): string {
   if (input.kind === 'none') return `${command} </dev/null 9>&-`;

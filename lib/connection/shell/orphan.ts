@@ -1,4 +1,3 @@
-import { connectionLost, type KonvergeError } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 
 /** A disconnected shell that may still be running on the host. */
@@ -60,8 +59,7 @@ done`;
  * stopped first, so that none can fork during the scan. Prints the PIDs that survive for three seconds, such as
  * processes in uninterruptible sleep.
  */
-export function killScript(id: string): Script {
-  return sh`${defineProcessHelpers(id)}
+export const killScript = (id: string): Script => sh`${defineProcessHelpers(id)}
 is_running || exit 0
 field "$pid" 2; parent=$value
 field "$parent" 2; grandparent=$value
@@ -83,24 +81,12 @@ while [ "$tries" -gt 0 ]; do
 done
 echo "$survivors"
 exit 1`;
-}
 
 /** Waits for a shell to exit. Exits with 1 if it is still running after `seconds`. */
-export function waitScript(id: string, seconds: number): Script {
-  return sh`${defineProcessHelpers(id)}
+export const waitScript = (id: string, seconds: number): Script => sh`${defineProcessHelpers(id)}
 tries=${Math.ceil(seconds * 5)}
 while is_running; do
   [ "$tries" -gt 0 ] || exit 1
   tries=$((tries - 1))
   sleep 0.2
 done`;
-}
-
-export function orphanStillRunningError(host: string, orphan: Orphan): KonvergeError {
-  const pid = orphan.id.split(' ')[0] ?? '';
-  return connectionLost(`${host}: a command from the lost connection is still running (process ${pid})`, {
-    place: { host },
-    touched: true,
-    fix: `wait for it to finish (ps --ppid ${pid}), then run the command again`,
-  });
-}

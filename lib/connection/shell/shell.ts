@@ -25,24 +25,19 @@ export interface Job {
 export interface Shell {
   /** `PID STARTTIME BOOT_ID`, which identifies the process even after its PID is reused. */
   readonly id: string;
-  readonly uid: number;
   readonly alive: boolean;
   readonly closed: Promise<ExitStatus>;
   /** @throws KonvergeError ConnectionLost if the shell exits first, CommandFailed if the output exceeds the limit */
   run(job: Job): Promise<readonly CommandResult[]>;
   end(): void;
-  destroy(): void;
-}
-
-export interface ShellOptions {
-  readonly id: string;
-  readonly uid: number;
-  readonly maxOutput: number;
 }
 
 const ignore = (): void => undefined;
 
-export function createShell(channel: Channel, options: ShellOptions): Shell {
+export function createShell(
+  channel: Channel,
+  { id, maxOutput }: { readonly id: string; readonly maxOutput: number },
+): Shell {
   let alive = true;
   let abort: (error: KonvergeError) => void = ignore;
   void channel.closed.then((status) => {
@@ -59,18 +54,16 @@ export function createShell(channel: Channel, options: ShellOptions): Shell {
         abort = ignore;
         resolve(results);
       };
-      sendJob(channel, job, { maxOutput: options.maxOutput, onDone }, reject);
+      sendJob(channel, job, { maxOutput, onDone }, reject);
     });
   return {
-    id: options.id,
-    uid: options.uid,
+    id,
     get alive() {
       return alive;
     },
     closed: channel.closed,
     run,
     end: () => channel.end(),
-    destroy: () => channel.destroy(),
   };
 }
 
@@ -117,18 +110,12 @@ async function streamStdin(
     }
     if (sent !== source.size) throw new Error(`expected ${source.size} bytes, read ${sent}`);
     await channel.write(Buffer.from(streamTrailer(marker)));
-  } catch (error) {
-    reject(stdinReadError(error));
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const fix = 'make sure that nothing is writing to the local file, then run the command again';
+    reject(commandFailed(`cannot read the data to upload: ${reason}`, { cause, fix }));
     channel.destroy();
   }
-}
-
-function stdinReadError(cause: unknown): KonvergeError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return commandFailed(`cannot read the data to upload: ${reason}`, {
-    cause,
-    fix: 'make sure that nothing is writing to the local file, then run the command again',
-  });
 }
 
 function shellExitError(status: ExitStatus): KonvergeError {

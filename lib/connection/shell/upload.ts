@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { badInput, commandFailed, type KonvergeError } from '../../core/errors.ts';
+import { badInput, commandFailed } from '../../core/errors.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { StdinSource } from './shell.ts';
@@ -31,9 +31,18 @@ export async function prepareUpload(host: string, localPath: string, remotePath:
     }
   };
   const check = (result: CommandResult | undefined): void => {
-    if (result?.code !== 0) throw writeError(host, remotePath, result?.stderr.toString('utf8').trim() ?? '');
-    const checksum = hash.digest('hex');
-    if (!result.stdout.toString('latin1').startsWith(checksum)) throw checksumError(host, remotePath);
+    if (result?.code !== 0) {
+      throw commandFailed(`${host}: cannot write ${remotePath}`, {
+        place: { host },
+        said: result?.stderr.toString('utf8').trim() ?? '',
+        fix: 'check free space and mount options on the host: df -h; findmnt -T PATH',
+      });
+    }
+    if (result.stdout.toString('latin1').startsWith(hash.digest('hex'))) return;
+    throw commandFailed(`${host}: checksum mismatch after uploading ${remotePath}`, {
+      place: { host },
+      fix: 'run the command again; if the error persists, check the disk and memory of the host',
+    });
   };
   // Remove the destination first, because it could be a symlink planted by another user.
   const script = sh`umask 077
@@ -47,19 +56,4 @@ export function bufferToSource(bytes: Buffer): StdinSource {
     for (let at = 0; at < bytes.length; at += chunkSize) yield bytes.subarray(at, at + chunkSize);
   };
   return { size: bytes.length, chunks: chunks() };
-}
-
-function writeError(host: string, remotePath: string, stderr: string): KonvergeError {
-  return commandFailed(`${host}: cannot write ${remotePath}`, {
-    place: { host },
-    said: stderr,
-    fix: 'check free space and mount options on the host: df -h; findmnt -T PATH',
-  });
-}
-
-function checksumError(host: string, remotePath: string): KonvergeError {
-  return commandFailed(`${host}: checksum mismatch after uploading ${remotePath}`, {
-    place: { host },
-    fix: 'run the command again; if the error persists, check the disk and memory of the host',
-  });
 }

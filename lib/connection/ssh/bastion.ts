@@ -7,12 +7,6 @@ import { type LoginContext, logIn, openTcp, type SshClient } from './client.ts';
 import { parseJump, resolveSshHost, type SshHost } from './host.ts';
 import { isDroppedBeforeHandshake } from './login-error.ts';
 
-/** A route to a host's SSH port. Call `release` when it is no longer needed. */
-export interface Route {
-  readonly openStream: () => Promise<Duplex>;
-  readonly release: () => Promise<void>;
-}
-
 interface Bastion {
   readonly opening: Promise<SshClient>;
   refCount: number;
@@ -31,16 +25,25 @@ export interface RouteContext {
   readonly dependents?: readonly string[];
 }
 
-/** Opens a direct route, or one through the host's chain of bastions. */
-export async function openRoute(host: SshHost, context: RouteContext): Promise<Route> {
-  if (host.jumps.length === 0) {
-    return { openStream: () => openTcp(host, context.timeoutMs), release: () => Promise.resolve() };
+/** Logs in to a host, directly or through its chain of bastions. `login` overrides what only applies to this hop. */
+export async function connectToHost(
+  host: SshHost,
+  context: RouteContext,
+  login: Partial<Pick<LoginContext, 'name' | 'onHostKey'>>,
+): Promise<SshClient> {
+  const logInOver = (openStream: () => Promise<Duplex>): Promise<SshClient> =>
+    logInWithRetry({ ...context, ...login, host, openStream });
+  if (host.jumps.length === 0) return logInOver(() => openTcp(host, context.timeoutMs));
+  const settings = withBastionSettings(host, context.settings);
+  const bastion = await acquireBastion(host.jumps, { ...context, settings });
+  try {
+    const client = await logInOver(() => forwardPort(bastion.client, host, context));
+    void client.lost.then(bastion.release);
+    return client;
+  } catch (error) {
+    await bastion.release();
+    throw error;
   }
-  const bastion = await acquireBastion(host.jumps, {
-    ...context,
-    settings: withBastionSettings(host, context.settings),
-  });
-  return { openStream: () => forwardPort(bastion.client, host, context), release: bastion.release };
 }
 
 async function acquireBastion(
@@ -85,15 +88,8 @@ function assertNoCycle(jumps: readonly string[], { name, dependents = [] }: Rout
 async function openBastion(jumps: readonly string[], context: RouteContext): Promise<SshClient> {
   const jump = jumps.at(-1) ?? '';
   const host = await resolveBastion(jumps, context.settings, context.options);
-  const route = await openRoute(host, { ...context, dependents: [...(context.dependents ?? []), jump] });
-  try {
-    const bastion = await logInWithRetry({ ...context, name: `bastion ${jump}`, host, openStream: route.openStream });
-    void bastion.lost.then(() => route.release());
-    return bastion;
-  } catch (error) {
-    await route.release();
-    throw error;
-  }
+  const dependents = [...(context.dependents ?? []), jump];
+  return connectToHost(host, { ...context, dependents }, { name: `bastion ${jump}` });
 }
 
 /** Adds the bastion settings that a ProxyCommand in ssh_config may define. */
@@ -127,7 +123,7 @@ export async function resolveBastion(
 }
 
 /** Retries dropped connections, because sshd drops some at random when many clients log in at once. */
-export async function logInWithRetry(context: LoginContext): Promise<SshClient> {
+async function logInWithRetry(context: LoginContext): Promise<SshClient> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await logIn(context);

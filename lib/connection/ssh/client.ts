@@ -63,7 +63,9 @@ export async function logIn(context: LoginContext): Promise<SshClient> {
     const lost = watchConnection(client, sock);
     await connecting;
     client.setNoDelay(true);
-    if (hostKey?.status.kind === 'new') await saveHostKey(host, hostKey.key);
+    const [file] = host.knownHosts;
+    if (hostKey?.status.kind === 'new' && file !== undefined)
+      await recordHostKey(file, host.keyName, hostKey.key, host.hashKnownHosts);
     return { client, lost, close: () => disconnect(ssh, sock, lost) };
   } catch (error) {
     sock.destroy();
@@ -85,11 +87,6 @@ function watchConnection(client: Client, sock: Duplex): Promise<Error> {
       .on('end', () => resolve(new Error('the host closed the connection')))
       .on('close', () => resolve(new Error('the connection was closed')));
   });
-}
-
-async function saveHostKey(host: SshHost, key: Buffer): Promise<void> {
-  const file = host.knownHosts[0];
-  if (file !== undefined) await recordHostKey(file, host.keyName, key, host.hashKnownHosts);
 }
 
 /**

@@ -25,16 +25,16 @@ export interface Credentials {
  */
 export async function loadCredentials(host: SshHost, options: ConnectOptions): Promise<Credentials> {
   const skipped: string[] = [];
-  const { user: username, password } = host;
+  const { user: username, password, agent } = host;
   const inventoryKey = host.identity === undefined ? undefined : await readKey(host.identity, options, host.passphrase);
-  const agent = host.agent === undefined ? undefined : await probeAgent(host.agent);
-  if (host.agent !== undefined && agent === undefined) skipped.push(`the agent at ${host.agent} is not responding`);
-  const agentCredentials: Credential[] =
-    agent === undefined ? [] : [{ label: 'agent', method: { type: 'agent', username, agent } }];
+  const hasAgent = agent !== undefined && (await isAgentReachable(agent));
+  if (agent !== undefined && !hasAgent) skipped.push(`the agent at ${agent} is not responding`);
+  const agentCredentials: Credential[] = hasAgent
+    ? [{ label: 'agent', method: { type: 'agent', username, agent } }]
+    : [];
   const usable: Credential[] = [];
   if (inventoryKey?.kind === 'usable') usable.push(keyCredential(inventoryKey, username));
-  else if (inventoryKey !== undefined && agentCredentials.length === 0 && password === undefined)
-    throw unusableKeyError(inventoryKey);
+  else if (inventoryKey !== undefined && !hasAgent && password === undefined) throw unusableKeyError(inventoryKey);
   else if (inventoryKey !== undefined) skipped.push(inventoryKey.reason);
   if (password !== undefined) usable.push(...passwordCredentials(username, password));
   const files: Credential[] = [];
@@ -55,14 +55,12 @@ function keyCredential({ file, key }: Key & { kind: 'usable' }, username: string
   return { label: `key ${file}`, method: { type: 'publickey', username, key } };
 }
 
-function unusableKeyError(key: Key & { kind: 'absent' | 'locked' }): Error {
-  return unreachable(key.reason, {
-    touched: false,
-    fix:
-      key.kind === 'locked'
-        ? `add it to the agent: ssh-add ${key.file}`
-        : 'correct ssh.identity in the inventory, or IdentityFile in ssh_config',
-  });
+function unusableKeyError({ kind, file, reason }: Key & { kind: 'absent' | 'locked' }): Error {
+  const fix =
+    kind === 'locked'
+      ? `add it to the agent: ssh-add ${file}`
+      : 'correct ssh.identity in the inventory, or IdentityFile in ssh_config';
+  return unreachable(reason, { touched: false, fix });
 }
 
 async function readKey(file: string, options: ConnectOptions, knownPassphrase?: Secret<string>): Promise<Key> {
@@ -81,15 +79,15 @@ async function readKey(file: string, options: ConnectOptions, knownPassphrase?: 
 }
 
 // Check the agent first, because ssh2 aborts the whole login if it is unreachable.
-export function probeAgent(path: string): Promise<string | undefined> {
+export function isAgentReachable(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
-    const finish = (result: string | undefined): void => {
+    const finish = (result: boolean): void => {
       socket.destroy();
       resolve(result);
     };
-    socket.on('connect', () => finish(path)).on('error', () => finish(undefined));
-    socket.setTimeout(2000, () => finish(undefined));
+    socket.on('connect', () => finish(true)).on('error', () => finish(false));
+    socket.setTimeout(2000, () => finish(false));
   });
 }
 
@@ -104,10 +102,7 @@ function passwordCredentials(username: string, password: Secret<string>): Creden
 }
 
 /** Yields each method that the server still accepts, in order, and records it in `tried`. */
-export function createAuthHandler(usable: readonly Credential[]): {
-  readonly tried: readonly string[];
-  readonly next: (accepted: readonly AuthenticationType[] | null, partial: boolean | null) => AnyAuthMethod | false;
-} {
+export function createAuthHandler(usable: readonly Credential[]) {
   const tried: string[] = [];
   let queue = [...usable];
   const next = (accepted: readonly AuthenticationType[] | null, partial: boolean | null): AnyAuthMethod | false => {

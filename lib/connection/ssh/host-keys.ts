@@ -1,6 +1,7 @@
-import { createHash, createHmac, randomBytes } from 'node:crypto';
+import { createHmac, hash, randomBytes } from 'node:crypto';
 import { appendFile, mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { ServerHostKeyAlgorithm } from 'ssh2';
 import { findKnownHostsLines } from './known-hosts.ts';
 
 /** A known_hosts entry for a host; see SSH_KNOWN_HOSTS FILE FORMAT in sshd(8). */
@@ -48,24 +49,17 @@ export function verifyHostKey(known: readonly KnownKey[], presented: Buffer): Ho
 
 const algorithms = ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ecdsa-sha2-nistp384', 'ecdsa-sha2-nistp521'] as const;
 const rsaAlgorithms = ['rsa-sha2-512', 'rsa-sha2-256'] as const;
-export type HostKeyAlgorithm = (typeof algorithms)[number] | (typeof rsaAlgorithms)[number];
 
 /** Orders the algorithms of known keys first, so that the server presents a key that can be verified. */
-export function preferredAlgorithms(known: readonly KnownKey[]): HostKeyAlgorithm[] {
+export function preferredAlgorithms(known: readonly KnownKey[]): ServerHostKeyAlgorithm[] {
   const types = new Set(known.filter(({ revoked }) => !revoked).map(({ type }) => type));
-  const all: HostKeyAlgorithm[] = [...algorithms, ...rsaAlgorithms];
-  const isKnown = (algorithm: HostKeyAlgorithm): boolean =>
-    types.has(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
+  const all = [...algorithms, ...rsaAlgorithms];
+  const isKnown = (algorithm: string): boolean => types.has(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
   return [...all.filter(isKnown), ...all.filter((algorithm) => !isKnown(algorithm))];
 }
 
 /** Returns the fingerprint in the format of `ssh-keygen -l`. */
-export function fingerprint(blob: Buffer): string {
-  return `SHA256:${createHash('sha256')
-    .update(blob)
-    .digest('base64')
-    .replace(/={1,2}$/, '')}`;
-}
+export const fingerprint = (blob: Buffer): string => `SHA256:${hash('sha256', blob, 'base64').replace(/={1,2}$/, '')}`;
 
 /** Returns the key type, which is the first string of the blob (RFC 4253 §6.6). */
 export function keyType(blob: Buffer): string {
@@ -76,16 +70,12 @@ export function keyType(blob: Buffer): string {
 export async function recordHostKey(file: string, name: string, blob: Buffer, hashed: boolean): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const line = `${hashed ? hashName(name) : name} ${keyType(blob)} ${blob.toString('base64')}\n`;
-  await appendFile(file, `${(await endsWithNewline(file)) ? '' : '\n'}${line}`, { mode: 0o600 });
+  const text = await readFile(file, 'latin1').catch(() => '');
+  await appendFile(file, text === '' || text.endsWith('\n') ? line : `\n${line}`, { mode: 0o600 });
 }
 
 // sshd(8): |1|base64 salt|base64 HMAC-SHA1 of the name with the salt as key
 function hashName(name: string): string {
   const salt = randomBytes(20);
   return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
-}
-
-async function endsWithNewline(file: string): Promise<boolean> {
-  const text = await readFile(file).catch(() => Buffer.alloc(0));
-  return text.length === 0 || text.at(-1) === 10;
 }

@@ -84,8 +84,11 @@ async function runSsh(argv: readonly string[]): Promise<string> {
   });
 }
 
+/** The values of each keyword in the output of `ssh -G`. */
+type SshConfig = ReadonlyMap<string, readonly string[]>;
+
 /** Parses the `keyword value` lines of `ssh -G`. A keyword may repeat. */
-export function parseSettings(text: string): ReadonlyMap<string, readonly string[]> {
+export function parseSettings(text: string): SshConfig {
   const settings = new Map<string, string[]>();
   for (const line of text.split('\n')) {
     const space = line.indexOf(' ');
@@ -96,11 +99,7 @@ export function parseSettings(text: string): ReadonlyMap<string, readonly string
   return settings;
 }
 
-export function buildSshHost(
-  config: ReadonlyMap<string, readonly string[]>,
-  settings: SshSettings,
-  user: string,
-): SshHost {
+export function buildSshHost(config: SshConfig, settings: SshSettings, user: string): SshHost {
   const host = getSetting(config, 'hostname') ?? '';
   const port = Number(getSetting(config, 'port') ?? 22);
   const tokens = (text: string): string => expandTokens(text, { host, port, user });
@@ -133,11 +132,7 @@ export function buildSshHost(
 }
 
 /** Returns the effective bastions. Throws BadInput for a ProxyCommand that is not a plain `ssh -W`. */
-function resolveJump(
-  config: ReadonlyMap<string, readonly string[]>,
-  { bastion }: SshSettings,
-  host: string,
-): Pick<SshSettings, 'jump' | 'bastion'> {
+function resolveJump(config: SshConfig, { bastion }: SshSettings, host: string): Pick<SshSettings, 'jump' | 'bastion'> {
   const command = getSetting(config, 'proxycommand');
   if (command === undefined) return { jump: getSetting(config, 'proxyjump') ?? 'none', ...(bastion && { bastion }) };
   const jumpSettings = parseProxyCommand(command)?.ssh;
@@ -192,6 +187,4 @@ function expandTokens(text: string, { host, port, user }: Pick<SshHost, 'host' |
   return text.replaceAll(/%[dhpru%]/g, (token) => tokens[token] ?? token);
 }
 
-function getSetting(config: ReadonlyMap<string, readonly string[]>, key: string): string | undefined {
-  return config.get(key)?.[0];
-}
+const getSetting = (config: SshConfig, key: string): string | undefined => config.get(key)?.[0];

@@ -4,9 +4,7 @@ import type { ParsedKey } from 'ssh2';
 import { memoize } from '../../core/memoize.ts';
 import { reveal, type Secret } from '../../core/secret.ts';
 
-/**
- * PEM keys have a header for this. The OpenSSH format (PROTOCOL.key) names a cipher, which is `none` if unencrypted.
- */
+/** Encrypted PEM keys have a header. The OpenSSH format (PROTOCOL.key) names a cipher, `none` if unencrypted. */
 export function isEncrypted(text: string): boolean {
   if (/^Proc-Type: 4,ENCRYPTED|BEGIN ENCRYPTED PRIVATE KEY/m.test(text)) return true;
   const [cipher] = parseOpenSshFields(text);

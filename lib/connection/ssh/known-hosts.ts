@@ -13,21 +13,17 @@ export async function findKnownHostsLines(name: string, file: string): Promise<s
   return (await runProgram(['ssh-keygen', '-F', name, '-f', file])).stdout;
 }
 
-interface Index {
-  /** Undefined if the file has a line that only ssh-keygen can interpret. */
-  readonly byName?: ReadonlyMap<string, string>;
-}
-
 /** Matches a line without hashed names or patterns, and with a key type that every OpenSSH version supports. */
 const plainLine =
   /^(?:@revoked |@cert-authority )?([\w.:,[\]%-]+) (?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(?:256|384|521)) AAAA/;
 
 /** Starting ssh-keygen costs as much as a login, so a file with plain names is indexed once for all hosts. */
-const loadIndex = memoize((file: string): Index => {
+const loadIndex = memoize((file: string): { readonly byName?: ReadonlyMap<string, string> } => {
   const byName = new Map<string, string>();
   for (const line of (tryReadFile(file)?.toString('utf8') ?? '').split('\n')) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const [, names] = plainLine.exec(line) ?? [];
+    // Only ssh-keygen can interpret any other line.
     if (names === undefined) return {};
     for (const name of new Set(names.toLowerCase().split(','))) byName.set(name, `${byName.get(name) ?? ''}${line}\n`);
   }

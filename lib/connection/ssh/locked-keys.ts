@@ -1,11 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { memoize } from '../../core/memoize.ts';
 import type { Secret } from '../../core/secret.ts';
 import { runProgram } from '../local-program.ts';
 import type { ConnectOptions, Target } from '../target.ts';
 import { resolveBastion, withBastionSettings } from './bastion.ts';
-import { probeAgent } from './credentials.ts';
+import { isAgentReachable } from './credentials.ts';
 import { resolveSshHost, type SshHost } from './host.ts';
 import { canDecryptKey, isEncrypted, readPublicKey } from './key-file.ts';
 
@@ -25,10 +26,10 @@ export async function findLockedKeys(
   options: ConnectOptions = {},
 ): Promise<readonly LockedKey[]> {
   const hops = await Promise.all(targets.map((target) => resolveHops(target, options)));
-  const agents = new Map<string, Promise<ReadonlySet<string>>>();
+  const getAgentKeys = memoize(listAgentKeys);
   const keysByFile = new Map<string, LockedKey>();
   for (const host of hops.flat()) {
-    const agentKeys = host.agent === undefined ? new Set<string>() : await getAgentKeys(host.agent, agents);
+    const agentKeys = host.agent === undefined ? new Set<string>() : await getAgentKeys(host.agent);
     for (const key of await findHostLockedKeys(host, agentKeys)) keysByFile.set(key.file, key);
   }
   return [...keysByFile.values()];
@@ -47,14 +48,8 @@ async function resolveHops({ address, ssh }: Target, options: ConnectOptions): P
 }
 
 /** Returns the agent's public keys in base64. */
-function getAgentKeys(agent: string, agents: Map<string, Promise<ReadonlySet<string>>>): Promise<ReadonlySet<string>> {
-  const keys = agents.get(agent) ?? listAgentKeys(agent);
-  agents.set(agent, keys);
-  return keys;
-}
-
 async function listAgentKeys(agent: string): Promise<ReadonlySet<string>> {
-  if ((await probeAgent(agent)) === undefined) return new Set();
+  if (!(await isAgentReachable(agent))) return new Set();
   const { stdout } = await runProgram(['env', `SSH_AUTH_SOCK=${agent}`, 'ssh-add', '-L']);
   return new Set(stdout.split('\n').flatMap((line) => line.split(' ')[1] ?? []));
 }

@@ -1,5 +1,6 @@
 import type { ClientChannel } from 'ssh2';
 import { connectionLost } from '../../core/errors.ts';
+import type { StreamName } from '../session.ts';
 import { type ConnectOptions, defaultConnectTimeoutMs, defaultKeepalive, type Target } from '../target.ts';
 import {
   type Channel,
@@ -9,7 +10,7 @@ import {
   outputGraceMs,
   type Transport,
 } from '../transport.ts';
-import { logInWithRetry, openRoute } from './bastion.ts';
+import { connectToHost } from './bastion.ts';
 import type { SshClient } from './client.ts';
 import { resolveSshHost } from './host.ts';
 
@@ -21,15 +22,7 @@ export function createSshDialer(target: Target, { onHostKey, ...sharedOptions }:
   const options = { ...sharedOptions, keepalive: { intervalMs, count: count * timeoutMultiplier } };
   return async () => {
     const host = await resolveSshHost(target.address, settings, options.sshConfig);
-    const route = await openRoute(host, { name, timeoutMs, options, settings });
-    try {
-      const client = await logInWithRetry({ name, host, timeoutMs, options, onHostKey, openStream: route.openStream });
-      void client.lost.then(() => route.release());
-      return createTransport(client);
-    } catch (error) {
-      await route.release();
-      throw error;
-    }
+    return createTransport(await connectToHost(host, { name, timeoutMs, options, settings }, { onHostKey }));
   };
 }
 
@@ -48,13 +41,8 @@ function createTransport({ client, lost, close }: SshClient): Transport {
   return { exec, lost, close };
 }
 
-interface Listeners {
-  readonly stdout: (chunk: Buffer) => void;
-  readonly stderr: (chunk: Buffer) => void;
-}
-
 function wrapChannel(channel: ClientChannel): Channel {
-  let listeners: Listeners | undefined;
+  let listeners: Record<StreamName, (chunk: Buffer) => void> | undefined;
   channel.on('error', () => undefined);
   // ssh2 emits 'exit' with a null code after a signal, and does not emit it if the connection is lost.
   let status: ExitStatus = { code: null, signal: null };

@@ -42,7 +42,7 @@ describe.each([[['dash']], [['bash', '--posix']], [['busybox', 'sh']]])('in %s',
 
   it('the boot command identifies the shell and discards input until the start line', () => {
     const shell = [command, ...args].join(' ');
-    const text = buildBootCommand('mark', { kind: 'none' }, 1).replaceAll('exec sh', `exec ${shell}`);
+    const text = buildBootCommand('mark', { method: 'none' }, '', 1).replaceAll('exec sh', `exec ${shell}`);
     const input = `a password\n${startLine('mark')}echo "$$ $LC_ALL $(pwd) $(umask)"\n`;
     const { stdout } = spawnSync(command, [...args, '-c', text], { encoding: 'utf8', input });
     const [first = '', second = ''] = stdout.split('\n');

@@ -111,7 +111,7 @@ describe('upload', () => {
         },
         closed: new Promise(() => undefined),
       },
-      { id: '1 1 1', uid: 0, maxOutput: 1000 },
+      { id: '1 1 1', maxOutput: 1000 },
     );
     const chunks = (async function* () {
       yield Buffer.from('ab');

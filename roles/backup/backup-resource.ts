@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Resource, refused, removal, sh, type Writer } from '../../lib/index.ts';
+import { lines, type Resource, refused, removal, sh, type Writer } from '../../lib/index.ts';
 import { writeEncrypted } from '../../lib/internal.ts';
 import type { ApiServer } from '../../lib/kubernetes/internal.ts';
 import { archiveFile, archiveScript, workFolder } from './archive-script.ts';
 import { backupName, pruneBackups } from './files.ts';
 import type { BackupVars } from './vars.ts';
 
-export interface BackupResult {
+interface BackupResult {
   readonly file: string;
   readonly bytes: number;
   readonly sha256: string;
   /** The etcd revision, or undefined if the etcd tools do not report it. */
-  readonly revision: number | undefined;
+  readonly revision: string | undefined;
   readonly pruned: readonly string[];
 }
 
@@ -37,19 +37,11 @@ export function newBackup(vars: BackupVars, api: ApiServer): Resource<undefined,
       const sha256 = checksum.slice(0, 64);
       const file = join(vars.directory, backupName(vars.cluster, new Date(), vars.recipients.length > 0));
       await writeEncrypted(file, downloadArchive(host, bytes, sha256), vars.recipients);
-      await host.run(
-        sh`${removal}
-remove_tree ${workFolder}`,
-        { what: 'delete the temporary archive on the host' },
-      );
+      await host.run(lines(removal, sh`remove_tree ${workFolder}`), {
+        what: 'delete the temporary archive on the host',
+      });
       const revision = /"revision":(\d+)/.exec(status)?.[1];
-      return {
-        file,
-        bytes,
-        sha256,
-        revision: revision === undefined ? undefined : Number(revision),
-        pruned: pruneBackups(vars.directory, vars.cluster, vars.keep),
-      };
+      return { file, bytes, sha256, revision, pruned: pruneBackups(vars.directory, vars.cluster, vars.keep) };
     },
   };
   return self;

@@ -37,7 +37,6 @@ async function run(context: Context, vars: BackupVars): Promise<void> {
   for (const name of out.pruned) context.note(`deleted old backup ${name} (backup.keep is ${vars.keep})`);
 }
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ archiveName,
   /** @deprecated Internal. */ archiveScript,

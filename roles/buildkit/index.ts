@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { archive, artifact, defineRole, fields, file, service, sh, sourceFor, unit, waitFor } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 
 export const buildkitSettings = z.strictObject({
   enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
@@ -21,17 +22,14 @@ export const buildkit = defineRole({
   dir: import.meta.dirname,
   vars: buildkitVars,
   refuse: ({ enabled, version, source }) => [
-    ...(enabled && source === undefined
-      ? [{ message: 'buildkit is enabled but has no source', fix: 'set source, or set enabled: false' }]
-      : []),
-    ...(enabled && !isAtLeast(version, '0.12.5')
-      ? [
-          {
-            message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
-            fix: 'use 0.12.5 or later',
-          },
-        ]
-      : []),
+    ...problemIf(enabled && source === undefined, {
+      message: 'buildkit is enabled but has no source',
+      fix: 'set source, or set enabled: false',
+    }),
+    ...problemIf(enabled && !isAtLeast(version, '0.12.5'), {
+      message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
+      fix: 'use 0.12.5 or later',
+    }),
   ],
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;

@@ -1,6 +1,7 @@
 import { waitIfLegacy, withVariant } from '../../lib/compat/calico.ts';
 import { type Context, concurrentProbe, defineRole, download, type Probe, sh } from '../../lib/index.ts';
 import { type ApiServer, applyClusterManifest, defineKubectl, hostApiServer } from '../../lib/kubernetes/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { calicoManifestPath, calicoWorkloads, capTyphaReplicas } from './network.ts';
 import { calicoObjects } from './objects.ts';
 import { type CalicoVars, calicoVars, defaultTyphaReplicas } from './vars.ts';
@@ -19,22 +20,14 @@ export const calico = defineRole({
         message: `source.urls: ${url} points to a branch or a web page`,
         fix: 'use the raw file of a release tag',
       })),
-    ...(encapsulation === 'vxlan' && mode === 'Never'
-      ? [
-          {
-            message: 'mode Never requires BGP routing, which is disabled with vxlan',
-            fix: 'use mode Always or CrossSubnet',
-          },
-        ]
-      : []),
-    ...(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas)
-      ? [
-          {
-            message: `typhaReplicas is ${typhaReplicas}, but each replica needs its own host`,
-            fix: `set it to ${inventory.length} or less`,
-          },
-        ]
-      : []),
+    ...problemIf(encapsulation === 'vxlan' && mode === 'Never', {
+      message: 'mode Never requires BGP routing, which is disabled with vxlan',
+      fix: 'use mode Always or CrossSubnet',
+    }),
+    ...problemIf(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas), {
+      message: `typhaReplicas is ${typhaReplicas}, but each replica needs its own host`,
+      fix: `set it to ${inventory.length} or less`,
+    }),
   ],
   run: (context, vars) => installCalico(context, { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) }),
 });
@@ -46,18 +39,15 @@ export const calico = defineRole({
 async function installCalico(context: Context, vars: CalicoVars): Promise<void> {
   const applied = await applyClusterManifest(context, vars, {
     name: 'calico',
-    kept: download(calicoManifestPath, { ...vars.source }),
+    kept: download(calicoManifestPath, vars.source),
     path: calicoManifestPath,
     sha256: vars.source.sha256,
     objects: (documents) => calicoObjects(documents, vars),
   });
   if (!applied) return;
-  await waitIfLegacy(context, vars, calicoWorkloads(vars), hostApiServer(context.host, vars));
-  await comparePools(context, vars);
-}
-
-async function comparePools(context: Context, vars: CalicoVars): Promise<void> {
-  const pools = await context.read(ipPoolsProbe(hostApiServer(context.host, vars)));
+  const api = hostApiServer(context.host, vars);
+  await waitIfLegacy(context, vars, calicoWorkloads(vars), api);
+  const pools = await context.read(ipPoolsProbe(api));
   if (pools.length === 0 || pools.includes(vars.podSubnet)) return;
   context.note(
     `Calico's IP pool is ${pools.join(', ')}, not ${vars.podSubnet}: changing podSubnet does not update an existing pool`,
@@ -73,7 +63,6 @@ k get ippools.crd.projectcalico.org -o 'jsonpath={.items[*].spec.cidr}' 2>/dev/n
   };
 }
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ calicoPorts,
   /** @deprecated Internal. */ calicoWorkloads,

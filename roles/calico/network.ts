@@ -1,13 +1,12 @@
-import type { z } from 'zod';
 import type { HostView } from '../../lib/index.ts';
 import { definePort, markerDir, type Port } from '../../lib/kubernetes/internal.ts';
-import type { CalicoVars, calicoSettings } from './vars.ts';
+import type { CalicoVars } from './vars.ts';
 
 /** Ports that Calico uses on each node: https://docs.tigera.io/calico/3.28/getting-started/kubernetes/requirements */
 export function calicoPorts({
   encapsulation,
   variant,
-}: Pick<z.output<typeof calicoSettings>, 'encapsulation' | 'variant'>): readonly Port[] {
+}: Pick<CalicoVars, 'encapsulation' | 'variant'>): readonly Port[] {
   return [
     definePort('9099/tcp', 'calico-node'),
     ...(encapsulation === 'ipip'
@@ -22,7 +21,7 @@ export function calicoPorts({
 }
 
 /** Calico's workloads, plus CoreDNS, which becomes ready only when the pod network works. */
-export const calicoWorkloads = ({ variant }: Pick<z.output<typeof calicoSettings>, 'variant'>): string[] => [
+export const calicoWorkloads = ({ variant }: Pick<CalicoVars, 'variant'>): string[] => [
   'daemonset/calico-node',
   ...(variant === 'typha' ? ['deployment/calico-typha'] : []),
   'deployment/coredns',

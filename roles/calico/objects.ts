@@ -23,24 +23,11 @@ const workloadSchema = z.looseObject({
 });
 type Container = z.output<typeof containerSchema>;
 
-export type ObjectSettings = Pick<
-  CalicoVars,
-  | 'version'
-  | 'imageRegistry'
-  | 'podSubnet'
-  | 'encapsulation'
-  | 'mode'
-  | 'typhaReplicas'
-  | 'mtu'
-  | 'autodetection'
-  | 'hostPlugins'
->;
-
 /**
  * Adapts the upstream manifest to this cluster. Objects are matched by kind and name, not by position.
  * @throws BadInput if the documents are not the Calico manifest of this version
  */
-export function calicoObjects(documents: readonly unknown[], settings: ObjectSettings): readonly KubernetesObject[] {
+export function calicoObjects(documents: readonly unknown[], settings: CalicoVars): readonly KubernetesObject[] {
   const objects = documents.map((value) => objectSchema.parse(value));
   if (!objects.some(({ kind, metadata }) => kind === 'DaemonSet' && metadata.name === 'calico-node')) {
     throw badInput('the Calico manifest has no DaemonSet calico-node', {
@@ -50,7 +37,7 @@ export function calicoObjects(documents: readonly unknown[], settings: ObjectSet
   return objects.map((object) => patchObject(object, settings));
 }
 
-function patchObject(object: KubernetesObject, settings: ObjectSettings): KubernetesObject {
+function patchObject(object: KubernetesObject, settings: CalicoVars): KubernetesObject {
   switch (`${object.kind} ${object.metadata.name}`) {
     case 'ConfigMap calico-config':
       return patchConfigMap(object, settings);
@@ -65,15 +52,16 @@ function patchObject(object: KubernetesObject, settings: ObjectSettings): Kubern
   }
 }
 
-function patchConfigMap(object: KubernetesObject, { encapsulation, mtu }: ObjectSettings): KubernetesObject {
+function patchConfigMap(object: KubernetesObject, { encapsulation, mtu }: CalicoVars): KubernetesObject {
   const data = z.record(z.string(), z.string()).parse(object['data']);
-  const backend = encapsulation === 'vxlan' ? { calico_backend: 'vxlan' } : {};
-  return { ...object, data: { ...data, ...backend, ...(mtu === undefined ? {} : { veth_mtu: String(mtu) }) } };
+  if (encapsulation === 'vxlan') data['calico_backend'] = 'vxlan';
+  if (mtu !== undefined) data['veth_mtu'] = String(mtu);
+  return { ...object, data };
 }
 
 function patchWorkload(
   object: KubernetesObject,
-  settings: ObjectSettings,
+  settings: CalicoVars,
   edit: (container: Container) => Container,
   replicas?: number,
 ): KubernetesObject {
@@ -85,7 +73,7 @@ function patchWorkload(
   return { ...object, spec: { ...spec, ...(replicas === undefined ? {} : { replicas }), template } };
 }
 
-function rewriteImage({ image }: Container, { imageRegistry, version }: ObjectSettings): string {
+function rewriteImage({ image }: Container, { imageRegistry, version }: CalicoVars): string {
   // Manifests use docker.io up to 3.30 and quay.io after that.
   const [, name, tag] = /^(?:docker|quay)\.io\/calico\/([a-z-]+):(.+)$/.exec(image) ?? [];
   if (name === undefined) return image;
@@ -98,7 +86,7 @@ function rewriteImage({ image }: Container, { imageRegistry, version }: ObjectSe
 const envSchema = z.array(z.looseObject({ name: z.string() }));
 const probeSchema = z.looseObject({ exec: z.looseObject({ command: z.array(z.string()) }) });
 
-function patchNodeContainer(container: Container, settings: ObjectSettings): Container {
+function patchNodeContainer(container: Container, settings: CalicoVars): Container {
   if (container.name === 'install-cni') return patchInstaller(container, settings);
   if (container.name !== 'calico-node') return container;
   const { encapsulation, mode } = settings;
@@ -115,7 +103,7 @@ function patchNodeContainer(container: Container, settings: ObjectSettings): Con
  * On every start, install-cni overwrites the host's plugins with those in its image (cni-plugin/pkg/install in Calico).
  * Unless it skips them, Calico and the cni-plugins role keep overwriting each other's files in /opt/cni/bin.
  */
-function patchInstaller(container: Container, { hostPlugins }: ObjectSettings): Container {
+function patchInstaller(container: Container, { hostPlugins }: CalicoVars): Container {
   return hostPlugins.length === 0
     ? container
     : withEnvironment(container, { SKIP_CNI_BINARIES: hostPlugins.join(',') });

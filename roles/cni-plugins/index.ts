@@ -18,7 +18,6 @@ export const cniPlugins = defineRole({
   },
 });
 
-// Exported by earlier releases.
 export {
   cniPluginsSettings,
   cniPluginsVars,

@@ -19,19 +19,6 @@ export interface Setting {
   readonly value: string;
 }
 
-const tables = {
-  2: {
-    sandbox: ['plugins."io.containerd.grpc.v1.cri"', 'sandbox_image'],
-    registry: 'plugins."io.containerd.grpc.v1.cri".registry',
-    runc: 'plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options',
-  },
-  3: {
-    sandbox: ['plugins."io.containerd.cri.v1.images".pinned_images', 'sandbox'],
-    registry: 'plugins."io.containerd.cri.v1.images".registry',
-    runc: 'plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options',
-  },
-} as const;
-
 /** IDs of the CRI plugin, which containerd 2.x splits in two. */
 export const plugins = {
   2: { images: 'io.containerd.grpc.v1.cri', runtime: 'io.containerd.grpc.v1.cri' },
@@ -53,11 +40,13 @@ export function managedTableHeaders(version: ConfigVersion): string {
 
 /** Returns the settings that the kubelet and kubeadm rely on, whatever else config.toml contains. */
 export function requiredSettings(version: ConfigVersion, sandboxImage: string): readonly Setting[] {
-  const { sandbox, registry, runc } = tables[version];
+  const { images, runtime } = plugins[version];
   return [
-    { table: sandbox[0], key: sandbox[1], value: sandboxImage },
-    { table: registry, key: 'config_path', value: registryFolder },
-    { table: runc, key: 'SystemdCgroup', value: 'true' },
+    version === 2
+      ? { table: `plugins."${images}"`, key: 'sandbox_image', value: sandboxImage }
+      : { table: `plugins."${images}".pinned_images`, key: 'sandbox', value: sandboxImage },
+    { table: `plugins."${images}".registry`, key: 'config_path', value: registryFolder },
+    { table: `plugins."${runtime}".containerd.runtimes.runc.options`, key: 'SystemdCgroup', value: 'true' },
   ];
 }
 

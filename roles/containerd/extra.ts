@@ -3,9 +3,7 @@ import type { Diagnostic } from '../../lib/index.ts';
 import { type ConfigVersion, managedTableHeaders, plugins } from './config.ts';
 
 /** Settings that `extra` must not override, because the kubelet, kubeadm or other roles depend on their values. */
-const reservedSettings = (
-  version: ConfigVersion,
-): readonly (readonly [keyPath: readonly string[], reason: string])[] => {
+function reservedSettings(version: ConfigVersion): readonly (readonly [keyPath: readonly string[], reason: string])[] {
   const images = ['plugins', plugins[version].images];
   const runtime = ['plugins', plugins[version].runtime];
   const registries = 'conflicts with containerd.registries';
@@ -19,7 +17,7 @@ const reservedSettings = (
     [[...runtime, 'cni', 'conf_dir'], 'must stay /etc/cni/net.d, where the network plugin writes its configuration'],
     [['grpc', 'address'], 'must stay /run/containerd/containerd.sock, which the kubelet, crictl and nerdctl use'],
   ];
-};
+}
 
 /**
  * Validates TOML that is appended to config.toml. A key without its own table header would join the preceding table,
@@ -46,12 +44,8 @@ export function validateExtraToml(extra: string, version: ConfigVersion): readon
   // Parse it after the role's own tables, so that duplicates are found however they are quoted.
   const combined = tryParse(`${managedTableHeaders(version)}\n${extra}`);
   if (typeof combined !== 'string') return [];
-  return [
-    {
-      message: `extra repeats a table that config.toml already defines: ${combined}`,
-      fix: 'remove that table from extra: TOML allows each table only once',
-    },
-  ];
+  const message = `extra repeats a table that config.toml already defines: ${combined}`;
+  return [{ message, fix: 'remove that table from extra: TOML allows each table only once' }];
 }
 
 /** Returns the parsed tables, or the error message if the text is not valid TOML. */

@@ -12,11 +12,12 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { startedAfter } from '../../lib/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { runcPath } from '../runc/index.ts';
-import { configVersion, registryFolder, requiredSettings } from './config.ts';
+import { type ConfigVersion, configVersion, registryFolder, requiredSettings } from './config.ts';
 import { effectiveConfig } from './effective-config.ts';
 import { validateExtraToml } from './extra.ts';
-import { hostsToml, validateRegistries } from './registries.ts';
+import { registryFiles, validateRegistries } from './registries.ts';
 import { type ContainerdVars, containerdVars } from './vars.ts';
 
 const binary = '/usr/local/bin/containerd';
@@ -31,14 +32,10 @@ export const containerd = defineRole({
   dir: import.meta.dirname,
   vars: containerdVars,
   refuse: ({ version, extra, registries }) => [
-    ...(configVersion(version) === undefined
-      ? [
-          {
-            message: `containerd ${version} is not supported`,
-            fix: 'use 1.6, 1.7 or 2.x; Kubernetes no longer supports older versions',
-          },
-        ]
-      : []),
+    ...problemIf(configVersion(version) === undefined, {
+      message: `containerd ${version} is not supported`,
+      fix: 'use 1.6, 1.7 or 2.x; Kubernetes no longer supports older versions',
+    }),
     ...validateExtraToml(extra, configVersion(version) ?? 2),
     ...validateRegistries(registries),
   ],
@@ -66,7 +63,7 @@ export const containerd = defineRole({
         'it installs a second containerd with its own unit, configuration and upgrades',
       ),
       binaries,
-      ...registryFiles(context, vars),
+      ...registryFiles(context, vars.registries),
       config,
       unitFile,
       effectiveConfig(binary, config, requiredSettings(version, vars.sandboxImage), alreadyVerified(vars)),
@@ -86,7 +83,7 @@ const alreadyVerified = ({ extra }: ContainerdVars): Script =>
     ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter('containerd.service', [binary, configPath])}`
     : sh`false`;
 
-function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3) {
+function configFile({ template }: Context, vars: ContainerdVars, version: ConfigVersion) {
   const { sandboxImage, restrictOomScoreAdj, extra } = vars;
   const data = { sandboxImage, restrictOomScoreAdj, extra: extra.trimEnd(), registryFolder, runcPath };
   return file(configPath, {
@@ -95,15 +92,6 @@ function configFile({ template }: Context, vars: ContainerdVars, version: 2 | 3)
     backup: true,
   });
 }
-
-const registryFiles = ({ template, secretTemplate }: Context, { registries }: ContainerdVars) =>
-  Object.entries(registries).map(([name, registry]) => {
-    const data = hostsToml(name, registry);
-    const path = `${registryFolder}/${name}/hosts.toml`;
-    return data.authorization === undefined
-      ? file(path, { content: template('hosts.toml.ejs', data) })
-      : file(path, { content: secretTemplate('hosts.toml.ejs', data), mode: 0o600 });
-  });
 
 const waitForCri = waitFor('containerd CRI plugin is ready', {
   until: sh`

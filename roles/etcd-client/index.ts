@@ -20,9 +20,11 @@ import { signedCertificate } from '../etcd/certificate.ts';
 import { signingProbe } from '../etcd/certificate-scripts.ts';
 import { etcdKubeletDropInAbsent } from '../etcd/install.ts';
 import { probeEtcdPeers } from '../etcd/peers.ts';
-import { certificateDays, renewBelow } from '../etcd/vars.ts';
+import { cappedRenewBelow, certificateDays, renewBelow } from '../etcd/vars.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 
 const { absolutePath } = fields;
+const clientName = 'kube-apiserver-etcd-client';
 
 export const etcdClientVars = z.strictObject({
   source: artifact.describe('release archive etcd-vVERSION-linux-ARCH.tar.gz; only etcdctl is installed'),
@@ -45,14 +47,10 @@ export const etcdClient = defineRole({
   name: 'etcd-client',
   vars: etcdClientVars,
   refuse: ({ caFile, certFile, keyFile }) =>
-    new Set([caFile, certFile, keyFile].map((path) => dirname(path))).size === 1
-      ? []
-      : [
-          {
-            message: 'caFile, certFile and keyFile must be in one directory, which is mounted into the API server',
-            fix: 'move them to the same directory',
-          },
-        ],
+    problemIf(new Set([caFile, certFile, keyFile].map((path) => dirname(path))).size > 1, {
+      message: 'caFile, certFile and keyFile must be in one directory, which is mounted into the API server',
+      fix: 'move them to the same directory',
+    }),
   run,
 });
 
@@ -72,15 +70,17 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     etcdKubeletDropInAbsent,
   );
   const signer = await findSigner(context, vars);
-  if (signer === undefined) return planCertificate(context, vars);
+  if (signer === undefined) {
+    // Report what a real run will create once the CA exists.
+    await ensure(
+      planned('file', vars.caFile, [{ path: 'file', to: '0644 root:root' }]),
+      planned('certificate', vars.certFile, [{ path: `issue a certificate for ${clientName}` }]),
+    );
+    return;
+  }
   const sign = (request: string): Promise<string> =>
     signer.handle.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
-  const spec = {
-    name: 'kube-apiserver-etcd-client',
-    sans: [],
-    authority: signer.pem,
-    renewBelow: Math.min(vars.renewBelow, vars.certificateDays - 1),
-  };
+  const spec = { name: clientName, sans: [], authority: signer.pem, renewBelow: cappedRenewBelow(vars) };
   await ensure(
     file(vars.caFile, { content: signer.pem }),
     signedCertificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, spec, sign),
@@ -107,12 +107,4 @@ async function findSigner(context: Context, { etcdGroup }: EtcdClientVars): Prom
   throw refused('no etcd host with the etcd CA is reachable', {
     fix: 'fix the errors of the etcd play; one reachable etcd host is enough',
   });
-}
-
-/** Reports what a real run will create once the CA exists. */
-async function planCertificate({ ensure }: Context, { caFile, certFile }: EtcdClientVars): Promise<void> {
-  await ensure(
-    planned('file', caFile, [{ path: 'file', to: '0644 root:root' }]),
-    planned('certificate', certFile, [{ path: 'issue a certificate for kube-apiserver-etcd-client' }]),
-  );
 }

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import type { RoleContext } from '../../lib/index.ts';
-import { defineRole } from '../../lib/index.ts';
+import { defineRole, type RoleContext } from '../../lib/index.ts';
 import {
   clusterShape,
   controlPlaneTarget,

@@ -1,4 +1,3 @@
-import type { X509Certificate } from 'node:crypto';
 import { type Probe, type Resource, type Secret, secret, sh } from '../../lib/index.ts';
 import { parseCertificate } from './certificate.ts';
 import { createCaScript } from './certificate-scripts.ts';
@@ -45,7 +44,7 @@ export function generatedCa(): Resource<CaState> {
   };
 }
 
-export interface CaSituation {
+interface CaSituation {
   readonly name: string;
   readonly local: CaState;
   /** The other etcd hosts. `state` is undefined for an unreachable host. */
@@ -55,13 +54,14 @@ export interface CaSituation {
   readonly assumeNoCluster: readonly string[];
 }
 
-export type CaDecision =
+type CaDecision =
   | { readonly action: 'keep' | 'generate' }
   | { readonly action: 'copy'; readonly from: string }
   | { readonly action: 'refuse'; readonly reason: string; readonly fix: string };
 
 /** Decides where this host gets the CA. There is one CA, and every etcd host has its certificate and key. */
-export function decideCa({ name, local, others, hasData, assumeNoCluster }: CaSituation): CaDecision {
+export function decideCa(situation: CaSituation): CaDecision {
+  const { name, local, others } = situation;
   const all = [{ name, state: local }, ...others].flatMap(({ name: host, state }) =>
     state?.pem === undefined ? [] : [{ host, pem: state.pem, signs: state.signs }],
   );
@@ -77,15 +77,10 @@ export function decideCa({ name, local, others, hasData, assumeNoCluster }: CaSi
   if (local.pem !== undefined && local.signs) return { action: 'keep' };
   const holder = all.find(({ signs }) => signs);
   if (holder !== undefined) return { action: 'copy', from: holder.host };
-  return decideWithoutKey(first?.host, others, hasData, assumeNoCluster);
+  return decideWithoutKey(situation, first?.host);
 }
 
-function decideWithoutKey(
-  certificateHolder: string | undefined,
-  others: CaSituation['others'],
-  hasData: boolean,
-  assumeNoCluster: readonly string[],
-): CaDecision {
+function decideWithoutKey({ others, hasData, assumeNoCluster }: CaSituation, certificateHolder?: string): CaDecision {
   const unreachable = others.filter(({ name, state }) => state === undefined && !assumeNoCluster.includes(name));
   if (unreachable.length > 0) {
     const names = unreachable.map(({ name }) => name).join(', ');
@@ -106,5 +101,4 @@ function decideWithoutKey(
   };
 }
 
-const fingerprint = (pem: string): X509Certificate['fingerprint256'] | undefined =>
-  parseCertificate(pem)?.fingerprint256;
+const fingerprint = (pem: string): string | undefined => parseCertificate(pem)?.fingerprint256;

@@ -1,9 +1,10 @@
-import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
+import { type Probe, type Script, sh } from '../../lib/index.ts';
 import { caFiles } from './paths.ts';
 
-interface Files {
+export interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
+  /** Owner of the private key. No other user can read it. */
   readonly owner: string;
 }
 
@@ -15,36 +16,36 @@ const requestConfig = (name: string, extraLine: string): Script =>
   sh`printf '%s\n' '[req]' prompt=no distinguished_name=dn ${extraLine} '[dn]' ${`CN=${name}`}`;
 
 /** Generates a private key as `KEY.new` and prints a certificate request for it. */
-export const createRequestScript = ({ keyFile }: Files, name: string): Script => sh`umask 077
+export const createRequestScript = ({ keyFile }: CertificateFiles, name: string): Script => sh`umask 077
 ${generateKey(`${keyFile}.new`)} || exit 1
-${requestConfig(name, '')} | openssl req -new -sha256 -config /dev/stdin -key ${`${keyFile}.new`}`;
+${requestConfig(name, '')} | openssl req -new -sha256 -config /dev/stdin -key ${keyFile}.new`;
 
 /** Installs the certificate from stdin together with the key that it was requested for. */
-export const installCertificateScript = (files: Files): Script => sh`umask 077
-cat >${`${files.certFile}.new`} || exit 1
-key=$(openssl pkey -in ${`${files.keyFile}.new`} -pubout) || exit 1
-[ "$key" = "$(openssl x509 -in ${`${files.certFile}.new`} -noout -pubkey)" ] || { echo 'the certificate does not match the private key' >&2; exit 1; }
-chmod 0644 ${`${files.certFile}.new`} && chown ${`${files.owner}:`} ${`${files.keyFile}.new`} || exit 1
-sync ${`${files.keyFile}.new`} ${`${files.certFile}.new`}
-mv -f ${`${files.keyFile}.new`} ${files.keyFile} && mv -f ${`${files.certFile}.new`} ${files.certFile} || exit 1
-${restoreSelinuxLabels([files.keyFile, files.certFile])}`;
+export const installCertificateScript = ({ certFile, keyFile, owner }: CertificateFiles): Script => sh`umask 077
+cat >${certFile}.new || exit 1
+key=$(openssl pkey -in ${keyFile}.new -pubout) || exit 1
+[ "$key" = "$(openssl x509 -in ${certFile}.new -noout -pubkey)" ] || { echo 'the certificate does not match the private key' >&2; exit 1; }
+chmod 0644 ${certFile}.new && chown ${owner}: ${keyFile}.new || exit 1
+sync ${keyFile}.new ${certFile}.new
+mv -f ${keyFile}.new ${keyFile} && mv -f ${certFile}.new ${certFile} || exit 1
+${restoreSelinuxLabels([keyFile, certFile])}`;
 
-export const setKeyOwnerScript = ({ keyFile, owner }: Files): Script =>
-  sh`chown ${`${owner}:`} ${keyFile} && chmod 0600 ${keyFile}`;
+export const setKeyOwnerScript = ({ keyFile, owner }: CertificateFiles): Script =>
+  sh`chown ${owner}: ${keyFile} && chmod 0600 ${keyFile}`;
 
 /** Generates a dedicated etcd CA that is valid for ten years. Only root can read its key. */
-export const createCaScript = ({ certFile, keyFile }: Omit<Files, 'owner'>): Script => sh`umask 077
+export const createCaScript = ({ certFile, keyFile }: Omit<CertificateFiles, 'owner'>): Script => sh`umask 077
 ${generateKey(`${keyFile}.new`)} || exit 1
 {
   ${requestConfig('etcd-ca', 'x509_extensions=ca')}
   printf '%s\n' '[ca]' basicConstraints=critical,CA:true subjectKeyIdentifier=hash \
     keyUsage=critical,digitalSignature,keyCertSign,cRLSign
-} | openssl req -x509 -new -sha256 -days 3650 -config /dev/stdin -key ${`${keyFile}.new`} -out ${`${certFile}.new`} || exit 1
-chmod 0644 ${`${certFile}.new`} && sync ${`${keyFile}.new`} ${`${certFile}.new`}
-mv -f ${`${keyFile}.new`} ${keyFile} && mv -f ${`${certFile}.new`} ${certFile} || exit 1
+} | openssl req -x509 -new -sha256 -days 3650 -config /dev/stdin -key ${keyFile}.new -out ${certFile}.new || exit 1
+chmod 0644 ${certFile}.new && sync ${keyFile}.new ${certFile}.new
+mv -f ${keyFile}.new ${keyFile} && mv -f ${certFile}.new ${certFile} || exit 1
 ${restoreSelinuxLabels([keyFile, certFile])}`;
 
-export interface SigningRequest {
+interface SigningRequest {
   readonly request: string;
   readonly sans: readonly string[];
   readonly usage: 'clientAuth' | 'serverAuth,clientAuth';
@@ -75,6 +76,5 @@ export function signingProbe({ request, sans, usage, days }: SigningRequest): Pr
   };
 }
 
-function restoreSelinuxLabels(paths: readonly string[]): Script {
-  return lines(sh`if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then restorecon ${paths}; fi`);
-}
+const restoreSelinuxLabels = (paths: readonly string[]): Script =>
+  sh`if command -v selinuxenabled >/dev/null 2>&1 && selinuxenabled; then restorecon ${paths}; fi`;

@@ -1,15 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { createRequestScript, installCertificateScript, setKeyOwnerScript } from './certificate-scripts.ts';
+import {
+  type CertificateFiles,
+  createRequestScript,
+  installCertificateScript,
+  setKeyOwnerScript,
+} from './certificate-scripts.ts';
 
-export interface CertificateFiles {
-  readonly certFile: string;
-  readonly keyFile: string;
-  /** Owner of the private key. No other user can read it. */
-  readonly owner: string;
-}
-
-export interface CertificateSpec {
+interface CertificateSpec {
   /** The subject's common name. */
   readonly name: string;
   /** Subject alternative names: DNS names and IPv4 addresses. */
@@ -20,7 +18,7 @@ export interface CertificateSpec {
   readonly renewBelow: number;
 }
 
-export interface CertificateState {
+interface CertificateState {
   /** Undefined if the certificate is missing or unreadable. */
   readonly pem: string | undefined;
   /** Whether the private key exists and matches the certificate. */
@@ -61,7 +59,7 @@ export function signedCertificate(
   };
 }
 
-export function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
+function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
   return {
     script: sh`echo "now $(date +%s)"
 [ ! -e ${keyFile} ] || echo "mode $(stat -c '%a %U' ${keyFile})"
@@ -93,7 +91,7 @@ export function parseCertificate(text: string): X509Certificate | undefined {
   }
 }
 
-export function diffCertificate(state: CertificateState, spec: CertificateSpec, owner: string): readonly Change[] {
+function diffCertificate(state: CertificateState, spec: CertificateSpec, owner: string): readonly Change[] {
   const reason = reasonToIssue(state, spec);
   if (reason !== undefined) {
     const names = [...new Set([spec.name, ...spec.sans])].join(', ');

@@ -1,19 +1,9 @@
+import type { HostView } from '../../lib/index.ts';
+import { etcdPeerUrl } from '../../lib/kubernetes/internal.ts';
 import { caFiles, memberFiles } from './paths.ts';
+import type { EtcdVars } from './vars.ts';
 
-/** The inputs for a member's command line. */
-export interface MemberSettings {
-  readonly name: string;
-  readonly address: string;
-  /** Addresses on which etcd listens for clients. */
-  readonly clientAddresses: readonly string[];
-  readonly dataDir: string;
-  readonly heartbeatInterval: number;
-  readonly electionTimeout: number;
-  /** In MiB. */
-  readonly quota: number;
-  readonly snapshotCount: number;
-  readonly extraArgs: Readonly<Record<string, string>>;
-}
+type Host = Pick<HostView, 'name' | 'address'>;
 
 export const clientUrl = (address: string): string => `https://${address}:2379`;
 
@@ -21,19 +11,16 @@ export const clientUrl = (address: string): string => `https://${address}:2379`;
  * Returns etcd's flags except the `initial-*` ones. Those are kept in a separate file, because they change with every
  * new member and are ignored once the member has data. See https://etcd.io/docs/v3.5/op-guide/configuration/
  */
-export function memberFlags(settings: MemberSettings): readonly string[] {
-  return Object.entries({ ...fixedFlags(settings), ...settings.extraArgs }).map(
-    ([flag, value]) => `--${flag}=${value}`,
-  );
-}
+export const memberFlags = (host: Host, vars: EtcdVars): readonly string[] =>
+  Object.entries({ ...managedFlags(host, vars), ...vars.extraArgs }).map(([flag, value]) => `--${flag}=${value}`);
 
-function fixedFlags({ name, address, clientAddresses, dataDir, ...settings }: MemberSettings) {
+function managedFlags({ name, address }: Host, vars: EtcdVars): Readonly<Record<string, string>> {
   return {
     name,
-    'data-dir': dataDir,
-    'listen-client-urls': clientAddresses.map(clientUrl).join(','),
+    'data-dir': vars.dataDir,
+    'listen-client-urls': [address, '127.0.0.1'].map(clientUrl).join(','),
     'advertise-client-urls': clientUrl(address),
-    'listen-peer-urls': `https://${address}:2380`,
+    'listen-peer-urls': etcdPeerUrl(address),
     // Plain HTTP on loopback only, as kubeadm configures it.
     'listen-metrics-urls': 'http://127.0.0.1:2381',
     'cert-file': memberFiles.certFile,
@@ -44,29 +31,17 @@ function fixedFlags({ name, address, clientAddresses, dataDir, ...settings }: Me
     'peer-key-file': memberFiles.keyFile,
     'peer-trusted-ca-file': caFiles.certFile,
     'peer-client-cert-auth': 'true',
-    'heartbeat-interval': String(settings.heartbeatInterval),
-    'election-timeout': String(settings.electionTimeout),
-    'quota-backend-bytes': String(settings.quota * 1024 * 1024),
-    'snapshot-count': String(settings.snapshotCount),
+    'heartbeat-interval': String(vars.heartbeatInterval),
+    'election-timeout': String(vars.electionTimeout),
+    'quota-backend-bytes': String(vars.quota * 1024 * 1024),
+    'snapshot-count': String(vars.snapshotCount),
     logger: 'zap',
   };
 }
 
-const placeholderMember: MemberSettings = {
-  name: '',
-  address: '',
-  clientAddresses: [],
-  dataDir: '',
-  heartbeatInterval: 0,
-  electionTimeout: 0,
-  quota: 0,
-  snapshotCount: 0,
-  extraArgs: {},
-};
-
-/** Flags that extraArgs must not set. */
-export const reservedEtcdFlags: readonly string[] = [
-  ...Object.keys(fixedFlags(placeholderMember)).filter((flag) => flag !== 'listen-metrics-urls' && flag !== 'logger'),
+/** Lists the flags that extraArgs must not set. */
+export const reservedEtcdFlags = (host: Host, vars: EtcdVars): readonly string[] => [
+  ...Object.keys(managedFlags(host, vars)).filter((flag) => flag !== 'listen-metrics-urls' && flag !== 'logger'),
   'config-file',
   'initial-cluster',
   'initial-cluster-state',
@@ -75,7 +50,7 @@ export const reservedEtcdFlags: readonly string[] = [
   'force-new-cluster',
 ];
 
-export interface InitialCluster {
+interface InitialCluster {
   readonly state: 'new' | 'existing';
   readonly token: string;
   readonly address: string;

@@ -1,7 +1,7 @@
-import type { RoleContext } from '../../lib/index.ts';
-import { defineRole } from '../../lib/index.ts';
+import { defineRole, type RoleContext } from '../../lib/index.ts';
 import { parseVersion } from '../../lib/internal.ts';
 import { checkHostInGroup } from '../../lib/kubernetes/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { etcdCaProbe } from './ca.ts';
 import { reservedEtcdFlags } from './flags.ts';
 import { ensureCertificates } from './host-certificates.ts';
@@ -19,20 +19,17 @@ export const etcd = defineRole({
   name: 'etcd',
   dir: import.meta.dirname,
   vars: etcdVars,
-  refuse({ version, extraArgs, etcdGroup, assumeNoCluster }, host, inventory) {
+  refuse(vars, host, inventory) {
+    const { version, extraArgs, etcdGroup, assumeNoCluster } = vars;
     const names = etcdHosts(inventory, etcdGroup).map(({ name }) => name);
     const { major, minor } = parseVersion(version);
     return [
-      ...(major === 3 && minor >= 4
-        ? []
-        : [
-            {
-              message: `etcd ${version} is not supported: the role needs learner members`,
-              fix: 'use 3.4 or a later 3.x release',
-            },
-          ]),
+      ...problemIf(major !== 3 || minor < 4, {
+        message: `etcd ${version} is not supported: the role needs learner members`,
+        fix: 'use 3.4 or a later 3.x release',
+      }),
       ...Object.keys(extraArgs)
-        .filter((flag) => reservedEtcdFlags.includes(flag))
+        .filter((flag) => reservedEtcdFlags(host, vars).includes(flag))
         .map((flag) => ({ message: `extraArgs: ${flag} is set by the role`, fix: 'remove it from extraArgs' })),
       ...checkHostInGroup(etcdGroup, host),
       ...assumeNoCluster
@@ -70,7 +67,6 @@ function findBootstrapHost(
   return check && first?.name !== host.name ? first?.name : undefined;
 }
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ etcdCaProbe as authorityState,
 } from './ca.ts';

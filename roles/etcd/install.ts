@@ -17,7 +17,7 @@ import { noOtherEtcd } from './member-state.ts';
 import { account, initialEnv, pkiFolder } from './paths.ts';
 import type { EtcdVars } from './vars.ts';
 
-export interface Installation {
+interface Installation {
   /** The binaries and the unit. etcd is restarted if one of them changed since it started. */
   readonly restartOn: readonly AnyResource[];
   readonly resources: readonly AnyResource[];
@@ -32,13 +32,12 @@ export function etcdInstallation({ facts, host, template }: Context, vars: EtcdV
     // etcdutl restores snapshots since 3.5, and is the only tool that can since 3.6.
     members: { etcd: 'etcd', etcdctl: 'etcdctl', ...(isAtLeast(vars.version, '3.5') ? { etcdutl: 'etcdutl' } : {}) },
   });
-  const clientAddresses = [host.address, '127.0.0.1'];
   const unitFile = unit('etcd.service', {
     content: template('etcd.service.ejs', {
       account,
       initialEnv,
       unsupportedArch: facts.arch === 'arm64' && vars.version.startsWith('3.4.') ? 'arm64' : '',
-      flags: memberFlags({ ...vars, name: host.name, address: host.address, clientAddresses }),
+      flags: memberFlags(host, vars),
     }),
   });
   return {

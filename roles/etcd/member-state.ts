@@ -49,7 +49,6 @@ printf '@@\n%s\n@@\n%s\n' "$members" "$(e endpoint health --cluster -w json 2>/d
       const flags = new Set(flagLines.split('\n'));
       return {
         hasData: flags.has('data'),
-
         running: flags.has('running'),
         healthy: members !== undefined,
         cluster: members === undefined ? undefined : parseClusterId(members),

@@ -2,7 +2,6 @@ import { type AnyResource, absent, type Context, file, refused, service } from '
 import { planned } from '../../lib/internal.ts';
 import {
   checkMemberRemoval,
-  type EtcdMember,
   etcdPeerUrl,
   findEtcdMember,
   removeEtcdMember,
@@ -16,7 +15,7 @@ import { initialEnv, memberMarker } from './paths.ts';
 import type { Peer } from './peers.ts';
 import type { EtcdVars } from './vars.ts';
 
-export interface MemberInputs {
+interface MemberInputs {
   readonly local: MemberState;
   readonly peers: readonly Peer<MemberState>[];
   /** etcd is restarted if one of these changed since it started. */
@@ -96,11 +95,12 @@ function initialEnvFile(
   via: Peer<MemberState> | undefined,
 ) {
   const { name, address } = host;
-  const local = { name, peerUrl: etcdPeerUrl(address) };
-  const members = [
-    ...(via?.state?.members ?? []).flatMap(toInitialMembers).filter((member) => !isSameHost(member, local)),
-    local,
-  ];
+  const peerUrl = etcdPeerUrl(address);
+  const others = (via?.state?.members ?? [])
+    .flatMap((member) => member.peerUrls.map((url) => ({ name: member.name || `unnamed-${member.id}`, peerUrl: url })))
+    // The stale entry of a reinstalled host has the same name or peer URL.
+    .filter((member) => member.name !== name && member.peerUrl !== peerUrl);
+  const members = [...others, { name, peerUrl }];
   const state = steps.includes('bootstrap') ? 'new' : 'existing';
   return file(initialEnv, { content: initialEnvironment({ state, token, address, members }) });
 }
@@ -108,14 +108,3 @@ function initialEnvFile(
 /** Removes the initial cluster settings; the unit template explains why. In a dry run, the file was never written. */
 const initialEnvRemoved = ({ check }: Context, wasFirstStart: boolean): AnyResource =>
   check && wasFirstStart ? planned('absent', initialEnv, [{ path: 'delete the file' }]) : absent(initialEnv);
-
-interface InitialMember {
-  readonly name: string;
-  readonly peerUrl: string;
-}
-
-const toInitialMembers = ({ id, name, peerUrls }: EtcdMember): readonly InitialMember[] =>
-  peerUrls.map((peerUrl) => ({ name: name || `unnamed-${id}`, peerUrl }));
-
-/** Matches by name or peer URL, so that the stale entry of a reinstalled host is dropped. */
-const isSameHost = (a: InitialMember, b: InitialMember): boolean => a.name === b.name || a.peerUrl === b.peerUrl;

@@ -15,6 +15,10 @@ export const renewBelow = z
   .default(90)
   .describe('reissue a certificate that has fewer days left than this; capped below certificateDays');
 
+/** Keeps the threshold below the lifetime, so that a new certificate is not due immediately. */
+export const cappedRenewBelow = (vars: Pick<EtcdVars, 'renewBelow' | 'certificateDays'>): number =>
+  Math.min(vars.renewBelow, vars.certificateDays - 1);
+
 /** The `etcd` section of the cluster vars. */
 export const etcdSettings = z
   .strictObject({

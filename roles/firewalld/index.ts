@@ -1,24 +1,23 @@
 import { trustedZones } from '../../lib/compat/firewalld-zones.ts';
 import { isLegacyFirewall, withFirewalldPorts } from '../../lib/compat/ports.ts';
 import { defineRole, pkg, service } from '../../lib/index.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { hostsService, policies, publicService, publicServiceEnabled, serviceFile } from './rules.ts';
-import { firewalldVars } from './vars.ts';
+import { type FirewallVars, firewalldVars } from './vars.ts';
+
+const hasNetworks = (vars: FirewallVars): boolean =>
+  vars.podSubnet !== undefined && (vars.nodeNetwork !== undefined || isLegacyFirewall(vars));
 
 /** Disables the firewall, or configures firewalld to allow the cluster's traffic. */
 export const firewalld = defineRole({
   name: 'firewalld',
   vars: firewalldVars.overwrite(withFirewalldPorts),
   refuse: (vars) =>
-    vars.mode === 'rules' &&
-    (vars.podSubnet === undefined || (vars.nodeNetwork === undefined && !isLegacyFirewall(vars)))
-      ? [
-          {
-            message:
-              'firewalld: mode rules needs nodeNetwork and podSubnet, or it would block traffic between hosts and pods',
-            fix: 'set nodeNetwork and podSubnet',
-          },
-        ]
-      : [],
+    problemIf(vars.mode === 'rules' && !hasNetworks(vars), {
+      message:
+        'firewalld: mode rules needs nodeNetwork and podSubnet, or it would block traffic between hosts and pods',
+      fix: 'set nodeNetwork and podSubnet',
+    }),
   async run({ ensure, note }, { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra }) {
     if (mode === 'off' || podSubnet === undefined) {
       // ufw on Ubuntu blocks the same traffic. A host that has neither service needs no change.
@@ -53,7 +52,6 @@ export const firewalld = defineRole({
   },
 });
 
-// Exported by earlier releases.
 export {
   firewalldSettings,
   firewalldVars,

@@ -1,11 +1,6 @@
 import { type AnyResource, command, file, lines, sh } from '../../lib/index.ts';
 import type { Port } from '../../lib/kubernetes/internal.ts';
 
-export interface Networks {
-  readonly nodeNetwork: string;
-  readonly podSubnet: string;
-}
-
 /** The firewalld service for ports that only cluster hosts may use. */
 export const hostsService = 'konverge-hosts';
 
@@ -14,7 +9,10 @@ export const hostsService = 'konverge-hosts';
  * pods may use any port. Forwarded traffic is allowed from pods to anywhere and from hosts to pods. The latter covers
  * unencapsulated traffic and NodePort traffic for a pod on another node.
  */
-export function policies({ nodeNetwork, podSubnet }: Networks): readonly AnyResource[] {
+export function policies({
+  nodeNetwork,
+  podSubnet,
+}: Record<'nodeNetwork' | 'podSubnet', string>): readonly AnyResource[] {
   const fromHosts = `<source address="${nodeNetwork}"/>`;
   const fromPods = `<source address="${podSubnet}"/>`;
   return [

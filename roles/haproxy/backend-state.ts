@@ -1,14 +1,9 @@
 import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 
-interface AdminPaths {
+export const adminPaths = {
   /** haproxy's admin socket. Only root can use it. */
-  readonly socket: string;
-  /** Holds a marker file per server that konverge drained. Like haproxy's own state, it does not survive a reboot. */
-  readonly markers: string;
-}
-
-export const adminPaths: AdminPaths = {
   socket: '/var/lib/haproxy/konverge.sock',
+  /** Holds a marker file per server that konverge drained. Like haproxy's own state, it does not survive a reboot. */
   markers: '/run/konverge/out-of-service',
 };
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { command, defineRole, fields, file, pkg, type Script, service, sh } from '../../lib/index.ts';
 import { clusterShape } from '../../lib/kubernetes/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { adminPaths, backendRestored } from './backend-state.ts';
 
 const { seconds } = fields;
@@ -34,18 +35,15 @@ export const haproxy = defineRole({
   vars: haproxyVars,
   refuse: ({ port, livenessPort, backends }, host) => [
     ...backends.flatMap((backend) =>
-      backend.address === host.address && (backend.port === port || backend.port === livenessPort)
-        ? [
-            {
-              message: `haproxy cannot listen on port ${backend.port}: the API server on this host uses it`,
-              fix: 'choose another port, such as 8443',
-            },
-          ]
-        : [],
+      problemIf(backend.address === host.address && (backend.port === port || backend.port === livenessPort), {
+        message: `haproxy cannot listen on port ${backend.port}: the API server on this host uses it`,
+        fix: 'choose another port, such as 8443',
+      }),
     ),
-    ...(port === livenessPort
-      ? [{ message: `port and livenessPort are both ${port}`, fix: 'use two different ports' }]
-      : []),
+    ...problemIf(port === livenessPort, {
+      message: `port and livenessPort are both ${port}`,
+      fix: 'use two different ports',
+    }),
   ],
   async run({ ensure, facts, template }, vars) {
     const configFile = file('/etc/haproxy/haproxy.cfg', {
@@ -79,7 +77,6 @@ const connectAny = command('SELinux boolean haproxy_connect_any', {
   run: sh`setsebool -P haproxy_connect_any on`,
 });
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ returnToService as backInService,
   /** @deprecated Internal. */ takeOutOfService as outOfService,

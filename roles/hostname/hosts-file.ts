@@ -16,7 +16,7 @@ interface HostsLine {
 }
 
 /** Parses one line of hosts(5). The address is empty for a blank or comment line. */
-export function parseHostsLine(line: string): HostsLine {
+function parseHostsLine(line: string): HostsLine {
   const [, text = '', comment = ''] = /^([^#]*)(.*)$/s.exec(line) ?? [];
   const [address = '', ...names] = text.split(/[ \t]+/).filter((word) => word !== '');
   return { address, names: names.map((name) => name.toLowerCase()), comment };
@@ -47,7 +47,7 @@ export function conflictMatcher(entries: readonly Entry[], self: string): (line:
 }
 
 /** Removes `name`, with or without a domain, from a loopback line. Returns undefined if the line becomes empty. */
-export function removeFromLoopback(line: string, name: string): string | undefined {
+function removeFromLoopback(line: string, name: string): string | undefined {
   const { address, names, comment } = parseHostsLine(line);
   const isHostName = (alias: string): boolean => alias === name || alias.startsWith(`${name}.`);
   if (!isLoopback(address) || !names.some(isHostName)) return line;
@@ -64,23 +64,18 @@ export const noEndpointConflict = (endpoint: Entry): Resource<string> =>
   precondition('conflicts', `/etc/hosts: ${endpoint.name}`, {
     probe: { script: sh`cat /etc/hosts 2>/dev/null; exit 0`, parse: (out) => out.toString('utf8') },
     refuse(text) {
-      const [first] = findConflictingAddresses(text, endpoint);
-      if (first === undefined) return undefined;
+      const conflict = text
+        .replace(/^# BEGIN cluster \(konverge\)$[^]*?^# END cluster \(konverge\)$/m, '')
+        .split('\n')
+        .map((line) => parseHostsLine(line.replace(/\r$/, '')))
+        .find(({ address, names }) => address !== endpoint.address && names.includes(endpoint.name));
+      if (conflict === undefined) return undefined;
       return refused(
-        `/etc/hosts maps the API endpoint ${endpoint.name} to ${first}, but the vars specify ${endpoint.address}`,
+        `/etc/hosts maps the API endpoint ${endpoint.name} to ${conflict.address}, but the vars specify ${endpoint.address}`,
         { fix: 'remove that line from /etc/hosts, or correct cluster.endpoint' },
       );
     },
   });
-
-/** Returns the other addresses that lines outside the managed block give for the name. */
-function findConflictingAddresses(text: string, { name, address }: Entry): readonly string[] {
-  return text
-    .replace(/^# BEGIN cluster \(konverge\)$[^]*?^# END cluster \(konverge\)$/m, '')
-    .split('\n')
-    .map((line) => parseHostsLine(line.replace(/\r$/, '')))
-    .flatMap((line) => (line.address !== address && line.names.includes(name) ? [line.address] : []));
-}
 
 /**
  * Removes the host's name from loopback lines, which the Debian installer and cloud-init create. Programs that resolve

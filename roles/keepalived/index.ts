@@ -9,6 +9,7 @@ import {
   service,
   sh,
 } from '../../lib/index.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import { type KeepalivedVars, keepalivedVars } from './vars.ts';
 import { findVipInterface } from './vip-interface.ts';
 
@@ -61,41 +62,29 @@ function validateVars({ members, vip, weight, authPass }: KeepalivedVars, host: 
   const priorities = members.map((member) => member.priority);
   const spread = Math.max(...priorities) - Math.min(...priorities);
   return [
-    ...(members.some(({ name }) => name === host.name)
-      ? []
-      : [{ message: `${host.name} is not among the members`, fix: 'list every host that runs this role in members' }]),
-    ...(new Set(priorities).size === priorities.length
-      ? []
-      : [
-          {
-            message: `priorities are not unique: ${priorities.join(', ')}`,
-            fix: 'give each member a different priority',
-          },
-        ]),
+    ...problemIf(!members.some(({ name }) => name === host.name), {
+      message: `${host.name} is not among the members`,
+      fix: 'list every host that runs this role in members',
+    }),
+    ...problemIf(new Set(priorities).size < priorities.length, {
+      message: `priorities are not unique: ${priorities.join(', ')}`,
+      fix: 'give each member a different priority',
+    }),
     ...members.flatMap(({ name, address }) =>
-      address === vip ? [{ message: `the VIP ${vip} is the address of ${name}`, fix: 'use an unused address' }] : [],
+      problemIf(address === vip, { message: `the VIP ${vip} is the address of ${name}`, fix: 'use an unused address' }),
     ),
     // In keepalived.conf, `!` and `#` start a comment and a space ends the value, which would truncate the password.
-    ...(authPass === undefined || /^[\w.+=@%/-]+$/.test(reveal(authPass))
-      ? []
-      : [
-          {
-            message: 'authPass contains a character at which keepalived truncates it',
-            fix: 'use letters, digits and . + = @ % / _ -',
-          },
-        ]),
-    ...(members.length > 1 && -weight <= spread
-      ? [
-          {
-            message: `weight ${weight} cannot cause a failover: priorities differ by ${spread}`,
-            fix: `set weight to ${-spread - 1} or less`,
-          },
-        ]
-      : []),
+    ...problemIf(authPass !== undefined && !/^[\w.+=@%/-]+$/.test(reveal(authPass)), {
+      message: 'authPass contains a character at which keepalived truncates it',
+      fix: 'use letters, digits and . + = @ % / _ -',
+    }),
+    ...problemIf(members.length > 1 && -weight <= spread, {
+      message: `weight ${weight} cannot cause a failover: priorities differ by ${spread}`,
+      fix: `set weight to ${-spread - 1} or less`,
+    }),
   ];
 }
 
-// Exported by earlier releases.
 export { placeOf } from '../../lib/compat/keepalived.ts';
 export {
   /** @deprecated Internal. */ keepalivedPriority,

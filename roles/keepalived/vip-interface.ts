@@ -2,7 +2,7 @@ import type { Facts } from '../../lib/index.ts';
 import { cidrContains, parseAddress, parseCidr } from '../../lib/internal.ts';
 
 /** The interface for the VIP, or the reason why the host has none. */
-export type VipInterface =
+type VipInterface =
   | { readonly device: string; readonly prefix: string }
   | { readonly wrong: string; readonly fix: string };
 

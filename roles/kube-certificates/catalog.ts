@@ -19,14 +19,11 @@ export interface Consumer {
 
 /** Source: https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-certs/ */
 export function listCertificates(settings: ClusterSettings): readonly Certificate[] {
-  const etcdCertificates = ['server', 'peer', 'healthcheck-client'].map((name) => ({
-    name: `etcd-${name}`,
-    path: `${pki}/etcd/${name}.crt`,
-  }));
   const named = (name: string, path: string): Certificate => ({ name, path });
+  const etcd = ['server', 'peer', 'healthcheck-client'].map((name) => named(`etcd-${name}`, `${pki}/etcd/${name}.crt`));
   const stacked = etcdTopology(settings) === 'stacked';
   return [
-    ...(stacked ? [...etcdCertificates, named('apiserver-etcd-client', `${pki}/apiserver-etcd-client.crt`)] : []),
+    ...(stacked ? [...etcd, named('apiserver-etcd-client', `${pki}/apiserver-etcd-client.crt`)] : []),
     ...['apiserver', 'apiserver-kubelet-client', 'front-proxy-client'].map((name) => named(name, `${pki}/${name}.crt`)),
     ...['admin.conf', 'super-admin.conf', 'controller-manager.conf', 'scheduler.conf'].map((name) =>
       named(name, `${folder}/${name}`),

@@ -8,7 +8,7 @@ import {
   etcdTopology,
   hostApiServer,
   waitForApiServer,
-  waitForEtcdMember,
+  waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
@@ -83,10 +83,7 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
 function waitForConsumer(context: Context, vars: KubeCertificatesVars, { name }: Consumer) {
   const { host } = context;
   const api = hostApiServer(host, vars);
-  if (name === 'etcd') {
-    const logCommand = `kubectl -n kube-system logs etcd-${host.name}`;
-    return waitForEtcdMember(host, defineStackedEtcdctl(controlPlaneTarget(context, vars)), logCommand);
-  }
+  if (name === 'etcd') return waitForStackedEtcd(host, controlPlaneTarget(context, vars));
   if (name === 'kube-apiserver') return waitForApiServer(host.name, api);
   const pod = `${name}-${host.name}`;
   const template = 'jsonpath={.status.conditions[?(@.type=="Ready")].status}';

@@ -3,14 +3,14 @@ import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
 import type { Certificate } from './catalog.ts';
 
 /** The state of one certificate on the host. */
-export interface CertificateStatus extends Certificate {
+interface CertificateStatus extends Certificate {
   /** The expiry date, or undefined if the certificate is missing or unreadable. */
   readonly expires: Date | undefined;
   /** False if a renewal was interrupted between writing the key and the certificate. */
   readonly keyFits: boolean;
 }
 
-export interface CertificatesState {
+interface CertificatesState {
   /** The host's current time. */
   readonly now: Date;
   readonly statuses: readonly CertificateStatus[];

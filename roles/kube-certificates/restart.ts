@@ -4,7 +4,7 @@ import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../.
 import type { Consumer } from './catalog.ts';
 
 /** The certificates that a component is running with. */
-export interface ConsumerState {
+interface ConsumerState {
   readonly manifest: string;
   /** Seconds since the process started, or undefined if it is not running. */
   readonly age: number | undefined;

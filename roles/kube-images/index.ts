@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { defineRole, fields } from '../../lib/index.ts';
+import { defineRole, fields, KonvergeError, type Resource, refused, type Script, sh } from '../../lib/index.ts';
+import { imageName, pullImages } from '../../lib/internal.ts';
 import { buildInitConfig, clusterShape, listControlPlanes } from '../../lib/kubernetes/internal.ts';
-import { kubeImagesPresent } from './images-resource.ts';
 
 export const kubeImagesSettings = z.strictObject({
   extra: z.array(fields.taggedImage).default([]).describe('additional images to pull on every host'),
@@ -21,13 +21,114 @@ export const kubeImages = defineRole({
     // The image list does not depend on the machine. Using the same one gives all hosts the same probe.
     const [machine = host] = controlPlanes;
     const config = buildInitConfig({ settings: vars, machine, controlPlanes });
-    await ensure(
-      kubeImagesPresent({
-        version: vars.version,
-        config,
-        extra: vars.extra,
-        workerOnly: !controlPlanes.some(({ name }) => name === host.name),
-      }),
-    );
+    const workerOnly = !controlPlanes.some(({ name }) => name === host.name);
+    await ensure(kubeImagesPresent({ version: vars.version, config, extra: vars.extra, workerOnly }));
   },
 });
+
+interface KubeImagesSpec {
+  readonly version: string;
+  /** The kubeadm configuration. Without it, kubeadm looks up the latest patch release online (kubeadm issue 1041). */
+  readonly config: string;
+  readonly extra: readonly string[];
+  readonly workerOnly: boolean;
+}
+
+interface KubeImagesState {
+  /** The required images, or undefined if kubeadm is not installed yet or failed. */
+  readonly required: readonly string[] | undefined;
+  readonly stderr: string;
+  /** The images on the host, or undefined if containerd has data but is down or ctr is missing. */
+  readonly present: readonly string[] | undefined;
+}
+
+const listCommand = 'kubeadm config images list';
+
+/**
+ * Pulls the images that kubeadm lists for this configuration into the kubelet's containerd namespace. Rejects unknown
+ * configuration fields, because kubeadm only warns about them and would initialize the cluster without them.
+ */
+function kubeImagesPresent(spec: KubeImagesSpec): Resource<KubeImagesState> {
+  const probe = { script: probeScript(spec.config), parse: (out: Buffer) => parse(out, spec) };
+  return {
+    kind: 'images',
+    id: `Kubernetes v${spec.version}`,
+    probe,
+    refuse({ stderr }) {
+      const unknown = parseUnknownFields(stderr);
+      if (unknown.length === 0) return undefined;
+      return refused(`kubeadm reports unknown fields: ${unknown.join(', ')}`, {
+        ran: `${listCommand} --config …`,
+        fix: 'correct the name under kubeadm.kubelet or kubeadm.kubeProxy in group_vars; valid fields depend on the Kubernetes version',
+      });
+    },
+    diff(state) {
+      const all = { path: 'pull all images' };
+      if (state.present === undefined) return [{ ...all, dependsOn: 'the images that containerd already has' }];
+      if (state.required !== undefined) return findMissing(state).map((ref) => ({ path: `pull ${ref}` }));
+      return [state.present.length === 0 ? all : { ...all, dependsOn: 'the images that kubeadm requires' }];
+    },
+    async apply(host) {
+      const state = probe.parse((await host.run(probe.script, { what: listCommand })).stdout);
+      if (state.required === undefined) throw listFailedError(state);
+      // Pull one image first to get the shared layers. Concurrent pulls would each unpack them.
+      await pullImages(host, findMissing(state).slice(0, 1));
+      await pullImages(host, findMissing(state).slice(1));
+    },
+    needs: {
+      images: async ({ output }) => {
+        const listed = await output('kubeadm', ['config', 'images', 'list', '--config', '/dev/stdin'], spec.config);
+        return selectImages(listed, spec);
+      },
+    },
+  };
+}
+
+// kubeadm needs a file argument. A pipe works and leaves nothing on disk.
+const probeScript = (config: string): Script => sh`
+socket=/run/containerd/containerd.sock
+if command -v kubeadm >/dev/null; then
+  { errors=$(printf %s ${config} | kubeadm config images list --config /dev/stdin 2>&1 >&3); } 3>&1
+  echo "#code $?"
+  printf '%s\n' "$errors"
+fi
+echo '#present'
+if command -v ctr >/dev/null && [ -S "$socket" ] && ctr --connect-timeout 5s -n k8s.io images ls -q; then exit 0; fi
+[ ! -e /var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db ] || echo '#unavailable'
+exit 0`;
+
+function parse(out: Buffer, spec: KubeImagesSpec): KubeImagesState {
+  const [kubeadmOutput = '', present = ''] = out.toString().split('#present\n');
+  const [list = '', code, stderr = ''] = kubeadmOutput.split(/^#code (\d+)\n/m);
+  return {
+    required: code === '0' ? selectImages(list, spec) : undefined,
+    stderr: stderr.trim(),
+    present: present.endsWith('#unavailable\n') ? undefined : splitLines(present),
+  };
+}
+
+const selectImages = (listed: string, { extra, workerOnly }: KubeImagesSpec): readonly string[] =>
+  [...splitLines(listed).filter((ref) => !workerOnly || workerImages.test(ref)), ...extra].map(imageName);
+
+/** CoreDNS can run on any node. The remaining images are for the control plane's static pods. */
+const workerImages = /(?:^|\/)(?:kube-proxy|pause|coredns)[:@]/;
+
+/** Parses warnings such as `Kind:"KubeletConfiguration"}: … unknown field "maxPodz"`, from kubeadm's strict package. */
+const parseUnknownFields = (stderr: string): readonly string[] =>
+  splitLines(stderr).flatMap((line) => {
+    const kind = /Kind:"(\w+)"/.exec(line)?.[1] ?? 'the configuration';
+    return [...line.matchAll(/unknown field \\?"([^"\\]+)/g)].map(([, field]) => `${field} in ${kind}`);
+  });
+
+const splitLines = (text: string): readonly string[] => text.split('\n').filter((line) => line !== '');
+
+const findMissing = ({ required = [], present = [] }: KubeImagesState): readonly string[] =>
+  required.filter((ref) => !present.includes(ref));
+
+const listFailedError = ({ stderr }: KubeImagesState): Error =>
+  new KonvergeError('CommandFailed', 'kubeadm cannot list the required images', {
+    ran: `${listCommand} --config …`,
+    said: stderr === '' ? 'kubeadm is not installed on this host' : stderr,
+    fix: 'install kubeadm (role kube-packages), or correct the var that its output names',
+    touched: false,
+  });

@@ -16,7 +16,6 @@ export const kubePackages = defineRole({
   },
 });
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ nodePackages,
 } from './node-packages.ts';

@@ -6,7 +6,7 @@ const names = ['kubeadm', 'kubelet', 'kubectl'];
 const packages = (version: string, allowDowngrade: boolean) => pkg(names, { version, hold: true, allowDowngrade });
 const separator = '# in a cluster\n';
 
-export interface NodePackagesState {
+interface NodePackagesState {
   readonly packages: Parameters<ReturnType<typeof packages>['diff']>[0];
   /** Whether the kubelet has cluster credentials. */
   readonly joined: boolean;
@@ -39,12 +39,12 @@ export function nodePackages({ version, upgrade }: KubePackagesVars): Resource<N
 }
 
 function versionChangeError({ packages: installed }: NodePackagesState, version: string): KonvergeError | undefined {
-  const [mismatch] = names.flatMap((name) => {
+  for (const name of names) {
     const current = findMismatchedVersion(name, version, installed);
-    return current === undefined ? [] : [`${name} ${current}`];
-  });
-  if (mismatch === undefined) return undefined;
-  return refused(`this cluster node has ${mismatch}, but the vars specify ${version}`, {
-    fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the installed version',
-  });
+    if (current === undefined) continue;
+    return refused(`this cluster node has ${name} ${current}, but the vars specify ${version}`, {
+      fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the installed version',
+    });
+  }
+  return undefined;
 }

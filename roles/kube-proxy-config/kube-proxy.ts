@@ -5,7 +5,7 @@ import { type ApiServer, defineKubectl, mergeConfigFields } from '../../lib/kube
 const annotation = 'konverge/changed';
 
 /** Undefined if the cluster has no kube-proxy. */
-export type KubeProxy =
+type KubeProxy =
   | { readonly config: string; readonly changed: string | undefined; readonly started: string | undefined }
   | undefined;
 

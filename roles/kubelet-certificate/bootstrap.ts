@@ -41,19 +41,13 @@ exit 0`,
 /** Whether the certificate is missing or has expired, for example while the machine was powered off. */
 export const isLockedOut = ({ now, expires }: KubeletClient): boolean => expires === undefined || expires < now;
 
-export const diffKubeletClient = (client: KubeletClient): readonly Change[] =>
-  isLockedOut(client)
-    ? [
-        {
-          path: kubeletClientFile,
-          from: client.expires === undefined ? 'missing' : `expired ${client.expires.toISOString()}`,
-          to: 'reissued',
-        },
-      ]
-    : [];
+export function diffKubeletClient(client: KubeletClient): readonly Change[] {
+  const from = client.expires === undefined ? 'missing' : `expired ${client.expires.toISOString()}`;
+  return isLockedOut(client) ? [{ path: kubeletClientFile, from, to: 'reissued' }] : [];
+}
 
-export interface BootstrapCredentials {
-  /** `https://k8s-api.example:8443` */
+interface BootstrapCredentials {
+  /** The URL of the API endpoint. */
   readonly server: string;
   readonly token: Secret<string>;
 }

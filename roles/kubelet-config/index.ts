@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Context, defineRole, file, type Probe, service, sh, waitFor } from '../../lib/index.ts';
+import { defineRole, file, type Probe, service, sh, waitFor } from '../../lib/index.ts';
 import {
   type ApiServer,
   checkKubeletHealth,
@@ -31,7 +31,10 @@ export const kubeletConfig = defineRole({
     const { text, flags, mode } = await context.read(localConfigProbe);
     if (text === '') return;
     if ((await findHealthyControlPlane(context, vars))?.host.name === context.host.name) {
-      await updateClusterConfig(context, kubelet, hostApiServer(context.host, vars));
+      const api = hostApiServer(context.host, vars);
+      const current = await context.read(clusterConfigProbe(api));
+      const desired = mergeConfigFields(current, kubelet);
+      if (desired !== current) await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));
     }
     const configFile = file(path, { content: mergeConfigFields(text, kubelet), mode });
     const argsFile = file(flagsFile, { content: withFlags(flags, kubeletExtraArgs) });
@@ -62,19 +65,11 @@ const localConfigProbe: Probe<LocalConfig> = {
   },
 };
 
-async function updateClusterConfig(
-  context: Context,
-  fields: Readonly<Record<string, unknown>>,
-  api: ApiServer,
-): Promise<void> {
-  const current = await context.read({
-    script: sh`${defineKubectl(api)}
+const clusterConfigProbe = (api: ApiServer): Probe<string> => ({
+  script: sh`${defineKubectl(api)}
 k -n kube-system get configmap kubelet-config -o 'jsonpath={.data.kubelet}'`,
-    parse: (out) => out.toString('utf8'),
-  });
-  const desired = mergeConfigFields(current, fields);
-  if (desired !== current) await context.ensure(configMapEntry('kubelet-config', 'kubelet', desired, api));
-}
+  parse: (out) => out.toString('utf8'),
+});
 
 /** A kubelet that cannot parse a field exits immediately and crash-loops. */
 const waitForKubelet = waitFor('the kubelet is healthy', {

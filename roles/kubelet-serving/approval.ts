@@ -38,7 +38,12 @@ pending() {
 /** Names of the nodes that lack a signed certificate or have a request to approve. */
 type PendingNodes = readonly string[];
 
-const pendingLine = /^(?:unsigned|approve \S+) (\S+)$/;
+/** Returns the first capture group of each line that matches. */
+const captureLines = (out: Buffer, pattern: RegExp): readonly string[] =>
+  out
+    .toString('utf8')
+    .split('\n')
+    .flatMap((line) => pattern.exec(line)?.[1] ?? []);
 
 /**
  * Approves a CSR only if it comes from one of `nodes` and requests nothing but that node's name and address. Otherwise
@@ -52,11 +57,7 @@ export function servingCertificatesApproved(nodes: readonly NodeAddress[], api: 
       script: sh`${defineHelpers(nodes, api)}
 unsigned | sed 's/^/unsigned /'
 pending`,
-      parse: (out) =>
-        out
-          .toString('utf8')
-          .split('\n')
-          .flatMap((line) => pendingLine.exec(line)?.[1] ?? []),
+      parse: (out) => captureLines(out, /^(?:unsigned|approve \S+) (\S+)$/),
     },
     diff: (names): readonly Change[] =>
       [...new Set(names)].toSorted().map((name) => ({ path: `approve the serving certificate of ${name}` })),
@@ -79,9 +80,5 @@ done`;
 export const unexpectedRequestsProbe = (nodes: readonly NodeAddress[], api: ApiServer): Probe<readonly string[]> => ({
   script: sh`${defineHelpers(nodes, api)}
 pending`,
-  parse: (out) =>
-    out
-      .toString('utf8')
-      .split('\n')
-      .flatMap((line) => (line.startsWith('unexpected ') ? [line.slice('unexpected '.length)] : [])),
+  parse: (out) => captureLines(out, /^unexpected (.*)$/),
 });

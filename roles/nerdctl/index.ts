@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { archive, artifact, defineRole, fields, file, sourceFor } from '../../lib/index.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 
 export const nerdctlSettings = z.strictObject({
   enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),
@@ -16,9 +17,10 @@ export const nerdctl = defineRole({
   dir: import.meta.dirname,
   vars: nerdctlVars,
   refuse: ({ enabled, source }) =>
-    enabled && source === undefined
-      ? [{ message: 'nerdctl is enabled but has no source', fix: 'set source, or set enabled: false' }]
-      : [],
+    problemIf(enabled && source === undefined, {
+      message: 'nerdctl is enabled but has no source',
+      fix: 'set source, or set enabled: false',
+    }),
   async run({ facts, ensure, template }, { enabled, source = {}, namespace }) {
     if (!enabled) return;
     await ensure(

@@ -27,13 +27,11 @@ export const packageRepos = defineRole({
   vars: packageReposVars,
   async run(context, vars) {
     const { facts, ensure } = context;
-    await ensure(...mirrorResources(context, vars), pkg([...packages[facts.os.family], ...vars.extra]));
+    // Write complete files. Editing them in place would overwrite the backup of the original on a second run.
+    const repositories = facts.os.family === 'rhel' ? rockyMirror(context, vars) : debianMirror(context, vars);
+    await ensure(...repositories, pkg([...packages[facts.os.family], ...vars.extra]));
   },
 });
-
-/** Writes complete files. Editing them in place would overwrite the backup of the original on a second run. */
-const mirrorResources = (context: Context, vars: PackageReposVars): readonly AnyResource[] =>
-  context.facts.os.family === 'rhel' ? rockyMirror(context, vars) : debianMirror(context, vars);
 
 function rockyMirror({ facts, note, template }: Context, { rocky }: PackageReposVars): readonly AnyResource[] {
   if (rocky === undefined) return [];
@@ -82,7 +80,6 @@ function debianMirror({ facts, note, template }: Context, vars: PackageReposVars
   ];
 }
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ packageMirror,
   packageReposVars,

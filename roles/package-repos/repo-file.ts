@@ -3,7 +3,7 @@ import { repoConflictError } from '../../lib/internal.ts';
 
 type FileProbe = ReturnType<typeof file> extends Resource<infer State> ? State : never;
 
-export interface RepoFileState {
+interface RepoFileState {
   /** The current content of the `sources` files. */
   readonly before: string;
   /** The output of the `findConflicts` script. */
@@ -14,7 +14,7 @@ export interface RepoFileState {
 const conflictsSeparator = '# conflicting files';
 const fileSeparator = '# managed file';
 
-export interface RepoFileOptions {
+interface RepoFileOptions {
   /** Files that have defined these repositories so far. */
   readonly sources: readonly string[];
   readonly contentFor: (before: string) => string;

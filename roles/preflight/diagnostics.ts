@@ -1,5 +1,9 @@
 import { type Diagnostic, refused } from '../../lib/index.ts';
 
+/** Returns the problem as a list if `condition` holds, or else an empty list. */
+export const problemIf = (condition: boolean, problem: Diagnostic): readonly Diagnostic[] =>
+  condition ? [problem] : [];
+
 /** Reports all failed checks of a host in one error. @throws Refused unless the list is empty */
 export function assertNoProblems(problems: readonly Diagnostic[]): void {
   const [first] = problems;

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
+import { problemIf } from './diagnostics.ts';
 import type { PreflightState } from './probe.ts';
 
 /** Another reachable host of the inventory. */
@@ -67,13 +68,10 @@ export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[
 /** Checks that a joined node keeps its name. After a rename, its kubelet (`system:node:OLD`) would no longer be authorized. */
 export function checkNodeName({ name }: HostView, { certificate }: PreflightState): readonly Diagnostic[] {
   const node = certificate?.includes('-----END') === true ? parseNodeName(certificate) : undefined;
-  if (node === undefined || node === name) return [];
-  return [
-    {
-      message: `the host is registered as Node ${node}, but is named ${name} in the inventory`,
-      fix: `rename it to ${node} in the inventory, or first remove it from that cluster (kubectl drain, kubectl delete node, kubeadm reset)`,
-    },
-  ];
+  return problemIf(node !== undefined && node !== name, {
+    message: `the host is registered as Node ${node}, but is named ${name} in the inventory`,
+    fix: `rename it to ${node} in the inventory, or first remove it from that cluster (kubectl drain, kubectl delete node, kubeadm reset)`,
+  });
 }
 
 /** Returns the node name from the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"). */
@@ -82,11 +80,8 @@ const parseNodeName = (pem: string): string | undefined =>
 
 /** Checks that a joined node runs the configured version. Installing another would upgrade nodes out of order, without a drain. */
 export function checkNodeVersion({ kubelet }: PreflightState, version: string | undefined): readonly Diagnostic[] {
-  if (kubelet === undefined || version === undefined || kubelet === version) return [];
-  return [
-    {
-      message: `the node runs Kubernetes ${kubelet}, but versions.kubernetes is ${version}`,
-      fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the running version',
-    },
-  ];
+  return problemIf(kubelet !== undefined && version !== undefined && kubelet !== version, {
+    message: `the node runs Kubernetes ${kubelet}, but versions.kubernetes is ${version}`,
+    fix: 'run npx konverge upgrade with the same flags, or set versions.kubernetes back to the running version',
+  });
 }

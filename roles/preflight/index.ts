@@ -3,7 +3,7 @@ import { defineRole } from '../../lib/index.ts';
 import { assertNoProblems } from './diagnostics.ts';
 import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
 import { checkMachine } from './machine.ts';
-import { checkNetwork, checkPorts, checkProxy, checkVip } from './network.ts';
+import { checkAddress, checkOverlap, checkPorts, checkProxy, checkVip } from './network.ts';
 import { preflightProbe } from './probe.ts';
 import { preflightVars } from './vars.ts';
 
@@ -31,7 +31,9 @@ export const preflight = defineRole({
       ...checkMachine(facts, state, vars),
       ...checkNodeName(host, state),
       ...checkNodeVersion(state, vars.version),
-      ...checkNetwork(host, facts, state, vars),
+      ...checkAddress(host, facts, vars),
+      ...checkOverlap('podSubnet', vars.podSubnet, state),
+      ...checkOverlap('serviceSubnet', vars.serviceSubnet, state),
       ...checkProxy(context.inventory, state, vars),
       ...checkPorts(state.listeners, vars),
       ...checkIdentity(host, facts, others),
@@ -41,7 +43,6 @@ export const preflight = defineRole({
   },
 });
 
-// Exported by earlier releases.
 export {
   /** @deprecated Use `Diagnostic` from 'konverge'. */ type Complaint,
   /** @deprecated Internal. */ refuse,

@@ -1,5 +1,6 @@
 import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { oldestSupportedRelease } from '../../lib/internal.ts';
+import { problemIf } from './diagnostics.ts';
 import type { PreflightState } from './probe.ts';
 import type { PreflightVars } from './vars.ts';
 
@@ -16,15 +17,16 @@ export function checkMachine(facts: Facts, state: PreflightState, vars: Prefligh
 function checkResources(facts: Facts, state: PreflightState, vars: PreflightVars): readonly Diagnostic[] {
   const { cpus, memory, disk } = vars.controlPlane ? vars.minimum : vars.workerMinimum;
   const fix = `add resources to the host, or lower preflight.${vars.controlPlane ? 'minimum' : 'workerMinimum'}`;
-  const problems: Diagnostic[] = [];
-  if (facts.cpus < cpus) problems.push({ message: `the host has ${facts.cpus} CPUs, but needs ${cpus}`, fix });
-  if (facts.memory < memory)
-    problems.push({ message: `the host has ${facts.memory} MiB of memory, but needs ${memory}`, fix });
   // A joined node has already used this space for images, and the kubelet manages what remains.
-  for (const { path, mib } of state.joined ? [] : state.free) {
-    if (mib < disk) problems.push({ message: `${path} has ${mib} MiB free, but needs ${disk}`, fix });
-  }
-  return problems;
+  const lowOnSpace = state.joined ? [] : state.free.filter(({ mib }) => mib < disk);
+  return [
+    ...problemIf(facts.cpus < cpus, { message: `the host has ${facts.cpus} CPUs, but needs ${cpus}`, fix }),
+    ...problemIf(facts.memory < memory, {
+      message: `the host has ${facts.memory} MiB of memory, but needs ${memory}`,
+      fix,
+    }),
+    ...lowOnSpace.map(({ path, mib }) => ({ message: `${path} has ${mib} MiB free, but needs ${disk}`, fix })),
+  ];
 }
 
 /** The first version with `systemctl --timestamp`, which is needed to detect services that run with outdated files. */
@@ -32,47 +34,35 @@ const oldestSystemd = 247;
 
 function checkSystem({ os, systemd }: Facts, { missing }: PreflightState): readonly Diagnostic[] {
   const minimum = oldestSupportedRelease(os);
-  const problems: Diagnostic[] = [];
-  if (os.major < minimum) {
-    problems.push({ message: `${os.id} ${os.version} is too old`, fix: `use ${os.id} ${minimum} or later` });
-  }
-  if (systemd === undefined) {
-    problems.push({ message: 'systemd is not running', fix: 'boot the host with systemd' });
-  } else if (systemd < oldestSystemd && os.major >= minimum) {
+  const release = `${os.id} ${os.version}`;
+  return [
+    ...problemIf(os.major < minimum, { message: `${release} is too old`, fix: `use ${os.id} ${minimum} or later` }),
+    ...problemIf(systemd === undefined, { message: 'systemd is not running', fix: 'boot the host with systemd' }),
     // Derivative distributions have their own release numbers, so the release check can miss them.
-    problems.push({
-      message: `${os.id} ${os.version} has systemd ${systemd}, which is too old`,
+    ...problemIf(systemd !== undefined && systemd < oldestSystemd && os.major >= minimum, {
+      message: `${release} has systemd ${systemd}, which is too old`,
       fix: `use a release with systemd ${oldestSystemd} or later`,
-    });
-  }
-  if (missing.length > 0) {
-    problems.push({
+    }),
+    ...problemIf(missing.length > 0, {
       message: `commands not found: ${missing.join(', ')}`,
       fix: 'install iproute2 (Debian) or iproute (RHEL)',
-    });
-  }
-  return problems;
+    }),
+  ];
 }
 
 /** The installing role would report a missing checksum too, but only after the host has been partly changed. */
 function checkArchitecture({ arch }: Facts, { unknown }: PreflightVars): readonly Diagnostic[] {
-  if (unknown[arch].length === 0) return [];
-  return [
-    {
-      message: `no ${arch} checksum is known for ${unknown[arch].join(', ')}`,
-      fix: `add the sha256 of the ${arch} file to checksums in group_vars`,
-    },
-  ];
+  return problemIf(unknown[arch].length > 0, {
+    message: `no ${arch} checksum is known for ${unknown[arch].join(', ')}`,
+    fix: `add the sha256 of the ${arch} file to checksums in group_vars`,
+  });
 }
 
 function checkClock({ clockSkew }: Facts, vars: PreflightVars): readonly Diagnostic[] {
   const seconds = clockSkew / 1000;
-  if (Math.abs(seconds) <= vars.clockSkew) return [];
   const offset = `${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'}`;
-  return [
-    {
-      message: `the clock is ${offset} the controller's`,
-      fix: 'set the clock of the host (`date -u -s …`, or run with --tags chrony), or correct the clock of the controller',
-    },
-  ];
+  return problemIf(Math.abs(seconds) > vars.clockSkew, {
+    message: `the clock is ${offset} the controller's`,
+    fix: 'set the clock of the host (`date -u -s …`, or run with --tags chrony), or correct the clock of the controller',
+  });
 }

@@ -3,47 +3,29 @@ import { cidrContains, cidrsOverlap, parseAddress, parseCidr } from '../../lib/i
 import { includesTcpPort } from '../../lib/kubernetes/internal.ts';
 import { findVipInterface } from '../keepalived/vip-interface.ts';
 import { hasAddressProbe } from '../verify/host-checks.ts';
+import { problemIf } from './diagnostics.ts';
 import { type Listener, type PreflightState, ping } from './probe.ts';
 import type { PreflightVars } from './vars.ts';
-
-/** Checks the address of the host, and that the pod and service subnets do not overlap with its networks. */
-export function checkNetwork(
-  host: HostView,
-  facts: Facts,
-  state: PreflightState,
-  vars: PreflightVars,
-): readonly Diagnostic[] {
-  return [
-    ...checkAddress(host, facts, vars),
-    ...checkOverlap('podSubnet', vars.podSubnet, state),
-    ...checkOverlap('serviceSubnet', vars.serviceSubnet, state),
-  ];
-}
 
 const listAddresses = (facts: Facts): readonly string[] =>
   facts.interfaces.flatMap(({ addresses }) => addresses.map((cidr) => cidr.replace(/\/\d+$/, '')));
 
-function checkAddress(
-  host: HostView,
-  facts: Facts,
-  { controlPlane, vip, vipInterface }: PreflightVars,
-): readonly Diagnostic[] {
+/** Checks that the host has its inventory address and, on a control-plane node, an interface for the VIP. */
+export function checkAddress(host: HostView, facts: Facts, vars: PreflightVars): readonly Diagnostic[] {
+  const { controlPlane, vip, vipInterface } = vars;
   const addresses = listAddresses(facts);
   if (addresses.includes(host.address)) {
     if (!controlPlane || vip === undefined) return [];
-    const place = findVipInterface(facts, { address: host.address, vip, interface: vipInterface });
-    return 'wrong' in place ? [{ message: place.wrong, fix: place.fix }] : [];
+    const result = findVipInterface(facts, { address: host.address, vip, interface: vipInterface });
+    return 'wrong' in result ? [{ message: result.wrong, fix: result.fix }] : [];
   }
   const others = addresses.filter((address) => !address.startsWith('127.') && !address.includes(':'));
-  return [
-    {
-      message: `the host does not have the address ${host.address}; its addresses: ${others.join(', ') || 'none'}`,
-      fix: 'correct the address in the inventory; if SSH uses a different address, set ssh.host',
-    },
-  ];
+  const message = `the host does not have the address ${host.address}; its addresses: ${others.join(', ') || 'none'}`;
+  return [{ message, fix: 'correct the address in the inventory; if SSH uses a different address, set ssh.host' }];
 }
 
-function checkOverlap(name: string, subnet: string, { routes, dns }: PreflightState): readonly Diagnostic[] {
+/** Checks that a cluster subnet does not overlap with a route or name server of the host. */
+export function checkOverlap(name: string, subnet: string, { routes, dns }: PreflightState): readonly Diagnostic[] {
   const cidr = parseCidr(subnet);
   if (cidr === undefined) return [];
   const fix = `choose another ${name}, or the host loses access to these addresses`;
@@ -73,14 +55,11 @@ export function checkPorts(listeners: readonly Listener[], vars: PreflightVars):
     if (owner === undefined) return [];
     const taken = listeners.filter((listener) => listener.protocol === 'tcp' && includesTcpPort(needed, listener.port));
     const others = taken.flatMap(({ owners }) => owners).filter((name) => name !== owner.slice(0, nameLimit));
-    if (others.length === 0) return [];
     const names = [...new Set(others)].join(', ');
-    return [
-      {
-        message: `port ${needed.what.split('/')[0]} is in use by ${names}, but ${owner} needs it`,
-        fix: `stop ${names} or move it to another port`,
-      },
-    ];
+    return problemIf(others.length > 0, {
+      message: `port ${needed.what.split('/')[0]} is in use by ${names}, but ${owner} needs it`,
+      fix: `stop ${names} or move it to another port`,
+    });
   });
 }
 
@@ -98,14 +77,11 @@ export function checkProxy(
   if (noProxy === undefined) return [];
   const addresses = [...(vip === undefined ? [] : [vip]), ...inventory.map(({ address }) => address)];
   const proxied = addresses.filter((address) => !bypassesProxy(noProxy, address));
-  if (proxied.length === 0) return [];
   const more = proxied.length > maxListed ? ` and ${proxied.length - maxListed} more` : '';
-  return [
-    {
-      message: `https_proxy is set for root, but no_proxy does not include ${proxied.slice(0, maxListed).join(', ')}${more}`,
-      fix: `add the node network, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the name of the API endpoint to no_proxy, for example in /etc/environment`,
-    },
-  ];
+  return problemIf(proxied.length > 0, {
+    message: `https_proxy is set for root, but no_proxy does not include ${proxied.slice(0, maxListed).join(', ')}${more}`,
+    fix: `add the node network, ${podSubnet},${serviceSubnet},.svc,.cluster.local and the name of the API endpoint to no_proxy, for example in /etc/environment`,
+  });
 }
 
 /** Matches as golang.org/x/net/http/httpproxy does: `*`, addresses and CIDRs. Names are not resolved. */
@@ -128,13 +104,10 @@ export async function checkVip(
 ): Promise<readonly Diagnostic[]> {
   if (vip === undefined || answers !== true) return [];
   if (hosts.some((facts) => listAddresses(facts).includes(vip))) return [];
-  if (!(await isUsedElsewhere(context, vip))) return [];
-  return [
-    {
-      message: `the VIP ${vip} is in use by a machine that is not in the inventory`,
-      fix: 'choose an unused address, or remove the address from that machine',
-    },
-  ];
+  return problemIf(await isUsedElsewhere(context, vip), {
+    message: `the VIP ${vip} is in use by a machine that is not in the inventory`,
+    fix: 'choose an unused address, or remove the address from that machine',
+  });
 }
 
 // The VIP moves while keepalived starts, so a host may have acquired it after its facts were gathered.

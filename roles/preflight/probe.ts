@@ -125,7 +125,7 @@ function parseRoute(line: string): readonly Route[] {
 }
 
 /** Matches the interfaces that network plugins and container runtimes create. */
-export const clusterDevice = /^(cali|tunl|vxlan|wireguard|wg-v6|flannel|cni|cilium|lxc|kube-ipvs|veth|nodelocaldns)/;
+const clusterDevice = /^(cali|tunl|vxlan|wireguard|wg-v6|flannel|cni|cilium|lxc|kube-ipvs|veth|nodelocaldns)/;
 
 function parseFree(line: string): readonly PreflightState['free'][number][] {
   // df -P: file system, size, used, available, capacity, mount point

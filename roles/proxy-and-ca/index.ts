@@ -8,7 +8,6 @@ import {
   type Context,
   command,
   defineRole,
-  type Facts,
   fields,
   file,
   sh,
@@ -35,8 +34,8 @@ export const proxyAndCaVars = z.strictObject({
 export const proxyAndCa = defineRole({
   name: 'proxy-and-ca',
   vars: proxyAndCaVars,
-  async run({ ensure, facts, inventory }, { proxy, authorities, trustedCAs = authorities }) {
-    await ensure(...trustStoreResources(facts, trustedCAs), ...proxyResources({ facts, inventory }, proxy));
+  async run(context, { proxy, authorities, trustedCAs = authorities }) {
+    await context.ensure(...trustStoreResources(context, trustedCAs), ...proxyResources(context, proxy));
   },
 });
 
@@ -57,8 +56,8 @@ const trustStores = {
  * Adds the PEM certificates to the system trust store as one file, or removes that file. See update-ca-certificates(8)
  * and update-ca-trust(8).
  */
-function trustStoreResources({ os }: Pick<Facts, 'os'>, trustedCAs: string | undefined): readonly AnyResource[] {
-  const { folder, update, caBundle } = trustStores[os.family];
+function trustStoreResources({ facts }: Context, trustedCAs: string | undefined): readonly AnyResource[] {
+  const { folder, update, caBundle } = trustStores[facts.os.family];
   const path = `${folder}/konverge.crt`;
   // In a reproducibly built image, all files have the same modification time.
   const isUnmodified = sh`{ [ -e ${caBundle} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${caBundle} ]; }`;
@@ -74,10 +73,7 @@ function trustStoreResources({ os }: Pick<Facts, 'os'>, trustedCAs: string | und
 }
 
 /** Configures the proxy for the package manager and curl, or removes that configuration if `proxy` is undefined. */
-function proxyResources(
-  { facts, inventory }: Pick<Context, 'facts' | 'inventory'>,
-  proxy: Proxy | undefined,
-): readonly AnyResource[] {
+function proxyResources({ facts, inventory }: Context, proxy: Proxy | undefined): readonly AnyResource[] {
   const isDebian = facts.os.family === 'debian';
   const apt = '/etc/apt/apt.conf.d/80konverge-proxy';
   if (proxy === undefined) {

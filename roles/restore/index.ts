@@ -73,7 +73,6 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   },
 };
 
-// Exported by earlier releases.
 export {
   resolveBackupFile,
   /** @deprecated Use `resolveBackupFile`. */ resolveBackupFile as backupAt,

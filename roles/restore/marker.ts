@@ -1,16 +1,11 @@
 import { type Context, file, type Probe, refused, sh } from '../../lib/index.ts';
-import { ifReachable, markerDir, tryConnect } from '../../lib/kubernetes/internal.ts';
+import { markerDir, queryHosts } from '../../lib/kubernetes/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Exists while a restore is in progress. Contains the restore's ID and the sha256 of the backup. */
 export const restoreMarker = `${markerDir}/restore.unfinished`;
 
-interface RestoreMarker {
-  readonly id: string;
-  readonly sha256: string;
-}
-
-const markerProbe: Probe<RestoreMarker | undefined> = {
+const markerProbe: Probe<{ readonly id: string; readonly sha256: string } | undefined> = {
   script: sh`cat ${restoreMarker} 2>/dev/null; exit 0`,
   parse(out) {
     const [id, sha256] = out.toString('utf8').trim().split(' ');
@@ -32,13 +27,8 @@ export async function recordRestore(context: Context, vars: RestoreVars): Promis
     ({ name, groups }) =>
       groups.includes(vars.controlPlaneGroup) || vars.members.some((member) => member.name === name),
   );
-  const markers = await Promise.all(
-    hosts.map(async ({ name }) => {
-      const handle = await tryConnect(context, name);
-      return handle && ifReachable(() => handle.read(markerProbe));
-    }),
-  );
-  const interrupted = markers.find((marker) => marker !== undefined);
+  const results = await queryHosts(context, hosts, (handle) => handle.read(markerProbe));
+  const interrupted = results.find(({ answer }) => answer !== undefined)?.answer;
   if (interrupted !== undefined && interrupted.sha256 !== vars.sha256) {
     throw refused('an interrupted restore from a different backup must be finished first', {
       fix: `run npx konverge restore --from FILE with that backup (sha256 ${interrupted.sha256}), then restore this one`,

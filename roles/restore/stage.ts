@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Change, type HostView, type Resource, removal, type Script, sh } from '../../lib/index.ts';
+import { type HostView, type Resource, removal, type Script, sh } from '../../lib/index.ts';
 import { readEncrypted, writeEncrypted } from '../../lib/internal.ts';
 import { caFile, etcdManifest, etcdPeerUrl, installEtcdTools } from '../../lib/kubernetes/internal.ts';
 import { verifySnapshotChecksum } from '../backup/archive-script.ts';
@@ -18,16 +18,15 @@ export const stagedFolder = ({ dataDir }: RestoreVars, id: string): string => `$
 export const previousDataFolder = ({ dataDir }: RestoreVars, id: string): string => `${dataDir}/member.before-${id}`;
 
 /** Verifies the snapshot and restores it into a staging directory. etcd keeps running meanwhile. */
-export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): Resource<{ readonly done: boolean }> {
+export function stagedSnapshot(host: HostView, vars: RestoreVars, id: string): Resource<boolean> {
   return {
     kind: 'etcd-data',
     id: vars.dataDir,
     probe: {
       script: sh`[ -d ${stagedFolder(vars, id)}/member ] || [ -e ${previousDataFolder(vars, id)} ] && echo done; exit 0`,
-      parse: (out) => ({ done: out.toString('utf8').trim() === 'done' }),
+      parse: (out) => out.toString('utf8').trim() === 'done',
     },
-    diff: ({ done }): readonly Change[] =>
-      done ? [] : [{ path: 'verify the snapshot and restore it to a staging directory' }],
+    diff: (isStaged) => (isStaged ? [] : [{ path: 'verify the snapshot and restore it to a staging directory' }]),
     async apply(writer) {
       await writer.run(
         sh`${removal}

@@ -24,7 +24,6 @@ export const selinux = defineRole({
   },
 });
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ selinuxMode,
   selinuxVars,

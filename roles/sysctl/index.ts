@@ -38,7 +38,6 @@ const unmanagedDevices = `[keyfile]
 unmanaged-devices+=interface-name:cali*;interface-name:tunl*;interface-name:vxlan.calico;interface-name:vxlan-v6.calico;interface-name:wireguard.cali;interface-name:wg-v6.cali;interface-name:kube-ipvs0;interface-name:nodelocaldns
 `;
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ kernelModules,
   kernelSettings,

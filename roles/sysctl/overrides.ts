@@ -1,7 +1,7 @@
 import { type Probe, sh } from '../../lib/index.ts';
 import { sameSysctl, sysctlKey } from '../../lib/internal.ts';
 
-export interface SysctlEnvironment {
+interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;
   /** Settings from files that are applied after konverge's file at boot, in that order. */
   readonly later: readonly { readonly file: string; readonly key: string; readonly value: string }[];

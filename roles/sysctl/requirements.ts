@@ -1,5 +1,6 @@
 import type { Diagnostic } from '../../lib/index.ts';
 import { sysctlKey } from '../../lib/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import type { SysctlVars } from './vars.ts';
 
 /** Sysctls that exist only while a module is loaded, by prefix. */
@@ -24,11 +25,8 @@ export function findConflictingSysctls({ settings }: Pick<SysctlVars, 'settings'
     (key) => values.get(key) === '1',
   );
   const bridged = 'net.bridge.bridge-nf-call-ip6tables';
-  if (noIpv6 === undefined || values.get(bridged) !== '1') return [];
-  return [
-    {
-      message: `${noIpv6} = 1 conflicts with ${bridged} = 1`,
-      fix: 'remove one of them; note that disabling IPv6 also removes ::1',
-    },
-  ];
+  return problemIf(noIpv6 !== undefined && values.get(bridged) === '1', {
+    message: `${noIpv6} = 1 conflicts with ${bridged} = 1`,
+    fix: 'remove one of them; note that disabling IPv6 also removes ::1',
+  });
 }

@@ -75,7 +75,7 @@ function parsePod(line: string): PodView | undefined {
     name,
     node,
     phase,
-    ready: readyFlags.length > 0 && readyFlags.every((answer) => answer === 'true'),
+    ready: readyFlags.length > 0 && readyFlags.every((flag) => flag === 'true'),
     restarts: restarts.split(' ').reduce((sum, count) => sum + Number(count), 0),
     image,
   };

@@ -12,7 +12,7 @@ import { versionMismatch } from './cluster-state.ts';
 import type { VerifyVars } from './vars.ts';
 
 /** The health of one host. */
-export interface HostHealth {
+interface HostHealth {
   readonly kubelet: string;
   /** kubectl's error for the API endpoint. Empty if the endpoint is ready. */
   readonly endpoint: string;
@@ -26,8 +26,8 @@ export interface HostHealth {
 const usesLocalReference = sh`chronyc -n tracking 2>/dev/null | grep -q '^Reference ID *: 7F7F0101'`;
 
 /** Reads the health of a host. `localApi` is queried only on a control-plane node. */
-export function hostHealthProbe({ endpoint, endpointPort }: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
-  const server = `https://${formatEndpoint({ endpoint, endpointPort })}`;
+export function hostHealthProbe(vars: VerifyVars, localApi: ApiServer): Probe<HostHealth> {
+  const server = `https://${formatEndpoint(vars)}`;
   return {
     script: concurrentProbe(sh`${defineCurlAsKubelet}
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"

@@ -9,7 +9,6 @@ import { verifyCluster } from './verify-cluster.ts';
  */
 export const verify = defineRole({ name: 'verify', vars: verifyVars, run: verifyCluster });
 
-// Exported by earlier releases.
 export {
   /** @deprecated Internal. */ certificateExpiryProbe as expiries,
   /** @deprecated Internal. */ type Expiry,

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RoleContext } from '../../lib/index.ts';
 import {
   asKonvergeError,
   type Context,
   type HostHandle,
   type HostView,
   type Probe,
+  type RoleContext,
   refused,
   type Script,
 } from '../../lib/index.ts';
@@ -86,12 +86,11 @@ interface CheckResult {
 async function runChecks(context: RoleContext, vars: VerifyVars): Promise<CheckResult> {
   const controlPlane = await findHealthyControlPlane(context, vars);
   // Under --check the cluster may not exist yet, so the hosts are not checked.
-  if (controlPlane === undefined && context.check) return fromFindings(isFirst(context, vars) ? [noApi] : []);
+  if (controlPlane === undefined && context.check) return fromFindings(noApiFindings(context, vars));
   const hostChecks = context
     .read(hostHealthProbe(vars, hostApiServer(context.host, vars)))
     .then((state) => hostFindings(context.host.name, state, vars));
-  if (controlPlane === undefined)
-    return fromFindings([...(await hostChecks), ...(isFirst(context, vars) ? [noApi] : [])]);
+  if (controlPlane === undefined) return fromFindings([...(await hostChecks), ...noApiFindings(context, vars)]);
   if (controlPlane.host.name !== context.host.name)
     return { ...fromFindings(await hostChecks), summary: [hostSummary] };
   const [host, cluster] = await awaitBoth(hostChecks, checkClusterState(context, vars).catch(asFinding));
@@ -131,9 +130,11 @@ async function testDataPlane(context: RoleContext, vars: VerifyVars): Promise<Ch
 
 const fromFindings = (findings: readonly string[]): CheckResult => ({ findings, notes: [] });
 
-const noApi = 'no control-plane node with a ready API server is reachable';
-
-const isFirst = (context: Context, vars: VerifyVars): boolean => findInitCandidate(context, vars) === context.host.name;
+/** Only one host reports that no API server is ready. */
+const noApiFindings = (context: Context, vars: VerifyVars): readonly string[] =>
+  findInitCandidate(context, vars) === context.host.name
+    ? ['no control-plane node with a ready API server is reachable']
+    : [];
 
 /** Turns a failed probe into a finding, so that the next round retries it. */
 function asFinding(error: unknown): CheckResult {
@@ -143,15 +144,10 @@ function asFinding(error: unknown): CheckResult {
 }
 
 async function checkClusterState(context: Context, vars: VerifyVars): Promise<CheckResult> {
-  const state = async () => {
-    const all = await context.read(clusterStateProbe(hostApiServer(context.host, vars)));
-    const result = onHosts(all, context.inventory);
-    return { all, result: vars.network ? result : beforeNetwork(result) };
-  };
-  const [{ all, result: before }, etcd] = await awaitBoth(
-    state(),
-    context.read(etcdStateProbe(defineEtcdctl(context, vars))),
-  );
+  const readState = () => context.read(clusterStateProbe(hostApiServer(context.host, vars)));
+  const relevant = (state: ClusterState) => onHosts(vars.network ? state : beforeNetwork(state), context.inventory);
+  const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(defineEtcdctl(context, vars))));
+  const before = relevant(all);
   const findings = [
     ...nodeFindings(before.nodes, listNodes(context.inventory, vars), vars.version),
     ...podFindings(before.pods),
@@ -162,16 +158,11 @@ async function checkClusterState(context: Context, vars: VerifyVars): Promise<Ch
   const seconds = findings.length > 0 || context.check ? 0 : secondsUntilStable(before, vars.stableSeconds);
   if (seconds === 0) return { findings, notes };
   await sleep(seconds * 1000);
-  const { result: after } = await state();
+  const after = relevant(await readState());
   return { findings: [...podFindings(after.pods), ...restartFindings(before.pods, after.pods)], notes };
 }
 
-function clusterNotes(
-  { inventory }: Context,
-  vars: VerifyVars,
-  state: ClusterState,
-  etcd: EtcdState,
-): readonly string[] {
+function clusterNotes({ inventory }: Context, vars: VerifyVars, state: ClusterState, etcd: EtcdState): string[] {
   const count = listNodes(inventory, vars).length;
   const unknownNodes = state.nodes
     .map(({ name }) => name)
@@ -206,11 +197,9 @@ async function checkVip(context: Context, vars: VerifyVars): Promise<readonly st
   const { vip } = vars;
   if (vip === undefined) return [];
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);
-  const answers = await queryHosts(context, controlPlanes, (handle) => handle.read(hasAddressProbe(vip)));
-  return vipFindings(
-    vip,
-    answers.filter(({ answer }) => answer === true).map(({ host }) => host.name),
-  );
+  const results = await queryHosts(context, controlPlanes, (handle) => handle.read(hasAddressProbe(vip)));
+  const holders = results.filter(({ answer }) => answer === true).map(({ host }) => host.name);
+  return vipFindings(vip, holders);
 }
 
 async function noteCertificateExpiry(context: Context, { certificateDays }: VerifyVars): Promise<void> {

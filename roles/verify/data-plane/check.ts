@@ -6,7 +6,7 @@ import { planTests } from './plan.ts';
 import { dataPlaneProbe } from './probe.ts';
 import { allPoliciesProbe, topologyProbe } from './topology.ts';
 
-export interface DataPlaneAccess {
+interface DataPlaneAccess {
   /** The control-plane node that queries the API. */
   readonly controlPlane: string;
   readonly api: ApiServer;
@@ -15,7 +15,7 @@ export interface DataPlaneAccess {
   readonly read: <T>(host: string, probe: Probe<T>) => Promise<T>;
 }
 
-export interface DataPlaneSettings {
+interface DataPlaneSettings {
   /** The value of `verify.dataPlane`. */
   readonly dataPlane: boolean;
   /** Whether konverge installs the network plugin. */

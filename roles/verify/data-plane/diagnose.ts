@@ -3,7 +3,7 @@ import type { NodePlan, Target } from './plan.ts';
 import { type Connection, lookupName, type NodeResults, type Results } from './probe.ts';
 import { findPolicy, type NetworkPod, type Policy, type Topology } from './topology.ts';
 
-export interface TestedNode {
+interface TestedNode {
   readonly plan: NodePlan;
   readonly results: NodeResults;
 }
@@ -16,12 +16,12 @@ export interface DataPlaneReport {
   readonly skipped: readonly string[];
 }
 
-/** A network namespace that tests ran in: a pod's, or without `pod` the node's. */
+/** A network namespace that tests ran in: a pod's, or the node's if `pod` is undefined. */
 interface Source extends TestedNode, Results {
   readonly pod: NetworkPod | undefined;
 }
 
-/** One test. Failures that differ in their source alone are reported as one. */
+/** One test. Failures that differ only in their source are reported together. */
 interface Check {
   readonly test: 'traffic' | 'service' | 'dns';
   readonly source: Source;
@@ -43,7 +43,7 @@ function formatList(names: readonly string[]): string {
   return unique.length > 6 ? `${unique.slice(0, 5).join(', ')} and ${unique.length - 5} more` : unique.join(', ');
 }
 
-/** Turns the results of all nodes into problems with their likely causes. Pure. */
+/** Turns the results of all nodes into problems with their likely causes. */
 export function diagnose(topology: Topology, tested: readonly TestedNode[]): DataPlaneReport {
   const filtering = tested.flatMap(findSelfFilteringPod);
   const unusable = new Set([...filtering.map(({ address }) => address), ...findUnreachedTunnels(tested)]);
@@ -261,13 +261,12 @@ function policySkips(
 ): readonly string[] {
   return Object.entries(testNames).flatMap(([test, name]) => {
     const checks = failed.filter((check) => check.test === test && findBlockingPolicy(check) !== undefined);
+    if (checks.length === 0) return [];
     const policies = checks
       .flatMap((check) => findBlockingPolicy(check) ?? [])
       .map((policy) => `${policy.kind} ${policy.namespace}${policy.namespace && '/'}${policy.name}`);
     const from = formatList(checks.map(({ source }) => source.plan.node.name));
-    return checks.length === 0
-      ? []
-      : [`${name} from ${from}: tests got no answer, and ${formatList(policies)} may deny them`];
+    return [`${name} from ${from}: tests got no answer, and ${formatList(policies)} may deny them`];
   });
 }
 

@@ -1,6 +1,6 @@
 import { findPolicy, type NetworkNode, type NetworkPod, type Topology } from './topology.ts';
 
-/** An address in the pod network: a pod's, or without `pod` the tunnel address of a node. */
+/** An address in the pod network: a pod's, or a node's tunnel address if `pod` is undefined. */
 export interface Target {
   readonly node: string;
   readonly address: string;
@@ -22,7 +22,7 @@ const maxPeers = 4;
 const maxDnsPods = 3;
 
 /** Returns up to `count` items from `start`, wrapping around. */
-const window = <T>(items: readonly T[], start: number, count: number): readonly T[] =>
+const takeWrapping = <T>(items: readonly T[], start: number, count: number): readonly T[] =>
   Array.from({ length: Math.min(count, items.length) }, (_, i) => items[(start + i) % items.length]).filter(
     (item) => item !== undefined,
   );
@@ -46,7 +46,7 @@ export function planTests({ nodes: all, pods, policies }: Topology, names: reado
     return tunnelAddress === undefined ? undefined : { node: name, address: tunnelAddress, pod: undefined };
   });
   return nodes.map((node, i) => {
-    const dnsPods = window(dns, i, maxDnsPods);
+    const dnsPods = takeWrapping(dns, i, maxDnsPods);
     const next = [...addresses.slice(i + 1), ...addresses.slice(0, i)].filter((target) => target !== undefined);
     const peers = next.slice(0, maxPeers).filter(({ address }) => !dnsPods.some((pod) => pod.address === address));
     return { node, pod: podOn.get(node.name), dnsPods, targets: [...dnsPods.map(toTarget), ...peers] };

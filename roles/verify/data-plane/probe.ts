@@ -2,11 +2,11 @@ import { lines, type Probe, type Script, scaledTimeout, sh } from '../../../lib/
 import type { NodePlan, Target } from './plan.ts';
 import type { Topology } from './topology.ts';
 
-/** `stalled`: connected, and then no complete answer in time. `refused`: a TCP reset came back, so packets pass both ways. */
+/** `stalled`: connected, but the response timed out. `refused`: received a TCP reset, so packets pass both ways. */
 export type Connection = 'answered' | 'stalled' | 'refused' | 'failed';
 
 /** `silent`: no reply in time. `negative`: a rejection, or a reply without the expected address. */
-export type Lookup = 'resolved' | 'silent' | 'negative' | 'unavailable';
+type Lookup = 'resolved' | 'silent' | 'negative' | 'unavailable';
 
 /** The results from one network namespace, by destination address. */
 export interface Results {
@@ -68,7 +68,7 @@ for ns in /run/netns/* /run/containerd/io.containerd.grpc.v1.cri/netns/*; do
   break
 done`;
 
-function tests(urls: readonly string[], servers: readonly string[], services: Services): Script {
+function startTests(urls: readonly string[], servers: readonly string[], services: Services): Script {
   const all = [...new Set([`https://${services.apiService}:443/livez`, ...urls])];
   return lines(
     sh`connect ${all.flatMap((url) => ['-o', '/dev/null', url])} &`,
@@ -82,14 +82,18 @@ export function dataPlaneProbe({ node, pod, dnsPods, targets }: NodePlan, servic
   const servers = dnsPods.map(({ address }) => address);
   const ownPod = pod === undefined ? [] : [getTargetUrl({ address: pod.address, pod })];
   const remote = targets.filter((target) => target.node !== node.name);
-  const fromPod = tests([...remote.map(getTargetUrl), kubeletUrl(node.address)], pod?.isDns ? [] : service, services);
+  const fromPod = startTests(
+    [...remote.map(getTargetUrl), kubeletUrl(node.address)],
+    pod?.isDns ? [] : service,
+    services,
+  );
   return {
     script: lines(
       sh`command -v curl >/dev/null || { echo 'curl is not installed' >&2; exit 1; }`,
       defineConnect,
       defineLookup,
       sh`from=node enter=`,
-      tests([...targets.map(getTargetUrl), ...ownPod], [...service, ...servers], services),
+      startTests([...targets.map(getTargetUrl), ...ownPod], [...service, ...servers], services),
       pod === undefined ? sh`:` : lines(enterPod(pod.address), sh`if [ -n "$enter" ]; then`, fromPod, sh`fi`),
       sh`read -r forwards </proc/sys/net/ipv4/ip_forward; echo "node forwards $forwards"`,
       ...remote.map(

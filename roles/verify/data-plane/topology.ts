@@ -68,7 +68,7 @@ const rows = [
   row('NetworkPolicy', ...identity),
 ].join('');
 
-/** In a larger cluster only kube-system is listed: all pods would take kubectl many seconds and gigabytes. */
+/** Above this size, only kube-system is listed, because listing all pods takes many seconds and gigabytes of memory. */
 const maxNodesForAllNamespaces = 30;
 
 export function topologyProbe(api: ApiServer, nodeCount: number): Probe<Topology> {
@@ -79,12 +79,17 @@ k get ${scope} nodes,pods,services,networkpolicies.networking.k8s.io -o ${`jsonp
 service=$(k get --raw /api/v1/namespaces/default/services/kubernetes) || exit 1
 printf 'ApiService|%s\n' "$(printf '%s\n' "$service" | sed -n 's/.*"clusterIP": *"\([^"]*\)".*/\1/p')"
 printf 'Domain|%s\n' "$(sed -n 's/^clusterDomain: *//p' ${kubeletConfig} | tr -d "\"'")"`,
-    parse: (out) => parseTopology(out.toString('utf8')),
+    parse: parseTopology,
   };
 }
 
-function parseTopology(text: string): Topology {
-  const table = text.split('\n').map((line) => line.split('|'));
+function splitTable(out: Buffer): readonly (readonly string[])[] {
+  const lines = out.toString('utf8').split('\n');
+  return lines.map((line) => line.split('|'));
+}
+
+function parseTopology(out: Buffer): Topology {
+  const table = splitTable(out);
   const getRows = (kind: string): readonly (readonly string[])[] =>
     table.filter(([first]) => first === kind).map((cells) => cells.slice(1));
   const dns = getRows('Service').find(
@@ -125,14 +130,9 @@ export function allPoliciesProbe(api: ApiServer): Probe<readonly Policy[]> {
 kinds=$(k api-resources -o name 2>/dev/null | grep 'networkpolicies\.' | grep -v '^staged' | tr '\n' ,)
 k get --all-namespaces "\${kinds}networkpolicies.networking.k8s.io" -o ${policyRows}`,
     parse: (out) =>
-      out
-        .toString('utf8')
-        .split('\n')
-        .filter(Boolean)
-        .map((line) => {
-          const [kind = '', namespace = '', name = ''] = line.split('|');
-          return { kind, namespace, name };
-        }),
+      splitTable(out)
+        .filter(([kind]) => kind !== '')
+        .map(([kind = '', namespace = '', name = '']) => ({ kind, namespace, name })),
   };
 }
 

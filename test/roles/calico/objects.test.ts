@@ -5,11 +5,13 @@ import { stringify } from 'yaml';
 import { parseDocuments } from '../../../lib/kubernetes/internal.ts';
 import { calico } from '../../../releases/checksums/calico.ts';
 import { calicoTypha } from '../../../releases/checksums/calico-typha.ts';
-import { calicoObjects, type KubernetesObject, type ObjectSettings } from '../../../roles/calico/objects.ts';
+import { calicoObjects, type KubernetesObject } from '../../../roles/calico/objects.ts';
+import { type CalicoVars, calicoVars } from '../../../roles/calico/vars.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 
-const settings: ObjectSettings = {
+const settings = calicoVars.parse({
+  source: { urls: ['https://example.invalid/calico.yaml'], sha256: '0'.repeat(64) },
   version: labManifest.version,
   imageRegistry: 'registry.example:5000/calico',
   podSubnet: '10.244.0.0/16',
@@ -19,7 +21,7 @@ const settings: ObjectSettings = {
   mtu: undefined,
   autodetection: 'kubernetes-internal-ip',
   hostPlugins: [],
-};
+});
 
 const objectName = (object: KubernetesObject) => `${object.kind} ${object.metadata.name}`;
 const toYaml = (objects: readonly KubernetesObject[], name: string): string =>
@@ -37,10 +39,10 @@ function manifestTests(version: string, hasTypha: boolean, read: () => string): 
     documents = [...parseDocuments(manifest)];
     original = [...parseDocuments(manifest)];
   });
-  const edited = (overrides: Partial<ObjectSettings> = {}) =>
+  const edited = (overrides: Partial<CalicoVars> = {}) =>
     calicoObjects(documents, { ...settings, version, ...overrides });
-  const node = (overrides: Partial<ObjectSettings> = {}) => toYaml(edited(overrides), 'DaemonSet calico-node');
-  const config = (overrides: Partial<ObjectSettings> = {}) => toYaml(edited(overrides), 'ConfigMap calico-config');
+  const node = (overrides: Partial<CalicoVars> = {}) => toYaml(edited(overrides), 'DaemonSet calico-node');
+  const config = (overrides: Partial<CalicoVars> = {}) => toYaml(edited(overrides), 'ConfigMap calico-config');
 
   test('keeps every object, in the same order', () => {
     expect(edited()).toHaveLength(manifest.match(/^kind: /gm)?.length ?? -1);

@@ -3,6 +3,7 @@ import type { EtcdMember } from '../../../lib/kubernetes/internal.ts';
 import { canReachQuorum, decideMember, type MemberSituation } from '../../../roles/etcd/decide-member.ts';
 import { initialEnvironment, memberFlags, reservedEtcdFlags } from '../../../roles/etcd/flags.ts';
 import type { MemberState } from '../../../roles/etcd/member-state.ts';
+import { etcdVars } from '../../../roles/etcd/vars.ts';
 
 const member = (n: number, overrides: Partial<EtcdMember> = {}): EtcdMember => ({
   id: `a${n}`,
@@ -101,24 +102,20 @@ describe('decideMember', () => {
 });
 
 test('renders the member flags separately from the initial cluster settings', () => {
-  const settings = {
-    name: 'mn01',
-    address: '10.0.0.1',
-    clientAddresses: ['10.0.0.1', '127.0.0.1'],
-    dataDir: '/var/lib/etcd',
-    heartbeatInterval: 100,
-    electionTimeout: 1000,
-    quota: 2048,
-    snapshotCount: 10_000,
+  const host = { name: 'mn01', address: '10.0.0.1' };
+  const vars = etcdVars.parse({
+    version: '3.5.12',
+    source: { amd64: { urls: ['https://example.invalid/etcd.tar.gz'], sha256: '0'.repeat(64) } },
+    quota: 2_048,
     extraArgs: { 'auto-compaction-retention': '1', logger: 'capnslog' },
-  };
-  const flags = memberFlags(settings);
+  });
+  const flags = memberFlags(host, vars);
   expect(flags).toContain('--listen-client-urls=https://10.0.0.1:2379,https://127.0.0.1:2379');
   expect(flags).toContain('--quota-backend-bytes=2147483648');
   expect(flags).toContain('--auto-compaction-retention=1');
   expect(flags.filter((flag) => flag.startsWith('--logger'))).toEqual(['--logger=capnslog']);
   expect(flags.join()).not.toContain('initial');
-  expect(reservedEtcdFlags).toContain('data-dir');
+  expect(reservedEtcdFlags(host, vars)).toContain('data-dir');
   const members = [
     { name: 'mn02', peerUrl: 'https://10.0.0.2:2380' },
     { name: 'mn01', peerUrl: 'https://10.0.0.1:2380' },

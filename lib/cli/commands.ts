@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import type { ReadCommand } from './adhoc/read-command.ts';
 import type { BundleOptions } from './bundle.ts';
-import type { importKubespray as runImport } from './import-kubespray.ts';
 import { type Command, runAsProgram } from './program.ts';
 
 export type { Drift } from './adhoc/drift.ts';
@@ -12,21 +11,22 @@ export type { ReadCommand, ReadContext, ReadResult } from './adhoc/read-command.
 const runLazily = (meta: ImportMeta, load: () => Promise<Command>): Promise<void> =>
   runAsProgram(meta, async (args, file) => (await load())(args, file));
 
-/** Runs one command on the selected hosts without locking them. `optional` lists groups that the inventory may omit. */
-export const execOnHosts = (
-  meta: ImportMeta,
-  { optional = [] }: { readonly optional?: readonly string[] } = {},
-): Promise<void> => runLazily(meta, async () => (await import('./adhoc/exec.ts')).execCommand(optional));
+interface InventoryOptions {
+  /** Groups that the inventory may omit. */
+  readonly optional?: readonly string[];
+}
 
-/** Prints the facts of the selected hosts in inventory order. `optional` lists groups that the inventory may omit. */
-export const showFacts = (
-  meta: ImportMeta,
-  { optional = [] }: { readonly optional?: readonly string[] } = {},
-): Promise<void> => runLazily(meta, async () => (await import('./adhoc/facts.ts')).factsCommand(optional));
+/** Runs one command on the selected hosts without locking them. */
+export const execOnHosts = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
+  runLazily(meta, async () => (await import('./adhoc/exec.ts')).execCommand(optional));
 
-/** Converts a Kubespray inventory; `--into` writes the result. `optional` lists groups that the inventory may omit. */
-export const importKubespray: typeof runImport = async (meta, options) =>
-  (await import('./import-kubespray.ts')).importKubespray(meta, options);
+/** Prints the facts of the selected hosts in inventory order. */
+export const showFacts = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
+  runLazily(meta, async () => (await import('./adhoc/facts.ts')).factsCommand(optional));
+
+/** Converts a Kubespray inventory; `--into` writes the result. */
+export const importKubespray = (meta: ImportMeta, { optional }: InventoryOptions = {}): Promise<void> =>
+  runLazily(meta, async () => (await import('./import-kubespray.ts')).importCommand(optional));
 
 /** Runs a read-only command, which probes hosts without locking them and prints one result. */
 export const runReadCommand = <S extends z.ZodObject, V>(meta: ImportMeta, command: ReadCommand<S, V>): Promise<void> =>

@@ -9,7 +9,7 @@ import { loadInventory } from '../inventory/index.ts';
 import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { findInventory, importInventory } from './find-inventory.ts';
 import { formatHelp } from './help.ts';
-import { type Command, print, runAsProgram } from './program.ts';
+import { type Command, print } from './program.ts';
 
 export const importFlags = {
   into: {
@@ -32,12 +32,7 @@ No host is contacted.`,
   exitCodes: '  0 success   1 unexpected error   3 invalid input or generated inventory',
 });
 
-/** Runs `import-kubespray` and sets the exit code. `optional` lists the groups that the inventory may lack. */
-export const importKubespray = (
-  meta: ImportMeta,
-  { optional = [] }: { readonly optional?: readonly string[] } = {},
-): Promise<void> => runAsProgram(meta, importCommand(optional));
-
+/** Creates the `import-kubespray` command. `optional` lists groups that the inventory may omit. */
 export const importCommand =
   (optional: readonly string[] = []): Command =>
   async (args, program) => {
@@ -53,11 +48,8 @@ export const importCommand =
     if (values.into === undefined) return print('\nNothing is written without --into NEWDIR.');
     const folder = resolve(values.into);
     const varsFolder = resolve(dirname(base), project.vars.folder);
-    writeInventory(
-      { folder, varsFolder, groups: [...Object.keys(project.groups), ...optional] },
-      inventory,
-      translations,
-    );
+    const groups = [...Object.keys(project.groups), ...optional];
+    writeInventory({ folder, varsFolder, groups }, inventory, translations);
     return validateOutput(join(folder, 'hosts.ts'));
   };
 

@@ -1,13 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { detectAnsibleInventory } from '../ansible/from-ansible.ts';
 import { badInput } from '../core/errors.ts';
-import {
-  type Inventory,
-  type InventoryDefinition,
-  type LoadedInventory,
-  loadInventory,
-  parseOverrides,
-} from '../inventory/index.ts';
+import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import { printToStderr } from '../report/index.ts';
 import { selectHosts } from '../select/patterns.ts';
@@ -42,9 +36,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   // An Ansible inventory has no schema for groups and vars, so the project's hosts.ts supplies it.
   const file = isModule(path) ? path : findInventory(undefined, program);
   const project = await importInventory<G, V>(file);
-  const definition: InventoryDefinition<G, V> = isModule(path)
-    ? project
-    : detectAnsibleInventory(path, project, optional);
+  const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional);
   const overrides = await parseOverrides(flags.vars);
   return loadInventory(definition, { file, overrides });
 }

@@ -41,22 +41,17 @@ export const playbookCommand =
     const book = definition.book(flags.custom);
     const inventory = await loadCliInventory<G, V>(flags, file, book.optional);
     if (flags.showVars !== undefined) print(await formatVarsListing(flags.showVars, inventory));
-    const files = { program: file, inventoryFile: findInventory(flags.inventory, file) };
-    return runSelection(book, flags, inventory, { ...files, definition });
+    return runSelection(book, definition, flags, inventory, file);
   };
-
-interface PlaybookContext<G extends string, V> {
-  readonly program: string;
-  readonly inventoryFile: string;
-  readonly definition: PlaybookWithFlags<G, V>;
-}
 
 async function runSelection<G extends string, V>(
   book: Playbook<G, V>,
+  definition: PlaybookWithFlags<G, V>,
   flags: Flags,
   inventory: LoadedInventory<G, V>,
-  { program, inventoryFile, definition }: PlaybookContext<G, V>,
+  program: string,
 ): Promise<number> {
+  const inventoryFile = findInventory(flags.inventory, program);
   const { plan, lastRun, selection: requested } = resolveSelection(book.name, flags, inventoryFile);
   const plays = book.build(createCluster(inventory, book.optional));
   const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
@@ -69,9 +64,8 @@ async function runSelection<G extends string, V>(
     });
   }
   const runnable = dropEmptyPlays(startAtRole(selected, selection.startAt));
-  const isList = flags.list !== undefined;
   const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
-    validate: !isList,
+    validate: flags.list === undefined,
   });
   if (flags.showVars !== undefined) return 0;
   if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));

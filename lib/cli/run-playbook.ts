@@ -1,12 +1,12 @@
 import { createEmitter, type Emit } from '../engine/emit.ts';
-import { createHostPool, type HostPool, type HostPoolOptions } from '../engine/host-pool.ts';
+import { createHostPool, type HostPool } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { type Run, runPlays } from '../engine/schedule.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
-import type { Host, HostView } from '../inventory/types.ts';
+import type { Host } from '../inventory/types.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
 import { applyPlan } from '../state/apply-plan.ts';
@@ -15,12 +15,12 @@ import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.
 import { formatHostProgress } from '../state/progress.ts';
 import { buildResumeNotes } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
-import { collectCredentials, type HostCredentials } from './credentials.ts';
+import { collectCredentials } from './credentials.ts';
 import type { Flags } from './flags.ts';
 import { createStepPrompt } from './prompts.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
-export interface PreparedRun {
+interface PreparedRun {
   readonly playbook: string;
   readonly flags: Flags;
   readonly selection: SelectionFlags;
@@ -52,21 +52,16 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   });
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
-  const pool = createHostPool(
-    credentials.hosts,
-    buildPoolOptions(flags, credentials, emit, () => interrupts.isRequested()),
-  );
+  const pool = createHostPool(credentials.hosts, {
+    check: flags.check,
+    connection: credentials.options,
+    onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
+    onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
+    isStopRequested: (): boolean => interrupts.isRequested(),
+  });
   const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
   try {
-    const run = createRun({
-      flags,
-      pool,
-      inventory: withoutLeavingHosts(inventory),
-      emit,
-      interrupts,
-      counts,
-      journal,
-    });
+    const run = createRun(prepared, { pool, emit, interrupts, counts, journal });
     reportResumedRun(prepared.resumed, emit, counts);
     await (prepared.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, prepared.plan));
   } finally {
@@ -82,19 +77,6 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   return exitCode;
 }
 
-const buildPoolOptions = (
-  flags: Flags,
-  { options }: HostCredentials<Host>,
-  emit: Emit,
-  isStopRequested: () => boolean,
-): HostPoolOptions => ({
-  check: flags.check,
-  connection: options,
-  onConnected: (host, ms) => emit({ type: 'host-connected', host, ms }),
-  onWaiting: (host, text) => emit({ type: 'note', host, role: 'connection', text }),
-  isStopRequested,
-});
-
 /** Closes the journal, prints how to resume and writes the `--out` plan. @throws BadInput if the plan cannot be written */
 function finishRun(
   prepared: PreparedRun,
@@ -103,12 +85,12 @@ function finishRun(
   events: readonly RunEvent[],
 ): void {
   const { flags, playbook, selection, inventory } = prepared;
-  const succeeded = exitCode === 0 || exitCode === 5;
   const progress = journal?.progress() ?? [];
   if (exitCode === 130) printToStderr(formatHostProgress(progress));
   const skippedRoles = [...new Set(progress.flatMap((host) => host.skipped))];
   if (journal?.end() === true) printToStderr(formatResumeHint(flags, skippedRoles));
   if (flags.out === undefined) return;
+  const succeeded = exitCode === 0 || exitCode === 5;
   if (!succeeded) {
     printToStderr(`no plan was written to ${flags.out}: not every host could be checked`);
     return;
@@ -164,34 +146,31 @@ const isTargeted = (host: string, { plays }: PreparedRun): boolean =>
   plays.some((play) => play.hosts.some(({ name }) => name === host));
 
 interface RunDependencies {
-  readonly flags: Flags;
   readonly pool: HostPool;
-  readonly inventory: readonly HostView[];
   readonly emit: Emit;
   readonly interrupts: InterruptHandler;
   readonly counts: RecapCounter;
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, pool, inventory, emit, interrupts, counts, journal }: RunDependencies): Run {
+function createRun({ flags, inventory }: PreparedRun, dependencies: RunDependencies): Run {
+  const { pool, emit, interrupts, counts, journal } = dependencies;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
   return {
-    ...(prompt === undefined
-      ? {}
-      : {
-          confirmRole: async (play, role) => {
-            const answer = await prompt(play, role);
-            if (answer === 'quit') interrupts.request();
-            if (answer === 'skip') journal?.markSkipped(play, role);
-            return answer;
-          },
-        }),
+    ...(prompt && {
+      async confirmRole(play, role) {
+        const answer = await prompt(play, role);
+        if (answer === 'quit') interrupts.request();
+        if (answer === 'skip') journal?.markSkipped(play, role);
+        return answer;
+      },
+    }),
     check: flags.check,
     abandoned: interrupts.abandoned,
     forks: flags.forks,
     pool,
-    inventory,
+    inventory: withoutLeavingHosts(inventory),
     failedHosts,
     emit,
     probeCache: createProbeCache(),

@@ -4,7 +4,7 @@ import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 
 /** Where the CoreDNS pods run, and where they could run. */
-export interface DnsPlacement {
+interface DnsPlacement {
   /** Nodes that are Ready and schedulable. */
   readonly nodes: readonly string[];
   /** CoreDNS pods that are not terminating. */

@@ -3,7 +3,7 @@ import { type ClusterSettings, formatEndpoint } from './kubeadm/settings.ts';
 import { defineCurlAsKubelet } from './kubectl.ts';
 import { adminConf } from './paths.ts';
 
-/** `silent`: no connection. `open`: the load balancer is up but has no backend. `api`: an API responds. */
+/** `silent`: no connection. `open`: the load balancer is up but has no backend. `api`: the API responds. */
 export type EndpointState = 'silent' | 'open' | 'api';
 
 // kubectl is the only installed tool that can distinguish these states: its error for a failed connection differs from

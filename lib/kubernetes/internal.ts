@@ -17,10 +17,10 @@ export {
   readKubeadmState,
   requireControlPlane,
 } from './control-planes.ts';
-export { decideJoin, findEtcdMember, type JoinDecision, type JoinState, type JoinStep } from './decide-join.ts';
+export { decideJoin, findEtcdMember, type JoinDecision, type JoinStep } from './decide-join.ts';
 export { dnsSpread, plannedDnsSpread } from './dns-spread.ts';
-export { type Cordon, uncordonedNode } from './drain/cordon.ts';
-export { type DrainOptions, drainedNode, drainPrecondition, drainPreviewProbe } from './drain/drain.ts';
+export { uncordonedNode } from './drain/cordon.ts';
+export { drainedNode, drainPrecondition, drainPreviewProbe } from './drain/drain.ts';
 export { type EndpointState, endpointStateProbe, waitForEndpointOpen, waitForEndpointReady } from './endpoint.ts';
 export {
   defineEtcdTools,
@@ -38,7 +38,6 @@ export {
   etcdPeerUrl,
   parseEtcdJson,
   parseMembers,
-  quorumSize,
   type RemovalCheck,
 } from './etcd/members.ts';
 export {
@@ -67,7 +66,6 @@ export {
   formatEndpoint,
   kubeadmSettings,
   stackedEtcdDataDir,
-  type Taint,
   type Topology,
 } from './kubeadm/settings.ts';
 export {
@@ -77,7 +75,7 @@ export {
   type KubeadmState,
   kubeadmStateProbe,
 } from './kubeadm-state.ts';
-export { type ApiServer, checkKubeletHealth, defineCurlAsKubelet, defineKubectl } from './kubectl.ts';
+export { type ApiServer, checkKubeletHealth, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet } from './kubectl.ts';
 export { jsonpathRows, readRows, withSharedListing } from './listing.ts';
 export { type ClusterMembership, membershipProbe } from './membership.ts';
 export {
@@ -85,7 +83,6 @@ export {
   kubeletHeartbeatProbe,
   type NodeSummary,
   nodeRows,
-  nodesTemplate,
   nodeTemplate,
   parseNode,
 } from './nodes.ts';
@@ -105,7 +102,7 @@ export {
   upgradeMarker,
 } from './paths.ts';
 export { definePort, includesTcpPort, type NodeRoles, type Port, portSchema, requiredPorts } from './ports.ts';
-export { awaitBoth, type HostQueryResult, ifReachable, listOtherHosts, queryHosts, tryConnect } from './query-hosts.ts';
+export { awaitBoth, ifReachable, listOtherHosts, queryHosts, tryConnect } from './query-hosts.ts';
 export {
   controlPlaneComponents,
   printCrashLogs,
@@ -117,7 +114,6 @@ export {
 export { checkVersionSkew } from './upgrade/skew.ts';
 export {
   type ClusterVersions,
-  type ControlPlanePod,
   clusterVersionsProbe,
   configuredVersion,
   decideUpgradeStep,

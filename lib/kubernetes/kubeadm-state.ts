@@ -1,6 +1,6 @@
 import { type Probe, type Script, scaledTimeout, sh } from '../index.ts';
 import type { Topology } from './kubeadm/settings.ts';
-import { type ApiServer, defineCurlAsKubelet, defineKubectl } from './kubectl.ts';
+import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet } from './kubectl.ts';
 import { type NodeSummary, nodeTemplate, parseNode } from './nodes.ts';
 import {
   adminConf,
@@ -52,11 +52,7 @@ const kubeadmFiles = [
  * kubelet. `dataDir` is undefined with external etcd.
  */
 export function kubeadmStateProbe(name: string, server: ApiServer, dataDir: string | undefined): Probe<KubeadmState> {
-  return { script: stateScript(name, server, dataDir), parse: (out) => parseState(out.toString('utf8')) };
-}
-
-function stateScript(name: string, server: ApiServer, dataDir: string | undefined): Script {
-  return sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
+  const script = sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
 find /etc/kubernetes/pki -type f -printf 'file %p\n' 2>/dev/null
 ${dataDir === undefined ? sh`:` : sh`[ ! -d ${dataDir}/member ] || echo "data $(du -sk ${dataDir} 2>/dev/null)"`}
 [ ! -f ${caFile} ] || echo "ca $(sha256sum <${caFile})"
@@ -76,12 +72,12 @@ if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
 fi
 command -v kubectl >/dev/null 2>&1 || exit 0
 if [ -f ${kubeletConf} ]; then
-  node=$(peek "$server"${`/api/v1/nodes/${name}?pretty=false`}) || node=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} \
-    --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
+  node=$(peek "$server"${`/api/v1/nodes/${name}?pretty=false`}) || node=$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null)
   printf 'node %s\n' "$node"
 fi
 ${apiStateScript(server)}
 exit 0`;
+  return { script, parse: parseState };
 }
 
 /** Reads only the API server's state. This is cheaper, and many hosts run it against each control-plane node. */
@@ -92,7 +88,7 @@ export const apiStateProbe = (
 command -v kubectl >/dev/null 2>&1 || exit 0
 ${apiStateScript(server)}
 exit 0`,
-  parse: (out) => parseState(out.toString('utf8')),
+  parse: parseState,
 });
 
 /** Every kubelet may read the kubeadm-config ConfigMap, which it needs in order to join. */
@@ -110,18 +106,19 @@ const apiStateScript = ({ address, port }: ApiServer): Script => sh`if [ -f ${ad
   fi
 fi`;
 
-function parseState(text: string): KubeadmState {
+function parseState(out: Buffer): KubeadmState {
+  const text = out.toString('utf8');
   const entries = text.split('\n').map((line) => {
     const [key = '', ...rest] = line.split(' ');
     return { key, value: rest.join(' ').trim() };
   });
-  const lookup = (key: string): string | undefined => entries.find((line) => line.key === key)?.value;
-  const unfinished = entries.filter(({ key }) => key === 'unfinished').map(({ value }) => value);
+  const values = (key: string): string[] => entries.filter((entry) => entry.key === key).map(({ value }) => value);
+  const lookup = (key: string): string | undefined => values(key)[0];
   const kubelet = lookup('kubelet');
   const api = lookup('api');
   const data = lookup('data');
   return {
-    files: new Set(entries.filter(({ key }) => key === 'file').map(({ value }) => value)),
+    files: new Set(values('file')),
     etcdData: data === undefined ? undefined : Number.parseInt(data, 10),
     ca: lookup('ca')?.slice(0, 64),
     server: lookup('server'),
@@ -129,8 +126,8 @@ function parseState(text: string): KubeadmState {
     api: api === 'ready' || api === 'failing' ? api : undefined,
     configured: lookup('configured') !== undefined,
     node: parseNode(lookup('node') ?? ''),
-    initUnfinished: unfinished.includes('init'),
-    resetUnfinished: unfinished.includes('reset'),
+    initUnfinished: values('unfinished').includes('init'),
+    resetUnfinished: values('unfinished').includes('reset'),
   };
 }
 

@@ -1,5 +1,5 @@
 import { type Script, scaledTimeout, sh } from '../index.ts';
-import { adminConf, caFile, kubeletClientFile } from './paths.ts';
+import { adminConf, caFile, kubeletClientFile, kubeletConf } from './paths.ts';
 
 /** The API server of one control-plane node, addressed directly rather than through the load balancer. */
 export interface ApiServer {
@@ -14,8 +14,7 @@ export type NamedApiServer = { readonly name: string } & ApiServer;
  * Defines the shell function `peek URL...`, which runs curl with the kubelet's client certificate. Every API server
  * lets kubelets read /readyz and /version, and curl starts ten times faster than kubectl. It fails silently without
  * curl, the certificate or a successful response; callers then fall back to kubectl, which reports the reason.
- * The scheduled backup script embeds this text and that of `defineKubectl`: any edit rewrites that file on users'
- * hosts.
+ * The scheduled backup script embeds this text and that of `defineKubectl`: any edit rewrites that file on hosts.
  */
 export const defineCurlAsKubelet = sh`peek() {
   [ -r ${kubeletClientFile} ] && command -v curl >/dev/null || return
@@ -35,11 +34,8 @@ k() {
 }`;
 }
 
+/** The kubectl command with the kubelet's credentials, which can read the host's own Node. */
+export const kubectlAsKubelet: Script = sh`timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s`;
+
 /** Exits 0 if the host's kubelet is healthy. */
 export const checkKubeletHealth: Script = sh`[ "$(curl -s --noproxy '*' --max-time ${scaledTimeout(3)} http://127.0.0.1:10248/healthz)" = ok ]`;
-
-/** Exits 0 if the API server is ready, and prints its error otherwise. */
-export function checkApiReady(server: ApiServer): Script {
-  return sh`${defineKubectl(server)}
-k get --raw /readyz >/dev/null`;
-}

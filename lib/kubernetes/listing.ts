@@ -4,7 +4,7 @@ import { batchable, type ProbeBatch, splitOutput } from '../internal.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 
 /** The fields that a probe needs from all objects of some kinds. */
-export interface Listing {
+interface Listing {
   readonly api: ApiServer;
   readonly namespace: string;
   /** For example `nodes` or `pods`. */

@@ -15,7 +15,7 @@ export interface ClusterMembership {
   readonly caPem: string;
 }
 
-export interface MembershipQuery {
+interface MembershipQuery {
   /** Name of the Node to look up. */
   readonly about: string;
   /** The control-plane node to query. */

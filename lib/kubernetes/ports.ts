@@ -37,11 +37,9 @@ export const definePort = (what: string, owner: string, askedBy: Port['askedBy']
 
 /** Lists the ports of a host: https://kubernetes.io/docs/reference/networking/ports-and-protocols/ */
 export function requiredPorts(roles: NodeRoles): readonly Port[] {
+  const nodePorts = ['tcp', 'udp'].map((proto) => definePort(`${roles.nodePorts}/${proto}`, 'NodePorts', 'anyone'));
   return [
-    ...(roles.node ? [...commonPorts, ...roles.network] : []),
-    ...(roles.node
-      ? ['tcp', 'udp'].map((protocol) => definePort(`${roles.nodePorts}/${protocol}`, 'NodePorts', 'anyone'))
-      : []),
+    ...(roles.node ? [...commonPorts, ...roles.network, ...nodePorts] : []),
     ...(roles.controlPlane ? controlPlanePorts(roles) : []),
     ...(roles.etcd ? etcdPorts : []),
   ];

@@ -1,16 +1,16 @@
 import { type RequiredFix, readFix } from '../compat/mend.ts';
-import { type HostView, type Resource, type Script, scaledTimeout, sh, waitFor } from '../index.ts';
+import { type HostView, type Resource, type Script, sh, waitFor } from '../index.ts';
 import { defineStackedEtcdctl } from './etcd/etcdctl.ts';
 import { etcdPeerUrl } from './etcd/members.ts';
-import { type ApiServer, checkApiReady, defineKubectl, type NamedApiServer } from './kubectl.ts';
+import { type ApiServer, defineKubectl, kubectlAsKubelet, type NamedApiServer } from './kubectl.ts';
 import { jsonpathRows, readRows, withSharedListingProbe } from './listing.ts';
 import { nodeTemplate } from './nodes.ts';
-import { kubeletConf } from './paths.ts';
 
 /** Waits until the API server of a control-plane node is ready, bypassing the load balancer. */
 export function waitForApiServer(name: string, server: ApiServer): Resource<unknown> {
   return waitFor(`the API server of ${name} is ready`, {
-    until: checkApiReady(server),
+    until: sh`${defineKubectl(server)}
+k get --raw /readyz >/dev/null`,
     seconds: 180,
     fix: `on ${name}, check \`crictl ps -a\`, \`crictl logs\` for kube-apiserver and etcd, and \`journalctl -u kubelet\`. If etcd has no leader, see "Manual recovery" in node_modules/konverge/roles/kubeadm-join/README.md`,
   });
@@ -45,8 +45,7 @@ export const waitForStackedEtcd = (host: HostView, via: NamedApiServer): Resourc
 /** Waits until the host's Node is registered with its inventory address. It becomes Ready later, with the network. */
 export function waitForNodeRegistered(host: HostView): Resource<unknown> {
   return waitFor(`Node ${host.name} is registered as ${host.address}`, {
-    until: sh`node=$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${host.name} \
-  -o ${nodeTemplate}) || exit 1
+    until: sh`node=$(${kubectlAsKubelet} get node ${host.name} -o ${nodeTemplate}) || exit 1
 case $node in *'|${host.address} '* | *'|${host.address}|'*) ;; *) echo "name, ready, address, …: $node"; exit 1 ;; esac`,
     seconds: 120,
     fix: `on ${host.name}, check \`journalctl -u kubelet\` and --node-ip in /var/lib/kubelet/kubeadm-flags.env`,
@@ -130,7 +129,6 @@ const replicaFields = [
 /** Waits until the latest generation of each workload is observed and all its pods are updated and available. */
 export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
   const { namespace, workloads, seconds } = rollout;
-  const fix = readFix(rollout);
   const qualifiedNames = workloads.map((workload) =>
     workload.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
   );
@@ -151,7 +149,7 @@ code=0
 for name in ${qualifiedNames}; do printf '%s\n' "$rows" | is_rolled_out "$name" || code=1; done
 exit $code`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
-  return withSharedListingProbe(listing, waitFor(id, { until, seconds, fix }));
+  return withSharedListingProbe(listing, waitFor(id, { until, seconds, fix: readFix(rollout) }));
 }
 
 /** Waits until every registered Node is Ready, which requires the network plugin. */

@@ -18,7 +18,7 @@ export function parseVarsText(text: string, file: string): Document.Parsed {
 }
 
 /** An `!age` value and its position in the text. It is either a block scalar or a quoted scalar. */
-export interface AgeValue {
+interface AgeValue {
   readonly armored: string;
   /** The one-based line number. */
   readonly line: number;

@@ -24,9 +24,8 @@ export function missingNames(pem: string, names: readonly string[]): readonly st
 export function apiServerCertificate(
   names: readonly string[],
   config: string,
-  api: ApiServer,
+  { address, port }: ApiServer,
 ): Resource<readonly string[]> {
-  const [address, port] = [api.address, api.port];
   return {
     kind: 'certificate',
     id: 'kube-apiserver',

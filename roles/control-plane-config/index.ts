@@ -37,11 +37,13 @@ export const controlPlaneConfig = defineRole({
 });
 
 async function configureControlPlane(context: Context, vars: ClusterSettings): Promise<void> {
-  const { host, ensure, read } = context;
+  const { host, inventory, ensure, read } = context;
   const api = hostApiServer(host, vars);
   const pods =
     etcdTopology(vars) === 'stacked' ? (['etcd', ...controlPlaneComponents] as const) : controlPlaneComponents;
-  const config = buildConfig(context, vars);
+  const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
+  const machine = { name: host.name, address: host.address };
+  const config = buildInitConfig({ settings: vars, machine, controlPlanes });
   const state = await read(controlPlaneStateProbe(pods, config, api));
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
@@ -53,11 +55,6 @@ async function configureControlPlane(context: Context, vars: ClusterSettings): P
   if (updated !== state.stored && (await findHealthyControlPlane(context, vars))?.host.name === host.name) {
     await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', updated, api));
   }
-}
-
-function buildConfig({ host, inventory }: Context, vars: ClusterSettings): string {
-  const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
-  return buildInitConfig({ settings: vars, machine: { name: host.name, address: host.address }, controlPlanes });
 }
 
 /**
@@ -99,8 +96,7 @@ async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPo
     staticPod(pod, desired, buildHealthCheck(context, vars, pod)),
     waitForApiServer(host.name, hostApiServer(host, vars)),
   );
-  if (pod !== 'etcd') return;
-  await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
+  if (pod === 'etcd') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
 }
 
 /** Returns a script that exits 0 if the pod is healthy. */

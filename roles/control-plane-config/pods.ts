@@ -26,7 +26,7 @@ const manifest = z.object({
 const caDirPattern =
   /^\/(?:etc\/pki\/(?:ca-trust|tls\/certs)|etc\/ca-certificates|usr\/(?:local\/)?share\/ca-certificates)$/;
 /** etcd's bootstrap flags. They are read only at the first start and differ between members. */
-const bootstrapFlagPattern = /^--initial-cluster(?:-state)?$/;
+const isBootstrapFlag = (arg: string): boolean => /^--initial-cluster(?:-state)?(?:=|$)/.test(arg);
 
 /**
  * Flattens a pod manifest to named settings, such as `--profiling` → `false` or `volume audit` → `/var/log/audit at
@@ -41,7 +41,7 @@ function parseSettings(text: string): ReadonlyMap<string, string> {
     settings.set(name, [settings.get(name) ?? [], value].flat().join(' and '));
   for (const arg of command.slice(1)) {
     const [flag = '', ...value] = arg.split('=');
-    if (!bootstrapFlagPattern.test(flag)) add(flag, value.length === 0 ? 'true' : value.join('='));
+    if (!isBootstrapFlag(arg)) add(flag, value.length === 0 ? 'true' : value.join('='));
   }
   for (const { name, mountPath, readOnly } of volumeMounts) {
     const path = volumes.find((volume) => volume.name === name)?.hostPath.path ?? 'nothing';
@@ -68,20 +68,13 @@ export function podChanges(current: string, desired: string): readonly Change[] 
 
 /** Returns the desired etcd manifest with the bootstrap flags of the current one. */
 export function keepBootstrapFlags(desired: string, current: string): string {
-  const bootstrapFlags = manifest
-    .parse(parseDocuments(current)[0])
-    .spec.containers[0].command.filter((arg) => bootstrapFlagPattern.test(flagName(arg)));
+  const readCommand = (pod: unknown): readonly string[] => manifest.parse(pod).spec.containers[0].command;
+  const bootstrapFlags = readCommand(parseDocuments(current)[0]).filter(isBootstrapFlag);
   const document = parseDocument(desired, { version: '1.1' });
-  const path = ['spec', 'containers', 0, 'command'];
-  const args = manifest.parse(document.toJS()).spec.containers[0].command;
-  document.setIn(
-    path,
-    document.createNode([...args.filter((arg) => !bootstrapFlagPattern.test(flagName(arg))), ...bootstrapFlags]),
-  );
+  const args = readCommand(document.toJS()).filter((arg) => !isBootstrapFlag(arg));
+  document.setIn(['spec', 'containers', 0, 'command'], document.createNode([...args, ...bootstrapFlags]));
   return document.toString({ lineWidth: 0 });
 }
-
-const flagName = (arg: string): string => arg.split('=', 1)[0] ?? arg;
 
 /** Updates a static pod manifest. If `healthCheck` then fails, rolls back and reports the pod's log. */
 export function staticPod(pod: StaticPod, desired: string, healthCheck: Script): Resource<string> {

@@ -66,6 +66,7 @@ const isComplete = (files: ReadonlySet<string>, stacked: boolean): boolean =>
   classifyKubeadmFiles(files, 'control-plane', stacked ? 'stacked' : 'external') === 'all';
 
 const initInterrupted = 'a previous kubeadm init was interrupted';
+const resetInterrupted = 'a previous reset was interrupted';
 
 function decideFromHost(observed: InitState): InitDecision {
   const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
@@ -87,17 +88,14 @@ function decideFromHost(observed: InitState): InitDecision {
       fix: 'choose another VIP if a different cluster uses this one, or add the missing hosts to the inventory',
     };
   }
-  return {
-    action: 'reset-and-init',
-    reason: local.resetUnfinished ? 'a previous reset was interrupted' : initInterrupted,
-  };
+  return { action: 'reset-and-init', reason: local.resetUnfinished ? resetInterrupted : initInterrupted };
 }
 
 /** Decides for a host whose etcd holds a cluster while no API server is ready. */
 function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState): InitDecision {
   const stacked = externalEtcdHasCluster === undefined;
   if (local.initUnfinished) return { action: 'resume', reason: initInterrupted };
-  if (local.resetUnfinished && stacked) return { action: 'reset-and-init', reason: 'a previous reset was interrupted' };
+  if (local.resetUnfinished && stacked) return { action: 'reset-and-init', reason: resetInterrupted };
   if (isComplete(local.files, stacked) && !local.resetUnfinished) {
     return { action: 'wait', reason: `the API server on ${name} is not responding` };
   }

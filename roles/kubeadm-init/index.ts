@@ -99,9 +99,7 @@ async function waitAndRetry(context: Context, vars: KubeadmInitVars, reason: str
   if (!context.check) await startCluster(context, vars);
 }
 
-type InitAction = 'init' | 'reset-and-init' | 'resume';
-
-async function runInit(context: Context, vars: KubeadmInitVars, action: InitAction): Promise<void> {
+async function runInit(context: Context, vars: KubeadmInitVars, action: InitDecision['action']): Promise<void> {
   const { name, address } = context.host;
   const api = hostApiServer(context.host, vars);
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup);

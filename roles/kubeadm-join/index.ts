@@ -111,10 +111,8 @@ async function queryCluster(
   // The host itself is tried last, because only another node can confirm that both are in the same cluster.
   for await (const via of healthyControlPlanes(context, vars, name)) {
     try {
-      return {
-        via,
-        membership: await via.read(membershipProbe({ about: name, via: controlPlaneTarget(via, vars), etcd })),
-      };
+      const query = { about: name, via: controlPlaneTarget(via, vars), etcd };
+      return { via, membership: await via.read(membershipProbe(query)) };
     } catch (error) {
       // The API server responds but its etcd pod cannot be queried: containerd or the kubelet is down on that node.
       if (!(error instanceof KonvergeError) || error.code !== 'ProbeFailed') throw error;

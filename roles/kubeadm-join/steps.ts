@@ -26,6 +26,7 @@ import {
   defineKubectl,
   defineStackedEtcdctl,
   deleteNode,
+  type EtcdMember,
   etcdTopology,
   findEtcdMember,
   formatEndpoint,
@@ -34,7 +35,7 @@ import {
   type JoinStep,
   type KubeadmState,
   kubeadmStateProbe,
-  kubeletConf,
+  kubectlAsKubelet,
   listControlPlanes,
   type Machine,
   promoteEtcdMember,
@@ -70,45 +71,39 @@ export interface JoinContext {
 }
 
 /** Runs one step. Every step can be repeated after an interrupted run. */
-export async function runStep(step: JoinStep, join: JoinContext): Promise<void> {
+export async function runStep(step: JoinStep, join: JoinContext): Promise<unknown> {
   const { context, vars, cluster } = join;
   const { host } = context;
   const via = controlPlaneTarget(cluster.via, vars);
+  const members = cluster.membership?.members ?? [];
+  const member = findEtcdMember({ ...host, members });
   switch (step) {
     case 'wait-not-ready':
-      await cluster.via.ensure(waitForNodeNotReady(host.name, via));
-      return;
+      return cluster.via.ensure(waitForNodeNotReady(host.name, via));
     case 'remove-member':
-      return removeMember(join);
+      return member && removeMember(join, members, member);
     case 'reset-host':
-      await context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars));
-      return;
+      return context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars));
     case 'delete-node':
-      await cluster.via.ensure(deleteNode(host.name, via));
-      return;
+      return cluster.via.ensure(deleteNode(host.name, via));
     case 'join':
       return joinWithCredentials(join);
     case 'restart-kubelet':
-      await context.ensure(registeredKubelet(host.name));
-      return;
+      return context.ensure(registeredKubelet(host.name));
     case 'promote-member':
-      return promote(join);
+      return member && cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(via)));
     case 'await-member':
-      await cluster.via.ensure(waitForStackedEtcd(host, via));
-      return;
+      return cluster.via.ensure(waitForStackedEtcd(host, via));
     case 'end-cordon':
-      await cluster.via.ensure(uncordonedNode(host.name, via));
-      return;
+      return cluster.via.ensure(uncordonedNode(host.name, via));
     case 'mark':
-      await context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars));
+      return context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars));
   }
 }
 
 /** Reports the quorum calculation, and refuses a removal that would lose quorum. */
-async function removeMember({ context, vars, cluster }: JoinContext): Promise<void> {
-  const members = cluster.membership?.members ?? [];
-  const member = findEtcdMember({ ...context.host, members });
-  if (member === undefined) return;
+async function removeMember(join: JoinContext, members: readonly EtcdMember[], member: EtcdMember): Promise<void> {
+  const { context, vars, cluster } = join;
   const { allowed, sum } = checkMemberRemoval(members, member);
   if (!allowed) {
     throw refused(`etcd would lose its quorum: ${sum}`, {
@@ -119,17 +114,10 @@ async function removeMember({ context, vars, cluster }: JoinContext): Promise<vo
   await cluster.via.ensure(removeEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
 }
 
-async function promote({ context, vars, cluster }: JoinContext): Promise<void> {
-  const member = findEtcdMember({ ...context.host, members: cluster.membership?.members ?? [] });
-  if (member === undefined) return;
-  await cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
-}
-
 /** Creates credentials on a control-plane node, joins, and revokes them whether or not the join succeeded. */
 async function joinWithCredentials(join: JoinContext): Promise<void> {
   const { context, vars, role, cluster } = join;
-  const { name, address } = context.host;
-  const machine = { name, address };
+  const { name } = context.host;
   if (context.check) context.note('join credentials (token, CA hash, certificate key) are created only in a real run');
   const [created] = await cluster.via.ensure(bootstrapToken(name));
   const token = created.out;
@@ -140,8 +128,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
       const via = cluster.via.host;
       await cluster.via.ensure(uploadCertificates({ joining: name, via, controlPlanes, settings: vars, key }));
     }
-    const config = token === undefined ? undefined : buildSecretConfig(join, token, key);
-    await context.ensure(joinedNode(machine, role, vars, config));
+    await context.ensure(joinedNode(context.host, role, vars, token && buildSecretConfig(join, token, key)));
   } finally {
     await revoke(join, token);
   }
@@ -165,10 +152,9 @@ function buildSecretConfig(
 /** A failure only produces a note, because the token expires within 15 minutes. */
 async function revoke({ context, vars, role, cluster }: JoinContext, token: Secret<string> | undefined): Promise<void> {
   const { name } = context.host;
+  const via = controlPlaneTarget(cluster.via, vars);
   try {
-    await cluster.via.ensure(
-      revokeJoinCredentials(name, token, controlPlaneTarget(cluster.via, vars), role === 'control-plane'),
-    );
+    await cluster.via.ensure(revokeJoinCredentials(name, token, via, role === 'control-plane'));
   } catch (error) {
     const { message } = asKonvergeError(error);
     context.note(
@@ -184,7 +170,6 @@ function joinedNode(
   settings: ClusterSettings,
   config: SecretText | undefined,
 ): Resource<KubeadmState | undefined> {
-  const { timeout } = settings;
   const changes: readonly Change[] = [{ path: 'cluster', to: `join ${formatEndpoint(settings)} as ${role}` }];
   if (config === undefined) return planned('kubeadm-join', machine.name, changes);
   return {
@@ -195,7 +180,7 @@ function joinedNode(
       state !== undefined && classifyKubeadmFiles(state.files, role, etcdTopology(settings)) === 'all' ? [] : changes,
     async apply(host) {
       const stdin = Buffer.from(reveal(config).text);
-      await host.run(joinScript, { stdin, what: 'kubeadm join', timeout: timeout * 2 + 60 });
+      await host.run(joinScript, { stdin, what: 'kubeadm join', timeout: settings.timeout * 2 + 60 });
     },
   };
 }
@@ -209,7 +194,7 @@ kubeadm join --config "$d/config.yaml" >"$d/log" 2>&1 </dev/null || { code=$?; t
 /** Restarts the kubelet if it is stopped or its Node is missing. A kubelet registers its Node at startup. */
 function registeredKubelet(name: string): Resource<unknown> {
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
-  [ -n "$(timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o name)" ]`;
+  [ -n "$(${kubectlAsKubelet} get node ${name} --ignore-not-found -o name)" ]`;
   return command(`restart the kubelet to register Node ${name}`, {
     changes: [{ path: 'kubelet', to: 'restart and register the Node' }],
     unless: registered,
@@ -226,7 +211,8 @@ done`,
 /** Applies the control-plane label and taints, like kubeadm's mark-control-plane phase. */
 function markControlPlane(name: string, api: ApiServer, settings: ClusterSettings): Resource<unknown> {
   const label = 'node-role.kubernetes.io/control-plane';
-  const taints = formatTaints(settings);
+  const customTaints = settings.taints?.map(({ key, value, effect }) => `${key}=${value ?? ''}:${effect}`);
+  const taints = customTaints ?? [`${label}:NoSchedule`];
   return command(`mark Node ${name} as control plane`, {
     unless: sh`${defineKubectl(api)}
 labels=$(k get node ${name} -o 'jsonpath={.metadata.labels}') || exit 1
@@ -235,9 +221,4 @@ case $labels in *${label}*) ;; *) exit 1 ;; esac`,
 ${taints.length === 0 ? sh`` : sh`k taint node ${name} ${taints} --overwrite || exit 1`}
 k label node ${name} ${`${label}=`} --overwrite`,
   });
-}
-
-function formatTaints({ taints }: ClusterSettings): readonly string[] {
-  if (taints !== undefined) return taints.map(({ key, value, effect }) => `${key}=${value ?? ''}:${effect}`);
-  return ['node-role.kubernetes.io/control-plane:NoSchedule'];
 }

@@ -11,14 +11,8 @@ import {
 export interface LeaveState {
   readonly name: string;
   readonly address: string;
-  /** Undefined if the host is unreachable. */
-  readonly local:
-    | {
-        /** Undefined if the host has no CA. */
-        readonly sameCluster: boolean | undefined;
-        readonly isKubeletRunning: boolean;
-      }
-    | undefined;
+  /** Undefined if the host is unreachable. `sameCluster` is undefined if it has no CA. */
+  readonly local: { readonly sameCluster: boolean | undefined; readonly isKubeletRunning: boolean } | undefined;
   readonly node: NodeSummary | undefined;
   /** Undefined with external etcd. */
   readonly members: readonly EtcdMember[] | undefined;
@@ -27,7 +21,7 @@ export interface LeaveState {
 /** The steps in execution order. Each can be repeated. */
 export type LeaveStep = 'release-vip' | 'drain' | 'remove-member' | 'reset-host' | 'delete-node';
 
-export type LeaveDecision =
+type LeaveDecision =
   | { readonly steps: readonly LeaveStep[]; readonly notes: readonly string[]; readonly refuse?: undefined }
   | { readonly refuse: string; readonly fix: string };
 

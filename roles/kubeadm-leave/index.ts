@@ -63,22 +63,18 @@ export const kubeadmLeave = defineRole({
   name: 'kubeadm-leave',
   vars: kubeadmLeaveVars,
   refuse({ leaving, etcd, taints }, _host, inventory) {
-    const etcdHosts = leaving.filter(({ groups }) => etcd.external !== undefined && groups.includes('etcd'));
-    const schedulable = inventory.some(({ groups }) => groups.includes('workers')) || taints?.length === 0;
-    return [
-      ...etcdHosts.map(({ name }) => ({
+    const isWorker = ({ groups }: Pick<HostView, 'groups'>): boolean => groups.includes('workers');
+    const problems = leaving
+      .filter(({ groups }) => etcd.external !== undefined && groups.includes('etcd'))
+      .map(({ name }) => ({
         message: `${name} is a member of external etcd, which this role does not modify`,
         fix: 'replace the etcd member first (see node_modules/konverge/roles/etcd/README.md)',
-      })),
-      ...(schedulable || !leaving.some(({ groups }) => groups.includes('workers'))
-        ? []
-        : [
-            {
-              message: 'no worker would remain to run pods',
-              fix: 'keep at least one worker, or destroy the cluster with npx konverge reset',
-            },
-          ]),
-    ];
+      }));
+    if (leaving.some(isWorker) && !inventory.some(isWorker) && taints?.length !== 0) {
+      const fix = 'keep at least one worker, or destroy the cluster with npx konverge reset';
+      problems.push({ message: 'no worker would remain to run pods', fix });
+    }
+    return problems;
   },
   run: leaveCluster,
 });
@@ -93,7 +89,7 @@ async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<v
 }
 
 async function removeHost(context: Context, via: HostHandle, host: LeavingHost, vars: KubeadmLeaveVars): Promise<void> {
-  const handle = await connectIfAlive(() => context.on(host.name));
+  const handle = await connectIfAlive(context, host.name);
   const api = controlPlaneTarget(via, vars);
   const stacked = etcdTopology(vars) === 'stacked';
   const membership = await via.read(membershipProbe({ about: host.name, via: api, etcd: false }));
@@ -115,21 +111,22 @@ async function removeHost(context: Context, via: HostHandle, host: LeavingHost, 
   });
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   // Check the preconditions now, rather than fail with the host partly removed.
-  if (decision.steps.includes('drain')) {
-    await via.ensure(
-      drainPrecondition(host.name, api, { deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone }),
-    );
-  }
+  if (decision.steps.includes('drain')) await via.ensure(drainPrecondition(host.name, api, drainOptions(vars)));
   await handle?.ensure(resetPrecondition({ name: host.name, api: hostApiServer(host, vars) }, vars));
   for (const note of decision.notes) context.note(note);
-  const leaveContext: LeaveContext = { host, handle, via, etcd, vars };
-  for (const step of decision.steps) await runStep(step, leaveContext);
+  for (const step of decision.steps) await runStep(step, { host, handle, via, etcd, vars });
 }
 
+const drainOptions = ({ drainSeconds, deleteUnmanagedPods, deleteAlone }: KubeadmLeaveVars) => ({
+  why: 'leaves the cluster',
+  seconds: drainSeconds,
+  deleteUnmanagedPods: deleteUnmanagedPods || deleteAlone,
+});
+
 /** Returns undefined only if the host is unreachable. A failed login or a lock does not mean that it is down. */
-async function connectIfAlive(connect: () => Promise<HostHandle>): Promise<HostHandle | undefined> {
+async function connectIfAlive(context: Context, name: string): Promise<HostHandle | undefined> {
   try {
-    return await connect();
+    return await context.on(name);
   } catch (error) {
     if (asKonvergeError(error).code === 'Unreachable') return undefined;
     throw error;
@@ -146,32 +143,22 @@ interface LeaveContext {
   readonly vars: KubeadmLeaveVars;
 }
 
-async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<void> {
+async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<unknown> {
   const { host, handle, via, vars } = leaveContext;
   const api = controlPlaneTarget(via, vars);
   switch (step) {
     case 'release-vip':
-      if (!host.groups.includes(vars.controlPlaneGroup)) return;
+      if (!host.groups.includes(vars.controlPlaneGroup)) return undefined;
       await handle?.ensure(service('keepalived.service', { enabled: false, running: false }));
-      await via.ensure(waitForEndpointReady(vars));
-      return;
+      return via.ensure(waitForEndpointReady(vars));
     case 'drain':
-      await via.ensure(
-        drainedNode(host.name, api, {
-          why: 'leaves the cluster',
-          seconds: vars.drainSeconds,
-          deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone,
-        }),
-        waitForVolumeDetach(host.name, leaveContext),
-      );
-      return;
+      return via.ensure(drainedNode(host.name, api, drainOptions(vars)), waitForVolumeDetach(host.name, leaveContext));
     case 'remove-member':
       return removeMember(leaveContext);
     case 'reset-host':
-      if (handle !== undefined) await resetNode(handle, vars);
-      return;
+      return handle && resetNode(handle, vars);
     case 'delete-node':
-      await via.ensure(deleteNode(host.name, api));
+      return via.ensure(deleteNode(host.name, api));
   }
 }
 
@@ -196,13 +183,12 @@ async function removeMember({ host, handle, via, etcd, vars }: LeaveContext): Pr
       fix: 'run npx konverge site first, which joins all remaining control-plane nodes to etcd',
     });
   }
-  const etcdctl = defineStackedEtcdctl(controlPlaneTarget(via, vars));
+  const api = controlPlaneTarget(via, vars);
   if (handle !== undefined && findLeader(etcd) === member.name) {
     // Only the leader can transfer leadership, so etcdctl runs in the leader's pod.
-    const leaderEtcdctl = defineStackedEtcdctl({ ...controlPlaneTarget(via, vars), name: host.name });
-    await via.ensure(transferLeadership(host.name, leaderEtcdctl));
+    await via.ensure(transferLeadership(host.name, defineStackedEtcdctl({ ...api, name: host.name })));
   }
-  await via.ensure(removeEtcdMember(member, etcdctl));
+  await via.ensure(removeEtcdMember(member, defineStackedEtcdctl(api)));
   const othersAreHealthy = members.every(({ id, healthy }) => healthy || id === member.id);
-  if (othersAreHealthy) await via.ensure(waitForStackedEtcd(via.host, controlPlaneTarget(via, vars)));
+  if (othersAreHealthy) await via.ensure(waitForStackedEtcd(via.host, api));
 }

@@ -1,4 +1,4 @@
-import { type Change, type Resource, type Script, sh } from '../../lib/index.ts';
+import { type Change, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 
 /**
  * An awk program that prints kube-proxy's virtual services, given the output of `ip -o address`, `ipset save` and
@@ -40,13 +40,8 @@ export function podNetworkAbsent(podSubnet: string): Resource<readonly string[]>
     kind: 'pod-network',
     id: podSubnet,
     probe: {
-      script: sh`${helpers}
-list`,
-      parse: (out) =>
-        out
-          .toString('utf8')
-          .split('\n')
-          .filter((line) => line !== ''),
+      script: lines(helpers, sh`list`),
+      parse: (out) => out.toString('utf8').split('\n').filter(Boolean),
     },
     diff: (state): readonly Change[] =>
       state.map((line) => {
@@ -54,11 +49,7 @@ list`,
         return { path, from: name.join(' ') };
       }),
     async apply(host) {
-      await host.run(
-        sh`${helpers}
-${cleanupScript(podSubnet)}`,
-        { what: 'remove the pod network' },
-      );
+      await host.run(lines(helpers, cleanupScript(podSubnet)), { what: 'remove the pod network' });
     },
   };
 }

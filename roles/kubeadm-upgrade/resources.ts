@@ -106,10 +106,7 @@ done`;
 
 const imagesTemplate = 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\\n"}{end}';
 
-/**
- * Keeps only the newest backup. kubeadm copies the etcd data to /etc/kubernetes/tmp on every attempt and never prunes
- * it.
- */
+/** Keeps only the newest backup: kubeadm copies the etcd data on every attempt and never deletes the copies. */
 const pruneBackups: Script = sh`${removal}
 for kind in etcd manifests; do
   ls -1dt /etc/kubernetes/tmp/kubeadm-backup-$kind-* 2>/dev/null | tail -n +2 | while read -r old; do remove_tree "$old"; done

@@ -38,12 +38,10 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
   const { nodes, components } = await via.read(clusterVersionsProbe(api));
   const outdated = components.filter((pod) => pod.name === 'kube-apiserver' && pod.version !== vars.version);
   if (outdated.length > 0 && !check) {
-    throw refused(
-      `the API server of ${outdated.map((pod) => pod.host).join(', ')} is not upgraded to ${vars.version} yet`,
-      {
-        fix: 'run without --limit, or include the control-plane nodes: a kubelet must not be newer than any API server',
-      },
-    );
+    const hosts = outdated.map((pod) => pod.host).join(', ');
+    throw refused(`the API server of ${hosts} is not upgraded to ${vars.version} yet`, {
+      fix: 'run without --limit, or include the control-plane nodes: a kubelet must not be newer than any API server',
+    });
   }
   const currentVersion = nodes.find(({ name }) => name === host.name)?.version;
   if (currentVersion !== vars.version) {

@@ -1,9 +1,9 @@
-import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import { kubeletConf, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
+import { type Probe, sh } from '../../lib/index.ts';
+import { kubectlAsKubelet, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
 import { runcPath } from '../runc/index.ts';
 
 /** The versions of a node's components. A missing component has an empty version. */
-export interface NodeVersions {
+interface NodeVersions {
   readonly kubelet: string;
   readonly containerd: string;
   readonly runc: string;
@@ -14,7 +14,7 @@ export function nodeVersionsProbe(name: string): Probe<NodeVersions> {
   return {
     script: sh`echo "containerd $(/usr/local/bin/containerd --version 2>/dev/null)"
 ${runcPath} --version 2>/dev/null | head -n 1
-timeout ${scaledTimeout(15)} kubectl --kubeconfig ${kubeletConf} --request-timeout=${scaledTimeout(10)}s get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null
+${kubectlAsKubelet} get node ${name} --ignore-not-found -o ${nodeTemplate} 2>/dev/null
 exit 0`,
     parse(out) {
       const text = out.toString('utf8');

@@ -1,5 +1,5 @@
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
-import { compareVersions, isAtLeast } from '../../lib/internal.ts';
+import { isAtLeast } from '../../lib/internal.ts';
 import {
   type ApiServer,
   type ClusterVersions,
@@ -13,7 +13,7 @@ import { findRemovedFlags } from './removed-flags.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** A deprecated API that a client has requested since the API server started. */
-export interface DeprecatedApi {
+interface DeprecatedApi {
   /** For example `policy/v1beta1 podsecuritypolicies`. */
   readonly name: string;
   /** The minor version that removes it. */
@@ -73,10 +73,7 @@ export function checkRemovedApis(
 ): readonly Diagnostic[] {
   // Ignore APIs that the current version has already removed.
   const current = configuredVersion(running) ?? running.api;
-  const removed = requested.filter(
-    ({ removedIn }) =>
-      compareVersions(`${removedIn}.0`, version) <= 0 && compareVersions(`${removedIn}.0`, current) > 0,
-  );
+  const removed = requested.filter(({ removedIn }) => isAtLeast(version, removedIn) && !isAtLeast(current, removedIn));
   if (removed.length === 0) return [];
   const names = [...new Set(removed.map(({ name }) => name))].join(', ');
   return [
@@ -97,7 +94,7 @@ export function checkEtcdVersion(
   vars: UpgradePreflightVars,
 ): readonly Diagnostic[] {
   const isPinned = vars.etcd.image.imageTag?.startsWith('3.5.') === true;
-  const affected = statuses.find(({ version }) => version.startsWith('3.5.') && compareVersions(version, '3.5.26') < 0);
+  const affected = statuses.find(({ version }) => version.startsWith('3.5.') && !isAtLeast(version, '3.5.26'));
   if (affected === undefined || isPinned || !isAtLeast(vars.version, '1.34')) return [];
   return [
     {
@@ -115,13 +112,10 @@ function checkComponentFlags(vars: UpgradePreflightVars): readonly Diagnostic[] 
   ] as const;
   return components.flatMap(([component, { extraArgs }]) => {
     const removed = findRemovedFlags(component, Object.keys(extraArgs), vars.version);
-    return removed.length === 0
-      ? []
-      : [
-          {
-            message: `${component} ${vars.version} would not start with ${removed.join(', ')}`,
-            fix: 'remove the flags from the kubeadm extra arguments in group_vars and from the kubeadm-config ConfigMap',
-          },
-        ];
+    if (removed.length === 0) return [];
+    return {
+      message: `${component} ${vars.version} would not start with ${removed.join(', ')}`,
+      fix: 'remove the flags from the kubeadm extra arguments in group_vars and from the kubeadm-config ConfigMap',
+    };
   });
 }

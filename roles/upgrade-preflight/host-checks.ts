@@ -4,7 +4,7 @@ import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 import { findRemovedFlags } from './removed-flags.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
-export interface HostUpgradeState {
+interface HostUpgradeState {
   /** Free MiB under /etc/kubernetes, where kubeadm backs up the etcd data. */
   readonly free: number;
   /** Size of the etcd data in MiB, or 0 if the host has none. */

@@ -57,9 +57,8 @@ async function checkDrain(
 ): Promise<readonly Diagnostic[]> {
   const version = nodes.find(({ name }) => name === host.name)?.version;
   if (version === undefined || version === vars.version) return [];
-  const { alone: unmanaged, closed: blocking } = await via.read(
-    drainPreviewProbe(host.name, hostApiServer(via.host, vars)),
-  );
+  const preview = drainPreviewProbe(host.name, hostApiServer(via.host, vars));
+  const { alone: unmanaged, closed: blocking } = await via.read(preview);
   // Only a note: some storage drivers relax their budget when the Node is cordoned.
   if (blocking.length > 0) {
     note(

@@ -5,7 +5,7 @@ import { maxConcurrentConnects, openHostSession } from '../../engine/host-pool.t
 import { handleInterrupts, type InterruptHandler } from '../../engine/interrupt.ts';
 import type { Host } from '../../inventory/types.ts';
 import { createExecView } from '../../report/exec.ts';
-import type { ExecEvent, ExecView } from '../../report/exec-events.ts';
+import type { ExecEvent } from '../../report/exec-events.ts';
 import { printToStderr } from '../../report/index.ts';
 import type { Script } from '../../script/sh.ts';
 import { collectCredentials, type HostCredentials } from '../credentials.ts';
@@ -36,7 +36,7 @@ interface ExecContext {
 }
 
 async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecFlags): Promise<number> {
-  const view: ExecView = createExecView({ ...flags, stdout: process.stdout, stderr: process.stderr });
+  const view = createExecView({ ...flags, stdout: process.stdout, stderr: process.stderr });
   const startedAt = performance.now();
   const elapsedMs = (): number => Math.round(performance.now() - startedAt);
   const sessions: Session[] = [];

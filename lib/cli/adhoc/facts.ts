@@ -51,11 +51,10 @@ async function gatherAndPrint({ hosts, options }: HostCredentials<Host>, flags: 
   const limit = pLimit(flags.forks);
   const gather = (name: string): Promise<FactsResult> =>
     limit(() => pool.open(name)).catch((error: unknown) => ({ error: asKonvergeError(error) }));
+  const results = hosts.map(({ name }) => ({ name, pending: gather(name) }));
   let exitCode = 0;
   try {
-    for (const [index, { name, pending }] of hosts
-      .map((host) => ({ name: host.name, pending: gather(host.name) }))
-      .entries()) {
+    for (const [index, { name, pending }] of results.entries()) {
       const result = await pending;
       if ('facts' in result) printFacts(name, result.facts, flags.json, index === 0);
       else {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { badInput } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
@@ -79,3 +80,12 @@ function parseStrictly(args: readonly string[], fix: string) {
 }
 
 const flagName = (arg: string): string => arg.replace(/^--/, '').replace(/=.*$/s, '');
+
+/** Reads a file that was named on the command line. @throws BadInput with `fix` */
+export function readFileArgument(file: string, fix: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (cause) {
+    throw badInput(`${file} cannot be read`, { cause, fix });
+  }
+}

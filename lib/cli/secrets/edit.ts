@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { asKonvergeError, badInput, interrupted } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret } from '../../core/secret.ts';
@@ -10,7 +10,7 @@ import { withPrivateDirectory } from '../../secrets/private-directory.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { parseSubcommand, type SecretsContext } from './arguments.ts';
+import { parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 
 /** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {
@@ -25,12 +25,13 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
     return editUntilValid(draft, before, context, signal);
   });
   if (after === undefined) return `${file}: nothing was changed\n`;
-  writeFileAtomically(file, await encrypt(after, recipients), statSync(file).mode & 0o7777);
+  writeFileAtomically(file, await encrypt(after, recipients));
   return `${file}: saved and encrypted for ${formatCount(recipients.length, 'key')}\n`;
 }
 
 async function decryptFile(file: string, { env, program }: SecretsContext): Promise<Secret<string>> {
-  const bytes = readBytes(file, program);
+  const fix = `check the path, or create an encrypted file with ${program} encrypt group_vars/web.yaml`;
+  const bytes = readFileArgument(file, fix);
   if (!isAgeFile(bytes)) {
     throw badInput(`${file} is not an encrypted file`, {
       fix: `edit it directly, or encrypt a single value with ${program} encrypt --in ${file} --key a.b`,
@@ -39,17 +40,6 @@ async function decryptFile(file: string, { env, program }: SecretsContext): Prom
   const result = await createDecryptor(env)(bytes, 'file');
   if (result.text !== undefined) return result.text;
   throw badInput(`${file} ${result.problem}`, { fix: result.fix });
-}
-
-function readBytes(file: string, program: string): Buffer {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw badInput(`${file} cannot be read`, {
-      cause: error,
-      fix: `check the path, or create an encrypted file with ${program} encrypt group_vars/web.yaml`,
-    });
-  }
 }
 
 /** Returns the edited text, or undefined if it is unchanged. @throws BadInput if it is invalid and the user gives up */

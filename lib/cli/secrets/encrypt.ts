@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { badInput } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../core/secret.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
@@ -6,7 +6,7 @@ import { putAgeValue } from '../../secrets/put-value.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { indentLines, parseVarsText } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
-import { type Arguments, parseSubcommand, type SecretsContext } from './arguments.ts';
+import { type Arguments, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 
 /** Encrypts a value (printed, or written to a vars file) or a whole file. Returns the text for stdout. */
 export async function encryptCommand(args: readonly string[], context: SecretsContext): Promise<string> {
@@ -14,8 +14,7 @@ export async function encryptCommand(args: readonly string[], context: SecretsCo
   const options = parseSubcommand(args, ['recipient', 'in', 'key'], example);
   validateArguments(options, example);
   const recipients = await findRecipients(options.recipients, context.root);
-  const file = options.path;
-  if (file !== undefined) return encryptFile(file, recipients, context);
+  if (options.path !== undefined) return encryptFile(options.path, recipients, context);
   if (options.in === undefined || options.key === undefined) {
     const armored = await encrypt(await readValue(context), recipients);
     return `!age |\n${indentLines(armored, 2)}\n`;
@@ -24,16 +23,12 @@ export async function encryptCommand(args: readonly string[], context: SecretsCo
 }
 
 function validateArguments(options: Arguments, example: string): void {
-  const file = options.path;
-  if (file !== undefined && (options.in !== undefined || options.key !== undefined)) {
-    throw badInput(`a file argument (${file}) cannot be combined with --in or --key`, {
-      fix: `run, for example, ${example}`,
-    });
+  const fix = `run, for example, ${example}`;
+  if (options.path !== undefined && (options.in !== undefined || options.key !== undefined)) {
+    throw badInput(`a file argument (${options.path}) cannot be combined with --in or --key`, { fix });
   }
   if ((options.in === undefined) !== (options.key === undefined)) {
-    throw badInput(options.key === undefined ? '--in requires --key' : '--key requires --in', {
-      fix: `run, for example, ${example}`,
-    });
+    throw badInput(options.key === undefined ? '--in requires --key' : '--key requires --in', { fix });
   }
 }
 
@@ -54,7 +49,7 @@ async function encryptInto(
   // A dry run, so that an unwritable path is reported before the user types the secret.
   putAgeValue(text, file, path, 'armored\n');
   const armored = await encrypt(await readValue(context), recipients);
-  writeFileAtomically(file, putAgeValue(text, file, path, armored), statSync(file).mode & 0o7777);
+  writeFileAtomically(file, putAgeValue(text, file, path, armored));
   return `${file}: ${path.join('.')} is encrypted\n`;
 }
 
@@ -67,19 +62,13 @@ async function encryptFile(file: string, recipients: readonly string[], context:
   }
   const text = bytes.toString('utf8');
   parseVarsText(text, file);
-  writeFileAtomically(target, await encrypt(composedSecret(text), recipients), statSync(file).mode & 0o7777);
+  writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
   context.log(`Wrote ${target}. Delete the unencrypted ${file}: a group can have only one vars file.`);
   context.log('If it was ever committed or copied, rotate its secrets, because they remain in the history.');
   return '';
 }
 
-function readVarsFile(file: string): Buffer {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw badInput(`${file} cannot be read`, { cause: error, fix: 'pass the path of a file in group_vars' });
-  }
-}
+const readVarsFile = (file: string): Buffer => readFileArgument(file, 'pass the path of a file in group_vars');
 
 /** Prompts for the value twice, or reads standard input. A single line loses its trailing newline. */
 async function readValue({ ask, input }: SecretsContext): Promise<Secret<string>> {

@@ -1,10 +1,10 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { badInput } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret } from '../../core/secret.ts';
 import { formatCount } from '../../report/format.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
-import { createDecryptor, type Decryptor } from '../../secrets/decryptor.ts';
+import { createDecryptor, type Decryptor, type DecryptResult } from '../../secrets/decryptor.ts';
 import { findRecipients } from '../../secrets/recipients.ts';
 import { findAgeValues, replaceAgeValues } from '../../secrets/vars-text.ts';
 import { writeFileAtomically } from '../../secrets/write-file.ts';
@@ -29,7 +29,7 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
     const rekeyed = await rekeyFile(file, { recipients, decrypt });
     if (rekeyed !== undefined) updates.push(rekeyed);
   }
-  for (const { file, content } of updates) writeFileAtomically(file, content, statSync(file).mode & 0o7777);
+  for (const { file, content } of updates) writeFileAtomically(file, content);
   if (updates.length === 0) return `nothing in ${displayPath(folder)} is encrypted\n`;
   const lines = updates.map(({ file, values }) => `${displayPath(file)}: ${formatCount(values, 'value')}`);
   context.log('Removed recipients can still decrypt older versions in the history, so rotate those secrets too.');
@@ -38,15 +38,15 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
 
 const displayPath = (path: string): string => relative(process.cwd(), path) || path;
 
-async function rekeyFile(file: string, { recipients, decrypt }: RekeyOptions): Promise<RekeyedFile | undefined> {
+async function rekeyFile(file: string, options: RekeyOptions): Promise<RekeyedFile | undefined> {
   const bytes = readFileSync(file);
   if (!isAgeFile(bytes)) {
-    const { text, values } = await rekeyValues(bytes.toString('utf8'), displayPath(file), { recipients, decrypt });
+    const { text, values } = await rekeyValues(bytes.toString('utf8'), displayPath(file), options);
     return values === 0 ? undefined : { file, content: text, values };
   }
-  const plain = await decryptOrThrow(bytes, displayPath(file), 'file', decrypt);
-  const { text } = await rekeyValues(reveal(plain), displayPath(file), { recipients, decrypt });
-  return { file, content: await encrypt(composedSecret(text), recipients), values: 1 };
+  const plain = requirePlainText(await options.decrypt(bytes, 'file'), displayPath(file));
+  const { text } = await rekeyValues(reveal(plain), displayPath(file), options);
+  return { file, content: await encrypt(composedSecret(text), options.recipients), values: 1 };
 }
 
 interface RekeyOptions {
@@ -59,19 +59,13 @@ async function rekeyValues(text: string, location: string, { recipients, decrypt
   const values = findAgeValues(text, location);
   const armored: string[] = [];
   for (const value of values) {
-    const plain = await decryptOrThrow(Buffer.from(value.armored), `${location}:${value.line}`, 'value', decrypt);
+    const plain = requirePlainText(await decrypt(Buffer.from(value.armored), 'value'), `${location}:${value.line}`);
     armored.push(await encrypt(plain, recipients));
   }
   return { text: replaceAgeValues(text, values, armored), values: values.length };
 }
 
-async function decryptOrThrow(
-  age: Buffer,
-  location: string,
-  kind: 'value' | 'file',
-  decrypt: Decryptor,
-): Promise<Secret<string>> {
-  const result = await decrypt(age, kind);
+function requirePlainText(result: DecryptResult, location: string): Secret<string> {
   if (result.text !== undefined) return result.text;
   throw badInput(`${location}  ${result.problem}; nothing was written`, { fix: result.fix });
 }

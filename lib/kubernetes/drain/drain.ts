@@ -23,7 +23,7 @@ export interface DrainOptions {
 }
 
 /** The cordon state and pods of a Node, or undefined if the Node does not exist. */
-export type DrainState =
+type DrainState =
   | (Cordon & {
       /** The pods that a drain must evict. */
       readonly pods: readonly PodSummary[];
@@ -63,7 +63,7 @@ export const drainPrecondition = (
   options: Pick<DrainOptions, 'deleteUnmanagedPods'>,
 ): Resource<DrainState> => precondition('drainable', node, guardUnmanagedPods(node, via, options));
 
-export interface DrainPreview {
+interface DrainPreview {
   /** Pods without a controller, such as `default/debug`. */
   readonly alone: readonly string[];
   /** PodDisruptionBudgets that currently allow no disruption. */
@@ -88,7 +88,10 @@ const guardUnmanagedPods = (
   probe: { script: drainStateScript(node, via), parse: (out: Buffer) => parseDrainState(out.toString('utf8')) },
   refuse(state: DrainState) {
     const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
-    return unmanaged.length === 0 ? undefined : unmanagedPodsError(node, unmanaged);
+    if (unmanaged.length === 0) return undefined;
+    return refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
+      fix: 'delete the pods, move them to a Deployment, or allow the drain to delete unmanaged pods',
+    });
   },
 });
 
@@ -114,9 +117,8 @@ function parseDrainState(text: string): DrainState {
 
 function planChanges(state: DrainState, why: string): readonly Change[] {
   if (state === undefined) return [];
-  const cordon = state.unschedulable ? [] : [{ path: 'cordon', to: why }];
   return [
-    ...cordon,
+    ...(state.unschedulable ? [] : [{ path: 'cordon', to: why }]),
     ...state.pods.map((pod) => ({ path: 'pod', from: qualifiedName(pod), to: describeEviction(pod, state.budgets) })),
   ];
 }
@@ -141,9 +143,8 @@ k drain ${node} --ignore-daemonsets --delete-emptydir-data ${deleteUnmanagedPods
   const { stdout } = await host.run(drainStateScript(node, via), { what: `list the pods of ${node}` });
   const state = parseDrainState(stdout.toString('utf8'));
   // kubectl may have timed out on pods that tolerate the cordon and were scheduled here again.
-  return state === undefined || state.pods.length === 0
-    ? undefined
-    : drainFailedError(node, state, stderr.toString('utf8'));
+  if (state === undefined || state.pods.length === 0) return undefined;
+  return drainFailedError(node, state, stderr.toString('utf8'));
 }
 
 function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainState>, stderr: string) {
@@ -157,11 +158,6 @@ function drainFailedError(node: string, { pods, budgets }: NonNullable<DrainStat
     fix: 'add Ready replicas if a budget allows no disruption, or check the logs of pods that do not terminate. The Node is schedulable again, unless it had been cordoned outside konverge',
   });
 }
-
-const unmanagedPodsError = (node: string, unmanaged: readonly PodSummary[]) =>
-  refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
-    fix: 'delete the pods, move them to a Deployment, or allow the drain to delete unmanaged pods',
-  });
 
 const qualifiedName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
   `${namespace}/${name}`;

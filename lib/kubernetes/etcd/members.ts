@@ -68,7 +68,7 @@ export function checkMemberRemoval(members: readonly EtcdMember[], member: EtcdM
   const others = members.filter((other) => other.id !== member.id && !other.learner);
   const voters = members.filter((other) => !other.learner).length;
   const healthy = others.filter((other) => other.healthy).length;
-  const before = member.learner ? quorumSize(others.length) : quorumSize(voters);
+  const before = quorumSize(member.learner ? others.length : voters);
   const after = quorumSize(others.length);
   const votes = healthy + (member.healthy && !member.learner ? 1 : 0);
   const summary =

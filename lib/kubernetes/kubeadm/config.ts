@@ -38,13 +38,100 @@ interface JoinInput {
   readonly certificateKey?: string;
 }
 
-/** One YAML document. */
+/** One YAML document. Undefined fields are omitted from the file. */
 type KubeadmDocument = Readonly<Record<string, unknown>>;
 
-/** One version of kubeadm's configuration API. */
-interface ConfigApi {
-  init(input: InitInput): readonly KubeadmDocument[];
-  join(input: JoinInput): KubeadmDocument;
+type HostInput = Pick<InitInput, 'settings' | 'machine'>;
+
+/**
+ * Kubernetes 1.31 and later use v1beta4, in which flags are lists and all timeouts are in `timeouts`. In v1beta3, flags
+ * are maps and each timeout is a field of the section it applies to.
+ */
+const usesV1beta4 = ({ version }: ClusterSettings): boolean => isAtLeast(version, '1.31');
+
+const apiVersion = (settings: ClusterSettings): string =>
+  `kubeadm.k8s.io/${usesV1beta4(settings) ? 'v1beta4' : 'v1beta3'}`;
+
+function formatFlags(settings: ClusterSettings, flags: Readonly<Record<string, string>>): unknown {
+  const list = Object.entries(flags).map(([name, value]) => ({ name, value }));
+  if (list.length === 0) return undefined;
+  return usesV1beta4(settings) ? list : flags;
+}
+
+const omitIfEmpty = <T>(list: readonly T[]): readonly T[] | undefined => (list.length === 0 ? undefined : list);
+
+/** Returns the timeout of one kubeadm run on this host, in seconds. */
+const hostTimeout = ({ machine, settings }: HostInput): number =>
+  settings.timeout * (machine.timeoutMultiplier ?? machine.patience ?? 1);
+
+const v1beta3Timeout = (input: HostInput): string | undefined =>
+  usesV1beta4(input.settings) ? undefined : `${hostTimeout(input)}s`;
+
+function v1beta4Timeouts(input: HostInput): KubeadmDocument | undefined {
+  if (!usesV1beta4(input.settings)) return undefined;
+  const duration = `${hostTimeout(input)}s`;
+  return {
+    controlPlaneComponentHealthCheck: duration,
+    kubeletHealthCheck: duration,
+    tlsBootstrap: duration,
+    discovery: duration,
+    // A fifth is roughly the ratio of kubeadm's defaults.
+    kubernetesAPICall: `${Math.ceil(hostTimeout(input) / 5)}s`,
+  };
+}
+
+function nodeRegistration({ settings, machine }: HostInput): KubeadmDocument {
+  return {
+    name: machine.name,
+    criSocket: settings.criSocket ?? criSocket,
+    // Without node-ip, the kubelet uses the default route's interface, which may hold the VIP.
+    kubeletExtraArgs: formatFlags(settings, { 'node-ip': machine.address, ...settings.kubeletExtraArgs }),
+    // An absent or null list selects kubeadm's default taints; an empty list means no taints.
+    taints: settings.taints,
+    ignorePreflightErrors: omitIfEmpty(settings.ignorePreflightErrors),
+  };
+}
+
+function localAPIEndpoint({ settings, machine }: HostInput): KubeadmDocument {
+  return { advertiseAddress: machine.address, bindPort: settings.apiPort };
+}
+
+function initConfiguration(input: InitInput): KubeadmDocument {
+  const { settings, token, certificateKey } = input;
+  return {
+    apiVersion: apiVersion(settings),
+    kind: 'InitConfiguration',
+    bootstrapTokens: token === undefined ? undefined : [{ token, ttl: '15m0s', description: 'konverge: init' }],
+    localAPIEndpoint: localAPIEndpoint(input),
+    nodeRegistration: nodeRegistration(input),
+    certificateKey,
+    timeouts: v1beta4Timeouts(input),
+  };
+}
+
+function clusterConfiguration(input: InitInput): KubeadmDocument {
+  const { settings } = input;
+  const { podSubnet, serviceSubnet, dnsDomain, dns } = settings;
+  const componentFields = ({ extraArgs, extraVolumes }: ComponentSettings): KubeadmDocument => ({
+    extraArgs: formatFlags(settings, extraArgs),
+    extraVolumes: omitIfEmpty(extraVolumes),
+  });
+  const apiServer = { ...componentFields(settings.apiServer), certSANs: certificateNames(input) };
+  return {
+    apiVersion: apiVersion(settings),
+    kind: 'ClusterConfiguration',
+    clusterName: settings.clusterName,
+    kubernetesVersion: `v${settings.version}`,
+    controlPlaneEndpoint: formatEndpoint(settings),
+    imageRepository: settings.imageRepository,
+    networking: { podSubnet, serviceSubnet, dnsDomain },
+    ...(usesV1beta4(settings) && { apiServer }),
+    controllerManager: componentFields(settings.controllerManager),
+    scheduler: componentFields(settings.scheduler),
+    etcd: etcdFields(settings),
+    dns: { imageRepository: dns.imageRepository, imageTag: dns.imageTag },
+    ...(!usesV1beta4(settings) && { apiServer: { ...apiServer, timeoutForControlPlane: v1beta3Timeout(input) } }),
+  };
 }
 
 /** Returns the distinct names and addresses at which clients may reach the API. */
@@ -53,188 +140,42 @@ function certificateNames({ settings, controlPlanes }: InitInput): readonly stri
   return [...new Set([...names, ...settings.certSANs].filter((name) => name !== undefined))];
 }
 
-/** Always sets node-ip: by default the kubelet uses the default route's interface, which may hold the VIP. */
-function kubeletFlags(settings: ClusterSettings, machine: Machine): Readonly<Record<string, string>> {
-  return { 'node-ip': machine.address, ...settings.kubeletExtraArgs };
-}
-
-/** Returns the kubelet and kube-proxy documents, which are versioned independently of kubeadm's API. */
-function componentDocuments({ kubelet, kubeProxy }: ClusterSettings): readonly KubeadmDocument[] {
-  return [
-    {
-      apiVersion: 'kubelet.config.k8s.io/v1beta1',
-      kind: 'KubeletConfiguration',
-      cgroupDriver: 'systemd',
-      ...kubelet,
-    },
-    { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', ...kubeProxy },
-  ];
-}
-
-/** Formats flags: as a map in v1beta3, and as a list of names and values since v1beta4. */
-type FormatFlags = (flags: Readonly<Record<string, string>>) => unknown;
-
-function nodeRegistration(settings: ClusterSettings, machine: Machine, formatFlags: FormatFlags): KubeadmDocument {
-  return {
-    name: machine.name,
-    criSocket: settings.criSocket ?? criSocket,
-    kubeletExtraArgs: formatFlags(kubeletFlags(settings, machine)),
-    // An absent or null list selects kubeadm's default taints; an empty list means no taints.
-    ...(settings.taints === undefined ? {} : { taints: settings.taints }),
-    ...(settings.ignorePreflightErrors.length === 0 ? {} : { ignorePreflightErrors: settings.ignorePreflightErrors }),
-  };
-}
-
-function localAPIEndpoint(settings: ClusterSettings, machine: Machine): KubeadmDocument {
-  return { advertiseAddress: machine.address, bindPort: settings.apiPort };
-}
-
-/** Returns the timeout of one kubeadm run on this host, in seconds. */
-const hostTimeout = (machine: Machine, { timeout }: ClusterSettings): number =>
-  timeout * (machine.timeoutMultiplier ?? machine.patience ?? 1);
-
-/** The fields of InitConfiguration that have not changed since v1beta3. */
-function initFields({ settings, machine, token, certificateKey }: InitInput, formatFlags: FormatFlags) {
-  return {
-    kind: 'InitConfiguration',
-    ...(token === undefined ? {} : { bootstrapTokens: [{ token, ttl: '15m0s', description: 'konverge: init' }] }),
-    localAPIEndpoint: localAPIEndpoint(settings, machine),
-    nodeRegistration: nodeRegistration(settings, machine, formatFlags),
-    ...(certificateKey === undefined ? {} : { certificateKey }),
-  };
-}
-
-/** The fields of ClusterConfiguration that have not changed since v1beta3. */
-function clusterFields(input: InitInput, formatFlags: FormatFlags) {
-  const { settings } = input;
-  return {
-    kind: 'ClusterConfiguration',
-    clusterName: settings.clusterName,
-    kubernetesVersion: `v${settings.version}`,
-    controlPlaneEndpoint: formatEndpoint(settings),
-    imageRepository: settings.imageRepository,
-    networking: {
-      podSubnet: settings.podSubnet,
-      serviceSubnet: settings.serviceSubnet,
-      dnsDomain: settings.dnsDomain,
-    },
-    apiServer: { ...componentFields(settings.apiServer, formatFlags), certSANs: certificateNames(input) },
-    controllerManager: componentFields(settings.controllerManager, formatFlags),
-    scheduler: componentFields(settings.scheduler, formatFlags),
-    etcd: etcdFields(settings, formatFlags),
-    dns: imageFields(settings.dns),
-  };
-}
-
-function etcdFields({ etcd }: ClusterSettings, formatFlags: FormatFlags): KubeadmDocument {
-  const { dataDir, extraArgs, external } = etcd;
+function etcdFields(settings: ClusterSettings): KubeadmDocument {
+  const { dataDir, image, extraArgs, external } = settings.etcd;
   // kubeadm rejects a configuration that has both `external` and `local`.
   if (external !== undefined) return { external };
-  return { local: { dataDir, ...imageFields(etcd.image), ...extraArgsField(extraArgs, formatFlags) } };
-}
-
-function componentFields({ extraArgs, extraVolumes }: ComponentSettings, formatFlags: FormatFlags): KubeadmDocument {
-  return { ...extraArgsField(extraArgs, formatFlags), ...(extraVolumes.length === 0 ? {} : { extraVolumes }) };
-}
-
-function extraArgsField(flags: Readonly<Record<string, string>>, formatFlags: FormatFlags): KubeadmDocument {
-  return Object.keys(flags).length === 0 ? {} : { extraArgs: formatFlags(flags) };
-}
-
-function imageFields({ imageRepository, imageTag }: ClusterSettings['dns']): KubeadmDocument {
-  return {
-    ...(imageRepository === undefined ? {} : { imageRepository }),
-    ...(imageTag === undefined ? {} : { imageTag }),
-  };
-}
-
-function discoveryFields({ settings, token, caCertHash: hash }: JoinInput): KubeadmDocument {
-  return { bootstrapToken: { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [hash] } };
-}
-
-function controlPlaneFields({ settings, machine, certificateKey }: JoinInput): KubeadmDocument {
-  if (certificateKey === undefined) return {};
-  return { controlPlane: { localAPIEndpoint: localAPIEndpoint(settings, machine), certificateKey } };
-}
-
-const v1beta3Version = 'kubeadm.k8s.io/v1beta3';
-const asMap = (flags: Readonly<Record<string, string>>): unknown => flags;
-
-/** For Kubernetes before 1.31: flags are maps, and each timeout is a field of the section it applies to. */
-const v1beta3: ConfigApi = {
-  init(input) {
-    const { apiServer, ...cluster } = clusterFields(input, asMap);
-    const timeoutForControlPlane = `${hostTimeout(input.machine, input.settings)}s`;
-    return [
-      { apiVersion: v1beta3Version, ...initFields(input, asMap) },
-      { apiVersion: v1beta3Version, ...cluster, apiServer: { ...apiServer, timeoutForControlPlane } },
-      ...componentDocuments(input.settings),
-    ];
-  },
-  join(input) {
-    const { settings, machine } = input;
-    return {
-      apiVersion: v1beta3Version,
-      kind: 'JoinConfiguration',
-      nodeRegistration: nodeRegistration(settings, machine, asMap),
-      discovery: { ...discoveryFields(input), timeout: `${hostTimeout(machine, settings)}s` },
-      ...controlPlaneFields(input),
-    };
-  },
-};
-
-const v1beta4Version = 'kubeadm.k8s.io/v1beta4';
-const asList = (flags: Readonly<Record<string, string>>): unknown =>
-  Object.entries(flags).map(([name, value]) => ({ name, value }));
-
-/** A single API call gets a fifth of the timeout, roughly the ratio of kubeadm's defaults. */
-function timeouts({ machine, settings }: Pick<JoinInput, 'machine' | 'settings'>) {
-  const limit = hostTimeout(machine, settings);
-  const duration = `${limit}s`;
-  return {
-    controlPlaneComponentHealthCheck: duration,
-    kubeletHealthCheck: duration,
-    tlsBootstrap: duration,
-    discovery: duration,
-    kubernetesAPICall: `${Math.ceil(limit / 5)}s`,
-  };
-}
-
-/** For Kubernetes 1.31 and later: flags are lists, and all timeouts are in `timeouts`. */
-const v1beta4: ConfigApi = {
-  init: (input) => [
-    { apiVersion: v1beta4Version, ...initFields(input, asList), timeouts: timeouts(input) },
-    { apiVersion: v1beta4Version, ...clusterFields(input, asList) },
-    ...componentDocuments(input.settings),
-  ],
-  join: (input) => ({
-    apiVersion: v1beta4Version,
-    kind: 'JoinConfiguration',
-    nodeRegistration: nodeRegistration(input.settings, input.machine, asList),
-    discovery: discoveryFields(input),
-    timeouts: timeouts(input),
-    ...controlPlaneFields(input),
-  }),
-};
-
-/** Returns the newest configuration API that this kubeadm version supports. */
-function configApi(version: string): ConfigApi {
-  return isAtLeast(version, '1.31') ? v1beta4 : v1beta3;
+  const { imageRepository, imageTag } = image;
+  return { local: { dataDir, imageRepository, imageTag, extraArgs: formatFlags(settings, extraArgs) } };
 }
 
 /** Builds the configuration file for `kubeadm init` and its phases. */
 export function buildInitConfig(input: InitInput): string {
+  const { kubelet, kubeProxy } = input.settings;
+  const documents = [
+    initConfiguration(input),
+    clusterConfiguration(input),
+    // These two are versioned independently of kubeadm's API.
+    { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration', cgroupDriver: 'systemd', ...kubelet },
+    { apiVersion: 'kubeproxy.config.k8s.io/v1alpha1', kind: 'KubeProxyConfiguration', ...kubeProxy },
+  ];
   // Documents that contain a secret are not cached.
   const hasSecret = input.token !== undefined || input.certificateKey !== undefined;
-  return configApi(input.settings.version)
-    .init(input)
-    .map(hasSecret ? toYaml : toYamlCached)
-    .join('---\n');
+  return documents.map(hasSecret ? toYaml : toYamlCached).join('---\n');
 }
 
 /** Builds the configuration file for `kubeadm join`. */
 export function buildJoinConfig(input: JoinInput): string {
-  return toYaml(configApi(input.settings.version).join(input));
+  const { settings, token, certificateKey } = input;
+  const bootstrapToken = { token, apiServerEndpoint: formatEndpoint(settings), caCertHashes: [input.caCertHash] };
+  return toYaml({
+    apiVersion: apiVersion(settings),
+    kind: 'JoinConfiguration',
+    nodeRegistration: nodeRegistration(input),
+    discovery: { bootstrapToken, timeout: v1beta3Timeout(input) },
+    timeouts: v1beta4Timeouts(input),
+    controlPlane:
+      certificateKey === undefined ? undefined : { localAPIEndpoint: localAPIEndpoint(input), certificateKey },
+  });
 }
 
 // Go's YAML parsers follow YAML 1.1, in which `no`, `on` and 0644 are strings only if quoted.

@@ -14,7 +14,7 @@ import {
 import { listUnmanagedMounts, stopPodsAndUnmount, unmanagedMountsError } from './mounts.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from './settings.ts';
 
-export interface ResetTarget {
+interface ResetTarget {
   readonly name: string;
   readonly api: ApiServer;
 }

@@ -20,14 +20,10 @@ const component = z.strictObject({ extraArgs: flags(), extraVolumes: volumes });
 const image = z
   .strictObject({ imageRepository: fields.imagePrefix.optional(), imageTag: z.string().optional() })
   .prefault({});
-const kubeletFields = z
-  .record(z.string(), z.json())
-  .default({})
-  .describe('KubeletConfiguration fields that override the defaults');
-const kubeProxyFields = z
-  .record(z.string(), z.json())
-  .default({})
-  .describe('KubeProxyConfiguration fields that override the defaults');
+const overrides = (kind: string) =>
+  z.record(z.string(), z.json()).default({}).describe(`${kind} fields that override the defaults`);
+const kubeletFields = overrides('KubeletConfiguration');
+const kubeProxyFields = overrides('KubeProxyConfiguration');
 const ignorePreflightErrors = z
   .array(z.string())
   .default([])

@@ -12,12 +12,9 @@ export function checkVersionSkew(running: ClusterVersions, version: string): rea
   const servers = running.components.filter(({ name }) => name === 'kube-apiserver').map((pod) => pod.version);
   const configured = configuredVersion(running);
   if (configured === undefined) {
-    return [
-      {
-        message: 'the cluster has no ConfigMap kube-system/kubeadm-config, which kubeadm needs for an upgrade',
-        fix: 'recreate it on a control-plane node: kubeadm init phase upload-config kubeadm --config FILE',
-      },
-    ];
+    const message = 'the cluster has no ConfigMap kube-system/kubeadm-config, which kubeadm needs for an upgrade';
+    const fix = 'recreate it on a control-plane node: kubeadm init phase upload-config kubeadm --config FILE';
+    return [{ message, fix }];
   }
   const versions = [...servers, configured].filter((candidate) => candidate !== '').toSorted(compareVersions);
   const [oldest = version, newest = version] = [versions[0], versions.at(-1)];

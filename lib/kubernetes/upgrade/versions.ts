@@ -72,9 +72,8 @@ function parseComponent(line: string): readonly ControlPlanePod[] {
   const [name = '', host = '', statusImage = '', specImage = '', ready = ''] = line.split('|');
   if (!componentNames.includes(name)) return [];
   // containerd may report only an image ID; the pod spec still has the tag.
-  return [
-    { name, host, version: parseImageVersion(statusImage) || parseImageVersion(specImage), ready: ready === 'true' },
-  ];
+  const version = parseImageVersion(statusImage) || parseImageVersion(specImage);
+  return [{ name, host, version, ready: ready === 'true' }];
 }
 
 /** Returns `1.31.4` for `registry.k8s.io/kube-proxy:v1.31.4`, or '' if the tag is not a Kubernetes version. */

@@ -71,34 +71,25 @@ export interface JoinContext {
 }
 
 /** Runs one step. Every step can be repeated after an interrupted run. */
-export async function runStep(step: JoinStep, join: JoinContext): Promise<unknown> {
+export async function runStep(step: JoinStep, join: JoinContext): Promise<void> {
   const { context, vars, cluster } = join;
   const { host } = context;
   const via = controlPlaneTarget(cluster.via, vars);
   const members = cluster.membership?.members ?? [];
   const member = findEtcdMember({ ...host, members });
-  switch (step) {
-    case 'wait-not-ready':
-      return cluster.via.ensure(waitForNodeNotReady(host.name, via));
-    case 'remove-member':
-      return member && removeMember(join, members, member);
-    case 'reset-host':
-      return context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars));
-    case 'delete-node':
-      return cluster.via.ensure(deleteNode(host.name, via));
-    case 'join':
-      return joinWithCredentials(join);
-    case 'restart-kubelet':
-      return context.ensure(registeredKubelet(host.name));
-    case 'promote-member':
-      return member && cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(via)));
-    case 'await-member':
-      return cluster.via.ensure(waitForStackedEtcd(host, via));
-    case 'end-cordon':
-      return cluster.via.ensure(uncordonedNode(host.name, via));
-    case 'mark':
-      return context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars));
-  }
+  const steps: Record<JoinStep, () => Promise<unknown> | undefined> = {
+    'wait-not-ready': () => cluster.via.ensure(waitForNodeNotReady(host.name, via)),
+    'remove-member': () => member && removeMember(join, members, member),
+    'reset-host': () => context.ensure(resetHost({ name: host.name, api: hostApiServer(host, vars) }, vars)),
+    'delete-node': () => cluster.via.ensure(deleteNode(host.name, via)),
+    join: () => joinWithCredentials(join),
+    'restart-kubelet': () => context.ensure(registeredKubelet(host.name)),
+    'promote-member': () => member && cluster.via.ensure(promoteEtcdMember(member, defineStackedEtcdctl(via))),
+    'await-member': () => cluster.via.ensure(waitForStackedEtcd(host, via)),
+    'end-cordon': () => cluster.via.ensure(uncordonedNode(host.name, via)),
+    mark: () => context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars)),
+  };
+  await steps[step]();
 }
 
 /** Reports the quorum calculation, and refuses a removal that would lose quorum. */

@@ -143,23 +143,22 @@ interface LeaveContext {
   readonly vars: KubeadmLeaveVars;
 }
 
-async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<unknown> {
+async function runStep(step: LeaveStep, leaveContext: LeaveContext): Promise<void> {
   const { host, handle, via, vars } = leaveContext;
   const api = controlPlaneTarget(via, vars);
-  switch (step) {
-    case 'release-vip':
-      if (!host.groups.includes(vars.controlPlaneGroup)) return undefined;
+  const steps: Record<LeaveStep, () => Promise<unknown> | undefined> = {
+    async 'release-vip'() {
+      if (!host.groups.includes(vars.controlPlaneGroup)) return;
       await handle?.ensure(service('keepalived.service', { enabled: false, running: false }));
-      return via.ensure(waitForEndpointReady(vars));
-    case 'drain':
-      return via.ensure(drainedNode(host.name, api, drainOptions(vars)), waitForVolumeDetach(host.name, leaveContext));
-    case 'remove-member':
-      return removeMember(leaveContext);
-    case 'reset-host':
-      return handle && resetNode(handle, vars);
-    case 'delete-node':
-      return via.ensure(deleteNode(host.name, api));
-  }
+      await via.ensure(waitForEndpointReady(vars));
+    },
+    drain: () =>
+      via.ensure(drainedNode(host.name, api, drainOptions(vars)), waitForVolumeDetach(host.name, leaveContext)),
+    'remove-member': () => removeMember(leaveContext),
+    'reset-host': () => handle && resetNode(handle, vars),
+    'delete-node': () => via.ensure(deleteNode(host.name, api)),
+  };
+  await steps[step]();
 }
 
 /** The volumes of evicted pods can attach to another Node only after they are detached from this one. */

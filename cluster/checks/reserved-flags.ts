@@ -63,7 +63,7 @@ const apiServer: Table = {
   ...all(certificates, 'service-account-key-file', 'service-account-signing-key-file', 'requestheader-client-ca-file'),
   ...all(certificates, 'proxy-client-cert-file', 'proxy-client-key-file'),
   'tls-cert-file': { ...certificates, fix: 'remove it, and add further names to cluster.certSANs' },
-  'nodes join with a bootstrap token': only(fixed('hosts join by such a token'), 'true'),
+  'enable-bootstrap-token-auth': only(fixed('nodes join with a bootstrap token'), 'true'),
   'allow-privileged': only(fixed('kube-proxy and the network plugin run privileged containers'), 'true'),
   'disable-admission-plugins': excluding(
     'pods, including kube-proxy, would get no service account token',

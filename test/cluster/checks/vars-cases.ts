@@ -113,6 +113,11 @@ export const varsCases: readonly InvalidCase[] = [
     'group_vars/all.yaml:16:3  sysctl.net/ipv4/conf/all/forwarding: must be 1 for pod networking',
   ],
   [
+    'bootstrap tokens off, which joining nodes need',
+    appendVars("kubeadm: { apiServerExtraArgs: { enable-bootstrap-token-auth: 'false' } }\n"),
+    'kubeadm.apiServerExtraArgs.enable-bootstrap-token-auth: nodes join with a bootstrap token',
+  ],
+  [
     'anonymous-auth off, which haproxy needs',
     appendVars("kubeadm: { apiServerExtraArgs: { anonymous-auth: 'false' } }\n"),
     `group_vars/all.yaml:${appendedLine}:34  kubeadm.apiServerExtraArgs.anonymous-auth: haproxy checks /readyz anonymously and would mark every API server as down`,

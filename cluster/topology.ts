@@ -24,13 +24,8 @@ export function externalEtcd({ cluster }: Pick<ClusterVars, 'cluster'>, members:
 }
 
 /** Whether the host runs an etcd member. */
-export const isEtcdMember = ({
-  groups,
-  vars,
-}: {
-  readonly groups: readonly string[];
-  readonly vars: ClusterVars;
-}): boolean => groups.includes(vars.cluster.etcd === 'external' ? 'etcd' : 'controlPlane');
+export const isEtcdMember = ({ groups, vars }: Pick<ClusterHost, 'groups' | 'vars'>): boolean =>
+  groups.includes(vars.cluster.etcd === 'external' ? 'etcd' : 'controlPlane');
 
 /** Whether the host is or will become a Node. Hosts that only run etcd or only serve a bundle are not. */
 export const isNode = (host: Pick<HostView<ClusterVars>, 'name' | 'address' | 'groups' | 'vars'>): boolean =>

@@ -15,8 +15,9 @@ export {
   parseAddress,
   parseCidr,
 } from './core/cidr.ts';
-export { isHostError } from './core/errors.ts';
+export { errorMessage, isHostError } from './core/errors.ts';
 export { memoize } from './core/memoize.ts';
+export { getAtPath, getOwn, groupBy, omitUndefined } from './core/objects.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';
@@ -24,6 +25,8 @@ export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/v
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
+export { abbreviateNames } from './inventory/problems.ts';
+export { type FinishedRun } from './play/play.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { archiveReceipts } from './resources/files/archive.ts';

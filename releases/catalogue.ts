@@ -1,3 +1,4 @@
+import { getOwn } from '../lib/core/objects.ts';
 import { minorVersion } from '../lib/core/version.ts';
 import type { Minor } from './types.ts';
 
@@ -142,9 +143,6 @@ const minors: Readonly<Record<string, Minor>> = {
 };
 
 /** Returns the catalogue entry for a Kubernetes version, or undefined if its minor version is unknown. */
-export const knownMinor = (kubernetes: string): Minor | undefined => {
-  const minor = minorVersion(kubernetes);
-  return Object.hasOwn(minors, minor) ? minors[minor] : undefined;
-};
+export const knownMinor = (kubernetes: string): Minor | undefined => getOwn(minors, minorVersion(kubernetes));
 
 export const knownMinors = (): readonly (readonly [string, Minor])[] => Object.entries(minors);

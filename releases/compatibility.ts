@@ -3,6 +3,8 @@ import { compareVersions, isAtLeast, minorVersion, parseVersion } from '../lib/c
 import { knownMinor, knownMinors } from './catalogue.ts';
 import type { ReleaseSet } from './types.ts';
 
+type Versions = Omit<ReleaseSet, 'pause'>;
+
 /** A problem with the version of one component. It is a note if the combination is untested but may work. */
 type VersionProblem = Diagnostic & { readonly component: keyof ReleaseSet; readonly severity?: 'note' };
 
@@ -26,10 +28,7 @@ const suggest = (version: string): string => `use ${version}, or remove it to us
  * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
  * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
  */
-export function checkContainerdVersion({
-  kubernetes,
-  containerd,
-}: Pick<ReleaseSet, 'kubernetes' | 'containerd'>): VersionProblem[] {
+export function checkContainerdVersion({ kubernetes, containerd }: Versions): VersionProblem[] {
   const minor = knownMinor(kubernetes);
   if (minor === undefined) return [];
   const minimum = minor.containerd.find((version) => minorVersion(version) === minorVersion(containerd));
@@ -48,7 +47,7 @@ export function checkContainerdVersion({
 }
 
 /** Checks an external etcd against the minimum that kubeadm's preflight enforces. */
-export function checkEtcdVersion({ kubernetes, etcd }: Pick<ReleaseSet, 'kubernetes' | 'etcd'>): VersionProblem[] {
+export function checkEtcdVersion({ kubernetes, etcd }: Versions): VersionProblem[] {
   const minor = knownMinor(kubernetes);
   const minimum = Object.entries(minor?.etcd ?? {}).findLast(([patch]) => isAtLeast(kubernetes, patch))?.[1];
   if (minor === undefined || minimum === undefined || isAtLeast(etcd, minimum)) return [];
@@ -56,10 +55,7 @@ export function checkEtcdVersion({ kubernetes, etcd }: Pick<ReleaseSet, 'kuberne
   return [{ component: 'etcd', message, fix: suggest(minor.set.etcd) }];
 }
 
-export function checkCalicoVersion({
-  kubernetes,
-  calico,
-}: Pick<ReleaseSet, 'kubernetes' | 'calico'>): VersionProblem[] {
+export function checkCalicoVersion({ kubernetes, calico }: Versions): VersionProblem[] {
   const [low, high] = calicoTested[minorVersion(calico)] ?? [0, Number.POSITIVE_INFINITY];
   const { minor } = parseVersion(kubernetes);
   if (minor >= low && minor <= high) return [];
@@ -70,17 +66,14 @@ export function checkCalicoVersion({
 }
 
 /** Warns about BuildKit releases in which a build can escape its sandbox. */
-export function checkBuildkitVersion({ buildkit }: Pick<ReleaseSet, 'buildkit'>): VersionProblem[] {
+export function checkBuildkitVersion({ buildkit }: Versions): VersionProblem[] {
   if (isAtLeast(buildkit, safeBuildkit)) return [];
   const message = `${buildkit} is vulnerable to CVE-2026-33747 and CVE-2026-33748`;
   return [{ component: 'buildkit', message, fix: `use ${safeBuildkit} or later`, severity: 'note' }];
 }
 
 /** Warns if crictl is more than three minor versions behind, because it may lack newer CRI features. */
-export function checkCrictlVersion({
-  kubernetes,
-  crictl,
-}: Pick<ReleaseSet, 'kubernetes' | 'crictl'>): VersionProblem[] {
+export function checkCrictlVersion({ kubernetes, crictl }: Versions): VersionProblem[] {
   if (knownMinor(kubernetes) === undefined || parseVersion(crictl).minor >= parseVersion(kubernetes).minor - 3)
     return [];
   const message = `${crictl} is outdated for Kubernetes ${minorVersion(kubernetes)}`;
@@ -88,7 +81,7 @@ export function checkCrictlVersion({
 }
 
 /** Refuses a Kubernetes version older than the catalogue, whose APIs the roles no longer support. A newer one gets a note. */
-export function checkKubernetesVersion({ kubernetes }: Pick<ReleaseSet, 'kubernetes'>): VersionProblem[] {
+export function checkKubernetesVersion({ kubernetes }: Versions): VersionProblem[] {
   if (knownMinor(kubernetes) !== undefined) return [];
   const oldest = knownMinors()[0]?.[0] ?? '';
   const problem = { component: 'kubernetes', fix: 'choose a version that `npx konverge releases` lists' } as const;

@@ -1,5 +1,5 @@
 import { badInput, type Release } from '../../lib/index.ts';
-import { minorVersion } from '../../lib/internal.ts';
+import { getOwn, minorVersion } from '../../lib/internal.ts';
 import { type Checksum, knownChecksum } from '../../releases/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import type { MirrorVars } from '../schema/mirror.ts';
@@ -65,7 +65,7 @@ export function checksumKey(name: Artifact, { versions }: Pick<SourceVars, 'vers
 
 /** Looks up a checksum in the `checksums` var, then in the built-in catalogue. */
 export function findChecksum(key: string, { checksums }: Pick<SourceVars, 'checksums'>): Checksum | undefined {
-  return (Object.hasOwn(checksums, key) ? checksums[key] : undefined) ?? knownChecksum(key);
+  return getOwn(checksums, key) ?? knownChecksum(key);
 }
 
 /** Returns the downloads of an artifact in its configured version. @throws BadInput if no checksum is known */
@@ -79,7 +79,7 @@ export function releaseSources(
   vars: Pick<SourceVars, 'mirror' | 'checksums'>,
 ): Sources {
   const key = `${name}-${version}`;
-  const sums = findChecksum(key, vars) ?? (Object.hasOwn(releaseSums, version) ? releaseSums[version] : undefined);
+  const sums = findChecksum(key, vars) ?? getOwn(releaseSums, version);
   if (sums === undefined || typeof sums === 'string') throw unknownChecksum(key);
   const source = (arch: Arch, sha256: string): Source => ({
     urls: resolveMirror(vars).releases.map(

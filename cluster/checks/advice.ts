@@ -52,12 +52,12 @@ const rules: readonly Advice[] = [
   },
   {
     path: ['calico', 'typhaReplicas'],
-    hint: ({ network, calico: { enabled, variant, typhaReplicas } }, hosts) =>
+    hint: ({ network, calico }, hosts) =>
       when(
-        pluginName({ network, calico: { enabled } }) === 'calico' &&
-          variant === 'typha' &&
-          typhaReplicas < recommendedTyphaReplicas(hosts),
-        `${typhaReplicas} Typha replicas for ${hosts} hosts are overloaded when one fails`,
+        pluginName({ network, calico }) === 'calico' &&
+          calico.variant === 'typha' &&
+          calico.typhaReplicas < recommendedTyphaReplicas(hosts),
+        `${calico.typhaReplicas} Typha replicas for ${hosts} hosts are overloaded when one fails`,
       ),
     fix: 'use at least 3 replicas, and one per 200 hosts',
   },
@@ -123,10 +123,7 @@ export function checkAdvice(hosts: readonly HostView<ClusterVars>[]): readonly P
       message: 'is prepared but does not join the cluster',
       fix: 'add it to the group controlPlane or workers',
     };
-    return [...notes, ...insecure, ...(isUnused ? [idle] : [])].map((note) => ({
-      ...note,
-      host,
-      severity: 'note' as const,
-    }));
+    const advice = [...notes, ...insecure, ...(isUnused ? [idle] : [])];
+    return advice.map((note): Problem => ({ ...note, host, severity: 'note' }));
   });
 }

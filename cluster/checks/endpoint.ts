@@ -34,15 +34,12 @@ export const checkEndpoint: ClusterCheck = (hosts) => {
 /** Returns what uses a port on a control-plane node, apart from haproxy's API frontend. */
 function findPortOwner(port: number, hosts: readonly ClusterHost[]): string | undefined {
   if (port === sshPort) return 'sshd';
-  const taken = listControlPlanes(hosts)
-    .slice(0, 1)
-    .flatMap((host) => listHostPorts(host));
-  // The frontend accounts for one haproxy entry. A second entry is the liveness port.
-  const others = taken
+  const [controlPlane] = listControlPlanes(hosts);
+  const owners = (controlPlane === undefined ? [] : listHostPorts(controlPlane))
     .filter((entry) => includesTcpPort(entry, port))
     .map(({ owner }) => owner ?? 'the network plugin');
-  const [frontend, liveness] = others.filter((owner) => owner === 'haproxy');
-  return others.find((owner) => owner !== 'haproxy') ?? (frontend === undefined ? undefined : liveness);
+  // The frontend accounts for one haproxy entry. A second entry is the liveness port.
+  return owners.find((owner) => owner !== 'haproxy') ?? owners[1];
 }
 
 /** Checks that the NodePort range contains no port of the cluster. A control-plane node has the most such ports. */

@@ -1,16 +1,17 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
-  type Cidr,
+  abbreviateNames,
   cidrContains,
   cidrsOverlap,
+  groupBy,
   isReservedAddress,
   parseAddress,
   parseCidr,
 } from '../../lib/internal.ts';
 import { calicoSettings } from '../../roles/calico/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
-import { type ClusterHost, isNode } from '../topology.ts';
+import { isNode } from '../topology.ts';
 import type { ClusterCheck } from './topology.ts';
 
 // RFC 6890: this host, loopback, link-local, multicast and above.
@@ -35,20 +36,16 @@ export const checkNetworks: ClusterCheck = (hosts) => {
 
 /** Checks that every host is in nodeNetwork. The inventory loader checks for duplicate addresses. */
 export const checkHostAddresses: ClusterCheck = (hosts) => {
-  const hostsByProblem = new Map<string, ClusterHost[]>();
-  for (const host of hosts) {
-    const problem = findAddressProblem(host.address, host.vars.cluster.nodeNetwork);
-    if (problem !== undefined) hostsByProblem.set(problem, [...(hostsByProblem.get(problem) ?? []), host]);
-  }
-  return [...hostsByProblem].flatMap(([problem, [first, ...others]]) => {
-    if (first === undefined) return [];
+  const groups = groupBy(hosts, ({ address, vars }) => findAddressProblem(address, vars.cluster.nodeNetwork) ?? '');
+  return [...groups].flatMap(([problem, affected]): readonly Problem[] => {
+    if (problem === '') return [];
+    const [{ name: host, address }] = affected;
+    if (affected.length === 1) return [{ path: [], message: `${address} ${problem}`, fix: addressFix, host }];
     // Report one problem for all affected hosts. The usual cause is an inventory of public addresses.
-    const [single, many] = [
-      `${first.address} ${problem}`,
-      `${others.length + 1} hosts have an address that ${problem}`,
+    const names = abbreviateNames(affected.map((entry) => `${entry.name} ${entry.address}`));
+    return [
+      { path: [], message: `${affected.length} hosts have an address that ${problem}: ${names}`, fix: addressFix },
     ];
-    const message = others.length === 0 ? single : `${many}: ${formatHosts([first, ...others])}`;
-    return [{ path: [], message, fix: addressFix, ...(others.length === 0 ? { host: first.name } : {}) }];
   });
 };
 
@@ -62,11 +59,6 @@ function findAddressProblem(address: string, nodeNetwork: string): string | unde
   if (network === undefined) return undefined;
   if (!cidrContains(network, number)) return `is not in cluster.nodeNetwork ${nodeNetwork}`;
   return isReservedAddress(network, number) ? `is not a usable host address in ${nodeNetwork}` : undefined;
-}
-
-function formatHosts(hosts: readonly ClusterHost[]): string {
-  const names = hosts.slice(0, 4).map(({ name, address }) => `${name} ${address}`);
-  return `${names.join(', ')}${hosts.length > 4 ? ` and ${hosts.length - 4} more` : ''}`;
 }
 
 /** Checks that the VIP is an unused host address in nodeNetwork. */
@@ -95,7 +87,7 @@ function checkOverlap(cluster: ClusterVars['cluster'], subnet: NetworkKey, other
 
 function checkReservedRanges(cluster: ClusterVars['cluster'], key: NetworkKey): readonly Problem[] {
   const subnet = parseCidr(cluster[key]);
-  const ranges = reservedRanges.map(parseCidr).filter((cidr): cidr is Cidr => cidr !== undefined);
+  const ranges = reservedRanges.map(parseCidr).filter((cidr) => cidr !== undefined);
   const hit = subnet === undefined ? undefined : ranges.find((cidr) => cidrsOverlap(subnet, cidr));
   if (hit === undefined) return [];
   const fix = 'use a private network in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16';
@@ -111,13 +103,8 @@ function checkPodSubnetSize({ cluster, kubeadm }: ClusterVars, hosts: number): r
   const mask = /^\d{1,2}$/.test(maskText) ? Number(maskText) : 0;
   if (mask < 8 || mask > 30) {
     const fix = 'use 8 to 30; 24 gives each node 256 addresses';
-    return [
-      {
-        path: ['kubeadm', 'controllerManagerExtraArgs', flag],
-        message: `'${maskText}' is not a valid node mask size`,
-        fix,
-      },
-    ];
+    const message = `'${maskText}' is not a valid node mask size`;
+    return [{ path: ['kubeadm', 'controllerManagerExtraArgs', flag], message, fix }];
   }
   const prefix = parseCidr(text)?.prefix ?? 16;
   const nodes = prefix > mask ? 0 : 2 ** (mask - prefix);

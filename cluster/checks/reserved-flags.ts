@@ -1,5 +1,6 @@
 import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
 import type { Problem } from '../../lib/index.ts';
+import { getAtPath } from '../../lib/internal.ts';
 import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listControlPlanes } from '../topology.ts';
@@ -51,8 +52,8 @@ const leaderElection = only(fixed('leader election is required with several cont
 const identity = fixed('is derived from the inventory and differs between hosts');
 
 const apiServer: Table = {
-  ...all(setBy('cluster.apiPort'), 'secure-port'),
-  ...all(setBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
+  'secure-port': setBy('cluster.apiPort'),
+  'service-cluster-ip-range': setBy('cluster.serviceSubnet'),
   ...all(setBy('cluster.etcd: external'), 'etcd-servers', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'),
   'advertise-address': identity,
   'bind-address': only(
@@ -78,9 +79,9 @@ const apiServer: Table = {
 };
 
 const controllerManager: Table = {
-  ...all(setBy('cluster.podSubnet'), 'cluster-cidr'),
-  ...all(setBy('cluster.serviceSubnet'), 'service-cluster-ip-range'),
-  ...all(setBy('cluster.name'), 'cluster-name'),
+  'cluster-cidr': setBy('cluster.podSubnet'),
+  'service-cluster-ip-range': setBy('cluster.serviceSubnet'),
+  'cluster-name': setBy('cluster.name'),
   ...all(setBy('node-cidr-mask-size'), 'node-cidr-mask-size-ipv4', 'node-cidr-mask-size-ipv6'),
   ...all(credentials, 'kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig'),
   ...all(certificates, 'client-ca-file', 'requestheader-client-ca-file', 'root-ca-file'),
@@ -112,13 +113,13 @@ const etcd: Table = {
   ...all(identity, 'name', 'listen-client-urls', 'advertise-client-urls', 'listen-peer-urls'),
   ...all(identity, 'initial-advertise-peer-urls', 'initial-cluster', 'initial-cluster-state', 'initial-cluster-token'),
   ...all(certificates, 'cert-file', 'key-file', 'trusted-ca-file', 'peer-cert-file', 'peer-key-file'),
-  ...all(certificates, 'peer-trusted-ca-file'),
+  'peer-trusted-ca-file': certificates,
   ...all(
     only(fixed('etcd must authenticate clients by certificate'), 'true'),
     'client-cert-auth',
     'peer-client-cert-auth',
   ),
-  ...all(fixed('each member would start a separate cluster'), 'force-new-cluster'),
+  'force-new-cluster': fixed('each member would start a separate cluster'),
   'config-file': fixed('etcd ignores all other flags when it is set'),
   'listen-metrics-urls': atPort(2381, "kubeadm's probes use"),
 };
@@ -148,8 +149,8 @@ const rotation = only(fixed('the client certificate of the kubelet would expire 
 const kubeletFlags: Table = {
   'node-ip': { why: 'is set to the address of the host', fix: 'set address in hosts.ts instead' },
   'hostname-override': { why: 'is set to the name of the host', fix: 'rename the host in hosts.ts instead' },
-  ...all(setBy('versions.pause'), 'pod-infra-container-image'),
-  ...all(setBy('cluster.dnsDomain'), 'cluster-domain'),
+  'pod-infra-container-image': setBy('versions.pause'),
+  'cluster-domain': setBy('cluster.dnsDomain'),
   'container-runtime': only(runtime, 'remote'),
   'container-runtime-endpoint': runtime,
   ...all(credentials, 'config', 'kubeconfig', 'bootstrap-kubeconfig'),
@@ -169,7 +170,7 @@ const document = fixed('identifies the configuration document and cannot be chan
 
 const kubeletFields: Table = {
   ...all(document, 'kind', 'apiVersion'),
-  ...all(setBy('cluster.dnsDomain'), 'clusterDomain'),
+  clusterDomain: setBy('cluster.dnsDomain'),
   clusterDNS: dns,
   cgroupDriver: systemd,
   containerRuntimeEndpoint: runtime,
@@ -191,7 +192,7 @@ const proxyModes = ['', 'iptables', 'ipvs', 'nftables'];
 
 const kubeProxyFields: Table = {
   ...all(document, 'kind', 'apiVersion'),
-  ...all(setBy('cluster.podSubnet'), 'clusterCIDR'),
+  clusterCIDR: setBy('cluster.podSubnet'),
   'clientConnection.kubeconfig': credentials,
   hostnameOverride: identity,
   mode: only({ why: 'is not a kube-proxy mode', fix: 'use iptables, ipvs or nftables' }, ...proxyModes),
@@ -200,38 +201,29 @@ const kubeProxyFields: Table = {
 };
 
 /** The rules, by the `kubeadm` var that they apply to. A dot in a key selects a nested field. */
-const reservedFlags: ReadonlyMap<ExtraVar, Table> = new Map<ExtraVar, Table>([
-  ['apiServerExtraArgs', apiServer],
-  ['controllerManagerExtraArgs', controllerManager],
-  ['schedulerExtraArgs', scheduler],
-  ['etcdExtraArgs', etcd],
-  ['kubeletExtraArgs', kubeletFlags],
-  ['kubelet', kubeletFields],
-  ['kubeProxy', kubeProxyFields],
-]);
+const reservedFlags: Readonly<Record<ExtraVar, Table>> = {
+  apiServerExtraArgs: apiServer,
+  controllerManagerExtraArgs: controllerManager,
+  schedulerExtraArgs: scheduler,
+  etcdExtraArgs: etcd,
+  kubeletExtraArgs: kubeletFlags,
+  kubelet: kubeletFields,
+  kubeProxy: kubeProxyFields,
+};
 
 /** Checks that no extra flag or field contradicts the configuration that konverge manages. */
 export const checkReservedFlags: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts);
   return hosts.flatMap(({ name: host, vars }) =>
-    [...reservedFlags].flatMap(([name, table]) =>
+    Object.entries(reservedFlags).flatMap(([name, table]) =>
       Object.entries(table).flatMap(([flag, { why, fix, unless }]): readonly Problem[] => {
-        const keys = flag.split('.');
-        const value = valueAt(vars.kubeadm[name], keys);
+        const path = ['kubeadm', name, ...flag.split('.')];
+        const value = getAtPath(vars, path);
         if (value === undefined || unless?.(value) === true) return [];
-        const path = ['kubeadm', name, ...keys];
         const note = toleratedFlag(`${name}.${flag}`, value, vars, controlPlanes);
-        return [
-          note === undefined ? { path, host, message: why, fix } : { path, host, message: note, fix, severity: 'note' },
-        ];
+        if (note === undefined) return [{ path, host, message: why, fix }];
+        return [{ path, host, message: note, fix, severity: 'note' }];
       }),
     ),
   );
 };
-
-function valueAt(tree: unknown, keys: readonly string[]): unknown {
-  const [key, ...rest] = keys;
-  if (key === undefined) return tree;
-  if (typeof tree !== 'object' || tree === null) return undefined;
-  return valueAt(Object.entries(tree).find(([name]) => name === key)?.[1], rest);
-}

@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { sameSysctl } from '../../lib/internal.ts';
+import { getAtPath, sameSysctl } from '../../lib/internal.ts';
 import { conntrackMax } from '../role-vars/kubeadm.ts';
 import { findSysctl, getRequirements, kubeletSysctls } from '../role-vars/requirements.ts';
 import { type ClusterHost, isNode, listControlPlanes } from '../topology.ts';
@@ -29,16 +29,9 @@ function checkRequiredSysctls(host: ClusterHost, controlPlane: ClusterHost | und
 
 /** kube-proxy overwrites nf_conntrack_max when it starts, so only one of the two settings may be used. */
 function checkConntrack({ name, vars }: ClusterHost): readonly Problem[] {
-  const { conntrack } = vars.kubeadm.kubeProxy;
+  const maxPerCore = getAtPath(vars.kubeadm.kubeProxy, ['conntrack', 'maxPerCore']);
   const configured = findSysctl(vars, conntrackMax);
-  if (configured === undefined || typeof conntrack !== 'object' || conntrack === null) return [];
-  if (!('maxPerCore' in conntrack) || conntrack['maxPerCore'] === 0) return [];
-  return [
-    {
-      path: ['sysctl', configured.name],
-      host: name,
-      message: 'conflicts with kubeadm.kubeProxy.conntrack.maxPerCore, from which kube-proxy sets it',
-      fix: 'remove one of the two',
-    },
-  ];
+  if (configured === undefined || maxPerCore === undefined || maxPerCore === 0) return [];
+  const message = 'conflicts with kubeadm.kubeProxy.conntrack.maxPerCore, from which kube-proxy sets it';
+  return [{ path: ['sysctl', configured.name], host: name, message, fix: 'remove one of the two' }];
 }

@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { isAtLeast, withoutLeavingHosts } from '../../lib/internal.ts';
+import { getAtPath, isAtLeast, withoutLeavingHosts } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isNode, isWorker, listControlPlanes } from '../topology.ts';
 
@@ -26,9 +26,7 @@ export const checkSameCluster: ClusterCheck = (hosts) => {
   );
 };
 
-function serializeField(cluster: object, key: string): string {
-  return JSON.stringify(Object.entries(cluster).find(([name]) => name === key));
-}
+const serializeField = (cluster: object, key: string): string => JSON.stringify(getAtPath(cluster, [key]));
 
 /** Checks that there is a control-plane node, that a stacked etcd has an odd size, and that no host is in both node groups. */
 export const checkNodeGroups: ClusterCheck = (hosts) => {

@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput, fields, KonvergeError, type ReadCommand, type ReadContext, refused, sh } from '../../lib/index.ts';
-import { isHostError } from '../../lib/internal.ts';
+import { type FinishedRun, isHostError } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { getEndpointHost, isControlPlane } from '../topology.ts';
 import { adminCredentials, type Credentials, findCertifiedName } from './credentials.ts';
@@ -49,13 +49,7 @@ It is read from the first reachable control-plane node and written with mode 060
 } satisfies ReadCommand<typeof flags, ClusterVars>;
 
 /** Returns the hint that a successful `site` prints last. */
-export function kubeconfigHint({
-  folder,
-  inventoryFlag,
-}: {
-  readonly folder: string;
-  readonly inventoryFlag: string | undefined;
-}): string {
+export function kubeconfigHint({ folder, inventoryFlag }: FinishedRun): string {
   const inventory = inventoryFlag === undefined ? '' : sh` -i ${inventoryFlag}`.text.trim();
   return `To use the cluster from this machine:
   ${`npx konverge kubeconfig ${inventory}`.trim()}

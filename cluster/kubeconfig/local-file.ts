@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSy
 import { basename, dirname, join, relative } from 'node:path';
 import { Readable } from 'node:stream';
 import { badInput } from '../../lib/index.ts';
-import { writeEncrypted } from '../../lib/internal.ts';
+import { errorMessage, writeEncrypted } from '../../lib/internal.ts';
 
 export interface LocalFile {
   /** With symbolic links resolved, so that a link stays a link. */
@@ -12,8 +12,6 @@ export interface LocalFile {
   readonly text: string;
   readonly mode: number | undefined;
 }
-
-const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Reads the local kubeconfig. @throws BadInput if it is not a readable regular file, or if git tracks it */
 export function readLocal(file: string): LocalFile {
@@ -25,7 +23,7 @@ export function readLocal(file: string): LocalFile {
     if (!stats.isFile()) throw new Error('it is not a regular file');
     local = { path: realpathSync(file), text: readFileSync(file, 'utf8'), mode: stats.mode & 0o777 };
   } catch (error) {
-    throw badInput(`${file} cannot be read: ${getErrorMessage(error)}`, { fix });
+    throw badInput(`${file} cannot be read: ${errorMessage(error)}`, { fix });
   }
   if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
   throw badInput(`git tracks ${local.path}, so the administrator's key would be committed`, {
@@ -72,7 +70,7 @@ export async function writeLocal(path: string, text: string | undefined, rule: I
     rmSync(`${path}.part`, { force: true });
     await writeEncrypted(path, Readable.from([Buffer.from(text)]), []);
   } catch (error) {
-    throw badInput(`${path} cannot be written: ${getErrorMessage(error)}`, {
+    throw badInput(`${path} cannot be written: ${errorMessage(error)}`, {
       fix: 'make its directory writable, or name another file with --output FILE',
     });
   }

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { HostSet } from '../../lib/index.ts';
+import { omitUndefined } from '../../lib/internal.ts';
 import { artifactSources } from '../artifacts/sources.ts';
 import { networkPlugin } from '../network/index.ts';
 import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
@@ -54,13 +55,12 @@ export function roleVars(group: GroupLookup, folder = '.') {
 }
 
 function buildVerifyVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) {
-  const external = externalEtcd(vars, etcd);
   return {
     ...vars.verify,
     ...buildEndpointVars(vars),
     version: vars.versions.kubernetes,
     network: hasNetworkPlugin({ vars }),
-    ...(external === undefined ? {} : { externalEtcd: external }),
+    ...omitUndefined({ externalEtcd: externalEtcd(vars, etcd) }),
   };
 }
 
@@ -97,12 +97,12 @@ const kubeletRoleVars = (nodes: readonly ClusterHost[]) => ({
 });
 
 /** Builds the vars of role backup. A relative `backup.directory` is resolved against `folder`, the inventory directory. */
-export function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, folder: string) {
+function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, folder: string) {
   const { schedule: _, directory, ...settings } = vars.backup;
   return { ...settings, ...buildContentVars(vars, etcd), directory: resolve(folder, directory) };
 }
 
-export const buildBackupScheduleVars = ({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) => ({
+const buildBackupScheduleVars = ({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) => ({
   ...buildContentVars(vars, etcd),
   keep: vars.backup.keep,
   schedule: vars.backup.schedule,
@@ -110,16 +110,15 @@ export const buildBackupScheduleVars = ({ vars }: ClusterHost, etcd: HostSet<Clu
 
 /** Builds the vars that manual and scheduled backups share. */
 function buildContentVars(vars: ClusterVars, etcd: HostSet<ClusterVars>) {
-  const external = externalEtcd(vars, etcd);
   return {
     cluster: vars.cluster.name,
     apiPort: vars.cluster.apiPort,
     versions: vars.versions,
-    ...(external === undefined ? {} : { externalEtcd: external }),
+    ...omitUndefined({ externalEtcd: externalEtcd(vars, etcd) }),
   };
 }
 
-export const buildRestoreVars = ({ vars }: ClusterHost, members: HostSet<ClusterVars>) => ({
+const buildRestoreVars = ({ vars }: ClusterHost, members: HostSet<ClusterVars>) => ({
   cluster: vars.cluster.name,
   apiPort: vars.cluster.apiPort,
   members: members.hosts.map(({ name, address }) => ({ name, address })),

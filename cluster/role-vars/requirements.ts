@@ -1,4 +1,4 @@
-import { sysctlKey } from '../../lib/internal.ts';
+import { getAtPath, sysctlKey } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { getNodePortRange } from './ports.ts';
@@ -56,9 +56,8 @@ function getKubeletRequirements({ kubeadm }: ClusterVars, cluster: ClusterVars):
 }
 
 function getKubeProxyRequirements({ kubeadm: { kubeProxy } }: ClusterVars): Requirements {
-  const { mode, ipvs } = kubeProxy;
-  if (mode !== 'ipvs') return noRequirements;
-  const configured = typeof ipvs === 'object' && ipvs !== null && 'scheduler' in ipvs ? ipvs['scheduler'] : undefined;
+  if (kubeProxy['mode'] !== 'ipvs') return noRequirements;
+  const configured = getAtPath(kubeProxy, ['ipvs', 'scheduler']);
   const scheduler = typeof configured === 'string' && configured !== '' ? configured : 'rr';
   // kube-proxy itself does not need ipvsadm; a reset deletes the virtual services with it.
   return { ...noRequirements, modules: ['ip_vs', `ip_vs_${scheduler}`], packages: ['ipvsadm'] };

@@ -36,16 +36,11 @@ function nodeFindings({ nodes, cordoned }: ApiState, { name: host }: ClusterHost
 const unknownNodeFindings = ({ known }: ClusterSnapshot, { nodes }: ApiState): readonly Finding[] =>
   nodes
     .filter(({ name }) => !known.has(name))
-    .map(({ name, ready }) =>
-      createFinding(
-        'warning',
-        'node',
-        `Node ${name} is ${ready ? 'Ready' : 'registered'} but is not in the inventory`,
-        {
-          fix: "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the host may be up or down",
-        },
-      ),
-    );
+    .map(({ name, ready }) => {
+      const message = `Node ${name} is ${ready ? 'Ready' : 'registered'} but is not in the inventory`;
+      const fix = "set `state: 'leaving'` in hosts.ts and run `npx konverge remove`; the host may be up or down";
+      return createFinding('warning', 'node', message, { fix });
+    });
 
 /** Compares the API server, the kubelet and the static pod images with the configured version. */
 function versionFindings(snapshot: ClusterSnapshot, { nodes, images }: ApiState, { name: host, vars }: ClusterHost) {

@@ -74,14 +74,9 @@ function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {
   if (drift === undefined) return [];
   const { changes, hosts, failed } = drift;
   const fix = 'npx konverge site --check --diff';
+  const message = `npx konverge site would make ${changes} changes on ${hosts.join(', ')}`;
   return [
-    ...(changes === 0
-      ? []
-      : [
-          createFinding('warning', 'drift', `npx konverge site would make ${changes} changes on ${hosts.join(', ')}`, {
-            fix,
-          }),
-        ]),
+    ...(changes === 0 ? [] : [createFinding('warning', 'drift', message, { fix })]),
     ...failed.map((host) => createFinding('error', 'drift', `npx konverge site --check failed: ${host}`, { fix })),
   ];
 }

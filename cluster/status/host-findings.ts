@@ -13,8 +13,7 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
   if (outcome === undefined) return [];
   if ('error' in outcome) {
     const { message, details } = outcome.error;
-    const fix = details.fix === undefined ? {} : { fix: details.fix };
-    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, fix), host)];
+    return [withHost(createFinding('error', 'host', `unreachable: ${message}`, { fix: details.fix }), host)];
   }
   const status = outcome.value;
   return [
@@ -65,13 +64,8 @@ function clockFindings({ clockMs, synchronized }: HostStatus, maxOffsetMs: numbe
 function certificateFindings(snapshot: ClusterSnapshot, { name, vars }: ClusterHost): readonly Finding[] {
   const first = findFirstExpiry(snapshot, name);
   if (first === undefined || first.days >= vars.status.certificateDays) return [];
-  return [
-    createFinding(
-      first.days < criticalCertificateDays ? 'error' : 'warning',
-      'certificate',
-      `${first.path} expires in ${first.days} days`,
-    ),
-  ];
+  const severity = first.days < criticalCertificateDays ? 'error' : 'warning';
+  return [createFinding(severity, 'certificate', `${first.path} expires in ${first.days} days`)];
 }
 
 /** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
@@ -93,14 +87,10 @@ function backupFindings(
 function memberFindings({ etcd }: HostStatus, host: ClusterHost): readonly Finding[] {
   if (etcd === undefined || !isEtcdMember(host)) return [];
   const percentUsed = Math.round((etcd.bytes * 100) / etcd.quota);
+  const message = `the etcd database uses ${percentUsed}% of its quota`;
+  const fix = 'run npx konverge defrag; if that frees too little, raise kubeadm.etcdExtraArgs.quota-backend-bytes';
   return [
     ...(etcd.hasLeader ? [] : [createFinding('error', 'etcd', 'the etcd member has no leader')]),
-    ...(percentUsed > host.vars.status.etcdFull
-      ? [
-          createFinding('warning', 'etcd', `the etcd database uses ${percentUsed}% of its quota`, {
-            fix: 'run npx konverge defrag; if that frees too little, raise kubeadm.etcdExtraArgs.quota-backend-bytes',
-          }),
-        ]
-      : []),
+    ...(percentUsed > host.vars.status.etcdFull ? [createFinding('warning', 'etcd', message, { fix })] : []),
   ];
 }

@@ -1,7 +1,8 @@
 import type { Status } from './schema.ts';
 
 type Labels = Readonly<Record<string, string>>;
-type Sample = readonly [labels: Labels, value: number];
+/** A sample without a value is omitted. */
+type Sample = readonly [labels: Labels, value: number | undefined];
 
 /** Formats the status in the Prometheus text format: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 export function formatMetrics(status: Status): string {
@@ -9,57 +10,42 @@ export function formatMetrics(status: Status): string {
   const count = (severity: string): number => findings.filter((finding) => finding.severity === severity).length;
   const counts = ['error', 'warning'].map((severity): Sample => [{ severity }, count(severity)]);
   const members = (etcd?.members ?? []).map(({ name, healthy }): Sample => [{ member: name }, Number(healthy)]);
-  const backedUp = backup === undefined ? [] : [Date.parse(backup.at) / 1000];
   return [
     metric('exit_code', 'Exit code of konverge status; 0 means healthy.', [[{}, status.exitCode]]),
     metric('timestamp_seconds', 'Unix time of the status check.', [[{}, Date.parse(status.at) / 1000]]),
     metric('findings', 'Number of findings by severity.', counts),
     ...hostMetrics(status),
     metric('etcd_healthy', 'Whether the etcd member is healthy.', members),
-    metric(
-      'data_plane_problems',
-      'Number of failures in pod traffic, Services and DNS.',
-      dataPlane === undefined ? [] : [[{}, dataPlane.problems.length]],
-    ),
-    metric(
-      'backup_timestamp_seconds',
-      'Unix time of the newest backup.',
-      backedUp.map((value) => [{}, value]),
-    ),
-    metric(
-      'drift_changes',
-      'Number of changes that konverge site would make.',
-      drift === undefined ? [] : [[{}, drift.changes]],
-    ),
+    metric('data_plane_problems', 'Number of failures in pod traffic, Services and DNS.', [
+      [{}, dataPlane?.problems.length],
+    ]),
+    metric('backup_timestamp_seconds', 'Unix time of the newest backup.', [
+      [{}, backup && Date.parse(backup.at) / 1000],
+    ]),
+    metric('drift_changes', 'Number of changes that konverge site would make.', [[{}, drift?.changes]]),
   ].join('');
 }
 
 function hostMetrics({ hosts, nodes, apiServers }: Status): readonly string[] {
-  const days = hosts.flatMap(({ name, certificate }): readonly Sample[] =>
-    certificate === undefined ? [] : [[{ host: name }, certificate.days]],
-  );
-  const offsets = hosts.flatMap(({ name, clockMs }): readonly Sample[] =>
-    clockMs === undefined ? [] : [[{ host: name }, clockMs / 1000]],
-  );
   const reached = hosts.map((host): Sample => [{ host: host.name }, Number(host.reached)]);
-  const ready = nodes.map((node): Sample => [{ host: node.name }, Number(node.ready)]);
+  const nodesReady = nodes.map(({ name, ready }): Sample => [{ host: name }, Number(ready)]);
+  const apisReady = apiServers.map(({ host, ready }): Sample => [{ host }, Number(ready)]);
+  const days = hosts.map(({ name, certificate }): Sample => [{ host: name }, certificate?.days]);
+  const offsets = hosts.map(({ name, clockMs }): Sample => [{ host: name }, clockMs && clockMs / 1000]);
   return [
     metric('host_reached', 'Whether the host was reachable.', reached),
-    metric('node_ready', 'Whether the Node is Ready.', ready),
-    metric(
-      'api_ready',
-      'Whether the API server on the host is ready.',
-      apiServers.map((server) => [{ host: server.host }, Number(server.ready)]),
-    ),
+    metric('node_ready', 'Whether the Node is Ready.', nodesReady),
+    metric('api_ready', 'Whether the API server on the host is ready.', apisReady),
     metric('certificate_days', 'Days until the first certificate on the host expires.', days),
     metric('clock_offset_seconds', 'Absolute clock offset of the host.', offsets),
   ];
 }
 
 function metric(name: string, help: string, samples: readonly Sample[]): string {
-  if (samples.length === 0) return '';
+  const known = samples.filter(([, value]) => value !== undefined);
+  if (known.length === 0) return '';
   const fullName = `konverge_${name}`;
-  const lines = samples.map(([labels, value]) => `${fullName}${formatLabels(labels)} ${value}`);
+  const lines = known.map(([labels, value]) => `${fullName}${formatLabels(labels)} ${value}`);
   return `# HELP ${fullName} ${help}\n# TYPE ${fullName} gauge\n${lines.join('\n')}\n`;
 }
 

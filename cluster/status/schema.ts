@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { omitUndefined } from '../../lib/internal.ts';
 
 export const finding = z.strictObject({
   severity: z.enum(['error', 'warning', 'note']),
@@ -104,7 +105,7 @@ export type Finding = z.output<typeof finding>;
 
 type Severity = Finding['severity'];
 type Area = Finding['area'];
-type FindingDetails = Pick<Finding, 'host'> & { readonly fix?: string };
+type FindingDetails = Pick<Finding, 'host'> & { readonly fix?: string | undefined };
 
 /** Creates a finding. The JSON document calls the fix `mend`. */
 export const createFinding = (
@@ -112,13 +113,7 @@ export const createFinding = (
   area: Area,
   message: string,
   { fix, ...details }: FindingDetails = {},
-): Finding => ({
-  severity,
-  area,
-  message,
-  ...details,
-  ...(fix === undefined ? {} : { mend: fix }),
-});
+): Finding => ({ severity, area, message, ...details, ...omitUndefined({ mend: fix }) });
 
 const count = z.int().min(0);
 

@@ -159,10 +159,8 @@ interface Backup {
 function findNewestBackup(inventory: string, folder: string, cluster: string): Backup | undefined {
   const directory = resolve(inventory, folder);
   if (!existsSync(directory)) return undefined;
-  const [newest] = readdirSync(directory)
-    .filter((name) => isBackupOf(cluster, name))
-    .toSorted()
-    .toReversed();
+  const backups = readdirSync(directory).filter((name) => isBackupOf(cluster, name));
+  const newest = backups.toSorted().at(-1);
   if (newest === undefined) return undefined;
   const { mtime, size } = statSync(join(directory, newest));
   return { file: join(directory, newest), at: mtime, bytes: size };

@@ -1,4 +1,5 @@
 import type { ReadContext } from '../../lib/index.ts';
+import { omitUndefined } from '../../lib/internal.ts';
 import { findLeader, raftLag } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane } from '../topology.ts';
@@ -65,14 +66,8 @@ function getExitCode(findings: readonly Finding[]): number {
 function buildHostEntry(snapshot: ClusterSnapshot, name: string): Status['hosts'][number] {
   const status = getHostStatus(snapshot, name);
   const certificate = findFirstExpiry(snapshot, name);
-  return {
-    name,
-    reached: status !== undefined,
-    ...(status?.version !== undefined && { kubelet: status.version }),
-    ...(status?.clockMs !== undefined && { clockMs: status.clockMs }),
-    ...(status?.endpointMs !== undefined && { endpointMs: status.endpointMs }),
-    ...(certificate !== undefined && { certificate }),
-  };
+  const details = { kubelet: status?.version, clockMs: status?.clockMs, endpointMs: status?.endpointMs, certificate };
+  return { name, reached: status !== undefined, ...omitUndefined(details) };
 }
 
 function buildDataPlaneSection({ dataPlane }: ClusterSnapshot): Pick<Status, 'dataPlane'> {

@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { omitUndefined } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
 import { mergeSshSettings, parseSshArgs } from '../inventory/ssh-args.ts';
 import type { Origin } from '../inventory/tree.ts';
@@ -89,16 +90,14 @@ function readScalar(
 function readSshSettings(reader: VarReader): SshSettings {
   const port = reader.get('port');
   const user = reader.get('user')?.text;
-  const password = reader.get('password')?.text;
+  const password = reader.get('password');
   const identity = reader.get('identity')?.text;
   if (port !== undefined && !/^\d+$/.test(port.text))
     reader.reject(port, `'${port.text}' is not a valid port`, 'set it to a number');
   const keyChecking = reader.get('hostKeys');
   const fromVars: SshSettings = {
     ...(keyChecking === undefined || isTruthy(keyChecking.text) ? {} : { hostKeys: 'accept-new' }),
-    ...(port === undefined ? {} : { port: Number(port.text) }),
-    ...(user === undefined ? {} : { user }),
-    ...(password === undefined ? {} : { password: secret(password) }),
+    ...omitUndefined({ port: port && Number(port.text), user, password: password && secret(password.text) }),
   };
   // Ansible passes them to ssh in this order.
   const sources = [
@@ -107,7 +106,7 @@ function readSshSettings(reader: VarReader): SshSettings {
     readArgs('commonArgs', reader),
     readArgs('extraArgs', reader),
   ];
-  return { ...sources.reduce(mergeSshSettings), ...(identity === undefined ? {} : { identity }) };
+  return { ...sources.reduce(mergeSshSettings), ...omitUndefined({ identity }) };
 }
 
 function readArgs(setting: Setting, { get, reject, warn }: VarReader): SshSettings {
@@ -126,16 +125,13 @@ function readBecomeSettings({ get, reject }: VarReader): BecomeSettings | undefi
   const become = get('become');
   const method = get('becomeMethod');
   const user = get('becomeUser');
-  const password = get('becomePassword')?.text;
+  const password = get('becomePassword');
   if (method !== undefined && method.text !== 'sudo') reject(method, `'${method.text}' is not supported`, 'use sudo');
   if (user !== undefined && user.text !== 'root')
     reject(user, `'${user.text}' is not supported: all roles run as root`, 'remove the line');
   if (become !== undefined && !isTruthy(become.text)) return { method: 'none' };
   if (become === undefined && password === undefined) return undefined;
-  return {
-    method: become === undefined ? 'auto' : 'sudo',
-    ...(password === undefined ? {} : { password: secret(password) }),
-  };
+  return { method: become === undefined ? 'auto' : 'sudo', ...(password && { password: secret(password.text) }) };
 }
 
 function isLocal({ get, reject }: VarReader): boolean {
@@ -152,6 +148,6 @@ export function withBastion(entry: HostEntry, { address, ssh = {} }: HostEntry):
   if (entry.local === true || entry.ssh?.jump !== undefined) return entry;
   const { host = address, user, port, identity, hostKeys } = ssh;
   const jump = `${user === undefined ? '' : `${user}@`}${isIPv6(host) ? `[${host}]` : host}${port === undefined ? '' : `:${port}`}`;
-  const bastion = { ...(identity === undefined ? {} : { identity }), ...(hostKeys === undefined ? {} : { hostKeys }) };
+  const bastion = omitUndefined({ identity, hostKeys });
   return { ...entry, ssh: { ...entry.ssh, jump, ...(Object.keys(bastion).length === 0 ? {} : { bastion }) } };
 }

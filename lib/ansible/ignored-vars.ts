@@ -1,4 +1,5 @@
 import { findTypeMismatch } from '../compat/foreign-ansible-vars.ts';
+import { isObject } from '../core/objects.ts';
 import { abbreviateNames, type LocatedNote } from '../inventory/problems.ts';
 import { keysAt } from '../inventory/schema-paths.ts';
 import { formatOrigin, type Origin } from '../inventory/tree.ts';
@@ -101,8 +102,6 @@ function includesValue(current: unknown, expected: unknown): boolean {
     return JSON.stringify(current) === JSON.stringify(expected);
   return Object.entries(expected).every(([key, value]) => includesValue(Reflect.get(current, key), value));
 }
-
-const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 function describeAnsibleVar([name, origins]: readonly [string, ReadonlyMap<string, Origin>]): LocatedNote {
   const [origin = { file: '' }] = origins.values();

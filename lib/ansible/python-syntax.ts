@@ -1,7 +1,6 @@
 import { type Document, visit } from 'yaml';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
-import type { LeafTree, Origin, VarTree } from '../inventory/tree.ts';
-import { toVarTree } from '../inventory/tree.ts';
+import { type LeafTree, type Origin, toVarTree, type VarTree } from '../inventory/tree.ts';
 
 /**
  * Parses an INI value as a Python literal (number, quoted string, True, None, list, dict), or else keeps it as a string.

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, extname } from 'node:path';
-import { badInput } from '../core/errors.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
 import { pathFormatter } from '../inventory/locations.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin } from '../inventory/tree.ts';
@@ -86,8 +86,10 @@ function readText(path: string, file: string): string {
   try {
     if (!statSync(path).isDirectory()) return readFileSync(path, 'utf8');
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`${file} cannot be read: ${reason}`, { cause, fix: 'check the path and its permissions' });
+    throw badInput(`${file} cannot be read: ${errorMessage(cause)}`, {
+      cause,
+      fix: 'check the path and its permissions',
+    });
   }
   throw badInput(`${file} is a directory`, { fix: 'pass the inventory file inside it' });
 }

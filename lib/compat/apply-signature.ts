@@ -12,13 +12,9 @@ function legacySignatureError({ kind, id }: AnyResource): KonvergeError {
 }
 
 /** The second and third parameter names, without the digits that a compiler appends; '' for a destructured one. */
-function getParameterNames({
-  apply,
-}: {
-  readonly apply: (...args: never) => unknown;
-}): readonly [string, string | undefined] {
-  if (apply.length < 2) return ['', undefined];
-  const [, list = ''] = /^[^(]*\(([^)]*)\)/.exec(apply.toString()) ?? [];
+function getParameterNames(resource: AnyResource): readonly [string, string | undefined] {
+  if (resource.apply.length < 2) return ['', undefined];
+  const [, list = ''] = /^[^(]*\(([^)]*)\)/.exec(resource.apply.toString()) ?? [];
   const names = list.replaceAll(/\{[^}]*\}|\[[^\]]*\]/g, '').split(',');
   const [, second = '', third] = names.map((name) => name.trim().replace(/\d+$/, ''));
   return [second, third];

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { omitUndefined } from '../core/objects.ts';
 import { deprecatedVar } from './deprecation.ts';
 
 const socket = z
@@ -25,9 +26,5 @@ interface Image {
 /** Moves `etcd.imageRepository` and `etcd.imageTag` into `etcd.image`, whose own values win. */
 export function withEtcdImage<T extends Image & { readonly image: Image }>(etcd: T): T {
   const { imageRepository, imageTag } = etcd;
-  const legacy = {
-    ...(imageRepository === undefined ? {} : { imageRepository }),
-    ...(imageTag === undefined ? {} : { imageTag }),
-  };
-  return { ...etcd, image: { ...legacy, ...etcd.image } };
+  return { ...etcd, image: { ...omitUndefined({ imageRepository, imageTag }), ...etcd.image } };
 }

@@ -10,7 +10,7 @@ export function systemDirectory<State extends { readonly type: string }>(
   deprecated(`directory('${path}'), a system directory,`, 'delete it; its owner and mode are not managed');
   return {
     ...directory,
-    diff: (state, seen) => (state.type === 'directory' ? [] : directory.diff(state, seen)),
+    diff: (state, prior) => (state.type === 'directory' ? [] : directory.diff(state, prior)),
     async apply(host) {
       await host.run(sh`umask 022 && mkdir -p ${path}`, { what: `create directory ${path}` });
     },

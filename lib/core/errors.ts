@@ -88,11 +88,12 @@ export const refused = (message: string, details?: ErrorDetails): KonvergeError 
 export const interrupted = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Interrupted', message, details);
 
+export const errorMessage = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));
+
 /** Converts any thrown value to a KonvergeError. Other errors get the code `Unexpected` and keep their stack. */
 export function asKonvergeError(thrown: unknown): KonvergeError {
   if (thrown instanceof KonvergeError) return thrown;
-  const message = thrown instanceof Error ? thrown.message : String(thrown);
-  const error = new KonvergeError('Unexpected', message, { cause: thrown });
+  const error = new KonvergeError('Unexpected', errorMessage(thrown), { cause: thrown });
   if (thrown instanceof Error && thrown.stack !== undefined) error.stack = thrown.stack;
   return error;
 }

@@ -18,4 +18,34 @@ export function isSameData(a: unknown, b: unknown): boolean {
 }
 
 const isPlainObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype && !isSecret(value);
+  isObject(value) && Object.getPrototypeOf(value) === Object.prototype && !isSecret(value);
+
+export const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** Whether the value is a map of data, as opposed to a scalar, a list or a secret. */
+export const isPlainMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  isObject(value) && !Array.isArray(value) && !isSecret(value);
+
+/** Follows own properties along `path`. Returns undefined if one is missing. */
+export function getAtPath(value: unknown, [key, ...rest]: readonly (string | number)[]): unknown {
+  if (key === undefined) return value;
+  return isObject(value) && Object.hasOwn(value, key) ? getAtPath(Reflect.get(value, key), rest) : undefined;
+}
+
+/** Returns a copy without the keys whose value is undefined. */
+export function omitUndefined<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> };
+export function omitUndefined(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+/** Groups items by key, in order of first appearance. Like `Map.groupBy`, which Node 20 lacks. */
+export function groupBy<T>(items: Iterable<T>, toKey: (item: T) => string): ReadonlyMap<string, readonly [T, ...T[]]> {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const key = toKey(item);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return groups;
+}

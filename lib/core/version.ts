@@ -1,9 +1,5 @@
 /** The numbers of a release such as `1.29.6`. A missing part is 0. */
-export function parseVersion(version: string): {
-  readonly major: number;
-  readonly minor: number;
-  readonly patch: number;
-} {
+export function parseVersion(version: string): Readonly<Record<'major' | 'minor' | 'patch', number>> {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
   return { major, minor, patch };
 }

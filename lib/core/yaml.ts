@@ -9,22 +9,17 @@ import {
   type SchemaOptions,
   YAMLParseError,
 } from 'yaml';
-import { badInput } from './errors.ts';
+import { badInput, errorMessage } from './errors.ts';
 
 /** Each nesting level uses stack space, and a stack overflow can crash the process. */
 const maxDepth = 200;
 
-export type YamlOptions = ParseOptions & SchemaOptions & { readonly merge?: boolean };
+type YamlOptions = ParseOptions & SchemaOptions & { readonly merge?: boolean };
 
-/** Parses all documents. Never throws: problems are in each document's `errors`. */
-function parseYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
-  const composer = new Composer({ version: '1.2', logLevel: 'error', ...options });
-  return [...composer.compose(tokenize(text, options.lineCounter), true, text.length)];
-}
-
-/** Parses a single document. A second document is reported in its `errors`. */
+/** Parses a single document. Never throws: problems, including a second document, are in its `errors`. */
 export function parseYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
-  const [first, second] = parseYamlDocuments(text, options);
+  const composer = new Composer({ version: '1.2', logLevel: 'error', ...options });
+  const [first, second] = composer.compose(tokenize(text, options.lineCounter), true, text.length);
   if (first === undefined) throw new TypeError('internal error: the YAML composer returned no document');
   if (second !== undefined) {
     const [start, end] = second.range;
@@ -41,7 +36,7 @@ export function yamlToValue(document: Document): unknown {
     JSON.stringify(value);
     return value;
   } catch (cause) {
-    const reason = cause instanceof Error ? (cause.message.split('\n', 1)[0] ?? '') : String(cause);
+    const [reason] = errorMessage(cause).split('\n', 1);
     throw badInput(`cannot resolve YAML aliases (*name): ${reason}`, {
       cause,
       fix: 'replace the aliases with their values',

@@ -1,4 +1,5 @@
 import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
+import { omitUndefined } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Context, HostHandle } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
@@ -99,10 +100,8 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
   const host = target.host.name;
   const ensureContext = createEnsureContext(run, target, execution);
   const assertNoConflicts = createConflictCheck();
-  const locate = (error: unknown, caller?: Caller): KonvergeError => {
-    const at = caller?.();
-    return asKonvergeError(error).at({ host, role, ...(at === undefined ? {} : { at }) });
-  };
+  const locate = (error: unknown, caller?: Caller): KonvergeError =>
+    asKonvergeError(error).at({ host, role, ...omitUndefined({ at: caller?.() }) });
   return {
     host: target.host,
     facts: target.facts,
@@ -151,7 +150,4 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
 }
 
 /** `dependsOn` qualifies a prediction, so it is dropped once the change has been applied. */
-function withoutDependency(change: Change): Change {
-  const { dependsOn: _, ...rest } = change;
-  return rest;
-}
+const withoutDependency = ({ dependsOn: _, ...change }: Change): Change => change;

@@ -90,7 +90,7 @@ async function converge(
   prior: PriorChanges,
 ): Promise<Outcome<unknown>> {
   const resource = resources[i];
-  if (resource === undefined || changes.length === 0) return { status: 'ok', out: undefined };
+  if (resource === undefined || changes.length === 0) return unchanged;
   if (context.check) return { status: 'would-change', out: undefined };
   context.throwIfInterrupted();
   await context.beforeApply();

@@ -2,13 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { interrupted, type KonvergeError } from '../core/errors.ts';
 import type { HostPool } from './host-pool.ts';
 
-interface RunMode {
-  readonly check: boolean;
-  readonly plan: string | undefined;
-}
-
 /** Returns the error for a host that still had work when the run was interrupted. */
-export const interruptedByUser = ({ check, plan }: RunMode): KonvergeError =>
+export const interruptedByUser = ({ check, plan }: { check: boolean; plan: string | undefined }): KonvergeError =>
   interrupted('interrupted by the user', { fix: suggestRestart(check, plan) });
 
 function suggestRestart(check: boolean, plan: string | undefined): string {

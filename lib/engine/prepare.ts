@@ -1,5 +1,5 @@
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
-import { isSameData } from '../core/objects.ts';
+import { groupBy, isSameData } from '../core/objects.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
@@ -26,14 +26,6 @@ export interface PreparedPlay {
   stepsOn(host: HostView): readonly HostStep[];
 }
 
-/** One error and all hosts on which it occurs. */
-interface Problem {
-  readonly error: KonvergeError;
-  readonly hosts: readonly string[];
-}
-
-type Problems = Map<string, Problem>;
-
 /** Returns every var of a host with its origin. */
 export type VarLookup = (host: string) => readonly ShownVar[] | undefined;
 
@@ -41,7 +33,8 @@ interface Preparation {
   readonly inventory: readonly HostView[];
   readonly lookupVars: VarLookup;
   readonly validate: boolean;
-  readonly problems: Problems;
+  /** The errors so far, each with its host. */
+  readonly errors: { readonly host: string; readonly error: KonvergeError }[];
   /** The result of preparing each step for the previous host. */
   readonly last: Map<Step, Prepared>;
 }
@@ -63,8 +56,7 @@ export async function preparePlays(
   lookupVars: VarLookup = () => undefined,
   { validate }: Pick<Preparation, 'validate'> = { validate: true },
 ): Promise<readonly PreparedPlay[]> {
-  const problems: Problems = new Map();
-  const preparation: Preparation = { inventory, lookupVars, validate, problems, last: new Map() };
+  const preparation: Preparation = { inventory, lookupVars, validate, errors: [], last: new Map() };
   const prepared: PreparedPlay[] = [];
   for (const play of plays) {
     const steps = new Map<string, readonly HostStep[]>();
@@ -74,26 +66,19 @@ export async function preparePlays(
     const { title, hosts, options } = play;
     prepared.push({ title, hosts, options, stepsOn: (host) => steps.get(host.name) ?? [] });
   }
-  throwIfProblems([...problems.values()]);
+  throwIfErrors(preparation);
   return prepared;
 }
 
 async function prepareHost(play: Play, host: HostView, preparation: Preparation): Promise<readonly HostStep[]> {
-  const { lookupVars, problems } = preparation;
+  const { lookupVars, errors } = preparation;
   const ready: HostStep[] = [];
   for (const step of stepsFor(play, host)) {
     try {
       ready.push(await prepareStep(step, host, preparation));
     } catch (error) {
-      const located = addLocation(
-        asKonvergeError(error).at({ host: host.name, role: step.role }),
-        lookupVars(host.name),
-      );
-      const existing = problems.get(located.message);
-      problems.set(located.message, {
-        error: existing?.error ?? located,
-        hosts: [...(existing?.hosts ?? []), host.name],
-      });
+      const located = asKonvergeError(error).at({ host: host.name, role: step.role });
+      errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });
     }
   }
   return ready;
@@ -120,19 +105,22 @@ function addLocation(error: KonvergeError, vars: readonly ShownVar[] = []): Konv
   return error.at({ at: culprit.origin }).with({ fix: `correct ${culprit.path} at that line: ${fix}` });
 }
 
-function throwIfProblems(problems: readonly Problem[]): void {
+/** Reports each distinct message once, with the number of hosts on which it occurs. */
+function throwIfErrors({ errors }: Preparation): void {
+  const groups = [...groupBy(errors, ({ error }) => error.message).values()];
+  const problems = groups.map(([{ error }, ...others]) => toBadInput(error, others.length));
   const [first] = problems;
   if (first === undefined) return;
-  if (problems.length === 1) throw toError(first);
-  const texts = problems.map((problem) => formatFailure(toError(problem)));
+  if (problems.length === 1) throw first;
+  const texts = problems.map((problem) => formatFailure(problem));
   throw badInput(`${problems.length} problems found; no host was contacted:\n${texts.join('\n')}`, {
     fix: 'correct them and run again',
   });
 }
 
-function toError({ error, hosts }: Problem): KonvergeError {
+function toBadInput(error: KonvergeError, otherHosts: number): KonvergeError {
   // No host has been contacted yet, so `touched` adds no information.
   const { touched: _, ...details } = error.details;
-  const otherHosts = hosts.length > 1 ? ` (also on ${formatCount(hosts.length - 1, 'other host')})` : '';
-  return new KonvergeError('BadInput', `${error.message}${otherHosts}`, { ...details, cause: error });
+  const suffix = otherHosts > 0 ? ` (also on ${formatCount(otherHosts, 'other host')})` : '';
+  return new KonvergeError('BadInput', `${error.message}${suffix}`, { ...details, cause: error });
 }

@@ -1,16 +1,7 @@
 import { isUnreachable } from '../core/errors.ts';
-import type { Recap, RunEvent } from '../report/events.ts';
+import { isChange, type Recap, type RunEvent } from '../report/events.ts';
 
-interface Row {
-  ok: number;
-  changed: number;
-  failed: number;
-  unreachable: boolean;
-  skipped: number;
-  ms: number;
-  /** The start time of the running role. */
-  roleStartedAt: number | undefined;
-}
+type Row = { -readonly [K in Exclude<keyof Recap, 'host' | 'trips'>]: Recap[K] };
 
 /** Aggregates the events of a run per host. */
 export interface RecapCounter {
@@ -20,53 +11,33 @@ export interface RecapCounter {
 }
 
 export function createRecapCounter(): RecapCounter {
-  const counts = new Map<string, Row>();
+  const rows = new Map<string, Row>();
+  const roleStartTimes = new Map<string, number>();
   const getRow = (host: string): Row => {
-    const row = counts.get(host) ?? {
-      ok: 0,
-      changed: 0,
-      failed: 0,
-      unreachable: false,
-      skipped: 0,
-      ms: 0,
-      roleStartedAt: undefined,
-    };
-    counts.set(host, row);
+    const row = rows.get(host) ?? { ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, ms: 0 };
+    rows.set(host, row);
     return row;
   };
   return {
-    show: (event) => countEvent(event, getRow),
+    show(event) {
+      if (!('host' in event)) return;
+      // A change made through `context.on` counts for the host on which it happened.
+      const row = getRow(event.type === 'resource' ? (event.on ?? event.host) : event.host);
+      if (event.type === 'resource' && event.status === 'ok') row.ok += 1;
+      if (event.type === 'resource' && isChange(event)) row.changed += 1;
+      if (event.type === 'role-start') roleStartTimes.set(event.host, event.at);
+      if (event.type === 'role-end') row.ms += event.ms;
+      if (event.type === 'host-failed') {
+        // The time of a failed role counts too.
+        row.ms += event.at - (roleStartTimes.get(event.host) ?? event.at);
+        if (isUnreachable(event.error, event.host)) row.unreachable = true;
+        else row.failed += 1;
+      }
+      if (event.type === 'role-end' || event.type === 'host-failed') roleStartTimes.delete(event.host);
+    },
     skip: (host, roles) => {
       getRow(host).skipped += Math.max(0, roles);
     },
-    recap: (hosts, trips) =>
-      hosts.map((host) => {
-        const { roleStartedAt: _, ...counted } = getRow(host);
-        return { host, ...counted, trips: trips.get(host) ?? 0 };
-      }),
+    recap: (hosts, trips) => hosts.map((host) => ({ host, ...getRow(host), trips: trips.get(host) ?? 0 })),
   };
-}
-
-function countEvent(event: RunEvent, getRow: (host: string) => Row): void {
-  if (event.type === 'resource') {
-    const { status } = event;
-    // A change made through `context.on` counts for the host on which it happened.
-    const row = getRow(event.on ?? event.host);
-    if (status === 'ok') row.ok += 1;
-    if (status === 'changed' || status === 'would-change') row.changed += 1;
-  }
-  if (event.type === 'role-start') getRow(event.host).roleStartedAt = event.at;
-  if (event.type === 'role-end') endRole(getRow(event.host), event.ms);
-  if (event.type === 'host-failed') {
-    const host = getRow(event.host);
-    endRole(host, event.at - (host.roleStartedAt ?? event.at));
-    if (isUnreachable(event.error, event.host)) host.unreachable = true;
-    else host.failed += 1;
-  }
-}
-
-/** Also called for a failed role, whose time counts too. */
-function endRole(row: Row, ms: number): void {
-  row.ms += ms;
-  row.roleStartedAt = undefined;
 }

@@ -1,5 +1,5 @@
 import { timeoutFields } from '../compat/inventory.ts';
-import { getOwn, isSameData } from '../core/objects.ts';
+import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import type { InventoryLocations } from './locations.ts';
 import { preserveNumberLiterals } from './number-literals.ts';
@@ -91,7 +91,7 @@ function findExposedSecrets(vars: unknown, tree: VarTree, path: VarPath): readon
   }
   if (tree.kind === 'leaf') return tree.age === 'value' ? [{ origin: tree.origin, path, ...encryptedNonSecret }] : [];
   const children = tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];
-  return children.flatMap(([key, child]) => findExposedSecrets(getChild(vars, key), child, [...path, key]));
+  return children.flatMap(([key, child]) => findExposedSecrets(getAtPath(vars, [key]), child, [...path, key]));
 }
 
 /** An invalid var from an Ansible inventory may be meant for another tool, so the fix explains how to ignore it. */
@@ -105,12 +105,4 @@ function withIgnoreHint(
   if (source === undefined || tree === undefined || originAt(tree, problem.path.slice(1)) !== problem.origin)
     return problem;
   return { ...problem, fix: [problem.fix, source.ignoreHint(name)].filter(Boolean).join('; ') };
-}
-
-/** Returns the parsed value at `path`, or undefined if there is none. */
-export const getAtPath = (vars: unknown, path: VarPath): unknown =>
-  path.reduce<unknown>((parent, key) => getChild(parent, key), vars);
-
-function getChild(vars: unknown, key: string | number): unknown {
-  return typeof vars === 'object' && vars !== null && Object.hasOwn(vars, key) ? Reflect.get(vars, key) : undefined;
 }

@@ -1,9 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import { missingFix } from '../compat/faults.ts';
 import { readFix } from '../compat/mend.ts';
+import { getAtPath } from '../core/objects.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
 import { checkDefinition } from './check-definition.ts';
-import { getAtPath, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
+import { type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { listVars, type ShownVar } from './show-vars.ts';

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { isAbsolute, relative } from 'node:path';
+import { tryReadFile } from '../core/paths.ts';
 import type { Origin } from './tree.ts';
 
 export interface InventoryLocations {
@@ -14,7 +14,8 @@ export type PathFormatter = (path: string) => string;
 /** Locates hosts and groups in hosts.ts without parsing it: the first line with the name as a key is nearly always right. */
 export function findLocations(path: string, formatPath: PathFormatter): InventoryLocations {
   const file = formatPath(path);
-  const lines = readSource(path).split('\n');
+  // An inventory that was built in memory has no file.
+  const lines = (tryReadFile(path)?.toString('utf8') ?? '').split('\n');
   const keys = lines.map(parseKey);
   return {
     file: { file },
@@ -28,15 +29,6 @@ export function findLocations(path: string, formatPath: PathFormatter): Inventor
 function parseKey(line: string): string | undefined {
   const match = /^\s*(?:'([^']+)'|"([^"]+)"|([\w$]+))\s*:/.exec(line);
   return match?.[1] ?? match?.[2] ?? match?.[3];
-}
-
-// An inventory that was built in memory has no file.
-function readSource(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }
 
 /** Returns a formatter that makes paths under `cwd` relative and leaves other paths unchanged. */

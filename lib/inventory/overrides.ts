@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
-import { badInput } from '../core/errors.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
 import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
 import { inventoryError } from './problems.ts';
-import { type MapTree, mergeMaps, type Origin, toMapTree, type VarTree } from './tree.ts';
+import { type MapTree, mergeMaps, type Origin, type VarTree } from './tree.ts';
 import { parseVarsFile, type VarsFileContext } from './vars-file.ts';
 import { parseYamlValue } from './yaml-tree.ts';
 
@@ -67,15 +67,14 @@ function withOrigin(tree: VarTree, origin: Origin): VarTree {
 async function parseOrThrow(bytes: Buffer, context: VarsFileContext): Promise<MapTree> {
   const { tree, problems } = await parseVarsFile(bytes, context);
   if (problems.length > 0) throw inventoryError(problems, 0);
-  return tree ?? toMapTree({}, { file: context.file });
+  return tree ?? emptyMap;
 }
 
 async function readOverrideFile(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`-e @${path} cannot be read: ${reason}`, {
+    throw badInput(`-e @${path} cannot be read: ${errorMessage(cause)}`, {
       cause,
       fix: 'pass a readable file, as in -e @vars.yaml',
     });

@@ -1,4 +1,5 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import { formatOrigin, type Origin, type VarPath } from './tree.ts';
 
 /** A warning about a location in the inventory. */
@@ -13,10 +14,6 @@ export interface LocatedNote {
 /** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
 
-interface MergedNote extends LocatedNote {
-  readonly hosts: readonly string[];
-}
-
 /** Creates one error that lists all problems, each with its own fix. */
 export function inventoryError(problems: readonly LocatedProblem[], hostCount: number): KonvergeError {
   const entries = formatProblems(problems, hostCount);
@@ -26,22 +23,16 @@ export function inventoryError(problems: readonly LocatedProblem[], hostCount: n
 
 /** Formats problems in file order as `FILE:LINE:COLUMN  path: message` and a fix. One that several hosts share appears once. */
 export function formatProblems(problems: readonly LocatedNote[], hostCount: number): readonly string[] {
-  return mergeDuplicates(problems).map(({ origin, path, message, fix, hosts }) => {
+  const toKey = ({ origin, path, message, fix }: LocatedNote): string =>
+    JSON.stringify([formatOrigin(origin), path, message, fix]);
+  const groups = [...groupBy(problems, toKey).values()].toSorted(([a], [b]) => compareOrigins(a, b));
+  return groups.map((group) => {
+    const [{ origin, path, message, fix }] = group;
+    const hosts = [...new Set(group.flatMap(({ host }) => host ?? []))];
     const subject = path.length === 0 ? '' : `${path.join('.')}: `;
     const line = `  ${formatOrigin(origin)}  ${subject}${message}${formatHosts(hosts, hostCount)}`;
     return fix === undefined ? line : `${line}\n      fix: ${fix}`;
   });
-}
-
-function mergeDuplicates(problems: readonly LocatedNote[]): readonly MergedNote[] {
-  const merged = new Map<string, MergedNote>();
-  for (const problem of problems) {
-    const key = JSON.stringify([formatOrigin(problem.origin), problem.path, problem.message, problem.fix]);
-    const hosts = new Set(merged.get(key)?.hosts);
-    if (problem.host !== undefined) hosts.add(problem.host);
-    merged.set(key, { ...problem, hosts: [...hosts] });
-  }
-  return [...merged.values()].toSorted(compareOrigins);
 }
 
 function compareOrigins({ origin: a }: LocatedNote, { origin: b }: LocatedNote): number {

@@ -2,9 +2,8 @@ import { z } from 'zod';
 
 /** Returns the keys that the schema allows at `path`, or undefined if it has no fixed keys there. */
 export function keysAt(schema: unknown, path: readonly PropertyKey[]): readonly string[] | undefined {
-  for (const candidate of schemasAt(schema, path))
-    if (candidate instanceof z.ZodObject) return Object.keys(candidate.shape);
-  return undefined;
+  const object = schemasAt(schema, path).find((candidate) => candidate instanceof z.ZodObject);
+  return object && Object.keys(object.shape);
 }
 
 /** Returns the `.describe()` text of the var at `path`. */
@@ -25,10 +24,7 @@ export function isValidAt(schema: unknown, path: readonly PropertyKey[], value: 
 
 export function acceptsStringOrNumber(schema: unknown, path: readonly PropertyKey[]): boolean {
   const options = schemasAt(schema, path);
-  return (
-    options.some((candidate) => candidate instanceof z.ZodString) &&
-    options.some((candidate) => candidate instanceof z.ZodNumber)
-  );
+  return [z.ZodString, z.ZodNumber].every((type) => options.some((option) => option instanceof type));
 }
 
 /** Returns every path in `schema` that ends in `key`, to suggest where a misplaced var belongs. */

@@ -1,4 +1,5 @@
-import { isSecret, redact } from '../core/secret.ts';
+import { isPlainMap } from '../core/objects.ts';
+import { redact } from '../core/secret.ts';
 import { formatOrigin, isSensitive, treeAt, type VarPath, type VarTree } from './tree.ts';
 
 export interface ShownVar {
@@ -30,8 +31,7 @@ function describeOrigin(node: VarTree): string {
 }
 
 function listLeaves(value: unknown, path: VarPath): readonly (readonly [VarPath, unknown])[] {
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || isSecret(value)) return [[path, value]];
-  const entries = Object.entries(value);
+  const entries = isPlainMap(value) ? Object.entries(value) : [];
   if (entries.length === 0) return [[path, value]];
   return entries.flatMap(([key, child]) => listLeaves(child, [...path, key]));
 }

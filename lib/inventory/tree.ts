@@ -1,4 +1,4 @@
-import { isSecret } from '../core/secret.ts';
+import { isPlainMap } from '../core/objects.ts';
 
 /** The location at which a var is set. */
 export interface Origin {
@@ -90,7 +90,7 @@ export function originAt(tree: VarTree, path: VarPath): Origin {
 /** Converts a plain value to a tree in which every node has the given origin. */
 export function toVarTree(value: unknown, origin: Origin): VarTree {
   if (Array.isArray(value)) return { kind: 'list', origin, items: value.map((item) => toVarTree(item, origin)) };
-  return isPlainObject(value) ? toMapTree(value, origin) : { kind: 'leaf', origin, value };
+  return isPlainMap(value) ? toMapTree(value, origin) : { kind: 'leaf', origin, value };
 }
 
 export function toMapTree(value: Readonly<Record<string, unknown>>, origin: Origin): MapTree {
@@ -106,8 +106,4 @@ export function formatOrigin({ file, line, column }: Origin): string {
 function getChild(tree: VarTree, key: string | number): VarTree | undefined {
   if (tree.kind === 'map') return tree.entries.get(String(key));
   return tree.kind === 'list' ? tree.items[Number(key)] : undefined;
-}
-
-function isPlainObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !isSecret(value);
 }

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorMessage } from '../core/errors.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { Decryptor, Environment } from '../secrets/index.ts';
 import type { PathFormatter } from './locations.ts';
@@ -64,7 +65,7 @@ function listVarsFiles(folder: string, formatPath: PathFormatter, problems: Loca
     const files = entries.filter((entry) => !entry.isDirectory() && varsFilePattern.test(entry.name));
     return files.map((entry) => entry.name).toSorted();
   } catch (error) {
-    const message = `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
+    const message = `cannot be read: ${errorMessage(error)}`;
     const fix = 'pass groupVars() a folder relative to the inventory file';
     problems.push({ origin: { file: formatPath(folder) }, path: [], message, fix });
     return [];

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
-import { badInput } from '../core/errors.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 
 const compiled = new Map<string, ejs.TemplateFunction>();
@@ -20,11 +20,8 @@ export function renderSecretTemplate(dir: string, name: string, data: object): S
 function render(dir: string, name: string, data: object, escape: (value: unknown) => string): string {
   const path = join(dir, 'templates', name);
   const key = `${escape.name} ${path}`;
-  let template = compiled.get(key);
-  if (template === undefined) {
-    template = compile(path, name, escape);
-    compiled.set(key, template);
-  }
+  const template = compiled.get(key) ?? compile(path, name, escape);
+  compiled.set(key, template);
   try {
     return template(data);
   } catch (error) {
@@ -41,7 +38,7 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
     return ejs.compile(text, { filename: path, escape, async: false });
   } catch (error) {
     // The remaining lines only recommend a linter.
-    const [reason = ''] = (error instanceof Error ? error.message : String(error)).split('\n', 1);
+    const [reason = ''] = errorMessage(error).split('\n', 1);
     throw badInput(`template ${name} does not compile: ${reason.replace(` in ${path} while compiling ejs`, '')}`, {
       fix: `check the JavaScript in the <% … %> tags of ${path} for syntax errors and unclosed brackets`,
       cause: error,

@@ -1,13 +1,13 @@
+import { groupBy } from '../core/objects.ts';
 import type { EventOfType, RunEvent } from './events.ts';
 import type { Paint } from './paint.ts';
 import { oneLine, printable } from './printable.ts';
-import { groupByText, unifiedDiff } from './unified-diff.ts';
+import { unifiedDiff } from './unified-diff.ts';
 
 interface PendingDiff {
   readonly role: string;
   readonly text: string;
-  /** The host. */
-  readonly item: string;
+  readonly host: string;
 }
 
 /**
@@ -22,7 +22,7 @@ export function createDiffBuffer(paint: Paint): (event: RunEvent) => readonly st
   const flush = (isReady: (diff: PendingDiff) => boolean): readonly string[] => {
     const ready = pending.filter(isReady);
     pending = pending.filter((diff) => !ready.includes(diff));
-    return groupByText(ready).flatMap(({ text, items }) => formatBlock(text, items, paint));
+    return [...groupBy(ready, ({ text }) => text)].flatMap(([text, diffs]) => formatBlock(text, diffs, paint));
   };
   const isRoleFinished = ({ role }: PendingDiff): boolean =>
     [...activeHosts].every((host) => finishedByRole.get(role)?.has(host) ?? false);
@@ -54,11 +54,11 @@ export function formatResourceDiffs(resource: Pick<EventOfType<'resource'>, 'id'
 }
 
 const toPendingDiffs = (event: EventOfType<'resource'>): readonly PendingDiff[] =>
-  formatResourceDiffs(event).map((text) => ({ role: event.role, text, item: event.on ?? event.host }));
+  formatResourceDiffs(event).map((text) => ({ role: event.role, text, host: event.on ?? event.host }));
 
-function formatBlock(diff: string, hosts: readonly string[], paint: Paint): readonly string[] {
+function formatBlock(diff: string, diffs: readonly PendingDiff[], paint: Paint): readonly string[] {
   const lines = diff.split('\n').map((line) => `    ${paintDiffLine(line, paint)}`);
-  return [`  ${paint('bold', hosts.map((host) => oneLine(host)).join(', '))}`, ...lines];
+  return [`  ${paint('bold', diffs.map(({ host }) => oneLine(host)).join(', '))}`, ...lines];
 }
 
 function paintDiffLine(line: string, paint: Paint): string {

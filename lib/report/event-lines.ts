@@ -1,6 +1,6 @@
 import { findDependency, summarizeChanges } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
-import type { EventOfType, RunEvent } from './events.ts';
+import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailureLine } from './failure.ts';
 import { formatCount, formatDuration } from './format.ts';
 import type { Paint } from './paint.ts';
@@ -66,7 +66,7 @@ function formatResource(event: EventOfType<'resource'>, options: LineFormatterOp
   const { status, kind, id, changes, ms } = event;
   const label = `${formatOrigin(event)} · ${kind} ${oneLine(id)}`;
   if (status === 'ok') return verbose ? [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)] : [];
-  if (status !== 'changed' && status !== 'would-change') return [];
+  if (!isChange(event)) return [];
   const { summary, details } = summarizeChanges(changes, verbose || diff);
   const prediction = findDependency(changes) === undefined ? 'would change' : 'may change';
   const text = status === 'changed' ? `${summary} (${formatDuration(ms)})` : `${prediction}: ${summary}`;

@@ -6,6 +6,10 @@ export const eventSchemaVersion = 1;
 
 export type ResourceStatus = 'ok' | 'changed' | 'would-change' | 'failed';
 
+/** Whether a resource has changed, or would change under `--check`. */
+export const isChange = ({ status }: { readonly status: ResourceStatus }): boolean =>
+  status === 'changed' || status === 'would-change';
+
 /** An event of a run. Views receive nothing else. `at` is in milliseconds since the run started. */
 export type RunEvent =
   | { type: 'run-start'; playbook: string; check: boolean; hosts: readonly string[]; at: number }

@@ -1,4 +1,5 @@
 import type { KonvergeError } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import type { ExecEvent, ExecView } from './exec-events.ts';
 import { formatFailure } from './failure.ts';
 import { formatCount, formatDuration } from './format.ts';
@@ -6,7 +7,6 @@ import { serializeEvent } from './json.ts';
 import { createOutputWriter, type OutputStream } from './output.ts';
 import { createPainter, type Paint } from './paint.ts';
 import { printableLine } from './printable.ts';
-import { groupByText } from './unified-diff.ts';
 import { displayWidth, padEnd } from './width.ts';
 
 export interface ExecViewOptions {
@@ -65,12 +65,9 @@ function createFoldFormatter(paint: Paint): Formatter {
     if (event.type === 'exec-start') for (const host of event.hosts) outputs.set(host, []);
     if (event.type === 'exec-exit') exitCodes.set(event.host, event.code);
     if (event.type !== 'exec-end') return '';
-    const entries = [...outputs]
-      .filter(([host, lines]) => exitCodes.has(host) || lines.length > 0)
-      .map(([host, lines]) => ({ text: formatHostOutput(lines, exitCodes.get(host), paint), item: host }));
-    return groupByText(entries)
-      .map(({ text, items }) => `${paint('cyan', items.join(', '))}${text}`)
-      .join('\n');
+    const hosts = [...outputs].filter(([host, lines]) => exitCodes.has(host) || lines.length > 0).map(([host]) => host);
+    const groups = groupBy(hosts, (host) => formatHostOutput(outputs.get(host) ?? [], exitCodes.get(host), paint));
+    return [...groups].map(([text, names]) => `${paint('cyan', names.join(', '))}${text}`).join('\n');
   };
 }
 
@@ -107,9 +104,9 @@ function createSummaryFormatter(paint: Paint, verbose: boolean): Formatter {
 
 /** Returns one line per distinct outcome, with its hosts in inventory order. */
 function formatOutcomes(hosts: readonly string[], outcomes: ReadonlyMap<string, string>): readonly string[] {
-  const groups = groupByText(hosts.map((host) => ({ text: outcomes.get(host) ?? '', item: host })));
-  const width = Math.max(...groups.map(({ text }) => text.length));
-  return groups.map(({ text, items }) => `${text.padEnd(width)}  ${items.join(', ')}`);
+  const groups = [...groupBy(hosts, (host) => outcomes.get(host) ?? '')];
+  const width = Math.max(...groups.map(([outcome]) => outcome.length));
+  return groups.map(([outcome, names]) => `${outcome.padEnd(width)}  ${names.join(', ')}`);
 }
 
 function formatResultLine(

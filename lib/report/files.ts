@@ -1,5 +1,5 @@
 import { appendFileSync, closeSync, openSync, renameSync, statSync, writeFileSync } from 'node:fs';
-import { badInput } from '../core/errors.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import type { ReportDocument, View } from './events.ts';
 import { createHtmlDocument } from './html/page.ts';
@@ -45,7 +45,9 @@ function assertWritable(path: string, open: () => number): void {
   try {
     closeSync(open());
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw badInput(`cannot write '${path}': ${reason}`, { cause, fix: 'specify a file in an existing directory' });
+    throw badInput(`cannot write '${path}': ${errorMessage(cause)}`, {
+      cause,
+      fix: 'specify a file in an existing directory',
+    });
   }
 }

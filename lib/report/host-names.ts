@@ -1,11 +1,6 @@
 /** Shorter sequences are easier to read as individual names. */
 const minRangeLength = 4;
 
-interface NumberedName {
-  readonly prefix: string;
-  readonly digits: string;
-}
-
 /** Collapses consecutively numbered names into ranges and keeps their order: `mn01`, `wn001–wn497`. */
 export function collapseHostRanges(names: readonly string[]): readonly string[] {
   const collapsed: string[] = [];
@@ -20,12 +15,6 @@ export function collapseHostRanges(names: readonly string[]): readonly string[] 
 }
 
 function isSuccessor(previous: string, name: string): boolean {
-  const [a, b] = [parseNumberedName(previous), parseNumberedName(name)];
-  if (a === undefined || b === undefined || a.prefix !== b.prefix) return false;
-  return b.digits === String(Number(a.digits) + 1).padStart(a.digits.length, '0');
-}
-
-function parseNumberedName(name: string): NumberedName | undefined {
-  const [, prefix, digits] = /^(.*?)(\d{1,9})$/.exec(name) ?? [];
-  return prefix === undefined || digits === undefined ? undefined : { prefix, digits };
+  const [, prefix, digits] = /^(.*?)(\d{1,9})$/.exec(previous) ?? [];
+  return digits !== undefined && name === `${prefix}${String(Number(digits) + 1).padStart(digits.length, '0')}`;
 }

@@ -1,7 +1,7 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
 import { formatChanges } from './changes.ts';
 import { escapeMarkup } from './escape.ts';
-import type { EventOfType, ReportDocument } from './events.ts';
+import { type EventOfType, isChange, type ReportDocument } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
 import { sumBy } from './format.ts';
 
@@ -49,7 +49,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
 }
 
 function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
-  const output = status === 'changed' || status === 'would-change' ? `${status}: ${formatChanges(changes)}` : undefined;
+  const output = isChange({ status }) ? `${status}: ${formatChanges(changes)}` : undefined;
   return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
 }
 

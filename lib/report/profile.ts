@@ -1,3 +1,4 @@
+import { groupBy } from '../core/objects.ts';
 import type { EventOfType, RunEvent } from './events.ts';
 import { formatDuration, sumBy } from './format.ts';
 import type { Paint } from './paint.ts';
@@ -50,11 +51,8 @@ function buildResourceRow({ host, role, kind, id, status, ms }: EventOfType<'res
 }
 
 function buildRoleRows(roleRuns: readonly EventOfType<'role-end'>[]): Rows {
-  return [...new Set(roleRuns.map(({ role }) => role))]
-    .map((role) => {
-      const runs = roleRuns.filter((run) => run.role === role);
-      return { role, runs, totalMs: sumBy(runs, ({ ms }) => ms), slowest: findSlowest(runs)[0] };
-    })
+  return [...groupBy(roleRuns, ({ role }) => role)]
+    .map(([role, runs]) => ({ role, runs, totalMs: sumBy(runs, ({ ms }) => ms), slowest: findSlowest(runs)[0] }))
     .toSorted((a, b) => b.totalMs - a.totalMs)
     .map(({ role, runs, totalMs, slowest }) => [
       role,

@@ -1,4 +1,5 @@
 import type { KonvergeError } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import type { Recap, RunEvent } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatCount, formatDuration, sumBy } from './format.ts';
@@ -7,7 +8,6 @@ import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';
 import { createProfiler } from './profile.ts';
 import { table } from './table.ts';
-import { groupByText } from './unified-diff.ts';
 import type { Segment } from './width.ts';
 
 export interface RunResult {
@@ -53,20 +53,16 @@ export function formatRecap(run: RunResult, { verbose, paint }: RecapOptions): s
   // Created on demand: the first Collator of a process takes longer than all of `--list-tasks`.
   const { compare } = new Intl.Collator('en', { numeric: true });
   const sorted = { ...run, recap: run.recap.toSorted((a, b) => compare(a.host, b.host)) };
-  const failures = groupFailures(run.failures, verbose).flatMap(([error, ...others]) => {
-    if (error === undefined) return [];
+  // Failures that differ only in host and duration are shown once, except with the stack traces of verbose output.
+  const groups = verbose
+    ? run.failures.map((error) => [error] as const)
+    : [...groupBy(run.failures, (error) => stripDuration(formatFailure(error, { hosts: '' }))).values()];
+  const failures = groups.flatMap(([error, ...others]) => {
     const names = [error, ...others].map(({ details }) => details.place?.host ?? '').toSorted(compare);
     const hosts = others.length > 0 ? { hosts: collapseHostRanges(names).join(', ') } : {};
     return ['', formatFailure(error, { verbose, paint, ...hosts })];
   });
   return ['', ...formatHostTable(sorted, paint), ...failures, '', formatResultLine(sorted, paint), ''].join('\n');
-}
-
-/** Groups failures that differ only in host and duration. Verbose output has stack traces and is not grouped. */
-function groupFailures(failures: readonly KonvergeError[], verbose: boolean): readonly (readonly KonvergeError[])[] {
-  if (verbose) return failures.map((error) => [error]);
-  const entries = failures.map((item) => ({ item, text: stripDuration(formatFailure(item, { hosts: '' })) }));
-  return groupByText(entries).map(({ items }) => items);
 }
 
 const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');

@@ -41,10 +41,8 @@ export function selectRelevantLines(lines: readonly string[]): readonly string[]
   const checks = lines.filter((line) => failedCheck.test(line)).slice(0, maxLines);
   if (checks.length > 0) {
     const rest = lines.length - checks.length;
-    return [
-      ...checks.map((line) => truncateMiddle(line.trim(), maxLineLength)),
-      ...(rest > 0 ? [formatGap(rest)] : []),
-    ];
+    const shown = checks.map((line) => truncateMiddle(line.trim(), maxLineLength));
+    return rest > 0 ? [...shown, formatGap(rest)] : shown;
   }
   const selected = selectIndexes(lines);
   return selected.flatMap((index, i) => {

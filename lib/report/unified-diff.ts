@@ -7,15 +7,11 @@ export interface FileVersions {
   readonly after?: string | undefined;
 }
 
-export interface DiffLimits {
-  /** Unchanged lines around a change. Defaults to 3. */
-  readonly context?: number;
-  /** Larger inputs (characters, both sides together) are reported by size only. Defaults to 1,000,000. */
-  readonly maxSize?: number;
-  /** A longer diff is truncated. Defaults to 500. */
-  readonly maxLines?: number;
-}
-
+/** Unchanged lines around a change. */
+const context = 3;
+/** Larger inputs (characters, both sides together) are reported by size only. */
+const maxSize = 1_000_000;
+const maxLines = 500;
 /** Diffing is quadratic in the number of differing lines; 800 lines take about 0.1 s. */
 const maxEdits = 800;
 
@@ -24,17 +20,16 @@ const maxEdits = 800;
  * the texts are equal. The headers are `--- before: PATH` and `+++ after: PATH`; the path is omitted for a side without
  * a file.
  */
-export function unifiedDiff(path: string, { before, after }: FileVersions, limits: DiffLimits = {}): string {
+export function unifiedDiff(path: string, { before, after }: FileVersions): string {
   if (before === after) return '';
   const headers = [
     before === undefined ? '--- before' : `--- before: ${path}`,
     after === undefined ? '+++ after' : `+++ after: ${path}`,
   ];
-  return [...headers, ...formatHunks(before ?? '', after ?? '', limits)].join('\n');
+  return [...headers, ...formatHunks(before ?? '', after ?? '')].join('\n');
 }
 
-function formatHunks(before: string, after: string, limits: DiffLimits): readonly string[] {
-  const { context = 3, maxSize = 1_000_000, maxLines = 500 } = limits;
+function formatHunks(before: string, after: string): readonly string[] {
   const sizes = `${before.length} → ${after.length} characters`;
   if (`${before}${after}`.includes('\0')) return [`(binary content: ${sizes})`];
   if (before.length + after.length > maxSize) return [`(too large to show: ${sizes})`];
@@ -54,17 +49,3 @@ function formatHunks(before: string, after: string, limits: DiffLimits): readonl
 /** A one-line range omits its length. An empty range names the preceding line. */
 const formatRange = (start: number, length: number): string =>
   length === 1 ? String(start) : `${length === 0 ? start - 1 : start},${length}`;
-
-export interface TextGroup<T> {
-  readonly text: string;
-  readonly items: readonly T[];
-}
-
-/** Groups items that have the same text, in order of first appearance. */
-export function groupByText<T>(
-  entries: readonly { readonly text: string; readonly item: T }[],
-): readonly TextGroup<T>[] {
-  const byText = new Map<string, T[]>();
-  for (const { text, item } of entries) byText.set(text, [...(byText.get(text) ?? []), item]);
-  return [...byText].map(([text, items]) => ({ text, items }));
-}

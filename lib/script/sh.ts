@@ -60,8 +60,7 @@ function script(text: string): Script {
 
 /** Rejects missing values that escape the type check (a bad index, `any`): `rm -rf ${dir}/*` would be `/*`. */
 function render(value: ShellValue | undefined, before: string): string {
-  if (typeof value === 'string') return quote(value);
-  if (typeof value === 'number') return renderNumber(value, before);
+  if (typeof value === 'string' || typeof value === 'number') return renderWord(value, before);
   if (typeof value === 'object' && value !== null && 'text' in value) return value.text;
   if (Array.isArray(value)) return value.map((word) => renderWord(word, before)).join(' ');
   if (value === undefined || value === null) throw new TypeError(`sh: the value after '${tail(before)}' is ${value}`);
@@ -70,13 +69,12 @@ function render(value: ShellValue | undefined, before: string): string {
 
 function renderWord(word: unknown, before: string): string {
   if (typeof word === 'string') return quote(word);
-  if (typeof word === 'number') return renderNumber(word, before);
-  throw new TypeError(`sh: the list after '${tail(before)}' contains ${String(word)}, which is not a string or number`);
-}
-
-function renderNumber(value: number, before: string): string {
-  if (Number.isFinite(value)) return quote(String(value));
-  throw new TypeError(`sh: the number after '${tail(before)}' is ${value}`);
+  if (typeof word !== 'number')
+    throw new TypeError(
+      `sh: the list after '${tail(before)}' contains ${String(word)}, which is not a string or number`,
+    );
+  if (Number.isFinite(word)) return quote(String(word));
+  throw new TypeError(`sh: the number after '${tail(before)}' is ${word}`);
 }
 
 const tail = (text: string): string => text.trimEnd().split('\n').at(-1)?.slice(-40) ?? '';

@@ -9,7 +9,7 @@ export function splitIntoBatches<T>(
   items: readonly T[],
   serial?: BatchSize | readonly BatchSize[],
 ): readonly (readonly T[])[] {
-  const sizes = toSizeList(serial);
+  const sizes = [serial ?? []].flat();
   const batches: T[][] = [];
   let from = 0;
   while (from < items.length) {
@@ -29,11 +29,6 @@ export function splitIntoBatches<T>(
 export function exceedsFailureLimit(failed: number, size: number, percent: number): boolean {
   if (failed <= 0) return false;
   return failed >= size || failed * 100 > percent * size;
-}
-
-function toSizeList(serial: BatchSize | readonly BatchSize[] | undefined): readonly BatchSize[] {
-  if (serial === undefined) return [];
-  return typeof serial === 'number' || typeof serial === 'string' ? [serial] : serial;
 }
 
 /** @throws RangeError if `size` is neither an integer nor a percentage */

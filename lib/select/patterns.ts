@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { errorMessage } from '../core/errors.ts';
 import { globMatcher } from '../core/glob.ts';
 import { didYouMean } from '../core/suggest.ts';
 
@@ -80,7 +81,7 @@ function readItems(path: string, { readFile }: PatternContext): readonly Pattern
     const items = lines.flatMap((line) => parsePattern(line.replace(/(^|\s)#.*/, '')));
     return items.length > 0 ? items : { message: `'${path}' contains no host names` };
   } catch (error) {
-    return { message: `cannot read '${path}': ${error instanceof Error ? error.message : String(error)}` };
+    return { message: `cannot read '${path}': ${errorMessage(error)}` };
   }
 }
 
@@ -156,7 +157,7 @@ export interface PatternItem {
 export function parsePattern(pattern: string): readonly PatternItem[] {
   const byComma = splitAt(pattern, ',');
   const parts = byComma.length > 1 ? byComma : isAddress(pattern) ? [pattern] : splitAt(pattern, ':');
-  return parts.map((part) => part.trim()).flatMap((part) => toItem(part));
+  return parts.flatMap((part) => toItem(part.trim()));
 }
 
 function toItem(part: string): PatternItem[] {

@@ -16,7 +16,8 @@ export function fingerprintCode(program: string, roleDirectories: Iterable<strin
   const digests = new Map<string, string>();
   addModule(program, digests);
   if (isInstalled) addFile(join(packageRoot, 'dist/built.cjs'), digests);
-  for (const directory of new Set(roleDirectories)) addDirectory(directory, digests);
+  const roleFiles = [...new Set(roleDirectories)].flatMap(listFiles);
+  for (const file of roleFiles) if (!file.includes('/node_modules/') && !digests.has(file)) addFile(file, digests);
   const hash = createHash('sha256');
   for (const [path, digest] of [...digests].toSorted(([a], [b]) => (a < b ? -1 : 1)))
     hash.update(`${path}\0${digest}\n`);
@@ -53,11 +54,6 @@ function findImports(source: string): readonly string[] {
     /\b(?:from|import)\s*\(?\s*(['"])((?:(?:\.{0,2}|konverge)\/|file:)[^'"\n]+|konverge)\1/g,
   );
   return [...quoted].map(([, , specifier = '']) => specifier);
-}
-
-function addDirectory(directory: string, digests: Map<string, string>): void {
-  const files = listFiles(directory).filter((file) => !file.includes('/node_modules/') && !digests.has(file));
-  for (const file of files) addFile(file, digests);
 }
 
 function addFile(file: string, digests: Map<string, string>): void {

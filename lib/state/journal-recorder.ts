@@ -1,13 +1,14 @@
 import { asKonvergeError } from '../core/errors.ts';
+import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { formatVersions } from '../core/stored-format.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
 import { createSalt, createStepFingerprinter, type SharedInputs } from './fingerprint.ts';
-import { type CompletedRole, createJournal, type Journal, journalDirectory, type PastRun } from './journal.ts';
+import { type CompletedRole, createJournal, type Journal, journalDirectory } from './journal.ts';
 import type { HostProgress } from './progress.ts';
-import { numberSteps, type RemainingWork } from './resume.ts';
+import { numberSteps, type ResumedRun } from './resume.ts';
 import type { SelectionFlags } from './selection.ts';
 
 interface RecorderOptions extends SharedInputs {
@@ -16,11 +17,6 @@ interface RecorderOptions extends SharedInputs {
   readonly selection: SelectionFlags;
   readonly flags: { readonly plan: string | undefined };
   readonly resumed?: ResumedRun | undefined;
-}
-
-/** The run that `--resume` continues, and the results carried over from it. */
-export interface ResumedRun extends Omit<RemainingWork, 'plays'> {
-  readonly run: PastRun;
 }
 
 export interface JournalRecorder {
@@ -95,10 +91,7 @@ function listPendingRoles(
   const fingerprintStep = createStepFingerprinter(salt, options);
   const toKey = ({ host, play, role }: Omit<CompletedRole, 'nth' | 'inputs'>): string =>
     JSON.stringify([host, play, role]);
-  const completedCounts = new Map<string, number>();
-  for (const key of options.resumed?.completedRoles.map(toKey) ?? []) {
-    completedCounts.set(key, (completedCounts.get(key) ?? 0) + 1);
-  }
+  const completed = groupBy(options.resumed?.completedRoles ?? [], toKey);
   const pendingRoles = new Map<string, CompletedRole[]>();
   for (const play of plays) {
     for (const host of play.hosts) {
@@ -106,7 +99,11 @@ function listPendingRoles(
       pendingRoles.set(host.name, pending);
       for (const { step, nth } of numberSteps(play.stepsOn(host))) {
         const entry = { host: host.name, play: play.title, role: step.role };
-        pending.push({ ...entry, nth: nth + (completedCounts.get(toKey(entry)) ?? 0), inputs: fingerprintStep(step) });
+        pending.push({
+          ...entry,
+          nth: nth + (completed.get(toKey(entry))?.length ?? 0),
+          inputs: fingerprintStep(step),
+        });
       }
     }
   }

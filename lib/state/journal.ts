@@ -1,13 +1,4 @@
-import {
-  appendFileSync,
-  closeSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
@@ -76,9 +67,8 @@ export function createJournal(
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   writeFileSync(join(directory, '..', '.gitignore'), '*\n', { mode: 0o600 });
   const path = join(directory, `${header.at.replaceAll(/[^0-9TZ]/g, '')}-${process.pid}.jsonl`);
-  closeSync(openSync(path, 'wx', 0o600));
+  writeFileSync(path, `${JSON.stringify(header)}\n`, { flag: 'wx', mode: 0o600 });
   const add = (line: object): void => appendFileSync(path, `${JSON.stringify(line)}\n`);
-  add(header);
   for (const done of carriedOver) add({ type: 'role', ...done });
   for (const old of listJournals(directory).slice(0, -maxJournals)) rmSync(join(directory, old), { force: true });
   return {

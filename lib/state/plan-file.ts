@@ -1,8 +1,8 @@
 import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { badInput } from '../core/errors.ts';
-import { getOwn } from '../core/objects.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
+import { getOwn, omitUndefined } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { checkFormatVersion, describeVersionChange, formatVersions } from '../core/stored-format.ts';
 import { printableJson } from '../core/terminal.ts';
@@ -50,12 +50,8 @@ export function collectPlannedChanges(events: readonly RunEvent[]): readonly Pla
   return events.flatMap((event) => {
     if (event.type !== 'resource' || event.status !== 'would-change') return [];
     const { host, on, role, kind, id } = event;
-    const changes = event.changes.map(({ path, from, to }) => ({
-      path,
-      ...(from === undefined ? {} : { from }),
-      ...(to === undefined ? {} : { to }),
-    }));
-    return [{ host, ...(on === undefined ? {} : { on }), role, kind, id, changes }];
+    const changes = event.changes.map(({ path, from, to }) => ({ path, ...omitUndefined({ from, to }) }));
+    return [{ host, ...omitUndefined({ on }), role, kind, id, changes }];
   });
 }
 
@@ -71,8 +67,7 @@ export function assertPlanWritable(path: string): void {
 }
 
 function unwritableError(path: string, cause: unknown): Error {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return badInput(`--out ${path} cannot be written: ${reason}`, {
+  return badInput(`--out ${path} cannot be written: ${errorMessage(cause)}`, {
     cause,
     fix: 'choose a file in a writable directory: --check --out plan.json',
   });
@@ -106,16 +101,13 @@ export function readPlan(path: string, playbook: string): Plan {
   const newer = checkFormatVersion('plan', `--plan ${path}`, text);
   if (newer !== undefined)
     throw badInput(newer.message, { fix: `${newer.fix}, or create a new plan: --check --out FILE` });
-  const plan = planSchema.safeParse(json);
-  if (!plan.success) {
+  const { data: plan } = planSchema.safeParse(json);
+  if (plan === undefined)
     throw badInput(`--plan ${path} is not a valid plan file`, { fix: `create one: --check --out ${path}` });
-  }
-  if (plan.data.playbook !== playbook) {
-    throw badInput(`--plan ${path} was created for playbook '${plan.data.playbook}', not '${playbook}'`, {
-      fix: `run npx konverge ${plan.data.playbook}, or create a plan with this playbook`,
-    });
-  }
-  return plan.data;
+  if (plan.playbook === playbook) return plan;
+  throw badInput(`--plan ${path} was created for playbook '${plan.playbook}', not '${playbook}'`, {
+    fix: `run npx konverge ${plan.playbook}, or create a plan with this playbook`,
+  });
 }
 
 function readJson(path: string): { readonly text: string; readonly json: unknown } {

@@ -1,3 +1,5 @@
+import { groupBy } from '../core/objects.ts';
+
 /** How far an interrupted or failed run got on one host. */
 export interface HostProgress {
   readonly host: string;
@@ -10,12 +12,8 @@ export interface HostProgress {
 
 /** Formats one line per group of hosts with equal progress: `mn01, mn02: stopped in chrony; remaining: chrony, runc`. */
 export function formatHostProgress(progress: readonly HostProgress[]): string {
-  const hostsByText = new Map<string, string[]>();
-  for (const entry of progress) {
-    const text = describeProgress(entry);
-    hostsByText.set(text, [...(hostsByText.get(text) ?? []), entry.host]);
-  }
-  return [...hostsByText].map(([text, hosts]) => `${hosts.join(', ')}: ${text}\n`).join('');
+  const groups = [...groupBy(progress, describeProgress)];
+  return groups.map(([text, entries]) => `${entries.map(({ host }) => host).join(', ')}: ${text}\n`).join('');
 }
 
 function describeProgress({ currentRole, remaining, skipped }: HostProgress): string {

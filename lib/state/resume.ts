@@ -59,12 +59,14 @@ export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, 
   return { plays: remainingPlays, completedRoles, firstChangedRoles };
 }
 
+/** The run that `--resume` continues, and the results carried over from it. */
+export interface ResumedRun extends Omit<RemainingWork, 'plays'> {
+  readonly run: PastRun;
+}
+
 /** Builds the `--resume` note for each host on which the last run made progress. */
-export function buildResumeNotes({
-  completedRoles,
-  firstChangedRoles,
-  run,
-}: Omit<RemainingWork, 'plays'> & { readonly run: PastRun }): readonly { host: string; text: string }[] {
+export function buildResumeNotes(resumed: ResumedRun): readonly { host: string; text: string }[] {
+  const { completedRoles, firstChangedRoles, run } = resumed;
   const versionChange = describeVersionChange('the last run', run.version);
   const counts = new Map([...firstChangedRoles.keys()].map((host) => [host, 0]));
   for (const { host } of completedRoles) counts.set(host, (counts.get(host) ?? 0) + 1);

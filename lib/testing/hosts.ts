@@ -23,7 +23,6 @@ export const fakeFacts = (
 /** @throws if there is no host with this name */
 export function requireHost(hosts: readonly HostView[], name: string): HostView {
   const match = hosts.find((candidate) => candidate.name === name);
-  if (match === undefined)
-    throw new Error(`unknown test host ${name}; available: ${hosts.map((candidate) => candidate.name).join(', ')}`);
-  return match;
+  if (match !== undefined) return match;
+  throw new Error(`unknown test host ${name}; available: ${hosts.map((candidate) => candidate.name).join(', ')}`);
 }

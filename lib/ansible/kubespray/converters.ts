@@ -1,16 +1,12 @@
 // Converters from Kubespray values to konverge values. An unexpected value is passed through for the schema to reject.
 
-import { isSecret } from '../../core/secret.ts';
+import { isObject, isPlainMap } from '../../core/objects.ts';
 
 /** Returns the resolved value of another var of the same host. */
 export type VarLookup = (name: string) => unknown;
 
-export const isPlainMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !isSecret(value);
-
 /** Objects become JSON, because `String()` throws on a map with a key such as `toString`. */
-const stringify = (value: unknown): string =>
-  typeof value === 'object' && value !== null ? JSON.stringify(value) : String(value);
+const stringify = (value: unknown): string => (isObject(value) ? JSON.stringify(value) : String(value));
 
 /** Tests for the values that YAML 1.1 and Ansible treat as true. */
 export const isTruthy = (value: unknown): boolean => /^(true|yes|on|y|t|1|1\.0)$/i.test(stringify(value));

@@ -1,7 +1,7 @@
+import { isPlainMap } from '../../core/objects.ts';
 import { isSecret } from '../../core/secret.ts';
 import { formatOrigin, type Origin } from '../../inventory/tree.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
-import { isPlainMap } from './converters.ts';
 import type { VarsByName } from './placement.ts';
 import type { TranslatedVar } from './translate.ts';
 

@@ -1,4 +1,4 @@
-import { formatNetwork, parseAddress, parseCidr } from '../../core/cidr.ts';
+import { cidrContains, formatNetwork, parseAddress, parseCidr } from '../../core/cidr.ts';
 import { isSensitive, type LeafTree, toPlainValue } from '../../inventory/tree.ts';
 import { findForeignVars, selectKonvergeVars } from '../ignored-vars.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
@@ -61,7 +61,7 @@ function findEnclosingNetwork(addresses: readonly string[]): string | undefined 
   for (let prefix = 24; prefix >= 8; prefix--) {
     const network = parseCidr(`${addresses[0]}/${prefix}`);
     if (network === undefined || numbers.includes(undefined)) return undefined;
-    if (numbers.every((address) => address !== undefined && address >= network.first && address <= network.last))
+    if (numbers.every((address) => address !== undefined && cidrContains(network, address)))
       return formatNetwork(network);
   }
   return undefined;

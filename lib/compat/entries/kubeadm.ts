@@ -85,7 +85,7 @@ export {
 export const versionPattern = /^\d+\.\d+\.\d+$/;
 
 /**
- * Removes a host from `ClusterStatus` in the ConfigMap kubeadm-config; undefined = the host is not in it.
+ * Removes a host from `ClusterStatus` in the ConfigMap kubeadm-config. Returns undefined if it is not listed.
  * @deprecated kubeadm 1.22 and later have no ClusterStatus: delete the call.
  */
 export function statusForgotten(
@@ -105,7 +105,7 @@ k -n kube-system patch configmap kubeadm-config --type merge -p ${patch}`,
   });
 }
 
-/** The YAML of a ClusterStatus without this host; undefined when it does not name the host. */
+/** Returns the YAML of a ClusterStatus without this host, or undefined if the host is not listed. */
 function withoutEndpoint(clusterStatus: string, name: string): string | undefined {
   if (clusterStatus.trim() === '') return undefined;
   const status: unknown = parse(clusterStatus);

@@ -1,9 +1,9 @@
 import type { KonvergeError } from '../../core/errors.ts';
+import { groupBy } from '../../core/objects.ts';
 import { formatChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
-import type { EventOfType, Recap, RunEvent } from '../events.ts';
+import { type EventOfType, isChange, type Recap, type RunEvent } from '../events.ts';
 import { findSlowest } from '../profile.ts';
-import { groupByText } from '../unified-diff.ts';
 
 type ResourceEvent = EventOfType<'resource'>;
 
@@ -51,12 +51,7 @@ export interface Model extends RunInfo {
 }
 
 /** Collects the data of the HTML report from events. */
-export interface ModelBuilder {
-  show(event: RunEvent): void;
-  model(): Model;
-}
-
-export function createModelBuilder(): ModelBuilder {
+export function createModelBuilder(): { show(event: RunEvent): void; model(): Model } {
   const lanes = new Map<string, Lane>();
   const plays: Model['plays'][number][] = [];
   const failures: KonvergeError[] = [];
@@ -112,18 +107,14 @@ function updateLane({ bars }: Lane, event: Extract<RunEvent, { host: string }>):
   if (event.type === 'host-failed') Object.assign(bar, { status: 'failed', to: at });
 }
 
-const isChange = ({ status }: ResourceEvent): boolean => status === 'changed' || status === 'would-change';
-
 /** Groups changes that are identical on several hosts, in order of first appearance. */
 function groupChanges(resources: readonly ResourceEvent[]): readonly ChangeGroup[] {
   const entries = resources.filter(isChange).map((event) => {
     const { role, kind, id, changes } = event;
     const diff = formatResourceDiffs(event).join('\n');
     const change = { role, title: `${kind} ${id}`, summary: formatChanges(changes), diff };
-    return { text: JSON.stringify(change), item: { change, host: event.on ?? event.host } };
+    return { change, host: event.on ?? event.host };
   });
-  return groupByText(entries).flatMap(({ items }) => {
-    const [first] = items;
-    return first === undefined ? [] : [{ ...first.change, hosts: [...new Set(items.map(({ host }) => host))] }];
-  });
+  const groups = [...groupBy(entries, ({ change }) => JSON.stringify(change)).values()];
+  return groups.map((group) => ({ ...group[0].change, hosts: [...new Set(group.map(({ host }) => host))] }));
 }

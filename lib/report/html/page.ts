@@ -2,7 +2,7 @@ import type { ReportDocument } from '../events.ts';
 import { formatCount, formatDuration } from '../format.ts';
 import { sumRecaps } from '../recap.ts';
 import { html, type Markup } from './markup.ts';
-import { createModelBuilder, type Model } from './model.ts';
+import { type Bar, createModelBuilder, type Model } from './model.ts';
 import { renderChanges, renderFailures, renderHosts, renderNotes, renderRoles, renderSlowest } from './sections.ts';
 import { style } from './style.ts';
 import { renderTimeline } from './timeline.ts';
@@ -50,12 +50,7 @@ ${sections.flatMap((render) => render(model) ?? [])}
 `;
 }
 
-interface Result {
-  readonly tone: 'ok' | 'changed' | 'failed';
-  readonly text: string;
-}
-
-function describeResult({ exitCode, failures, recap, check }: Model): Result {
+function describeResult({ exitCode, failures, recap, check }: Model): { tone: Bar['status']; text: string } {
   const { changed } = sumRecaps(recap);
   if (exitCode === undefined) return { tone: 'failed', text: '✖ The run did not finish' };
   if (exitCode === 130) return { tone: 'failed', text: '✖ Interrupted' };

@@ -1,3 +1,4 @@
+import { groupBy } from '../../core/objects.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
 import { formatCount, formatDuration, sumBy } from '../format.ts';
 import { printable } from '../printable.ts';
@@ -25,8 +26,8 @@ function renderField(name: string, text: string | undefined): Markup | undefined
 
 export function renderChanges({ changes, check, lanes }: Model): Markup | undefined {
   if (changes.length === 0) return undefined;
-  const blocks = [...new Set(changes.map(({ role }) => role))].map((role) => {
-    const items = changes.filter((change) => change.role === role).map((change) => renderChange(change, lanes.length));
+  const blocks = [...groupBy(changes, ({ role }) => role)].map(([role, group]) => {
+    const items = group.map((change) => renderChange(change, lanes.length));
     return html`<article class="role"><h3>${role}</h3><ul>${items}</ul></article>`;
   });
   return html`<section id="changes"><h2>${check ? 'Pending changes' : 'Changes'}</h2>${blocks}</section>`;
@@ -64,8 +65,8 @@ export function renderNotes({ notes }: Model): Markup | undefined {
 export function renderRoles({ lanes }: Model): Markup | undefined {
   const allRuns = lanes.flatMap(({ host, bars }) => bars.map((bar) => ({ host, ...bar, ms: bar.to - bar.from })));
   if (allRuns.length === 0) return undefined;
-  const rows = [...new Set(allRuns.map(({ role }) => role))].map((role) => {
-    const runs = allRuns.filter((run) => run.role === role).toSorted((a, b) => b.ms - a.ms);
+  const rows = [...groupBy(allRuns, ({ role }) => role)].map(([role, group]) => {
+    const runs = group.toSorted((a, b) => b.ms - a.ms);
     return html`<tr><th scope="row">${role}</th><td>${runs.length}</td><td>${sumBy(runs, (run) => run.changes)}</td>
 <td>${formatDuration(runs[0]?.ms ?? 0)}</td><td>${runs[0]?.host ?? ''}</td><td>${sumBy(runs, (run) => run.trips)}</td></tr>`;
   });

@@ -1,6 +1,6 @@
 import type { ListrTask, ListrTaskWrapper } from 'listr2';
 import { isUnreachable } from '../../core/errors.ts';
-import type { EventOfType, RunEvent } from '../events.ts';
+import { type EventOfType, isChange, type RunEvent } from '../events.ts';
 import { appendCause, stripHostPrefix } from '../failure.ts';
 import { oneLine } from '../printable.ts';
 import { emptyStats, type HostStats, type LiveRenderer } from './renderer.ts';
@@ -34,8 +34,10 @@ export function createPlayTasks(onPlay: (play: LiveTask) => void): PlayTasks {
   };
   const startPlay = (title: string, names: readonly string[]): void => {
     end();
-    for (const name of names) if (!hosts.has(name)) hosts.set(name, createHostProgress());
-    for (const host of hosts.values()) Object.assign(host, { events: new Queue(), role: '' });
+    for (const name of new Set([...hosts.keys(), ...names])) {
+      const host = hosts.get(name) ?? { stats: { ...emptyStats } };
+      hosts.set(name, Object.assign(host, { events: new Queue<RunEvent | undefined>(), role: '' }));
+    }
     const inPlay = new Set(names);
     const subtasks = [...hosts].map(([name, host]) => createHostTask(name, host, inPlay.has(name)));
     onPlay({ title, task: (_, play) => play.newListr(subtasks, { concurrent: true, exitOnError: false }) });
@@ -57,14 +59,10 @@ export function createPlayTasks(onPlay: (play: LiveTask) => void): PlayTasks {
   };
 }
 
-function createHostProgress(): HostProgress {
-  return { stats: { ...emptyStats }, events: new Queue(), role: '' };
-}
-
 function countResource(stats: HostStats | undefined, { status }: EventOfType<'resource'>): void {
   if (stats === undefined) return;
   if (status === 'ok') stats.ok += 1;
-  if (status === 'changed' || status === 'would-change') stats.changed += 1;
+  if (isChange({ status })) stats.changed += 1;
 }
 
 function recordFailure(host: HostProgress, { host: name, error }: EventOfType<'host-failed'>): void {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { groupByText, unifiedDiff } from '../../../lib/report/unified-diff.ts';
+import { unifiedDiff } from '../../../lib/report/unified-diff.ts';
 
 const lines = (count: number, word: string): string =>
   Array.from({ length: count }, (_, i) => `${word} ${i}\n`).join('');
@@ -24,7 +24,7 @@ test('a change has three lines of context by default', () => {
      line 6
      line 7"
   `);
-  expect(unifiedDiff('/etc/a.conf', { before, after }, { context: 0 })).toContain('@@ -5 +5 @@\n-line 4\n+line four');
+  expect(unifiedDiff('/etc/a.conf', { before: 'a\n', after: 'b\n' })).toContain('@@ -1 +1 @@\n-a\n+b');
 });
 
 test('diffs a created, a removed and an unchanged file', () => {
@@ -42,14 +42,15 @@ test('a missing final newline is marked', () => {
 test('binary, oversized and very different content is summarized', () => {
   const sizes = '8 → 4 characters';
   expect(unifiedDiff('/n', { before: 'ab\0c\nd\n\n', after: 'abc\n' })).toContain(`(binary content: ${sizes})`);
-  expect(unifiedDiff('/n', { before: 'abcdefg\n', after: 'abc\n' }, { maxSize: 11 })).toContain(
-    `(too large to show: ${sizes})`,
+  expect(unifiedDiff('/n', { before: 'a'.repeat(999_997), after: 'abc\n' })).toContain(
+    '(too large to show: 999997 → 4 characters)',
   );
   expect(unifiedDiff('/n', { before: lines(900, 'a'), after: lines(900, 'b') })).toMatch(
     /\(more than 800 lines differ: .*\)$/,
   );
-  const truncated = unifiedDiff('/n', { after: lines(3000, 'new') }, { maxLines: 3 });
-  expect(truncated.split('\n').slice(2)).toEqual(['@@ -0,0 +1,3000 @@', '+new 0', '+new 1', '(… 2998 more lines)']);
+  const truncated = unifiedDiff('/n', { after: lines(3000, 'new') });
+  expect(truncated).toContain('@@ -0,0 +1,3000 @@\n+new 0\n');
+  expect(truncated.split('\n').slice(-2)).toEqual(['+new 498', '(… 2501 more lines)']);
 });
 
 test('git-apply(1) accepts the diff and produces the new text', () => {
@@ -62,17 +63,4 @@ test('git-apply(1) accepts the diff and produces the new text', () => {
   execFileSync('git', ['apply', '-'], { cwd: dir, input: `${patch}\n` });
   expect(readFileSync(file, 'utf8')).toBe(after);
   rmSync(dir, { recursive: true });
-});
-
-test('groupByText groups items with identical text', () => {
-  const entries = [
-    { text: 'A', item: 'mn01' },
-    { text: 'B', item: 'mn02' },
-    { text: 'A', item: 'mn03' },
-  ];
-  expect(groupByText(entries)).toEqual([
-    { text: 'A', items: ['mn01', 'mn03'] },
-    { text: 'B', items: ['mn02'] },
-  ]);
-  expect(groupByText([])).toEqual([]);
 });

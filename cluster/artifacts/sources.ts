@@ -1,7 +1,6 @@
 import { badInput, type Release } from '../../lib/index.ts';
 import { getOwn, minorVersion } from '../../lib/internal.ts';
 import { type Checksum, knownChecksum } from '../../releases/index.ts';
-import type { ClusterVars } from '../schema/index.ts';
 import type { MirrorVars } from '../schema/mirror.ts';
 import type { Calico } from '../schema/plugins.ts';
 import type { Versions } from '../schema/versions.ts';
@@ -114,8 +113,15 @@ function unknownChecksum(key: string) {
   return badInput(`no sha256 is known for ${key}`, { fix: `add it to checksums as '${key}'` });
 }
 
+/** The vars that enable optional components. */
+interface ComponentVars {
+  readonly cluster: { readonly etcd: string };
+  readonly nerdctl: { readonly enabled: boolean };
+  readonly buildkit: { readonly enabled: boolean };
+}
+
 /** Lists the artifacts that at least one host of the cluster downloads. */
-export function listArtifacts({ cluster, nerdctl, buildkit }: ClusterVars): readonly Artifact[] {
+export function listArtifacts({ cluster, nerdctl, buildkit }: ComponentVars): readonly Artifact[] {
   const always = ['containerd', 'runc', 'cniPlugins', 'crictl'] as const;
   return [
     ...always,
@@ -143,7 +149,7 @@ interface Key {
 
 /** Returns the repositories in the layout of https://kubernetes.io/blog/2023/08/15/pkgs-k8s-io-introduction/ */
 export function packageRepositories(
-  vars: Pick<ClusterVars, 'versions' | 'mirror' | 'kubernetesKeyUrl'>,
+  vars: Pick<SourceVars, 'versions' | 'mirror'> & { readonly kubernetesKeyUrl?: string | undefined },
 ): PackageRepositories {
   const base = `${resolveMirror(vars).kubernetesPackages}/v${minorVersion(vars.versions.kubernetes)}`;
   // A bundle has the key at the usual path, wherever it was fetched from.
@@ -155,7 +161,7 @@ export function packageRepositories(
 }
 
 /** Returns containerd's sandbox image. Both images are pulled if it differs from kubeadm's. @throws BadInput if the tag is unknown */
-export function pauseImage(vars: Pick<ClusterVars, 'versions' | 'mirror'>): string {
+export function pauseImage(vars: Pick<SourceVars, 'versions' | 'mirror'>): string {
   const tag = vars.versions.pause;
   if (tag !== undefined) return `${resolveMirror(vars).imageRepository}/pause:${tag}`;
   throw badInput(`the pause image of Kubernetes ${vars.versions.kubernetes} is not known`, {

@@ -150,4 +150,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
 }
 
 /** `dependsOn` qualifies a prediction, so it is dropped once the change has been applied. */
-const withoutDependency = ({ dependsOn: _, ...change }: Change): Change => change;
+function withoutDependency(change: Change): Change {
+  const { dependsOn: _, ...rest } = change;
+  return rest;
+}

@@ -115,7 +115,7 @@ export const varsCases: readonly InvalidCase[] = [
   [
     'bootstrap tokens off, which joining nodes need',
     appendVars("kubeadm: { apiServerExtraArgs: { enable-bootstrap-token-auth: 'false' } }\n"),
-    'kubeadm.apiServerExtraArgs.enable-bootstrap-token-auth: nodes join with a bootstrap token',
+    `group_vars/all.yaml:${appendedLine}:34  kubeadm.apiServerExtraArgs.enable-bootstrap-token-auth: nodes join with a bootstrap token`,
   ],
   [
     'anonymous-auth off, which haproxy needs',

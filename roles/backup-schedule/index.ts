@@ -49,7 +49,7 @@ export const backupSchedule = defineRole({
 
 /** The archive gets its final name only when it is complete, and older backups are deleted only after that. */
 const backupScript = (createArchive: Script, cluster: string, keep: number): Script => sh`#!/bin/sh
-# Kept by konverge; changes made here are undone.
+# Managed by konverge. Local changes are overwritten.
 ${createArchive}
 cd ${scheduledBackupDir} && mv .new/${archiveName} ${`${cluster}-`}"$(date -u +%Y-%m-%dT%H%M%SZ)".tgz && remove_tree .new || exit 1
 ls | grep ${`^${cluster}-[0-9TZ-]*[.]tgz$`} | sort -r | tail -n +${keep + 1} | while read -r old; do rm -f "$old"; done

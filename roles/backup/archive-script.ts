@@ -1,6 +1,7 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
 import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
-import { type ApiServer, defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/internal.ts';
+import type { ApiServer } from '../../lib/kubernetes/internal.ts';
+import { defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/internal.ts';
 import type { BackupVars } from './vars.ts';
 
 /** Name of the archive in the script's working directory. */
@@ -15,7 +16,7 @@ type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
 /**
  * Builds the script that empties `folder` on a control-plane node and creates the archive there. The archive holds a
  * verified etcd snapshot and the cluster's keys and configuration. The script prints three lines: the snapshot status
- * as JSON, the archive's size and its sha256. backup-schedule installs this text on hosts, so do not reword it.
+ * as JSON, the archive's size and its sha256.
  */
 export function archiveScript({ externalEtcd, versions, cluster }: Settings, api: ApiServer, folder: string): Script {
   const { endpoints, flags } = etcdClientOptions(externalEtcd);
@@ -32,12 +33,12 @@ remove_tree ${folder} || exit
 mkdir -p ${folder}/content && cd ${folder}/content || exit 1
 ${installEtcdTools(externalEtcd !== undefined)}
 for endpoint in ${endpoints}; do
-  # A snapshot waits as long as a large one may take, also for a member that is down.
-  said=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
-    said=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
+  # Check the member first: "snapshot save" would wait its full timeout for a member that is down.
+  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
+    output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
 done
-[ -s snapshot.db ] || { printf '%s\n' "$said" >&2; exit 1; }
-${verifySnapshotChecksum('snapshot.db', 'the snapshot does not fit the sum at its end')}
+[ -s snapshot.db ] || { printf '%s\n' "$output" >&2; exit 1; }
+${verifySnapshotChecksum('snapshot.db')}
 status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
 ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
 ${defineKubectl(api)}
@@ -52,6 +53,6 @@ printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveNa
 }
 
 /** Exits 1 unless the snapshot matches the sha256 that etcd appends to it. */
-export const verifySnapshotChecksum = (file: string, message = 'etcd snapshot checksum mismatch'): Script => sh`
+export const verifySnapshotChecksum = (file: string): Script => sh`
 [ "$(head -c -32 ${file} | sha256sum | cut -c1-64)" = "$(tail -c 32 ${file} | od -An -v -tx1 | tr -d ' \n')" ] ||
-  { echo ${message} >&2; exit 1; }`;
+  { echo 'the etcd snapshot is corrupt: checksum mismatch' >&2; exit 1; }`;

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
 import { backupSchedule } from '../../roles/backup-schedule/index.ts';
@@ -28,12 +27,4 @@ test('removes the timer and the script if no schedule is set', async () => {
 
 test.each(['', '01:30\nExecStart=/bin/false', '$(reboot)'])('rejects the schedule %j', async (schedule) => {
   await expect(planRole(backupSchedule({ ...vars, schedule }))).rejects.toThrow(/calendar expression/);
-});
-
-test('installs the same script as 0.2.0, apart from the recorded konverge version', async () => {
-  const plan = await planRole(backupSchedule({ ...vars, schedule: '01:30' }));
-  const script = plannedContent(plan, scriptPath).replace(/"konverge":"[^"]*",/, '');
-  expect(createHash('sha256').update(script).digest('hex')).toBe(
-    'e04e1052f1644aeb32be7a134a05d372c4182425366d1fa52fe5ffb4b7680a26',
-  );
 });

@@ -1,4 +1,4 @@
-import { withBothFixNames } from '../../lib/compat/mend.ts';
+import { withBothFixNames } from '../../lib/compat/fix-option.ts';
 import { checkAdvice } from './advice.ts';
 import { checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
 import { checkEndpoint, checkFailover, checkNodePorts } from './endpoint.ts';

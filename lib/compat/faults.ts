@@ -1,6 +1,6 @@
 import { type Diagnostic, type ErrorDetails, KonvergeError } from '../core/errors.ts';
 import { deprecated } from './deprecation.ts';
-import { type RequiredFix, readFix } from './mend.ts';
+import { type RequiredFix, readFix } from './fix-option.ts';
 
 /** What a role's `refuse` may return for one problem. */
 export type Refusal = ({ readonly message: string } & RequiredFix) | string;

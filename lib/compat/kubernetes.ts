@@ -9,7 +9,7 @@ import type { ApiServer } from '../kubernetes/kubectl.ts';
 import { checkVersionSkew } from '../kubernetes/upgrade/skew.ts';
 import type { ClusterVersions } from '../kubernetes/upgrade/versions.ts';
 import * as fields from '../schema/fields.ts';
-import type { Fault } from './mend.ts';
+import type { Fault } from './fix-option.ts';
 
 export type Decision =
   | { readonly steps: readonly JoinStep[]; readonly why: string; readonly refuse?: undefined }

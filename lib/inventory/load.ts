@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { missingFix } from '../compat/faults.ts';
-import { readFix } from '../compat/mend.ts';
+import { readFix } from '../compat/fix-option.ts';
 import { getAtPath } from '../core/objects.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
 import { checkDefinition } from './check-definition.ts';

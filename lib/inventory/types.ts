@@ -1,5 +1,5 @@
 import type { ZodType } from 'zod';
-import type { OptionalFix } from '../compat/mend.ts';
+import type { OptionalFix } from '../compat/fix-option.ts';
 import type { Secret } from '../core/secret.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';

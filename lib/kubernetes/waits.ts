@@ -1,4 +1,4 @@
-import { type RequiredFix, readFix } from '../compat/mend.ts';
+import { type RequiredFix, readFix } from '../compat/fix-option.ts';
 import { type HostView, type Resource, type Script, sh, waitFor } from '../index.ts';
 import { defineStackedEtcdctl } from './etcd/etcdctl.ts';
 import { etcdPeerUrl } from './etcd/members.ts';

@@ -105,7 +105,7 @@ export {
   /** @deprecated Internal. */ readEncrypted as readSealed,
   /** @deprecated Internal. */ writeEncrypted as writeSealed,
 } from '../../secrets/index.ts';
-export type { Fault } from '../mend.ts';
+export type { Fault } from '../fix-option.ts';
 export {
   /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

@@ -6,7 +6,7 @@ type VipInterface =
   | { readonly device: string; readonly prefix: string }
   | { readonly wrong: string; readonly fix: string };
 
-interface VipOptions {
+export interface VipOptions {
   readonly address: string;
   readonly vip: string;
   /** Defaults to the interface that has the host's address. */

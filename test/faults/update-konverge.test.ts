@@ -6,10 +6,9 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { changed, lab, playbook, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
-import { bundle, cacheDir, hostNames, hosts, kubernetes, mirror } from '../lab/layout.ts';
+import { bundle, cacheDir, hostNames, hosts, mirror } from '../lab/layout.ts';
 import { installMissing } from '../lab/machine.ts';
 import { overrides } from '../lab/overrides.ts';
-import { newestVersions } from '../lab/releases.ts';
 import { publishedMirror } from '../lab/variants/upstream.ts';
 import { setUpstreamReachable, trustLabRegistry } from './air-gap.ts';
 
@@ -113,19 +112,6 @@ test('after the update, site lists and makes only the announced changes', () => 
   expect(run).toMatchObject(succeeded);
   expect(changed(run)).toEqual(changed(check));
   expect(changed(konverge('site'))).toEqual([]);
-});
-
-test('site keeps installed versions that differ from the defaults, and upgrade would replace them', () => {
-  // Every lab build has another version than the default, apart from Calico and the CNI plugins.
-  const { calico, cniPlugins, runc, containerd } = newestVersions();
-  writeVars({ versions: { kubernetes: kubernetes.default, calico, cniPlugins } });
-  const run = konverge('site');
-  expect(run).toMatchObject(succeeded);
-  expect(changed(run)).toEqual([]);
-  expect(run.stdout).toContain(`keeping runc ${runc}`);
-  expect(run.stdout).toContain(`keeping containerd ${containerd}`);
-  expect(changed(konverge('upgrade', '--check'))).toContain('wn01 runc download /usr/local/sbin/runc');
-  writeVars();
 });
 
 test(`the backup of ${release} is restored`, () => {

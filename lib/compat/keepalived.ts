@@ -8,5 +8,5 @@ type Placement =
 /** @deprecated Internal. */
 export function placeOf(facts: Pick<Facts, 'interfaces'>, options: VipOptions): Placement {
   const result = findVipInterface(facts, options);
-  return 'wrong' in result ? { wrong: result.wrong, mend: result.fix } : result;
+  return 'message' in result ? { wrong: result.message, mend: result.fix } : result;
 }

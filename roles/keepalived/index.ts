@@ -21,7 +21,7 @@ export const keepalived = defineRole({
   refuse: validateVars,
   async run({ ensure, facts, host, template, secretTemplate }, vars) {
     const vipInterface = findVipInterface(facts, { ...vars, address: host.address });
-    if ('wrong' in vipInterface) throw refused(vipInterface.wrong, { fix: vipInterface.fix });
+    if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
     const configFile = file('/etc/keepalived/keepalived.conf', {

@@ -4,7 +4,7 @@ import { cidrContains, parseAddress, parseCidr } from '../../lib/internal.ts';
 /** The interface for the VIP, or the reason why the host has none. */
 type VipInterface =
   | { readonly device: string; readonly prefix: string }
-  | { readonly wrong: string; readonly fix: string };
+  | { readonly message: string; readonly fix: string };
 
 export interface VipOptions {
   readonly address: string;
@@ -26,7 +26,7 @@ export function findVipInterface(
   if (selected === undefined) {
     const available = interfaces.map(({ name, addresses }) => `${name} (${addresses.join(' ')})`).join(', ');
     return {
-      wrong: `no interface ${configured ?? `with the address ${address}`}; available interfaces: ${available}`,
+      message: `no interface ${configured ?? `with the address ${address}`}; available interfaces: ${available}`,
       fix: 'set keepalived.interface, or correct the address of the host in hosts.ts',
     };
   }
@@ -34,7 +34,7 @@ export function findVipInterface(
   if (hostCidr === undefined) {
     const hint = holder === undefined ? '' : `; ${holder.name} has it`;
     return {
-      wrong: `interface ${selected.name} does not have the host's address ${address}${hint}`,
+      message: `interface ${selected.name} does not have the host's address ${address}${hint}`,
       fix: "remove keepalived.interface to use the interface that has the host's address",
     };
   }
@@ -43,7 +43,7 @@ export function findVipInterface(
   // A /32 prefix gives no information about the surrounding network.
   if (network !== undefined && network.prefix < 32 && vipAddress !== undefined && !cidrContains(network, vipAddress)) {
     return {
-      wrong: `the VIP ${vip} is outside the network of ${selected.name}, ${hostCidr}`,
+      message: `the VIP ${vip} is outside the network of ${selected.name}, ${hostCidr}`,
       fix: 'set cluster.endpoint.vip to an unused address in that network, or correct the prefix length of the interface',
     };
   }

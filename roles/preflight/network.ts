@@ -17,7 +17,7 @@ export function checkAddress(host: HostView, facts: Facts, vars: PreflightVars):
   if (addresses.includes(host.address)) {
     if (!controlPlane || vip === undefined) return [];
     const result = findVipInterface(facts, { address: host.address, vip, interface: vipInterface });
-    return 'wrong' in result ? [{ message: result.wrong, fix: result.fix }] : [];
+    return 'message' in result ? [result] : [];
   }
   const others = addresses.filter((address) => !address.startsWith('127.') && !address.includes(':'));
   const message = `the host does not have the address ${host.address}; its addresses: ${others.join(', ') || 'none'}`;

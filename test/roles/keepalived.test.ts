@@ -104,7 +104,7 @@ describe('the plan', () => {
     ['a /32 address', [nic('eth0', '10.1.0.11/32')], undefined, 'eth0'],
   ])('findVipInterface handles %s', (_, interfaces, configured, expected) => {
     const result = findVipInterface({ interfaces }, { address, vip, interface: configured });
-    expect('wrong' in result ? result.wrong : result.device).toContain(expected);
+    expect('message' in result ? result.message : result.device).toContain(expected);
   });
 
   test('the deprecated placeOf returns its fix as mend', () => {

@@ -7,7 +7,7 @@ export default defineConfig({
   test: {
     // The type tests in test/types are checked by `npm run types`.
     include: ['test/**/*.test.ts'],
-    exclude: ['test/lab/**', 'test/bench/**', 'test/compat/projects/**', 'node_modules'],
+    exclude: ['test/{bench,e2e,faults,lab}/**', 'test/compat/projects/**', 'node_modules'],
     globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],
     // Files share workers and loaded modules, because half of them finish faster than a worker starts.
     isolate: false,

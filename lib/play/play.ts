@@ -1,3 +1,4 @@
+import { completeStep, type UnconditionalStep } from '../compat/step.ts';
 import type { Cluster, HostSet, HostView, InventoryDefinition } from '../inventory/types.ts';
 import type { BatchSize } from '../select/batches.ts';
 import type { Step } from './role.ts';
@@ -45,10 +46,10 @@ export interface FinishedRun {
 export function play<V>(
   title: string,
   on: HostSet<V>,
-  steps: readonly Step<NoInfer<V>>[],
+  steps: readonly (Step<NoInfer<V>> | UnconditionalStep<NoInfer<V>>)[],
   options: PlayOptions = {},
 ): Play<V> {
-  return { title, hosts: on.hosts, steps, options };
+  return { title, hosts: on.hosts, steps: steps.map(completeStep), options };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Context, defineRole, type Resource, sh, z } from '../../lib/index.ts';
+import { type Context, defineRole, hostSet, play, type Resource, sh, z } from '../../lib/index.ts';
 import { fakeFacts, fakeHosts, host } from '../../lib/testing/index.ts';
 
 const [a, b] = [host('a', '192.0.2.1'), host('b', '192.0.2.2')];
@@ -55,4 +55,16 @@ test('deeds lists the same changes as appliedChanges, per run and for all runs',
   const result = await hosts.run(role({}), 'a');
   expect(result.appliedChanges).toMatchObject([{ name: 'stub one', status: 'changed' }]);
   expect([result.deeds, hosts.deeds]).toEqual([result.appliedChanges, result.appliedChanges]);
+});
+
+test('a hand-built step without when and isFor runs', async () => {
+  const run = async ({ note }: Context) => note('ran');
+  const [step] = play('test', hostSet([a]), [
+    { role: 'custom', dir: undefined, tags: ['custom'], prepare: () => ({ vars: {}, run }) },
+  ]).steps;
+  if (step === undefined) throw new Error('the play has no step');
+  const hosts = fakeHosts({ hosts: [a, b], answer: () => '' });
+  expect((await hosts.run(step, 'a')).notes).toEqual(['ran']);
+  const narrowed = step.when(({ name }) => name === 'b').tagged('more');
+  expect([narrowed.isFor(a), narrowed.isFor(b), narrowed.tags]).toEqual([false, true, ['custom', 'more']]);
 });

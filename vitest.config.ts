@@ -22,6 +22,8 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: ['{lib,roles,cluster}/**/*.ts'],
+      // The pattern above also matches test/lib, test/roles and test/cluster.
+      exclude: ['test/**'],
       // Lists each file that is not fully covered. `maxCols: 0` keeps its uncovered lines from being truncated.
       reporter: [['text', { skipFull: true, maxCols: 0 }], 'text-summary'],
       reportOnFailure: true,

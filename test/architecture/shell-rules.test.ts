@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { read, sourceDirs, sources } from './imports.ts';
 
 /** Temporary directories that the script itself creates, which cannot contain mounts. */
-const tempDirRemoval = /^rm -rf (?:"\$d"|"\$staging"|"\$parts"|\/run\/konverge-[a-z]+\.\*)/;
+const tempDirRemoval = /^rm -rf (?:"\$d"|"\$staging"|"\$parts"|\/run\/konverge-(?:[a-z]+|\$\{name\})\.\*)/;
 
 const removals = (source: string): readonly string[] =>
   source.replaceAll(/^\s*(?:\/?\*|\/\/).*$|\/\*\*.*\*\/$/gm, '').match(/\brm -\w*[rR]\w*\b.*/g) ?? [];

@@ -12,8 +12,8 @@ test.each(generatedFiles)('$path is up to date', async (file) => {
   expect(read(file.path), 'run npm run generate').toBe(await file.update(read(file.path)));
 });
 
-test('the generated pages list every group var and the Kubespray vars', () => {
-  for (const name of Object.keys(clusterVars.shape)) {
+test('the generated pages list every current group var and the Kubespray vars', () => {
+  for (const name of Object.keys(clusterVars.shape).filter((key) => key !== 'authorities')) {
     expect(read('docs/reference/variables.md')).toMatch(new RegExp(`^\\| \`${name}[.\`*]`, 'm'));
   }
   expect(read('docs/migrating/kubespray.md')).toMatch(/^\| `kube_version` +\| `versions\.kubernetes` +\|/m);

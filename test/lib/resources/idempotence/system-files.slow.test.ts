@@ -23,7 +23,7 @@ vi.setConfig({ testTimeout: 300_000 });
 /** The states that apply to the exact path, do not hide the rest of /etc, and are relevant to a system file. */
 const states = tenAtLeast(
   Object.entries(initialStates).filter(
-    ([title, { leaf }]) => leaf === undefined && !/ disk|mount below|empty directory|setgid/.test(title),
+    ([title, { leaf }]) => leaf === undefined && !/ disk|mount below| empty directory|setgid/.test(title),
   ),
 );
 

@@ -81,7 +81,7 @@ test.each([
   [{}, false],
   [{ 'delete-unmanaged-pods': true }, true],
   [{ 'delete-alone': true }, true],
-])('remove with %j sets deleteUnmanagedPods to %s', async (flags, deleteAlone) => {
+])('remove with %j sets deleteUnmanagedPods to %s', async (flags, deleteUnmanagedPods) => {
   const inventory = await loadFixture({ hosts: { ...fiveHosts, old: { address: '192.168.10.44', state: 'leaving' } } });
   const plays = removeCommand.book(flags).build(createCluster(inventory, ['etcd']));
   const step = plays.flatMap(({ steps }) => steps).find(({ role }) => role === 'kubeadm-leave');

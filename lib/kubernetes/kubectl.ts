@@ -14,7 +14,6 @@ export type NamedApiServer = { readonly name: string } & ApiServer;
  * Defines the shell function `peek URL...`, which runs curl with the kubelet's client certificate. Every API server
  * lets kubelets read /readyz and /version, and curl starts ten times faster than kubectl. It fails silently without
  * curl, the certificate or a successful response; callers then fall back to kubectl, which reports the reason.
- * The scheduled backup script embeds this text and that of `defineKubectl`: any edit rewrites that file on hosts.
  */
 export const defineCurlAsKubelet = sh`peek() {
   [ -r ${kubeletClientFile} ] && command -v curl >/dev/null || return

@@ -7,7 +7,7 @@ import { installIn } from './install-package.ts';
 import { baseVars, fiveHosts, type InventoryFixture } from './inventory.ts';
 
 /**
- * A local server that stands in for all hosts and counts connections. It announces the obsolete SSH 1.5,
+ * A local server that acts as every host and counts connections. It announces the obsolete SSH 1.5,
  * which the client rejects for good, whereas a dropped connection would be retried.
  */
 export interface RejectingServer {

@@ -59,7 +59,6 @@ const toolsDir = '/var/lib/konverge/etcd-programs';
 /**
  * Installs the tools that match this host's etcd and runs `defineEtcdTools`. For stacked etcd they are copied from the
  * image named in `manifest`, so they work while the API server and etcd are down. Writes to the host.
- * The scheduled backup script embeds this text: any edit rewrites that file on users' hosts.
  */
 export const installEtcdTools = (external: boolean, manifest: string | Script = etcdManifest): Script => sh`
 ${external ? sh`:` : copyToolsFromImage(manifest)}

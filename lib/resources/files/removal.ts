@@ -8,8 +8,6 @@ import { type Script, sh } from '../../script/sh.ts';
  * - `remove_tree PATH…` removes each path recursively, and a symlink without its target. Before it removes anything, it
  *   returns 69 as above, or 68 if a path resolves to a top-level directory. It returns 71 if rm(1) fails.
  *
- * The backup script that is installed on hosts embeds this text, so any edit to it changes that file.
- *
  * ```ts
  * sh`${removal}
  * remove_tree /etc/kubernetes/pki || exit`

@@ -1,5 +1,6 @@
 import { withBothFixNames } from '../../lib/compat/fix-option.ts';
 import { checkAddons } from '../addons/check.ts';
+import { checkSecurity } from '../security/check.ts';
 import { isClusterHost } from '../topology.ts';
 import { checkAdvice } from './advice.ts';
 import { checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
@@ -41,6 +42,7 @@ const checks: readonly ClusterCheck[] = [
   checkSysctls,
   checkContainerd,
   checkAddons,
+  checkSecurity,
   checkAdvice,
 ];
 

@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { kubeletFields } from '../addons/requirements.ts';
 import { artifactSources } from '../artifacts/sources.ts';
 import { networkPlugin } from '../network/index.ts';
 import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
+import { effectiveKubeadm } from '../security/components.ts';
 import { type ClusterHost, etcdClientFiles, externalEtcd, isWorker, usesExternalEtcd } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
 import { clusterSettingsRoleVars, requiresKubeProxy } from './cluster-settings.ts';
@@ -44,7 +44,7 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
     kubeletUpgrade: (host: ClusterHost) => ({
       ...runtimeRoleVars.kubeletUpgrade(host),
       ...buildModeVars(host.vars.cluster),
-      kubelet: kubeletFields(host.vars),
+      kubelet: effectiveKubeadm(host.vars).kubelet,
     }),
     ...etcdRoleVars(kubeadm),
     kubeImages: (host: ClusterHost) => ({ ...kubeadm(host), ...host.vars.images }),

@@ -1,9 +1,11 @@
 import type { HostSet, HostView } from '../../lib/index.ts';
+import { omitUndefined } from '../../lib/internal.ts';
 import type { ClusterSettings } from '../../lib/kubernetes/internal.ts';
-import { kubeletFields, kubeProxyFields } from '../addons/requirements.ts';
+import { kubeProxyFields } from '../addons/requirements.ts';
 import { resolveMirror } from '../artifacts/mirrors.ts';
 import { getApiServerFlags, getEndpoint, getIgnoredKubeadmChecks } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
 import { externalEtcd } from '../topology.ts';
 import { buildOptionalKubeadmVars, getRenewalFlags } from './cluster-settings.ts';
 import { findSysctl } from './requirements.ts';
@@ -12,7 +14,8 @@ export const conntrackMax = 'net.netfilter.nf_conntrack_max';
 
 /** Builds the vars that all kubeadm roles share. `etcd` is the inventory group of that name. */
 export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, etcd: HostSet<ClusterVars>) {
-  const { cluster, versions, kubeadm } = vars;
+  const { cluster, versions } = vars;
+  const kubeadm = effectiveKubeadm(vars);
   const external = externalEtcd(vars, etcd);
   return {
     ...buildEndpointVars(vars),
@@ -36,8 +39,9 @@ export function buildKubeadmVars({ vars }: Pick<HostView<ClusterVars>, 'vars'>, 
       dataDir: vars.etcd.dataDir,
       ...(external === undefined ? { extraArgs: kubeadm.etcdExtraArgs, image: kubeadm.etcdImage } : { external }),
     },
+    ...omitUndefined({ files: getComponentFiles(vars) }),
     dns: kubeadm.coreDnsImage,
-    kubelet: kubeletFields(vars),
+    kubelet: kubeadm.kubelet,
     kubeProxy: buildKubeProxyConfig(vars),
     kubeletExtraArgs: kubeadm.kubeletExtraArgs,
     ignorePreflightErrors: [...new Set([...kubeadm.ignorePreflightErrors, ...getIgnoredKubeadmChecks(cluster)])],

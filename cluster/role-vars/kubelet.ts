@@ -1,11 +1,13 @@
 import { getAtPath } from '../../lib/internal.ts';
 import { commonFields, fieldsMissingIn } from '../../lib/kubernetes/internal.ts';
-import { kubeletFields } from '../addons/requirements.ts';
 import { type ClusterVars, usesServerTlsBootstrap } from '../schema/index.ts';
+import { effectiveKubeadm } from '../security/components.ts';
 import { type ClusterHost, isControlPlane, isNode } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
 
 type KubeletFields = ClusterVars['kubeadm']['kubelet'];
+
+const kubeletFields = (vars: ClusterVars): KubeletFields => effectiveKubeadm(vars).kubelet;
 
 /** Whether swap stays as it is on this host: its kubelet is configured to start with swap. */
 export function keepsSwap(host: ClusterHost): boolean {
@@ -27,7 +29,7 @@ export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
       kubelet: kubeletFields(host.vars),
       sharedKubelet,
       unsharedKubelet: isControlPlane(host) ? fieldsMissingIn(configured, kubeletFields(host.vars)) : {},
-      kubeletExtraArgs: host.vars.kubeadm.kubeletExtraArgs,
+      kubeletExtraArgs: effectiveKubeadm(host.vars).kubeletExtraArgs,
       apiPort: host.vars.cluster.apiPort,
     }),
     kubeletServing: ({ vars }: ClusterHost) => ({

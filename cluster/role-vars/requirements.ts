@@ -2,6 +2,7 @@ import { getAtPath, sysctlKey } from '../../lib/internal.ts';
 import { getPluginNeeds } from '../network/index.ts';
 import { kubeProxyMode } from '../network/kube-proxy.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { effectiveKubeadm } from '../security/components.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
 import { getNodePortRange } from './ports.ts';
@@ -59,12 +60,13 @@ export const kubeletSysctls: Readonly<Record<string, number>> = {
 };
 
 /** Returns a kubelet setting of a host. The flag overrides the field. */
-export const getKubeletSetting = ({ kubeadm }: ClusterVars, flag: string, field: string): unknown =>
-  kubeadm.kubeletExtraArgs[flag] ?? kubeadm.kubelet[field];
+export const getKubeletSetting = (vars: ClusterVars, flag: string, field: string): unknown =>
+  effectiveKubeadm(vars).kubeletExtraArgs[flag] ?? effectiveKubeadm(vars).kubelet[field];
 
 function getKubeletRequirements(vars: ClusterVars, cluster: ClusterVars): Requirements {
   const field = 'protectKernelDefaults';
-  const setting: unknown = getKubeletSetting(vars, 'protect-kernel-defaults', field) ?? cluster.kubeadm.kubelet[field];
+  const setting: unknown =
+    getKubeletSetting(vars, 'protect-kernel-defaults', field) ?? effectiveKubeadm(cluster).kubelet[field];
   if (setting !== true && setting !== 'true') return noRequirements;
   const sysctls = Object.entries(kubeletSysctls).map(([key, value]) => ({
     key,

@@ -25,9 +25,11 @@ import { selinuxMode } from '../../roles/selinux/vars.ts';
 import { kernelSettings } from '../../roles/sysctl/index.ts';
 import { kernelModules, networkManager } from '../../roles/sysctl/vars.ts';
 import { verifySettings } from '../../roles/verify/index.ts';
-import type { AddonVars } from '../addons/preset.ts';
-import { kubeletFields } from '../addons/requirements.ts';
 import { addons } from '../addons/schema.ts';
+import { componentFiles } from '../security/component-files.ts';
+import { effectiveKubeadm } from '../security/components.ts';
+import type { SecurityVars } from '../security/contributions.ts';
+import { security } from '../security/schema.ts';
 import { statusSettings } from '../status/schema.ts';
 import { bundle } from './bundle.ts';
 import { certificates } from './certificates.ts';
@@ -88,6 +90,8 @@ export const clusterVars = z.strictObject({
   haproxy: haproxySettings.prefault({}),
   images: kubeImagesSettings.prefault({}),
   kubeadm,
+  componentFiles,
+  security,
   node,
   kubeconfig: kubeconfigSettings.prefault({}),
   calico,
@@ -102,18 +106,20 @@ export const clusterVars = z.strictObject({
 
 export type ClusterVars = z.output<typeof clusterVars>;
 
-type Configured = { readonly vars: Pick<ClusterVars, 'kubeadm'> | AddonVars };
+type Configured = { readonly vars: Pick<ClusterVars, 'kubeadm'> | SecurityVars };
 
-const getKubeletFields = (vars: Configured['vars']) => ('addons' in vars ? kubeletFields(vars) : vars.kubeadm.kubelet);
+const getKubeadm = (vars: Configured['vars']) =>
+  'versions' in vars && 'cluster' in vars ? effectiveKubeadm(vars) : vars.kubeadm;
 
 /** Whether the vars set or require any kubelet field or flag. */
 export const hasKubeletConfig = ({ vars }: Configured): boolean =>
-  Object.keys({ ...getKubeletFields(vars), ...vars.kubeadm.kubeletExtraArgs }).length > 0;
+  Object.keys({ ...getKubeadm(vars).kubelet, ...getKubeadm(vars).kubeletExtraArgs }).length > 0;
 
 /** Whether kubelets request their serving certificates from the cluster. The flag overrides the field. */
 export const usesServerTlsBootstrap = ({ vars }: Configured): boolean => {
-  const flag = vars.kubeadm.kubeletExtraArgs['rotate-server-certificates'];
-  return flag === undefined ? getKubeletFields(vars)['serverTLSBootstrap'] === true : /^(?:1|t|true)$/i.test(flag);
+  const { kubelet, kubeletExtraArgs } = getKubeadm(vars);
+  const flag = kubeletExtraArgs['rotate-server-certificates'];
+  return flag === undefined ? kubelet['serverTLSBootstrap'] === true : /^(?:1|t|true)$/i.test(flag);
 };
 
 type Networked = { readonly vars: PluginChoice };

@@ -81,6 +81,22 @@ export {
   parseEtcdManifestVersion,
   parseEtcdTag,
 } from './etcd/versions.ts';
+export {
+  type ComponentFiles,
+  componentFileName,
+  componentFilePath,
+  componentFilesRoot,
+  type FileComponent,
+  type FileContent,
+  type FileContents,
+  fileComponent,
+  fileContent,
+  filesMountPath,
+  filesVolumeName,
+  listFileVolumes,
+  type MountingComponent,
+  mountsFiles,
+} from './kubeadm/component-files.ts';
 export { type Component, componentFlags, findRemovedFlags } from './kubeadm/component-flags.ts';
 export {
   buildInitConfig,

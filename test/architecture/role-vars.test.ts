@@ -38,6 +38,7 @@ network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53] }
 certificates: { validityDays: 730, caValidityDays: 7300 }
 firewall: rules
+componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', flag: resolv-conf } } }
 `,
   },
   hosts: { mn01: { address: '192.168.10.11', ipv6Address: 'fd00::11' } },

@@ -1,4 +1,5 @@
 import { pluginName } from '../../../lib/compat/calico-enabled.ts';
+import { getAtPath, revealAll } from '../../../lib/internal.ts';
 import type { EndpointMode } from '../../../lib/kubernetes/internal.ts';
 import { resolveMirror } from '../../artifacts/mirrors.ts';
 import { getEndpoint } from '../../endpoint/index.ts';
@@ -78,6 +79,20 @@ const pluginSection = (plugin: string, key: keyof ClusterVars['network']): Effec
   unused: withPlugin(plugin),
   read: ({ network }) => JSON.stringify(network[key]),
 });
+
+const sameOnControlPlanes: Effect = {
+  scope: controlPlanes,
+  ifDifferent: differs('all control-plane nodes must have the same value', error),
+};
+
+/** Vars below `prefix` that are compared as a whole. */
+const wholeVars = (prefix: string, keys: string, effect: Effect): Readonly<Record<string, Effect>> =>
+  Object.fromEntries(
+    keys.split(' ').map((key) => {
+      const read = (vars: ClusterVars): string | undefined => JSON.stringify(revealAll(getAtPath(vars, [prefix, key])));
+      return [`${prefix}.${key}`, { ...effect, read }];
+    }),
+  );
 
 const version = (name: DefaultedVersion, effect: Effect): Readonly<Record<string, Effect>> => ({
   [`versions.${name}`]: {
@@ -182,6 +197,14 @@ export const effects: Readonly<Record<string, Effect>> = {
     ...staticPod,
     unused: unless((vars) => !isExternal(vars), 'with an external etcd', 'set versions.etcd and the etcd vars instead'),
   }),
+  ...wholeVars('componentFiles', 'apiServer controllerManager scheduler', sameOnControlPlanes),
+  ...wholeVars('componentFiles', 'etcd', {
+    ...sameOnControlPlanes,
+    unused: unless((vars) => !isExternal(vars), 'with an external etcd', 'remove it'),
+  }),
+  ...wholeVars('componentFiles', 'kubelet', perNode),
+  ...wholeVars('security', 'encryption audit podSecurity oidc', sameOnControlPlanes),
+  'security.profile': { scope: nodes, ifDifferent: () => note('only some nodes are hardened', 'set it in all.yaml') },
   ...section('node', 'labels annotations taints', perNode),
   'kubeconfig.users': perControlPlane,
 

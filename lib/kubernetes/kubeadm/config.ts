@@ -3,9 +3,10 @@ import { stringify } from 'yaml';
 import { type Script, sh } from '../../index.ts';
 import { isAtLeast, isDualStack, memoize } from '../../internal.ts';
 import { criSocket } from '../paths.ts';
+import { listFileVolumes, type MountingComponent } from './component-files.ts';
 import { patchesDir } from './kubelet-patch.ts';
 import { withNodeMask } from './node-masks.ts';
-import { type ClusterSettings, type ComponentSettings, formatEndpoint } from './settings.ts';
+import { type ClusterSettings, formatEndpoint } from './settings.ts';
 
 /** A host as it appears in kubeadm's configuration. */
 export interface Machine {
@@ -131,11 +132,11 @@ function initConfiguration(input: InitInput): KubeadmDocument {
 function clusterConfiguration(input: InitInput): KubeadmDocument {
   const { settings } = input;
   const { podSubnet, serviceSubnet, dnsDomain, dns } = settings;
-  const componentFields = ({ extraArgs, extraVolumes }: ComponentSettings): KubeadmDocument => ({
+  const componentFields = (name: MountingComponent, extraArgs = settings[name].extraArgs): KubeadmDocument => ({
     extraArgs: formatFlags(settings, extraArgs),
-    extraVolumes: omitIfEmpty(extraVolumes),
+    extraVolumes: omitIfEmpty([...settings[name].extraVolumes, ...listFileVolumes(name, settings.files)]),
   });
-  const apiServer = { ...componentFields(settings.apiServer), certSANs: certificateNames(input) };
+  const apiServer = { ...componentFields('apiServer'), certSANs: certificateNames(input) };
   return {
     apiVersion: apiVersion(settings),
     kind: 'ClusterConfiguration',
@@ -145,11 +146,11 @@ function clusterConfiguration(input: InitInput): KubeadmDocument {
     imageRepository: settings.imageRepository,
     networking: { podSubnet, serviceSubnet, dnsDomain },
     ...(usesV1beta4(settings) && { apiServer }),
-    controllerManager: componentFields({
-      ...settings.controllerManager,
-      extraArgs: withNodeMask(podSubnet, settings.controllerManager.extraArgs),
-    }),
-    scheduler: componentFields(settings.scheduler),
+    controllerManager: componentFields(
+      'controllerManager',
+      withNodeMask(podSubnet, settings.controllerManager.extraArgs),
+    ),
+    scheduler: componentFields('scheduler'),
     etcd: etcdFields(settings),
     dns: { imageRepository: dns.imageRepository, imageTag: dns.imageTag },
     ...(usesV1beta4(settings) && {

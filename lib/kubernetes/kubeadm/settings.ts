@@ -3,6 +3,7 @@ import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from '../../compat/r
 import { fields } from '../../index.ts';
 import { clusterSubnet } from '../../internal.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
+import { componentFileName, fileComponent, fileContent } from './component-files.ts';
 
 const { flags, port } = fields;
 const volumes = z
@@ -118,6 +119,10 @@ export const clusterShape = {
     .overwrite(withEtcdImage)
     .prefault({})
     .describe('settings of stacked or external etcd'),
+  files: z
+    .partialRecord(fileComponent, z.record(componentFileName, fileContent))
+    .optional()
+    .describe('contents of the files that flags name, by component and file name'),
   dns: image.describe('overrides the CoreDNS image'),
   kubelet: kubeletFields,
   sharedKubelet: kubeletFields

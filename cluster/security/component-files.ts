@@ -1,0 +1,31 @@
+import { z } from 'zod';
+import { fields, isSecret, secret } from '../../lib/index.ts';
+import { componentFileName, fileContent } from '../../lib/kubernetes/internal.ts';
+
+const file = z
+  .strictObject({
+    content: fileContent.describe('the text, usually as !file PATH'),
+    flag: fields
+      .pattern(/^[a-z0-9][a-z0-9-]*$/, 'is not the name of a flag without its dashes', 'token-auth-file')
+      .optional()
+      .describe('the flag to set to the path of the file'),
+    secret: z.boolean().optional().describe('hides the content in all output; an encrypted value is always hidden'),
+  })
+  .overwrite((entry) =>
+    entry.secret === true && !isSecret(entry.content) ? { ...entry, content: secret(entry.content) } : entry,
+  );
+
+const files = z.record(componentFileName, file).optional();
+
+export const componentFiles = z
+  .strictObject({
+    apiServer: files.describe('mounted in /etc/kubernetes/files/kube-apiserver'),
+    controllerManager: files.describe('mounted in /etc/kubernetes/files/kube-controller-manager'),
+    scheduler: files.describe('mounted in /etc/kubernetes/files/kube-scheduler'),
+    etcd: files.describe('files of stacked etcd'),
+    kubelet: files.describe('files of the kubelet'),
+  })
+  .optional()
+  .describe('files that the flags of a component name, by file name; a change restarts the component');
+
+export type ComponentFilesVar = z.output<typeof componentFiles>;

@@ -1,0 +1,27 @@
+import { z } from 'zod';
+import { auditSetting } from './audit.ts';
+import { encryptionSetting } from './encryption.ts';
+import { oidcSetting } from './oidc.ts';
+import { podSecuritySetting } from './pod-security.ts';
+import { profileSetting } from './profile.ts';
+
+export const security = z
+  .strictObject({
+    profile: profileSetting.optional(),
+    encryption: encryptionSetting.optional(),
+    audit: auditSetting.optional(),
+    podSecurity: podSecuritySetting.optional(),
+    oidc: oidcSetting.optional(),
+  })
+  .optional()
+  .describe('hardening of the cluster');
+
+export type Security = NonNullable<z.output<typeof security>>;
+
+/** Returns the value of `security.NAME`. A profile enables each feature that is unset and needs no settings. */
+export function getSecuritySetting<Name extends 'encryption' | 'audit' | 'podSecurity'>(
+  vars: { readonly security?: Security | undefined },
+  name: Name,
+): Security[Name] | true | undefined {
+  return vars.security?.[name] ?? (vars.security?.profile === undefined ? undefined : true);
+}

@@ -17,6 +17,7 @@ export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { networkImageSteps, networkSteps } from './network/index.ts';
 export { usesKubeProxy } from './network/kube-proxy.ts';
 export { firewallListsHosts, usesDualStack } from './role-vars/addresses.ts';
+export { encryptionPlay } from './role-vars/encryption.ts';
 export { type GroupLookup, roleVars } from './role-vars/index.ts';
 export { lastWorkerPlays, nodeMetadataPlay } from './role-vars/node-metadata.ts';
 export { clusterPreflightSteps, etcdIntermediateStep } from './role-vars/upgrade.ts';

@@ -11,7 +11,7 @@ export const restorePlaybook = (file: string, id: string) =>
     ({ all, group }) => {
       const backup = resolveBackupFile(file);
       const vars = roleVars(group);
-      const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish') =>
+      const step = (name: 'stage' | 'stop' | 'swap' | 'serve' | 'refresh' | 'finish' | 'secrets') =>
         restore.for((host: (typeof all.hosts)[number]) => ({ ...vars.restore(host), ...backup, id, step: name }));
       const controlPlanes = group('controlPlane');
       const nodes = group('controlPlane', 'workers');
@@ -28,6 +28,7 @@ export const restorePlaybook = (file: string, id: string) =>
         play('Restart kubelets', nodes, [step('refresh')]),
         play('Restart kube-system pods', etcdAndControlPlane, [step('finish')]),
         play('Verify the cluster', nodes, [verify.for(vars.verify)]),
+        play('Rewrite the restored Secrets', controlPlanes, [step('secrets')], fatal),
       ];
     },
     { optional: ['etcd', 'workers'], scope: isClusterHost },

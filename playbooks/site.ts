@@ -4,6 +4,7 @@ import {
   addonSteps,
   type ClusterVars,
   clusterPreflightSteps,
+  encryptionPlay,
   endpointPlays,
   firewallSteps,
   hasKubeletConfig,
@@ -139,6 +140,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         coredns.for(vars.coredns),
         ...networkSteps.map(keepInstalled),
       ]),
+      encryptionPlay('prepare', cluster),
       // etcd accepts one new member at a time, and each must become a voting member before the next joins.
       play('Join nodes to the cluster', nodes, [kubeadmJoin.for(vars.kubeadmJoin)], {
         oneByOne: group('controlPlane'),
@@ -154,6 +156,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
           anyErrorsFatal: true,
         },
       ),
+      encryptionPlay('finish', cluster),
 
       play('Approve kubelet serving certificates', group('controlPlane'), [
         kubeletServing.for(vars.kubeletServing).when(() => nodes.hosts.some(usesServerTlsBootstrap)),

@@ -57,6 +57,7 @@ export * from './proxy-and-ca/index.ts';
 export * from './release-preflight/index.ts';
 export * from './restore/index.ts';
 export * from './runc/index.ts';
+export * from './secrets-encryption/index.ts';
 export * from './selinux/index.ts';
 export * from './swap/index.ts';
 export * from './sysctl/index.ts';

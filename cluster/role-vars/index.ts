@@ -52,7 +52,10 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
     keepalived: (host: ClusterHost) => buildKeepalivedVars(host, controlPlane),
     kubeadmInit: (host: ClusterHost) => ({ ...kubeadm(host), assumeNoCluster: host.vars.kubeadm.assumeNoCluster }),
     kubeadmJoin: kubeadm,
-    controlPlaneConfig: kubeadm,
+    controlPlaneConfig: (host: ClusterHost) => ({
+      ...kubeadm(host),
+      ...(host.vars.security?.encryption === false && { decrypts: true }),
+    }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),
       ...(requiresKubeProxy(vars) && { required: true }),
@@ -133,5 +136,6 @@ const buildRestoreVars = ({ vars }: ClusterHost, members: HostSet<ClusterVars>) 
   apiPort: vars.cluster.apiPort,
   members: members.hosts.map(({ name, address }) => ({ name, address })),
   external: usesExternalEtcd({ vars }),
+  ...omitUndefined({ externalEtcd: externalEtcd(vars, members) }),
   dataDir: vars.etcd.dataDir,
 });

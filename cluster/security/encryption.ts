@@ -1,6 +1,11 @@
 import { z } from 'zod';
+import { encryptionFlags } from '../../roles/secrets-encryption/flags.ts';
 import type { Feature } from './feature.ts';
 
-export const encryptionSetting = z.boolean().describe('encrypts Secrets in etcd');
+export const encryptionSetting = z
+  .boolean()
+  .describe('true encrypts Secrets in etcd, and false decrypts them; default: off, but refuses an encrypted cluster');
 
-export const encryption: Feature<z.output<typeof encryptionSetting>> = { contribute: () => ({}) };
+export const encryption: Feature<z.output<typeof encryptionSetting>> = {
+  contribute: (isEnabled) => (isEnabled ? { apiServer: { requiredFlags: encryptionFlags } } : {}),
+};

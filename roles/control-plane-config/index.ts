@@ -21,12 +21,19 @@ import {
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
+import { assertSafeEncryptionChange } from '../secrets-encryption/node-setup.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
 import { podChanges, staticPod } from './pods.ts';
 import { type ControlPlaneState, controlPlaneStateProbe } from './state.ts';
 
-export const controlPlaneConfigVars = z.strictObject(clusterShape);
+export const controlPlaneConfigVars = z.strictObject({
+  ...clusterShape,
+  decrypts: z
+    .boolean()
+    .optional()
+    .describe('whether the role secrets-encryption decrypts the Secrets earlier in the run'),
+});
 
 /**
  * Applies the flags, volumes and certificate SANs from the vars to a control-plane node, and stores them in
@@ -39,7 +46,7 @@ export const controlPlaneConfig = defineRole({
   run: configureControlPlane,
 });
 
-async function configureControlPlane(context: Context, vars: ClusterSettings): Promise<void> {
+async function configureControlPlane(context: Context, vars: z.output<typeof controlPlaneConfigVars>): Promise<void> {
   const { host, inventory, ensure, read } = context;
   const api = hostApiServer(host, vars);
   const pods =
@@ -50,6 +57,7 @@ async function configureControlPlane(context: Context, vars: ClusterSettings): P
   const state = await read(controlPlaneStateProbe(pods, config, api));
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
+  await assertSafeEncryptionChange(context, state.pods.get('kube-apiserver'), vars.decrypts === true);
   const names = [vars.endpoint, vars.vip ?? [], vars.certSANs, host.name, listNodeAddresses(host, vars)].flat();
   if (missingNames(state.certificate, names).length > 0) {
     await ensure(pkg('openssl'), apiServerCertificate(names, config, api));

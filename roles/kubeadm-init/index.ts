@@ -21,6 +21,7 @@ import {
   waitForEndpointOpen,
   waitForEndpointReady,
 } from '../../lib/kubernetes/internal.ts';
+import { createFirstKey } from '../secrets-encryption/node-setup.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable } from './endpoint-check.ts';
 import { checkExternalEtcd } from './external-etcd.ts';
@@ -112,6 +113,7 @@ async function runInit(context: Context, vars: KubeadmInitVars, action: InitDeci
     await context.ensure(waitForEndpointOpen(vars));
   if (action === 'reset-and-init') await context.ensure(resetHost({ name, api }, vars, true));
   if (action !== 'resume') await checkEndpointReachable(context, vars);
+  await createFirstKey(context, vars, action === 'resume');
   await context.ensure(initializedCluster({ name, address }, vars, secret({ text }), action === 'resume'));
   await context.ensure(waitForApiServer(name, api), waitForEndpointReady(vars));
 }

@@ -52,6 +52,7 @@ import {
   writeTempConfig,
 } from '../../lib/kubernetes/internal.ts';
 import { checkBackends } from '../local-haproxy/backends.ts';
+import { copyKeys } from '../secrets-encryption/node-setup.ts';
 import {
   bootstrapToken,
   generateCertificateKey,
@@ -116,6 +117,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   if (context.check) context.note('join credentials (token, CA hash, certificate key) are created only in a real run');
   // kubeadm would retry an unreachable endpoint for its whole timeout.
   await context.ensure(waitForEndpointOpen(vars));
+  if (role === 'control-plane') await copyKeys(context, cluster.via, vars);
   const [created] = await cluster.via.ensure(bootstrapToken(name));
   const token = created.out;
   try {

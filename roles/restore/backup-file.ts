@@ -31,22 +31,26 @@ const blockSize = 512;
  */
 export async function refuseNewerBackup(file: string): Promise<void> {
   // A damaged archive or a missing identity is reported where the backup is unpacked and verified in full: see stage.ts.
-  const about = await readAbout(file).catch(() => undefined);
+  const about = await readBackupEntry(file, 'about.json').catch(() => undefined);
   const newer = checkFormatVersion('backup', `the backup ${file}`, about ?? '');
   if (newer !== undefined) throw badInput(newer.message, { fix: newer.fix });
 }
 
-/** konverge writes about.json first, so the size of the snapshot does not matter. */
-async function readAbout(file: string): Promise<string | undefined> {
+/** Returns a small file of a backup. konverge writes the snapshot last, so its size does not matter. */
+export async function readBackupEntry(file: string, name: string): Promise<string | undefined> {
   const tar = pipeline(Readable.from(await readEncrypted(file)), createGunzip(), () => undefined);
-  return readTarEntry(tar, 'about.json');
+  return readTarEntry(tar, name, name === 'about.json' ? undefined : 'snapshot.db');
 }
 
 /**
  * Reads a tar stream up to a small file and returns its text. Headers have the name at 0 and the octal size at 124:
  * tar(5).
  */
-async function readTarEntry(tar: AsyncIterable<Uint8Array>, name: string): Promise<string | undefined> {
+async function readTarEntry(
+  tar: AsyncIterable<Uint8Array>,
+  name: string,
+  lastEntry?: string,
+): Promise<string | undefined> {
   let pending = Buffer.alloc(0);
   let nextHeader = 0;
   for await (const chunk of tar) {
@@ -55,7 +59,9 @@ async function readTarEntry(tar: AsyncIterable<Uint8Array>, name: string): Promi
       const size = Number.parseInt(pending.toString('latin1', nextHeader + 124, nextHeader + 136), 8);
       if (!(size >= 0)) return undefined;
       const start = nextHeader + blockSize;
-      if (pending.toString('latin1', nextHeader, nextHeader + name.length + 1) === `${name}\0`) {
+      const [entry] = pending.toString('latin1', nextHeader, nextHeader + 100).split('\0');
+      if (entry === lastEntry) return undefined;
+      if (entry === name) {
         if (pending.length < start + size) break;
         return pending.toString('utf8', start, start + size);
       }

@@ -6,6 +6,7 @@ import {
   waitForApiServer,
 } from '../../lib/kubernetes/internal.ts';
 import { refuseNewerBackup } from './backup-file.ts';
+import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
 import { readRestoreId, recordRestore, restoreMarker } from './marker.ts';
 import { previousDataFolder, stagedSnapshot } from './stage.ts';
 import { controlPlaneStopped, staticPodsStarted } from './stop.ts';
@@ -30,6 +31,7 @@ const isMember = ({ host }: Context, { members }: RestoreVars): boolean =>
 const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async stage(context, vars) {
     await refuseNewerBackup(vars.from);
+    await checkBackupKeys(context, vars);
     const id = await recordRestore(context, vars);
     if (isMember(context, vars)) await context.ensure(stagedSnapshot(context.host, vars, id));
   },
@@ -45,6 +47,7 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   },
 
   async serve(context, vars) {
+    await installBackupKeys(context, vars);
     await context.ensure(
       staticPodsStarted('the API server', ['kube-apiserver']),
       waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
@@ -71,6 +74,8 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
         `the previous etcd data is kept in ${previousDataFolder(vars, id)}: delete it after you have verified the cluster`,
       );
   },
+
+  secrets: rewriteRestoredSecrets,
 };
 
 export {

@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { clusterShape, defaultEtcdDataDir } from '../../lib/kubernetes/internal.ts';
+import { clusterShape, defaultEtcdDataDir, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
 
 export const restoreVars = z.strictObject({
   step: z
-    .enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish'])
+    .enum(['stage', 'stop', 'swap', 'serve', 'refresh', 'finish', 'secrets'])
     .describe('step to run; use one play per step, in this order'),
   from: z.string().startsWith('/').describe('path of the backup on the controller'),
   sha256: z.string().describe('checksum of that file'),
@@ -17,6 +17,7 @@ export const restoreVars = z.strictObject({
     .min(1)
     .describe('etcd members after the restore'),
   external: z.boolean().describe('true for external etcd, false for stacked etcd'),
+  externalEtcd: externalEtcdSchema.optional().describe('connection settings for external etcd, for the step secrets'),
   dataDir: z.string().startsWith('/').default(defaultEtcdDataDir).describe('etcd data directory'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,

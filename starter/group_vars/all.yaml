@@ -6,3 +6,7 @@
 # The Kubernetes version selects all other component versions. Keep the quotes.
 versions:
   kubernetes: "1.36.4"
+
+# Encrypts Secrets in etcd; see node_modules/konverge/docs/operations/encryption.md
+security:
+  encryption: true

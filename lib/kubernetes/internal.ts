@@ -182,10 +182,16 @@ export {
   controlPlaneComponents,
   printCrashLogs,
   printStaticPodPid,
-  replaceStaticPod,
   type StaticPod,
   staticPodManifestPath,
 } from './static-pod.ts';
+export {
+  replaceStaticPod,
+  replaceStaticPods,
+  stagedManifestPath,
+  staticPodHealthCheck,
+  withShortApiServerShutdown,
+} from './static-pod-replace.ts';
 export { checkVersionSkew } from './upgrade/skew.ts';
 export {
   type ClusterVersions,

@@ -59,7 +59,10 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   const running = await read(clusterVersionsProbe(api));
   const isStacked = etcdTopology(vars) === 'stacked';
   if (decideUpgradeStep(host.name, vars.version, running) !== undefined) {
-    if (isStacked) await prepareEtcdUpgrade(context, vars, running.configuration);
+    if (isStacked) {
+      await prepareEtcdUpgrade(context, vars, running.configuration);
+      await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
+    }
     await takeOutOfService(context, vars);
     await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
     if (isStacked) await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));

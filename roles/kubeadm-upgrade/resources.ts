@@ -1,4 +1,4 @@
-import { command, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { command, lines, type Resource, removal, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
 import {
   type ApiServer,
@@ -17,8 +17,10 @@ import {
   printCrashLogs,
   type UpgradeStep,
   upgradeMarker,
+  withShortApiServerShutdown,
   writeKubeletPatch,
 } from '../../lib/kubernetes/internal.ts';
+import { restartAtPatchRelease } from './patch-release.ts';
 
 /** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */
 const upgradeTimeout = 1800;
@@ -40,7 +42,10 @@ export function upgradedControlPlane(
         : [{ path: 'control plane', from: describeCurrentVersion(name, running), to: version }],
     async apply(host, running) {
       const step = decideUpgradeStep(name, version, running);
-      await host.run(upgradeScript(step, name, settings, api), {
+      const isRestarted = await restartAtPatchRelease(host, { name, settings, api }, running, writeMarker(version));
+      // kubeadm reads from the mirror pods whether this is the last node, with which it upgrades the add-ons.
+      const prepare = isRestarted ? lines(awaitMirrorPods(name, version), skipEtcd) : beginAttempt(version);
+      await host.run(upgradeScript({ step, prepare }, name, settings, api), {
         what: `kubeadm upgrade ${step}`,
         timeout: upgradeTimeout,
       });
@@ -58,7 +63,7 @@ export function upgradedAddons(name: string, settings: ClusterSettings, api: Api
     diff: (running) =>
       needsAddonUpgrade(running, version) ? [{ path: 'kube-proxy', from: running.kubeProxy, to: version }] : [],
     async apply(host) {
-      await host.run(upgradeScript('addons', name, settings, api), {
+      await host.run(upgradeScript({ step: 'apply', prepare: skipEtcd }, name, settings, api), {
         what: 'kubeadm upgrade apply',
         timeout: upgradeTimeout,
       });
@@ -76,38 +81,57 @@ function describeCurrentVersion(name: string, running: ClusterVersions): string 
     : versions.join(' and ');
 }
 
+interface Attempt {
+  readonly step: UpgradeStep;
+  /** Runs first, and sets `$with_etcd`. */
+  readonly prepare: Script;
+}
+
+const skipEtcd: Script = sh`with_etcd=false`;
+
 /**
  * kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE. Its CreateJob preflight check
  * allows 15 s, which slow image pulls can exceed in a healthy cluster, so that check is retried and finally ignored.
  */
-function upgradeScript(step: UpgradeStep | 'addons', name: string, settings: ClusterSettings, api: ApiServer): Script {
+function upgradeScript({ step, prepare }: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
   const { version, ignorePreflightErrors } = settings;
   const args = step === 'node' ? ['node'] : ['apply', `v${version}`, '--yes'];
-  return sh`${pruneBackups}
-${step === 'addons' ? sh`with_etcd=false` : beginAttempt(version)}
-${writeKubeletPatch(settings)}
-${defineKubectl(api)}
-${skipMissingKubeProxy(version)}
-log=/run/konverge-upgrade.log
-upgrade() { kubeadm upgrade ${args} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" --patches ${patchesDir} $skip >"$log" 2>&1 </dev/null; }
-ignored=${ignorePreflightErrors.join(',')}
-n=0
+  const runKubeadm = sh`n=0
 until upgrade "$ignored"; do
   code=$?
   n=$((n + 1))
-  if ! grep -q 'ERROR CreateJob' "$log" || [ $n -gt 3 ]; then tail -n 60 "$log" >&2; exit $code; fi
+  if ! grep -q 'ERROR CreateJob' "$log" || [ $n -gt 3 ]; then failure=$code; break; fi
   [ $n -lt 3 ] || ignored=\${ignored:+$ignored,}CreateJob
   sleep 5
-done
+done`;
+  return sh`${pruneBackups}
+${defineKubectl(api)}
+${prepare}
+${writeKubeletPatch(settings)}
+${skipMissingKubeProxy(version)}
+log=/run/konverge-upgrade.log
+upgrade() { kubeadm upgrade ${args} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" --patches ${patchesDir} $skip >"$log" 2>&1 </dev/null; }
+ignored=${ignorePreflightErrors.join(',')} failure=
+${withShortApiServerShutdown(runKubeadm)}
+[ -z "$failure" ] || { tail -n 60 "$log" >&2; exit "$failure"; }
 rm -f ${upgradeMarker}
 tail -n 5 "$log"
-pods() { k -n kube-system get pods -l tier=control-plane --field-selector spec.nodeName=${name} -o ${imagesTemplate} 2>/dev/null; }
+${awaitMirrorPods(name, version)}`;
+}
+
+/**
+ * Waits until the API server is ready and the node's mirror pods have the new version. The kubelet replaces a mirror pod
+ * only when it syncs the pod, which can be a minute after the API server is back. Changing the mirror pod causes a sync.
+ */
+const awaitMirrorPods = (name: string, version: string): Script => sh`
+on_pods() { k -n kube-system "$@" -l tier=control-plane --field-selector spec.nodeName=${name} 2>/dev/null; }
+pods() { on_pods get pods -o ${imagesTemplate}; }
 n=0
 until [ "$(pods | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
-  n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo 'kubeadm finished, but not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
-  sleep 2
+  [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null
+  n=$((n + 1)); [ $n -lt ${scaledTimeout(120)} ] || { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
+  sleep 1
 done`;
-}
 
 /** Sets `$skip`. Since 1.32, kubeadm would install kube-proxy in a cluster that has none (kubeadm issue 3137). */
 const skipMissingKubeProxy = (version: string): Script =>
@@ -125,6 +149,9 @@ for kind in etcd manifests; do
   ls -1dt /etc/kubernetes/tmp/kubeadm-backup-$kind-* 2>/dev/null | tail -n +2 | while read -r old; do remove_tree "$old"; done
 done`;
 
+const writeMarker = (version: string): Script =>
+  sh`[ "$(cat ${upgradeMarker} 2>/dev/null)" = ${version} ] || { mkdir -p ${markerDir} && echo ${version} >${upgradeMarker} && sync -d ${upgradeMarker}; } || exit 1`;
+
 /**
  * Writes the upgrade marker and sets `$with_etcd` for kubeadm's --etcd-upgrade. It is false if an earlier attempt at
  * this version already installed the new etcd manifest, and so renewed etcd's certificates. Otherwise kubeadm would
@@ -132,7 +159,7 @@ done`;
  * manifest that was rolled back keeps its old modification time.
  */
 export const beginAttempt = (version: string): Script => sh`
-[ "$(cat ${upgradeMarker} 2>/dev/null)" = ${version} ] || { mkdir -p ${markerDir} && echo ${version} >${upgradeMarker} && sync -d ${upgradeMarker}; } || exit 1
+${writeMarker(version)}
 with_etcd=true
 if [ ${etcdManifest} -nt ${upgradeMarker} ]; then
   tag=$(kubeadm config images list --kubernetes-version ${`v${version}`} 2>/dev/null | sed -n 's|.*/etcd:||p')

@@ -164,10 +164,10 @@ export {
   /** @deprecated Internal. */ controlPlaneComponents as controlPlaneParts,
   /** @deprecated Internal. */ printCrashLogs as lastWords,
   /** @deprecated Internal. */ printStaticPodPid as processOf,
-  /** @deprecated Internal. */ replaceStaticPod as replaced,
   /** @deprecated Internal. */ type StaticPod,
   /** @deprecated Internal. */ staticPodManifestPath as manifestOf,
 } from '../../kubernetes/static-pod.ts';
+export { /** @deprecated Internal. */ replaceStaticPod as replaced } from '../../kubernetes/static-pod-replace.ts';
 export {
   /** @deprecated Internal. */ type ClusterVersions as RunningCluster,
   /** @deprecated Internal. */ type ControlPlanePod as Component,

@@ -15,7 +15,7 @@ import { allAt, controlPlaneNames, fakeCluster, next, old, type Versions } from 
 const runUpgrade = (on: string, start: Versions, check = false): Promise<RunResult> =>
   fakeCluster(start).run(kubeadmUpgrade({ ...clusterInput({ version: next }), step: 'upgrade' }), on, { check });
 
-const upgradeStubs = { kubeadm: '', kubectl: `printf '%s:v${next}\\n' api controller scheduler` };
+const upgradeStubs = { kubeadm: '', pgrep: 'exit 1', kubectl: `printf '%s:v${next}\\n' api controller scheduler` };
 
 const onEveryHaproxy = (action: string): readonly string[] =>
   controlPlaneNames.map((name) => `${name}: command ${action} haproxy backend mn01`);
@@ -27,6 +27,7 @@ describe('kubeadm-upgrade', () => {
     const result = await runUpgrade('mn01', { controlPlanes: all });
     expect(result.said()).toEqual([
       'mn01: gate the API server of mn01 is ready',
+      'mn01: gate etcd is healthy with member mn01',
       ...onEveryHaproxy('drain'),
       'mn01: etcd move leadership away from mn01',
       'mn01: kubeadm-upgrade mn01',
@@ -34,13 +35,13 @@ describe('kubeadm-upgrade', () => {
       'mn01: gate etcd is healthy with member mn01',
       ...onEveryHaproxy('enable'),
     ]);
-    const script = result.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn01')?.ran[0]?.text;
+    const script = result.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn01')?.ran.at(-1)?.text;
     expect(await recordCalls(script, upgradeStubs)).toMatch(/^kubeadm upgrade apply v1\.29\.9 --yes /m);
   });
 
   test('runs upgrade node on the other nodes', async () => {
     const result = await runUpgrade('mn02', { controlPlanes: { ...all, mn01: next }, configured: next });
-    const script = result.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn02')?.ran[0]?.text;
+    const script = result.appliedChanges.find(({ name }) => name === 'kubeadm-upgrade mn02')?.ran.at(-1)?.text;
     expect(await recordCalls(script, upgradeStubs)).toMatch(/^kubeadm upgrade node --ignore/m);
   });
 

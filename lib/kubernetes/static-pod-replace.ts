@@ -1,0 +1,136 @@
+import { lines, type Script, scaledTimeout, sh } from '../index.ts';
+import { type ApiServer, defineKubectl } from './kubectl.ts';
+import { printStaticPodPid, type StaticPod, tailLog } from './static-pod.ts';
+
+/** Where a new manifest waits for `replaceStaticPods`. The kubelet does not read this directory. */
+export const stagedManifestPath = (pod: StaticPod): string => `/etc/kubernetes/${pod}.yaml.konverge`;
+
+/** Returns a script that exits 0 if the pod on the host of `api` is healthy. */
+export function staticPodHealthCheck(pod: StaticPod, api: ApiServer): Script {
+  if (pod === 'etcd') {
+    return sh`openssl s_client -connect ${`${api.address}:2379`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;
+  }
+  if (pod === 'kube-apiserver') {
+    return sh`${defineKubectl(api)}
+k get --raw /readyz`;
+  }
+  const url = `https://127.0.0.1:${pod === 'kube-scheduler' ? 10259 : 10257}/healthz`;
+  return sh`[ "$(curl -ks --noproxy '*' --max-time ${scaledTimeout(3)} ${url})" = ok ]`;
+}
+
+/**
+ * Runs `script`, and meanwhile shortens the shutdown of the running API server. After its shutdown delay the server
+ * closes its port and waits for open connections. Watches never end, so the kubelet would kill it after 30 s. This kills
+ * it once the port has been closed for 4 s, in which other requests finish.
+ */
+export const withShortApiServerShutdown = (script: Script): Script => sh`shutdown_job=
+has_closed_port() { sockets=$(ss -Hltnp) && case $sockets in *"pid=$1,"*) false ;; esac; }
+if api_pid=$(${printStaticPodPid('kube-apiserver')}) && ss -Hltnp 2>/dev/null | grep -q "pid=$api_pid,"; then
+  (
+    until has_closed_port "$api_pid"; do sleep 1; kill -0 $$ || exit; done
+    sleep ${scaledTimeout(4)}
+    [ "$(${printStaticPodPid('kube-apiserver')})" = "$api_pid" ] && has_closed_port "$api_pid" && kill -KILL "$api_pid"
+  ) >/dev/null 2>&1 </dev/null &
+  shutdown_job=$!
+fi
+${script}
+[ -z "$shutdown_job" ] || kill "$shutdown_job" 2>/dev/null || :`;
+
+/**
+ * Defines `stop_pods POD...` and `await_cleanup POD...`. If a pod's predecessor still exists, the kubelet tries to start
+ * it again only after 10 to 15 s (allowPodStart in pkg/kubelet/pod_workers.go). So the old pod is stopped by an interim
+ * manifest, and the staged one is installed when it can start at once. The interim manifest differs from it only in an
+ * ignored field, so it also serves if this script is killed. Rewriting it every 2 s postpones its start.
+ */
+const defineStop: Script = sh`stop_pods() {
+  n=0 running=yes
+  while [ -n "$running" ] && [ $n -lt ${scaledTimeout(160)} ]; do
+    running=
+    for pod; do
+      is_old "$pod" || continue
+      running=yes
+      [ $((n % 8)) != 0 ] || {
+        sed "s/^metadata:$/&\n  generateName: interim-$n/" "$dir/$pod.yaml.konverge" >"$dir/$pod.yaml.interim" &&
+          mv -f "$dir/$pod.yaml.interim" "$dir/manifests/$pod.yaml"
+      }
+    done
+    n=$((n + 1))
+    [ -z "$running" ] || sleep 0.25
+  done
+}
+await_cleanup() {
+  n=0
+  for pod; do
+    while [ $n -lt 16 ] && ls -d /var/lib/kubelet/pods/*/containers/"$pod" >/dev/null 2>&1; do n=$((n + 1)); sleep 0.25; done
+  done
+}`;
+
+/** A static pod, and a script that exits 0 if it is healthy. */
+export interface CheckedPod {
+  readonly pod: StaticPod;
+  readonly healthCheck: Script;
+}
+
+/** Defines `await_restart POD...`, which waits for a new, healthy process of each pod, and leaves the last one in `$pod`. */
+const defineAwaitRestart = (pods: readonly CheckedPod[]): Script => sh`passes_check() {
+  case $1 in
+${lines(...pods.map(({ pod, healthCheck }) => sh`    ${pod}) ( ${healthCheck} ) ;;`))}
+  esac
+}
+logs() { find /var/log/pods/kube-system_"$1"-*/"$1" -name '*.log' -newer "$dir/manifests/$1.yaml" 2>/dev/null; }
+await_restart() {
+  n=0
+  for pod; do
+    until pid_of "$pod" >/dev/null && ! is_old "$pod" && passes_check "$pod" >/dev/null 2>&1; do
+      n=$((n + 1))
+      # Each start adds a log file, and the old pod has one. A third start indicates a crash loop.
+      [ $n -lt ${scaledTimeout(150)} ] && [ "$(logs "$pod" | wc -l)" -lt 4 ] || return 1
+      sleep 1
+    done
+  done
+}`;
+
+/**
+ * Replaces the manifests of `pods` with their staged ones, restarts the pods together and waits until all are healthy.
+ * Otherwise it restores every old manifest, even if the connection is lost, and fails with the pod's log. A manifest is
+ * never missing. The API server stops first: its open requests need etcd, and while it is up without etcd, the kubelet's
+ * request for the mirror pod delays the start of etcd by 34 s.
+ */
+export function replaceStaticPods(pods: readonly CheckedPod[]): Script {
+  const names = pods.map(({ pod }) => pod);
+  return sh`trap '' HUP PIPE
+umask 077
+dir=/etc/kubernetes
+pid_of() { pgrep -o -f "^$1 --"; }
+list_pids() { for pod; do printf ' %s ' "$(pid_of "$pod")"; done; }
+is_old() { pid=$(pid_of "$1") && case $old in *" $pid "*) ;; *) false ;; esac; }
+${defineStop}
+${defineAwaitRestart(pods)}
+install_staged() { for pod; do mv -f "$dir/$pod.yaml.konverge" "$dir/manifests/$pod.yaml" || return 1; done; }
+set -- ${names}
+for pod; do [ -s "$dir/$pod.yaml.konverge" ] && cp -p "$dir/manifests/$pod.yaml" "$dir/$pod.yaml.before" || exit 1; done
+old=$(list_pids "$@")
+${names.includes('kube-apiserver') ? withShortApiServerShutdown(sh`stop_pods kube-apiserver`) : sh``}
+stop_pods "$@"
+await_cleanup "$@"
+old=$(list_pids "$@")
+if install_staged "$@" && await_restart "$@"; then
+  for pod; do rm -f "$dir/$pod.yaml.before"; done
+  exit 0
+fi
+failed=$pod
+last_lines=$(logs "$failed" | xargs -r ls -1t | head -n 1 | xargs -r cat | ${tailLog})
+old=
+for pod; do
+  cmp -s "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" || old=$old$(list_pids "$pod")
+  mv -f "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" && touch "$dir/manifests/$pod.yaml"
+done
+await_restart "$@" && result='the previous manifest was restored' || result='the previous manifest was restored, but the pod is still unhealthy'
+printf '%s\n' "$failed did not become healthy: $result. Its last log lines:" "$last_lines" >&2
+exit 1`;
+}
+
+/** `replaceStaticPods` for one pod, whose new manifest is on stdin. */
+export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script => sh`umask 077
+cat >${stagedManifestPath(pod)} || exit 1
+${replaceStaticPods([{ pod, healthCheck }])}`;

@@ -1,0 +1,94 @@
+import { parseDocument, stringify } from 'yaml';
+import { lines, type Script, sh, type Writer } from '../../lib/index.ts';
+import { isAtLeast, minorVersion } from '../../lib/internal.ts';
+import {
+  type ApiServer,
+  type ClusterSettings,
+  type ClusterVersions,
+  controlPlaneComponents,
+  criSocket,
+  etcdManifest,
+  etcdTopology,
+  parseEtcdManifestVersion,
+  replaceStaticPods,
+  type StaticPod,
+  stagedManifestPath,
+  staticPodHealthCheck,
+  writeTempConfig,
+} from '../../lib/kubernetes/internal.ts';
+
+/**
+ * kubeadm restarts the four static pods one after the other, and waits for each through an API server that the restart
+ * has just disrupted. Within a minor version no stored data changes its format, so restoring the manifests is a full
+ * rollback, and the pods can restart together. `kubeadm upgrade` then finds them up to date, and does everything else.
+ */
+
+export const isPatchUpgrade = (from: string, to: string): boolean =>
+  from !== to && minorVersion(from) === minorVersion(to);
+
+/** Returns the input from which kubeadm generates the same manifests as `kubeadm upgrade`: `stored`, at the new version. */
+export function buildUpgradeConfig(stored: string, name: string, settings: ClusterSettings, api: ApiServer): string {
+  const cluster = parseDocument(stored, { version: '1.1' });
+  cluster.set('kubernetesVersion', `v${settings.version}`);
+  const init = {
+    apiVersion: cluster.get('apiVersion'),
+    kind: 'InitConfiguration',
+    localAPIEndpoint: { advertiseAddress: api.address, bindPort: api.port },
+    nodeRegistration: { name, criSocket: settings.criSocket ?? criSocket },
+  };
+  return `${stringify(init, { version: '1.1' })}---\n${cluster.toString({ lineWidth: 0 })}`;
+}
+
+/** Stages the new manifests. With stacked etcd, prints its current and its new manifest. */
+function stageManifests(pods: readonly StaticPod[]): Script {
+  const isStacked = pods.includes('etcd');
+  return sh`${writeTempConfig('upgrade')}
+umask 077
+generate() { KUBEADM_INIT_DRYRUN_DIR="$d" kubeadm init phase "$@" --dry-run --config "$d/config.yaml" >/dev/null </dev/null; }
+generate control-plane all ${isStacked ? sh`&& generate etcd local` : sh``} || exit 1
+${lines(...pods.map((pod) => sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} + >${stagedManifestPath(pod)} || exit 1`))}
+${isStacked ? sh`cat ${etcdManifest} && echo @@ && cat ${stagedManifestPath('etcd')}` : sh``}`;
+}
+
+/** Whether etcd keeps its minor version and is not downgraded. Only kubeadm handles the other cases. */
+export function keepsEtcdFormat(currentManifest: string, newManifest: string): boolean {
+  const [from, to] = [currentManifest, newManifest].map(parseEtcdManifestVersion);
+  return from !== undefined && to !== undefined && minorVersion(from) === minorVersion(to) && isAtLeast(to, from);
+}
+
+interface Target {
+  readonly name: string;
+  readonly settings: ClusterSettings;
+  readonly api: ApiServer;
+}
+
+/**
+ * Renews the certificates and restarts the static pods together, if this is a patch upgrade. `prepare` runs before the
+ * first change. Returns false if the pods are left to kubeadm.
+ */
+export async function restartAtPatchRelease(
+  host: Writer,
+  { name, settings, api }: Target,
+  running: ClusterVersions,
+  prepare: Script,
+): Promise<boolean> {
+  if (!isPatchUpgrade(running.api, settings.version)) return false;
+  const isStacked = etcdTopology(settings) === 'stacked';
+  const pods: readonly StaticPod[] = isStacked ? ['etcd', ...controlPlaneComponents] : controlPlaneComponents;
+  const stdin = buildUpgradeConfig(running.configuration, name, settings, api);
+  const { stdout } = await host.run(stageManifests(pods), { stdin, what: 'generate the static pod manifests' });
+  const [currentEtcd = '', newEtcd = ''] = stdout.toString('utf8').split(/^@@\n/m);
+  if (isStacked && !keepsEtcdFormat(currentEtcd, newEtcd)) {
+    await host.run(sh`rm -f ${pods.map(stagedManifestPath)}`, { what: 'remove the generated manifests' });
+    return false;
+  }
+  // The API server is ready only if its etcd member is, so that needs no check of its own.
+  const checked = pods.map((pod) => ({ pod, healthCheck: pod === 'etcd' ? sh`:` : staticPodHealthCheck(pod, api) }));
+  const script = sh`${writeTempConfig('upgrade')}
+trap '' HUP PIPE
+${prepare}
+kubeadm certs renew all --config "$d/config.yaml" >/dev/null </dev/null || exit 1
+${replaceStaticPods(checked)}`;
+  await host.run(script, { stdin, what: `restart the control plane at ${settings.version}`, timeout: 600 });
+  return true;
+}

@@ -1,6 +1,6 @@
 import { toleratedFlag } from '../../lib/compat/kubeadm-flags.ts';
 import type { Problem } from '../../lib/index.ts';
-import { getAtPath, isDualStack } from '../../lib/internal.ts';
+import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
 import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listControlPlanes } from '../topology.ts';
@@ -220,6 +220,10 @@ const reservedFlags: Readonly<Record<ExtraVar, Table>> = {
   kubelet: kubeletFields,
   kubeProxy: kubeProxyFields,
 };
+
+/** Returns the reason why konverge depends on this flag, or undefined if it does not. */
+export const findReservedFlag = (name: ExtraVar, flag: string): string | undefined =>
+  getOwn(reservedFlags[name], flag)?.why;
 
 /** Checks that no extra flag or field contradicts the configuration that konverge manages. */
 export const checkReservedFlags: ClusterCheck = (hosts) => {

@@ -1,6 +1,78 @@
 import { z } from 'zod';
+import { fields } from '../../lib/index.ts';
+import { findPolicyProblem, renderAuditPolicy } from './audit-policy.ts';
 import type { Feature } from './feature.ts';
 
-export const auditSetting = z.boolean().describe('writes an audit log on each control-plane node');
+/** The limits are the minimums of the CIS Kubernetes Benchmark. */
+const defaults = { directory: '/var/log/kubernetes/audit', maxSize: 100, maxBackups: 10, maxAge: 30 };
 
-export const audit: Feature<z.output<typeof auditSetting>> = { contribute: () => ({}) };
+const settings = z.strictObject({
+  policy: z
+    .union([z.string(), z.record(z.string(), z.json())])
+    .optional()
+    .describe('your own policy, as !file PATH or as its fields; the default records every request without its body'),
+  directory: fields.ownFolder.optional().describe(`directory of audit.log; default: ${defaults.directory}`),
+  maxSize: z.int().min(1).optional().describe(`size in MiB at which the log is rotated; default: ${defaults.maxSize}`),
+  maxBackups: z.int().min(1).optional().describe(`number of rotated files to keep; default: ${defaults.maxBackups}`),
+  maxAge: z
+    .int()
+    .min(0)
+    .optional()
+    .describe(`days to keep a rotated file, 0 for no limit; default: ${defaults.maxAge}`),
+});
+
+export const auditSetting = z.union([z.boolean(), settings]).describe('writes an audit log on each control-plane node');
+
+type AuditSetting = z.output<typeof auditSetting>;
+
+function resolveSettings(setting: Exclude<AuditSetting, false>) {
+  const own = setting === true ? {} : setting;
+  const { maxSize = defaults.maxSize, maxBackups = defaults.maxBackups, maxAge = defaults.maxAge } = own;
+  return { policy: own.policy, directory: own.directory ?? defaults.directory, maxSize, maxBackups, maxAge };
+}
+
+/** Returns the directory of the audit log and the most space that it can take, or undefined if there is no log. */
+export function getAuditLogSpace(setting: AuditSetting | undefined) {
+  if (setting === undefined || setting === false) return undefined;
+  const { directory, maxSize, maxBackups } = resolveSettings(setting);
+  return { directory, mib: maxSize * (maxBackups + 1) };
+}
+
+/** The API server has a volume of its own at or below each of these. */
+const mountedDirectories = ['/etc/kubernetes', '/etc/ssl', '/etc/pki', '/etc/ca-certificates'];
+
+export const audit: Feature<AuditSetting> = {
+  contribute(setting) {
+    if (setting === false) return {};
+    const { policy, directory, maxSize, maxBackups, maxAge } = resolveSettings(setting);
+    const requiredFlags = {
+      'audit-log-path': `${directory}/audit.log`,
+      'audit-log-maxsize': String(maxSize),
+      'audit-log-maxbackup': String(maxBackups),
+      'audit-log-maxage': String(maxAge),
+    };
+    const paths = { hostPath: directory, mountPath: directory };
+    return {
+      apiServer: {
+        requiredFlags,
+        files: { 'audit-policy.yaml': { content: renderAuditPolicy(policy), flag: 'audit-policy-file' } },
+        // Rotation renames the log, so the volume must be its directory.
+        volumes: [{ name: 'audit-log', ...paths, readOnly: false, pathType: 'DirectoryOrCreate' }],
+      },
+    };
+  },
+
+  check(setting) {
+    if (typeof setting === 'boolean') return [];
+    const { policy, directory } = resolveSettings(setting);
+    const message = policy === undefined ? undefined : findPolicyProblem(renderAuditPolicy(policy));
+    const isPath = typeof policy === 'string' && /^\S+$/.test(policy);
+    const fix = isPath ? `write !file ${policy}` : 'see https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/';
+    const parent = mountedDirectories.find((mounted) => `${directory}/`.startsWith(`${mounted}/`));
+    const misplaced = { path: ['directory'], message: `is in ${parent}`, fix: 'use a directory for logs' };
+    return [
+      ...(message === undefined ? [] : [{ path: ['policy'], message, fix }]),
+      ...(parent === undefined ? [] : [misplaced]),
+    ];
+  },
+};

@@ -96,7 +96,7 @@ function readVars(folder: string, name: string, context: VarsContext): Vars {
     .flatMap((path) => listVarsFiles(path, skipped))
     .flatMap((path) => {
       const options = { file: formatPath(path), env, decrypt, dialect: 'ansible', notes: inventory.notes } as const;
-      const { tree, problems } = parseVarsFile(readInputFile(path), options);
+      const { tree, problems } = parseVarsFile(readInputFile(path), { ...options, folder: join(folder, '..') });
       inventory.problems.push(...problems);
       return [...(tree?.entries ?? [])];
     });

@@ -37,7 +37,7 @@ async function parseOverride(text: string, env: Environment, decrypt: Decryptor)
   if (value === undefined || path.length === 0 || path.length > maxPathLength) {
     throw badInput(`-e ${text}: not a var`, { fix: "use -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
   }
-  if (/^\s*(?:[[{][^]*)?!env\s/.test(value)) {
+  if (/^\s*(?:[[{][^]*)?!(?:env|file)\s/.test(value)) {
     const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, value);
     return parseOrThrow(Buffer.from(yaml), { file: '-e', env, decrypt });
   }

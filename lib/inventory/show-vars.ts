@@ -26,6 +26,7 @@ function describeOrigin(node: VarTree): string {
   const location = formatOrigin(node.origin);
   if (node.kind !== 'leaf') return location;
   if (node.env !== undefined) return `${location} (!env ${node.env})`;
+  if (node.file !== undefined) return `${location} (!file ${node.file})`;
   if (node.age !== undefined) return `${location} (${node.age === 'value' ? '!age' : 'encrypted file'})`;
   return location;
 }

@@ -29,6 +29,8 @@ export interface LeafTree {
   readonly source?: string;
   /** The environment variable that supplied the value. Such a value is never shown. */
   readonly env?: string;
+  /** The path after `!file`. */
+  readonly file?: string;
   /** Whether the value alone or its whole file was encrypted. Such a value is never shown. */
   readonly age?: 'value' | 'file';
   /** The value is encrypted with ansible-vault, which konverge cannot decrypt. */
@@ -42,8 +44,8 @@ export function isSensitive(tree: VarTree): boolean {
 }
 
 /** Tests whether the value was given on the command line, which every user of this machine can read. */
-export const isCommandLineLiteral = ({ origin, env, age }: LeafTree): boolean =>
-  /^-e(?: |$)/.test(origin.file) && env === undefined && age === undefined;
+export const isCommandLineLiteral = ({ origin, env, file, age }: LeafTree): boolean =>
+  /^-e(?: |$)/.test(origin.file) && env === undefined && file === undefined && age === undefined;
 
 /** Vars with their locations. `origin` is the location of the key or list item. */
 export type VarTree = MapTree | ListTree | LeafTree;

@@ -4,7 +4,7 @@ import { type Environment, isAgeFile } from '../secrets/index.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { type ParsedVars, type ParseOptions, parseVarsYaml } from './yaml-tree.ts';
 
-export interface VarsFileContext extends Pick<ParseOptions, 'dialect' | 'notes'> {
+export interface VarsFileContext extends Pick<ParseOptions, 'dialect' | 'notes' | 'folder'> {
   /** The file name to use in messages. */
   readonly file: string;
   readonly env: Environment;

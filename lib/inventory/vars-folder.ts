@@ -52,10 +52,11 @@ export function readVarsFolder(layout: FolderLayout, { formatPath, ...options }:
   const notes: LocatedNote[] = [];
   const vars = new Map<string, MapTree>();
   const incomplete = new Set<string>();
+  const folder = layout.isProject === true ? layout.path : join(layout.path, '..');
   for (const { owner, path } of findSources(layout, formatPath, skipped)) {
     const before = skipped.length;
     for (const file of listVarsFiles(path, skipped)) {
-      const { tree, ...parsed } = parseVarsFile(readInputFile(file), { file: formatPath(file), ...options });
+      const { tree, ...parsed } = parseVarsFile(readInputFile(file), { file: formatPath(file), folder, ...options });
       const previous = vars.get(owner);
       problems.push(...parsed.problems);
       if (tree === undefined) incomplete.add(owner);

@@ -5,6 +5,7 @@ import { getOwn } from '../core/objects.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import type { Environment } from '../secrets/index.ts';
 import type { PlaintextLookup } from './decryption.ts';
+import { resolveFileTag } from './file-tag.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
 import { formatOrigin, type LeafTree, type MapTree, type Origin, type VarPath, type VarTree } from './tree.ts';
 import { type AliasResolver, createAliasResolver } from './yaml-aliases.ts';
@@ -20,6 +21,8 @@ export interface ParseOptions {
   readonly decrypt?: PlaintextLookup;
   /** The text comes from an encrypted file, so messages may quote only its keys. */
   readonly encrypted?: boolean;
+  /** The directory in which the path of `!file` starts. Default: the current directory. */
+  readonly folder?: string;
   /** Selects the custom tags that are accepted. */
   readonly dialect?: keyof typeof customTags;
   /** If given, a duplicate key is noted here and the last value wins, as in Ansible. Otherwise it is a problem. */
@@ -29,6 +32,7 @@ export interface ParseOptions {
 interface ParseContext {
   readonly text: string;
   readonly file: string;
+  readonly folder: string;
   readonly decrypt: PlaintextLookup | undefined;
   readonly env: Environment;
   readonly encrypted: boolean;
@@ -42,11 +46,11 @@ interface ParseContext {
 
 const stringTags = (...tags: readonly string[]): ScalarTag[] => tags.map((tag) => ({ tag, resolve: (text) => text }));
 
-// `!env NAME` reads an environment variable, and `!age` marks an armored age file. Ansible's `!unsafe` marks a string
-// that contains no expression.
+// `!env NAME` reads an environment variable, `!file PATH` reads a file, and `!age` marks an armored age file. Ansible's
+// `!unsafe` marks a string that contains no expression.
 const customTags = {
-  konverge: stringTags('!env', '!age'),
-  ansible: stringTags('!env', '!age', '!vault', '!unsafe'),
+  konverge: stringTags('!env', '!file', '!age'),
+  ansible: stringTags('!env', '!file', '!age', '!vault', '!unsafe'),
   none: [],
 };
 
@@ -57,15 +61,14 @@ const syntaxFixes: Readonly<Record<string, string>> = {
   MISSING_CHAR: 'close the quote or bracket, or add the missing colon',
   BAD_INDENT: 'align it with its siblings, and close every bracket',
   MULTIPLE_DOCS: 'remove the second ---; a vars file holds one document',
-  TAG_RESOLVE_FAILED: 'use only the tags !env NAME and !age',
+  TAG_RESOLVE_FAILED: 'use only the tags !env NAME, !file PATH and !age',
   BAD_SCALAR_START: 'quote a value that starts with @ or `',
   BAD_DQ_ESCAPE: 'use single quotes around a string with backslashes',
 };
 
 /**
- * Parses vars in YAML 1.2 (core schema, https://yaml.org/spec/1.2.2/) with `<<` merge keys, `!env NAME` and `!age`,
- * recording the origin of every key. Duplicate keys, unknown tags and unset environment
- * variables are problems.
+ * Parses vars in YAML 1.2 (core schema, https://yaml.org/spec/1.2.2/) with `<<` merge keys, `!env NAME`, `!file PATH`
+ * and `!age`, recording the origin of every key. Duplicate keys, unknown tags and unset environment variables are problems.
  */
 export function parseVarsYaml(text: string, file: string, env: Environment, options: ParseOptions = {}): ParsedVars {
   const origin: Origin = { file, line: 1, column: 1 };
@@ -99,7 +102,7 @@ export function resolveEnvTag(
 }
 
 function parseTree(text: string, origin: Origin, env: Environment, options: ParseOptions): ParsedVars<VarTree> {
-  const { encrypted = false, dialect = 'konverge', notes, decrypt } = options;
+  const { encrypted = false, dialect = 'konverge', notes, decrypt, folder = '.' } = options;
   const lines = new LineCounter();
   const document = parseYamlDocument(text, {
     merge: true,
@@ -110,7 +113,8 @@ function parseTree(text: string, origin: Origin, env: Environment, options: Pars
   const problems: LocatedProblem[] = [];
   const confusing: LocatedProblem[] = [];
   const aliases = createAliasResolver();
-  const context = { text, file: origin.file, env, decrypt, encrypted, lines, problems, confusing, notes, aliases };
+  const { file } = origin;
+  const context = { text, file, folder, env, decrypt, encrypted, lines, problems, confusing, notes, aliases };
   // Later errors are mostly consequences of the first, and walking a broken document would add more.
   const error = document.errors.find(isLimitError) ?? document.errors.toSorted((a, b) => a.pos[0] - b.pos[0])[0];
   if (error !== undefined) return { tree: undefined, problems: [describeSyntaxError(error, context)] };
@@ -158,11 +162,12 @@ function convertNode(node: unknown, origin: Origin, path: VarPath, context: Pars
 }
 
 function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: ParseContext): VarTree {
-  const { env, problems, encrypted } = context;
+  const { env, folder, problems, encrypted } = context;
   checkCharacters(node, origin, path, context);
   if (node.tag === '!age') return decryptScalar(node, origin, path, context);
   if (node.tag === '!vault') return { kind: 'leaf', origin, value: undefined, vault: true };
   if (node.tag === '!env') return resolveEnvTag(String(node.value).trim(), env, { origin, path, problems });
+  if (node.tag === '!file') return resolveFileTag(String(node.value).trim(), { folder, origin, path, problems });
   const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
   return { kind: 'leaf', origin, value: node.value, ...source, ...(encrypted ? { age: 'file' } : {}) };
 }

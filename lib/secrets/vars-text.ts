@@ -3,7 +3,7 @@ import { type Document, isScalar, LineCounter, visit } from 'yaml';
 import { badInput } from '../core/errors.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
 
-const scalarTags = ['!env', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
+const scalarTags = ['!env', '!file', '!age'].map((tag) => ({ tag, resolve: (text: string) => text }));
 
 /** Parses a vars file. @throws BadInput with the position if it is not valid YAML */
 export function parseVarsText(text: string, file: string): Document.Parsed {

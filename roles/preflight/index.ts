@@ -1,6 +1,7 @@
 import { withPreflightPorts } from '../../lib/compat/ports.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
+import { checkAuditLogSpace } from './audit-log.ts';
 import { assertNoProblems } from './diagnostics.ts';
 import { checkSameEndpoint } from './endpoint.ts';
 import { checkIdentity, checkNodeName, checkNodeVersion, findDuplicateHostnames, type OtherHost } from './identity.ts';
@@ -22,7 +23,9 @@ export const preflight = defineRole({
   async run(context, vars) {
     const { host, facts, note } = context;
     const vip = vars.controlPlane ? vars.vip : undefined;
-    const state = await context.read(preflightProbe(vip, buildQuery(context, vars)));
+    const state = await context.read(
+      preflightProbe(vip, buildQuery(context, vars), vars.requirements.auditLog?.directory),
+    );
     const all = (await context.factsOfAll()).filter(({ name }) => name !== host.name);
     const others = all.filter((other): other is OtherHost => other.facts !== undefined);
     const unreachable = all.filter((other) => other.facts === undefined).map(({ name }) => name);
@@ -30,7 +33,9 @@ export const preflight = defineRole({
     const hosts = [facts, ...others.map((other) => other.facts)];
 
     const newHost = checkNewHost(facts, state, vars);
-    for (const text of [...newHost.notes, ...describeSmallMtu(state.report, vars.requirements)]) note(text);
+    const auditLog = checkAuditLogSpace(state.report, vars.requirements.auditLog);
+    for (const text of [...newHost.notes, ...auditLog.notes, ...describeSmallMtu(state.report, vars.requirements)])
+      note(text);
     if (state.swaps.length > 0 && !vars.keepsSwap)
       note(`swap is active (${state.swaps.join(', ')}); role swap will disable it`);
     const duplicates = findDuplicateHostnames(facts, others);
@@ -51,6 +56,7 @@ export const preflight = defineRole({
       ...checkPorts(state, vars),
       ...checkSameEndpoint(state.report, vars.endpoint),
       ...newHost.problems,
+      ...auditLog.problems,
       ...checkIdentity(host, facts, others),
       // An unreachable host may be the one that holds the VIP.
       ...(allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : []),

@@ -1,6 +1,7 @@
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 import { memberMarker } from '../etcd/paths.ts';
+import { auditLogScript } from './audit-log.ts';
 import { isClusterDevice } from './devices.ts';
 import { joinedEndpoint } from './endpoint.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
@@ -51,12 +52,17 @@ export interface PreflightState {
 }
 
 /** Reads the preflight state. `vip` is pinged once, which takes a second if the address is unused. */
-export function preflightProbe(vip: string | undefined, query?: InstallQuery): Probe<PreflightState> {
+export function preflightProbe(
+  vip: string | undefined,
+  query?: InstallQuery,
+  auditDirectory?: string,
+): Probe<PreflightState> {
   return {
     script: lines(
       common,
       joinedEndpoint,
       ...(query === undefined ? [] : [newHost(query)]),
+      ...(auditDirectory === undefined ? [] : [auditLogScript(auditDirectory)]),
       vip === undefined ? sh`` : ping(vip),
       sh`exit 0`,
     ),

@@ -51,6 +51,10 @@ const requirements = z.strictObject({
   failCgroupV1: z.boolean().optional().describe("the kubelet's failCgroupV1"),
   etcdDataDir: z.string().optional().describe('data directory, if the host is an etcd member'),
   stackedEtcd: z.boolean().default(false).describe('whether kubeadm creates that member'),
+  auditLog: z
+    .strictObject({ directory: fields.absolutePath, mib: z.int() })
+    .optional()
+    .describe('directory of the audit log, and the MiB that it can grow to'),
   publicPorts: z.array(z.string()).optional().describe('additional open ports, if firewalld is set up'),
   ignorePreflightErrors: names.describe("kubeadm's checks that do not count"),
 });

@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
 import type { Problem } from '../../../lib/index.ts';
 import { isAtLeast } from '../../../lib/internal.ts';
-import { type Component, parseDuration } from '../../../lib/kubernetes/internal.ts';
+import { type Component, filesMountPath, parseDuration } from '../../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../../schema/index.ts';
+import { effectiveKubeadm, getComponentFiles } from '../../security/components.ts';
 import { etcdClientFiles } from '../../topology.ts';
 import { at, error, hasError, note } from '../findings.ts';
 import {
@@ -93,11 +94,16 @@ function checkPod(pod: StaticPod, vars: ClusterVars): readonly Problem[] {
     ...checkVolumes(volumes),
   ];
   if (hasError(basic)) return basic;
+  // The operator's flags must also fit those that `security` and `componentFiles` add.
+  const kubeadm = effectiveKubeadm(vars);
+  const files = Object.keys(getComponentFiles(vars)?.[pod.name] ?? {}).map(
+    (name) => `${filesMountPath(pod.name)}/${name}`,
+  );
   return [
     ...basic,
     ...checkGatesFlag(set),
-    ...checkFileFlags(set, volumes),
-    ...pod.conflicts.flatMap((check) => check(set)),
+    ...checkFileFlags(set, { ...volumes, extra: kubeadm[volumesVar], optional: [...volumes.optional, ...files] }),
+    ...pod.conflicts.flatMap((check) => check({ ...set, flags: kubeadm[flagsVar] })),
   ];
 }
 

@@ -27,7 +27,7 @@ const rules: Rules = {
       : undefined,
 };
 
-const getStackedVersion = ({ kubeadm, versions }: ClusterVars): string =>
+export const getStackedVersion = ({ kubeadm, versions }: ClusterVars): string =>
   parseEtcdTag(kubeadm.etcdImage.imageTag) ?? kubeadmEtcdMinor(versions.kubernetes);
 
 /** Checks the extra flags of an etcd member. */

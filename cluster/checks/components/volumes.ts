@@ -101,7 +101,8 @@ function suggestVolume(file: string, { path, extra, builtIn }: Volumes, options 
 
 function checkReadFile(file: string, volumes: Volumes): Finding | undefined {
   if (findMount(file, volumes) !== undefined) return undefined;
-  return error(`${file} is in no volume, so the component cannot read it`, suggestVolume(file, volumes));
+  const fix = `${suggestVolume(file, volumes)}, or supply the file from the project with componentFiles`;
+  return error(`${file} is in no volume, so the component cannot read it`, fix);
 }
 
 function checkWrittenFile(flag: string, file: string, volumes: Volumes): Finding | undefined {

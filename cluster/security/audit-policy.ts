@@ -1,0 +1,92 @@
+import { parseDocument, stringify } from 'yaml';
+import { getAtPath, isPlainMap } from '../../lib/internal.ts';
+
+/** @see https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/#audit-k8s-io-v1-Policy */
+const header = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' };
+
+const reads = ['get', 'list', 'watch'];
+const writes = ['create', 'update', 'patch', 'delete', 'deletecollection'];
+const controlPlaneUsers = ['system:apiserver', 'system:kube-controller-manager', 'system:kube-scheduler'];
+const leases = [{ group: 'coordination.k8s.io', resources: ['leases'] }];
+const events = ['', 'events.k8s.io'].map((group) => ({ group, resources: ['events'] }));
+
+/**
+ * Records who did what, and the bodies only of changes to access control: any other object may contain a credential. It
+ * drops the periodic requests of the cluster's own components. The first rule that matches applies.
+ */
+const defaultRules = [
+  {
+    level: 'Metadata',
+    resources: [
+      { group: '', resources: ['secrets', 'configmaps', 'serviceaccounts/token'] },
+      { group: 'authentication.k8s.io', resources: ['tokenreviews'] },
+    ],
+  },
+  { level: 'None', nonResourceURLs: ['/healthz*', '/livez*', '/readyz*', '/version'] },
+  { level: 'None', users: [...controlPlaneUsers, 'system:serviceaccount:kube-system:kube-proxy'], verbs: reads },
+  { level: 'None', userGroups: ['system:nodes'], verbs: reads, resources: [{ group: '', resources: ['nodes'] }] },
+  { level: 'None', users: controlPlaneUsers, verbs: ['update'], resources: leases },
+  {
+    level: 'None',
+    userGroups: ['system:nodes', 'system:serviceaccounts'],
+    verbs: ['get', 'update'],
+    resources: leases,
+  },
+  { level: 'None', verbs: ['create', 'update', 'patch'], resources: events },
+  {
+    level: 'RequestResponse',
+    verbs: writes,
+    resources: [{ group: 'rbac.authorization.k8s.io' }, { group: 'admissionregistration.k8s.io' }],
+  },
+  { level: 'Metadata' },
+];
+
+/** The text of a policy file, or its fields. */
+export type AuditPolicy = string | Readonly<Record<string, unknown>>;
+
+const defaultPolicy: AuditPolicy = { omitStages: ['RequestReceived'], omitManagedFields: true, rules: defaultRules };
+
+/** Returns the text of the policy file. Go's YAML parsers follow YAML 1.1. */
+export const renderAuditPolicy = (policy: AuditPolicy = defaultPolicy): string =>
+  typeof policy === 'string'
+    ? policy
+    : stringify({ ...header, ...policy }, { version: '1.1', lineWidth: 0, aliasDuplicateObjects: false });
+
+const levels: readonly unknown[] = ['None', 'Metadata', 'Request', 'RequestResponse'];
+
+/** `Policy` and `PolicyRule` in k8s.io/apiserver/pkg/apis/audit/v1. */
+const sharedFields = ['omitStages', 'omitManagedFields'];
+const policyFields = ['apiVersion', 'kind', 'metadata', 'rules', ...sharedFields];
+const ruleFields = [...'level users userGroups verbs resources namespaces nonResourceURLs'.split(' '), ...sharedFields];
+
+/** Describes why the text is not an audit policy. The API server checks the values in each rule when it starts. */
+export function findPolicyProblem(text: string): string | undefined {
+  const document = parseDocument(text, { version: '1.1' });
+  const [error] = document.errors;
+  if (error !== undefined) return `is not valid YAML: ${error.message.split('\n', 1).join('')}`;
+  let policy: unknown;
+  try {
+    policy = document.toJS();
+  } catch {
+    return 'is not valid YAML: an alias cannot be resolved';
+  }
+  if (getAtPath(policy, ['apiVersion']) !== header.apiVersion || getAtPath(policy, ['kind']) !== header.kind) {
+    return `is not a ${header.kind} of ${header.apiVersion}`;
+  }
+  const rules = getAtPath(policy, ['rules']);
+  if (!Array.isArray(rules) || rules.length === 0) return 'has no rules';
+  return findUnknownField(policy, policyFields) ?? rules.map(findRuleProblem).find((problem) => problem !== undefined);
+}
+
+function findRuleProblem(rule: unknown, index: number): string | undefined {
+  const problem = levels.includes(getAtPath(rule, ['level']))
+    ? findUnknownField(rule, ruleFields)
+    : `needs one of the levels ${levels.join(', ')}`;
+  return problem && `rule ${index + 1} ${problem}`;
+}
+
+/** The API server ignores such a field, so a rule with a misspelled condition would match every request. */
+function findUnknownField(fields: unknown, known: readonly string[]): string | undefined {
+  const unknown = Object.keys(isPlainMap(fields) ? fields : {}).find((name) => !known.includes(name));
+  return unknown && `has the unknown field ${unknown}`;
+}

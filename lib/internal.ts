@@ -51,6 +51,8 @@ export { abbreviateNames } from './inventory/problems.ts';
 export { localFile } from './local/sources.ts';
 export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';
+export { collapseHostRanges } from './report/host-names.ts';
+export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { useProxyOfCurl } from './resources/fetch-url.ts';

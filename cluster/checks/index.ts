@@ -1,5 +1,6 @@
 import { withBothFixNames } from '../../lib/compat/fix-option.ts';
 import { checkAddons } from '../addons/check.ts';
+import { checkCis } from '../cis/check.ts';
 import { checkSecurity } from '../security/check.ts';
 import { isClusterHost } from '../topology.ts';
 import { checkAdvice } from './advice.ts';
@@ -43,6 +44,7 @@ const checks: readonly ClusterCheck[] = [
   checkContainerd,
   checkAddons,
   checkSecurity,
+  checkCis,
   checkAdvice,
 ];
 

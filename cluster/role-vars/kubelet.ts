@@ -16,6 +16,14 @@ export function keepsSwap(host: ClusterHost): boolean {
   return isNode(host) && (flag === undefined ? kubelet['failSwapOn'] === false : /^(?:0|f|false)$/i.test(flag));
 }
 
+/** Returns a node as the role kubelet-serving takes it. */
+export const describeServingNode = (node: ClusterHost) => ({
+  name: node.name,
+  address: node.address,
+  ...(usesDualStack(node) && { ipv6Address: node.ipv6Address }),
+  required: usesServerTlsBootstrap(node),
+});
+
 /** Returns the vars builders of the roles that configure kubelets, and the kubelet fields that all `nodes` have. */
 export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
   const configured: readonly KubeletFields[] = [...new Set(nodes.map(({ vars }) => kubeletFields(vars)))];
@@ -34,12 +42,7 @@ export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
     }),
     kubeletServing: ({ vars }: ClusterHost) => ({
       apiPort: vars.cluster.apiPort,
-      nodes: nodes.map((node) => ({
-        name: node.name,
-        address: node.address,
-        ...(usesDualStack(node) && { ipv6Address: node.ipv6Address }),
-        required: usesServerTlsBootstrap(node),
-      })),
+      nodes: nodes.map(describeServingNode),
     }),
   };
   return { sharedKubelet, builders };

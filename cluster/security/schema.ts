@@ -3,11 +3,12 @@ import { auditSetting } from './audit.ts';
 import { encryptionSetting } from './encryption.ts';
 import { oidcSetting } from './oidc.ts';
 import { podSecuritySetting } from './pod-security.ts';
-import { profileSetting } from './profile.ts';
+import { cisExceptionsSetting, profileSetting } from './profile.ts';
 
 export const security = z
   .strictObject({
     profile: profileSetting.optional(),
+    cisExceptions: cisExceptionsSetting.optional(),
     encryption: encryptionSetting.optional(),
     audit: auditSetting.optional(),
     podSecurity: podSecuritySetting.optional(),

@@ -16,6 +16,10 @@ const formatNode = ({ name, address }: NodeAddress): string => `${name}=${addres
 const formatIpv6 = ({ name, ipv6Address }: NodeAddress): readonly string[] =>
   ipv6Address === undefined ? [] : [`${name}=${expandedAddress(ipv6Address).toUpperCase()}`];
 
+/** Exits 0 if the kubelet at `address`, a shell word, presents a certificate of the cluster CA for that address. */
+export const servesClusterCertificate = (address: Script): Script =>
+  sh`curl -s --noproxy '*' --max-time ${scaledTimeout(5)} --cacert ${caFile} -o /dev/null https://${address}:10250/healthz`;
+
 const csrTemplate =
   'jsonpath={range .items[?(@.spec.signerName=="kubernetes.io/kubelet-serving")]}{.metadata.name} {.spec.username} {.status.conditions[0].type}|{.spec.request}{"\\n"}{end}';
 
@@ -28,7 +32,7 @@ const defineHelpers = (nodes: readonly NodeAddress[], api: ApiServer): Script =>
 known() { printf '%s\n' ${[...nodes.map(formatNode), ...nodes.flatMap(formatIpv6)]}; }
 unsigned() {
   for node in ${nodes.filter(({ required }) => required !== false).map(formatNode)}; do
-    curl -s --noproxy '*' --max-time ${scaledTimeout(5)} --cacert ${caFile} -o /dev/null "https://\${node#*=}:10250/healthz" || echo "\${node%%=*}"
+    ${servesClusterCertificate(sh`"\${node#*=}"`)} || echo "\${node%%=*}"
   done
 }
 unexpected_name() {

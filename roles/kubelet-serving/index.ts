@@ -1,7 +1,14 @@
 import { z } from 'zod';
-import { defineRole, pkg } from '../../lib/index.ts';
-import { clusterShape, findHealthyControlPlane, hostApiServer } from '../../lib/kubernetes/internal.ts';
-import { servingCertificatesApproved, unexpectedRequestsProbe } from './approval.ts';
+import { type Context, defineRole, type Probe, pkg, sh } from '../../lib/index.ts';
+import {
+  clusterShape,
+  findHealthyControlPlane,
+  hostApiServer,
+  kubeletConf,
+  kubeletConfig,
+  requireControlPlane,
+} from '../../lib/kubernetes/internal.ts';
+import { servesClusterCertificate, servingCertificatesApproved, unexpectedRequestsProbe } from './approval.ts';
 
 export const kubeletServingVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
@@ -16,7 +23,15 @@ export const kubeletServingVars = z.strictObject({
       }),
     )
     .describe('nodes whose requests are approved, each only for its own name and address'),
+  delegate: z
+    .boolean()
+    .optional()
+    .describe(
+      'run on any node: if its own kubelet has no signed certificate, a control-plane node approves the requests',
+    ),
 });
+
+type KubeletServingVars = z.output<typeof kubeletServingVars>;
 
 /**
  * Approves kubelet serving certificates, each only for the node's inventory name and address. The first healthy
@@ -25,14 +40,31 @@ export const kubeletServingVars = z.strictObject({
 export const kubeletServing = defineRole({
   name: 'kubelet-serving',
   vars: kubeletServingVars,
-  async run(context, { nodes, ...vars }) {
-    const controlPlane = await findHealthyControlPlane(context, vars);
-    if (controlPlane?.host.name !== context.host.name) return;
-    const api = hostApiServer(context.host, vars);
-    await context.ensure(pkg('openssl'), servingCertificatesApproved(nodes, api));
-    for (const request of await context.read(unexpectedRequestsProbe(nodes, api))) {
-      const [node, name] = request.split(' ');
-      context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);
-    }
-  },
+  run: (context, vars) => (vars.delegate === true ? delegateApproval(context, vars) : approveRequests(context, vars)),
+});
+
+async function approveRequests(context: Context, vars: KubeletServingVars): Promise<void> {
+  const controlPlane = await findHealthyControlPlane(context, vars);
+  if (controlPlane?.host.name !== context.host.name) return;
+  const api = hostApiServer(context.host, vars);
+  // A host that has failed in this run must not fail the control-plane node too.
+  const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));
+  await context.ensure(pkg('openssl'), servingCertificatesApproved(nodes, api));
+  for (const request of await context.read(unexpectedRequestsProbe(nodes, api))) {
+    const [node, name] = request.split(' ');
+    context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);
+  }
+}
+
+async function delegateApproval(context: Context, vars: KubeletServingVars): Promise<void> {
+  if (!(await context.read(lacksCertificateProbe(context.host.address)))) return;
+  const via = await requireControlPlane(context, vars, 'start the control plane, then run site');
+  await via.ensure(pkg('openssl'), servingCertificatesApproved(vars.nodes, hostApiServer(via.host, vars)));
+}
+
+/** A kubelet requests a certificate only after it has joined, and only once it is configured to. */
+const lacksCertificateProbe = (address: string): Probe<boolean> => ({
+  script: sh`[ -e ${kubeletConf} ] && grep -qs '^serverTLSBootstrap: true' ${kubeletConfig} || exit 0
+${servesClusterCertificate(sh`${address}`)} || echo unsigned`,
+  parse: (out) => out.length > 0,
 });

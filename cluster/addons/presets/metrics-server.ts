@@ -15,10 +15,11 @@ function verifiesKubelets({ settings }: PresetInput): boolean {
 }
 
 /** An operator who installs kubelet certificates in another way names their files. */
-const hasOwnCertificate = ({ vars: { kubeadm } }: PresetInput): boolean =>
+export const hasOwnKubeletCertificate = ({ kubeadm }: PresetInput['vars']): boolean =>
   kubeadm.kubelet['tlsCertFile'] !== undefined || kubeadm.kubeletExtraArgs['tls-cert-file'] !== undefined;
 
-const needsSignedCertificates = (input: PresetInput): boolean => verifiesKubelets(input) && !hasOwnCertificate(input);
+const needsSignedCertificates = (input: PresetInput): boolean =>
+  verifiesKubelets(input) && !hasOwnKubeletCertificate(input.vars);
 
 export const metricsServer: AddonPreset = {
   name: 'metrics-server',

@@ -205,6 +205,7 @@ export const effects: Readonly<Record<string, Effect>> = {
   ...wholeVars('componentFiles', 'kubelet', perNode),
   ...wholeVars('security', 'encryption audit podSecurity oidc', sameOnControlPlanes),
   'security.profile': { scope: nodes, ifDifferent: () => note('only some nodes are hardened', 'set it in all.yaml') },
+  'security.cisExceptions': anywhere,
   ...section('node', 'labels annotations taints', perNode),
   'kubeconfig.users': perControlPlane,
 

@@ -1,0 +1,77 @@
+import { asKonvergeError, type ReadContext } from '../../lib/index.ts';
+import { isHostError } from '../../lib/internal.ts';
+import { hostApiServer } from '../../lib/kubernetes/internal.ts';
+import { type FileListing, fileListingProbe } from '../../roles/cis-files/files.ts';
+import type { ClusterVars } from '../schema/index.ts';
+import { type ClusterHost, isControlPlane, isEtcdMember, isWorker, usesExternalEtcd } from '../topology.ts';
+import { type KubeletConfiguration, kubeletConfigurationsProbe } from './kubelet-probe.ts';
+import { type Processes, processProbe } from './process-probe.ts';
+
+/** What was read from a running host. */
+export interface HostFacts extends Processes {
+  readonly files: FileListing;
+  /** Undefined if the kubelet did not answer. */
+  readonly kubelet: KubeletConfiguration | undefined;
+  readonly hasExternalEtcd: boolean;
+}
+
+export interface InspectionError {
+  readonly message: string;
+  readonly unreachable: boolean;
+}
+
+export type Inspection = { readonly host: ClusterHost } & (
+  | { readonly facts: HostFacts }
+  | { readonly error: InspectionError }
+);
+
+/** The hosts that a control is about. The inventory decides this, so that a stopped component is not overlooked. */
+export const scopes = {
+  controlPlane: isControlPlane,
+  etcd: isEtcdMember,
+  node: (host: ClusterHost): boolean => isControlPlane(host) || isWorker(host),
+};
+
+type Access = Pick<ReadContext<ClusterVars>, 'inventory' | 'hosts' | 'read'>;
+
+/** Reads the nodes and etcd members among `context.hosts`. Host errors are recorded, not thrown. */
+export async function inspectHosts(context: Access): Promise<readonly Inspection[]> {
+  const hosts = context.hosts.filter((host) => scopes.node(host) || scopes.etcd(host));
+  const inspections = await Promise.all(hosts.map((host) => inspectHost(context, host)));
+  const nodes = inspections.filter((entry) => 'facts' in entry && scopes.node(entry.host)).map(({ host }) => host.name);
+  const kubelets = await readKubelets(context, nodes);
+  return inspections.map((entry) =>
+    'facts' in entry ? { ...entry, facts: { ...entry.facts, kubelet: kubelets.get(entry.host.name) } } : entry,
+  );
+}
+
+async function inspectHost(context: Access, host: ClusterHost): Promise<Inspection> {
+  try {
+    const processes = await context.read(host.name, processProbe());
+    const files = await context.read(host.name, fileListingProbe());
+    return { host, facts: { ...processes, files, kubelet: undefined, hasExternalEtcd: usesExternalEtcd(host) } };
+  } catch (error) {
+    return { host, error: { message: asKonvergeError(error).message, unreachable: isHostError(error) } };
+  }
+}
+
+const kubeletsPerProbe = 25;
+
+/** Asks the first control-plane node that responds. The next one continues where it failed. */
+async function readKubelets(
+  context: Access,
+  nodes: readonly string[],
+): Promise<ReadonlyMap<string, KubeletConfiguration>> {
+  const configurations = new Map<string, KubeletConfiguration>();
+  let done = 0;
+  for (const controlPlane of context.inventory.filter(isControlPlane)) {
+    const api = hostApiServer(controlPlane, controlPlane.vars.cluster);
+    for (; done < nodes.length; done += kubeletsPerProbe) {
+      const probe = kubeletConfigurationsProbe(nodes.slice(done, done + kubeletsPerProbe), api);
+      const answers = await context.read(controlPlane.name, probe).catch(() => undefined);
+      if (answers === undefined) break;
+      for (const [name, configuration] of answers) configurations.set(name, configuration);
+    }
+  }
+  return configurations;
+}

@@ -1,0 +1,72 @@
+import { type Probe, sh } from '../../lib/index.ts';
+import { controlPlaneComponents } from '../../lib/kubernetes/internal.ts';
+import { defineProcessLookup } from '../../roles/cis-files/processes.ts';
+import { type CommandLine, parseCommandLine } from './command-line.ts';
+
+const programs = [...controlPlaneComponents, 'etcd', 'kube-proxy'] as const;
+
+export type Program = (typeof programs)[number];
+
+/** What the running components of a host show. A file is undefined if no flag names it, or if it cannot be read. */
+export interface Processes {
+  /** Has no entry for a program that is not running. */
+  readonly flags: ReadonlyMap<Program, CommandLine>;
+  readonly authorizationConfig: string | undefined;
+  readonly kubeProxyConfig: string | undefined;
+  /** The provider with which the API server writes the first resources of its encryption configuration. */
+  readonly encryptionProvider: string | undefined;
+}
+
+/** The variables that etcd reads in place of the flags that the controls examine. */
+const etcdVariables = '^ETCD_((PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|AUTO_TLS)|CONFIG_FILE)=';
+
+/**
+ * Prints `KEY BASE64` lines. Files are read as the process sees them, inside its container. Of the encryption
+ * configuration, only the name of a provider leaves the host.
+ */
+export const processProbe = (): Probe<Processes> => ({
+  script: sh`${defineProcessLookup}
+emit() { printf '%s ' "$1"; base64 | tr -d '\n'; echo; }
+file_of() { path=$(flag_of "$pid" "$1"); [ -z "$path" ] || cat "/proc/$pid/root$path"; }
+for program in ${programs}; do
+  pid=$(pid_of "$program") || { [ $? = 1 ] && continue; exit 1; }
+  emit "$program" <"/proc/$pid/cmdline"
+  case $program in
+    kube-apiserver)
+      file_of authorization-config | emit authorization
+      file_of encryption-provider-config | sed 's/#.*//' | tr -d ' \t\r\n"' | grep -o 'providers:[-[{]*[a-z]*' | emit providers ;;
+    kube-proxy) file_of config | emit proxy ;;
+    etcd) [ -r "/proc/$pid/environ" ] || exit 1
+      tr '\000' '\n' <"/proc/$pid/environ" | grep -E ${etcdVariables} | emit environment ;;
+  esac
+done
+exit 0`,
+  parse: (out) => parseProcesses(out.toString('utf8')),
+});
+
+function parseProcesses(text: string): Processes {
+  const values = new Map(
+    text.split('\n').map((line) => {
+      const [key = '', value = ''] = line.split(' ');
+      return [key, Buffer.from(value, 'base64').toString('utf8')];
+    }),
+  );
+  const get = (key: string): string | undefined => values.get(key) || undefined;
+  const running = programs.flatMap((program) => {
+    const args = get(program)?.split('\0').slice(1);
+    const inherited = program === 'etcd' ? toEtcdFlags(get('environment') ?? '') : [];
+    return args === undefined ? [] : [[program, parseCommandLine([...inherited, ...args])] as const];
+  });
+  return {
+    flags: new Map(running),
+    authorizationConfig: get('authorization'),
+    kubeProxyConfig: get('proxy'),
+    encryptionProvider: /([a-z]+)$/m.exec(get('providers') ?? '')?.[1],
+  };
+}
+
+/** Converts `ETCD_AUTO_TLS=true` to `--auto_tls=true`. etcd ignores an empty variable. */
+const toEtcdFlags = (environment: string): readonly string[] =>
+  [...environment.matchAll(/^ETCD_(\w+)=(.+)$/gm)].map(
+    ([, name = '', value = '']) => `--${name.toLowerCase()}=${value}`,
+  );

@@ -10,6 +10,7 @@ export { pinChart, pinFile, pinKustomization } from './artifacts/pins.ts';
 export { releasesTable } from './artifacts/releases-table.ts';
 export { releaseSources } from './artifacts/sources.ts';
 export { checkCluster } from './checks/index.ts';
+export { type CisReport, cisPlays, cisReportSchema, formatCisReport, getCisReport } from './cis/index.ts';
 export { firewallSteps, hostnameStep } from './endpoint/change.ts';
 export { endpointPlays, haproxyPlay, keepalivedStep } from './endpoint/plays.ts';
 export { initOptions } from './init-options.ts';

@@ -21,6 +21,7 @@ import {
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
+import { assertKubeletsVerifiable } from '../kubelet-serving/trust.ts';
 import { assertSafeEncryptionChange } from '../secrets-encryption/node-setup.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
@@ -57,6 +58,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   const state = await read(controlPlaneStateProbe(pods, config, api));
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
+  await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);
   await assertSafeEncryptionChange(context, state.pods.get('kube-apiserver'), vars.decrypts === true);
   const names = [vars.endpoint, vars.vip ?? [], vars.certSANs, host.name, listNodeAddresses(host, vars)].flat();
   if (missingNames(state.certificate, names).length > 0) {

@@ -1,8 +1,10 @@
 import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/internal.ts';
+import type { ClusterVars } from '../schema/index.ts';
 import { isEtcdMember } from '../topology.ts';
 import { addonFindings } from './addons.ts';
 import { apiFindings } from './api-findings.ts';
 import { availabilityFindings } from './availability.ts';
+import { encryptionFindings } from './encryption.ts';
 import { endpointFindings } from './endpoint-findings.ts';
 import { hostFindings } from './host-findings.ts';
 import { createFinding, type Finding } from './schema.ts';
@@ -21,6 +23,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...dataPlaneFindings(snapshot),
     ...addonsFindings(snapshot),
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
+    ...secretsFindings(snapshot, first.vars),
     ...availabilityFindings(snapshot),
     ...backupFindings(snapshot, first.vars.status.backupHours),
     ...driftFindings(snapshot),
@@ -32,6 +35,12 @@ function addonsFindings({ addons }: ClusterSnapshot): readonly Finding[] {
   if (addons === undefined) return [];
   if ('value' in addons) return addons.value.flatMap(addonFindings);
   return [createFinding('error', 'addon', `the add-ons could not be checked: ${addons.error.message}`)];
+}
+
+function secretsFindings({ encryption }: ClusterSnapshot, vars: ClusterVars): readonly Finding[] {
+  if (encryption === undefined) return [];
+  if ('value' in encryption) return encryptionFindings(encryption.value, vars);
+  return [createFinding('warning', 'encryption', `the encryption could not be checked: ${encryption.error.message}`)];
 }
 
 function dataPlaneFindings({ dataPlane }: ClusterSnapshot): readonly Finding[] {

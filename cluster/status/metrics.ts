@@ -22,8 +22,23 @@ export function formatMetrics(status: Status): string {
     metric('backup_timestamp_seconds', 'Unix time of the newest backup.', [
       [{}, backup && Date.parse(backup.at) / 1000],
     ]),
+    ...encryptionMetrics(status),
     metric('drift_changes', 'Number of changes that konverge site would make.', [[{}, drift?.changes]]),
   ].join('');
+}
+
+function encryptionMetrics({ encryption }: Status): readonly string[] {
+  if (encryption === undefined) return [];
+  const { state, keyCreatedAt, secrets = {} } = encryption;
+  const counts = Object.entries(secrets).map(([provider, count]): Sample => [{ provider }, count]);
+  const created = keyCreatedAt === undefined ? undefined : Date.parse(keyCreatedAt) / 1000;
+  return [
+    metric('secrets_encrypted', "Whether all Secrets are encrypted with konverge's key.", [
+      [{}, Number(state === 'on')],
+    ]),
+    metric('encryption_key_timestamp_seconds', 'Unix time at which the key was generated.', [[{}, created]]),
+    metric('stored_secrets', 'Number of Secrets in etcd by provider, among the first 2000.', counts),
+  ];
 }
 
 function hostMetrics({ hosts, nodes, apiServers }: Status): readonly string[] {

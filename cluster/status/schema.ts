@@ -18,6 +18,7 @@ export const finding = z.strictObject({
     'work',
     'drift',
     'addon',
+    'encryption',
   ]),
   host: z.string().optional(),
   message: z.string(),
@@ -68,6 +69,21 @@ const member = z.strictObject({
   lag: z.number().optional(),
 });
 
+const encryption = z.strictObject({
+  state: z
+    .enum(['off', 'on', 'changing', 'custom'])
+    .describe("custom: the API servers have an encryption configuration of the operator's own"),
+  key: z.string().optional().describe('name of the key, if the state is on'),
+  keyCreatedAt: z.iso.datetime().optional(),
+  nodes: z
+    .array(z.strictObject({ host: z.string(), providers: z.array(z.string()), loaded: z.boolean().optional() }))
+    .describe("the API servers that use konverge's keys; each writes with its first provider"),
+  secrets: z
+    .record(z.string(), z.int())
+    .optional()
+    .describe('the first 2000 Secrets in etcd, counted by key; identity is plain text'),
+});
+
 /** The output of `konverge status --json`. While `schema` is 1, fields may be added but are never removed or redefined. */
 export const statusSchema = z.strictObject({
   schema: z.literal(1),
@@ -116,6 +132,7 @@ export const statusSchema = z.strictObject({
     .strictObject({ file: z.string(), at: z.iso.datetime(), bytes: z.number() })
     .optional()
     .describe('the newest backup in backup.directory'),
+  encryption: encryption.optional().describe('the encryption of Secrets; absent if no control-plane node responds'),
   unfinished: z.array(z.strictObject({ host: z.string(), work: z.string() })),
   drift: z
     .strictObject({ changes: z.int(), hosts: z.array(z.string()), failed: z.array(z.string()) })

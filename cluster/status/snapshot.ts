@@ -26,6 +26,7 @@ import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
 import { type ClusterHost, externalEtcd, isControlPlane, isNode } from '../topology.ts';
 import { type AddonState, probeAddons } from './addons.ts';
 import { type ApiDetails, apiDetailsProbe } from './api-probe.ts';
+import { type EncryptionSnapshot, probeEncryption } from './encryption.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 
 /** The result of a probe, or its error. */
@@ -48,6 +49,7 @@ export interface ClusterSnapshot {
   readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
   /** Undefined if no API server is ready, or the var `addons` is not set. */
   readonly addons?: ProbeOutcome<readonly AddonState[]> | undefined;
+  readonly encryption?: ProbeOutcome<EncryptionSnapshot> | undefined;
   readonly backup: Backup | undefined;
   readonly drift: Drift | undefined;
 }
@@ -60,7 +62,8 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     await Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
   );
   const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));
-  const controlPlane = reachable.find(({ name }) => getHostStatus({ statuses }, name)?.api?.ready);
+  const isReady = (name: string): boolean => getHostStatus({ statuses }, name)?.api?.ready === true;
+  const controlPlane = reachable.find(({ name }) => isReady(name));
   return {
     at: new Date(),
     hosts,
@@ -70,6 +73,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     etcd: await probeEtcd(context, controlPlane, reachable),
     dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
     addons: controlPlane?.vars.addons && (await toOutcome(probeAddons(context, controlPlane))),
+    encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
     backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
     drift: await pendingDrift,
   };

@@ -5,6 +5,7 @@ import { getEndpoint } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane } from '../topology.ts';
 import { toAddonsSection } from './addons.ts';
+import { toEncryptionSection } from './encryption.ts';
 import { collectFindings } from './findings.ts';
 import type { Finding, Status } from './schema.ts';
 import { type ClusterSnapshot, findFirstExpiry, getHostStatus, listVipHolders, takeSnapshot } from './snapshot.ts';
@@ -19,7 +20,7 @@ export async function getStatus(
 
 /** Evaluates a snapshot and builds the status document. */
 export function buildStatus(snapshot: ClusterSnapshot): Status {
-  const { hosts, at, backup, drift, addons } = snapshot;
+  const { hosts, at, backup, drift, addons, encryption } = snapshot;
   const findings = [...collectFindings(snapshot)];
   const state = snapshot.cluster !== undefined && 'value' in snapshot.cluster ? snapshot.cluster.value : undefined;
   const controlPlanes = hosts.filter(isControlPlane);
@@ -47,6 +48,9 @@ export function buildStatus(snapshot: ClusterSnapshot): Status {
     ...buildEtcdSection(snapshot),
     ...buildDataPlaneSection(snapshot),
     ...(addons && 'value' in addons && { addons: toAddonsSection(addons.value) }),
+    ...omitUndefined({
+      encryption: encryption && 'value' in encryption ? toEncryptionSection(encryption.value) : undefined,
+    }),
     ...buildEndpointSection(snapshot),
     ...(backup && { backup: { file: backup.file, at: backup.at.toISOString(), bytes: backup.bytes } }),
     unfinished: hosts.flatMap(({ name }) =>

@@ -70,7 +70,26 @@ const balancers = {
 const describeAddon = ({ name, installed, version }: NonNullable<Status['addons']>[number]): string =>
   [name, installed ? version : '(not installed)'].filter(Boolean).join(' ');
 
-function clusterLines({ endpoint, vip, etcd, dataPlane, addons, backup, drift }: Status): readonly string[] {
+function describeEncryption({ state, key, secrets = {} }: NonNullable<Status['encryption']>): string {
+  const counts = Object.entries(secrets).map(([name, count]) => `${count} with ${name}`);
+  return {
+    off: 'not encrypted',
+    on: `encrypted with ${key}`,
+    changing: ['encryption is changing', ...counts].join(', '),
+    custom: 'your own encryption configuration',
+  }[state];
+}
+
+function clusterLines({
+  endpoint,
+  vip,
+  etcd,
+  dataPlane,
+  addons,
+  encryption,
+  backup,
+  drift,
+}: Status): readonly string[] {
   const versions = [...new Set((etcd?.members ?? []).flatMap(({ version }) => version ?? []))].join(', ');
   return [
     endpoint === undefined || endpoint.mode === 'virtual-ip'
@@ -79,6 +98,7 @@ function clusterLines({ endpoint, vip, etcd, dataPlane, addons, backup, drift }:
     `etcd    ${etcd === undefined ? 'not queried' : `${etcd.topology}, ${etcd.members.length} members, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
     ...(dataPlane?.verified ?? []).map((text, i) => `${i === 0 ? 'network' : '       '} ${text}`),
     ...(addons === undefined ? [] : [`add-ons ${addons.map(describeAddon).join(', ') || 'none'}`]),
+    ...(encryption === undefined ? [] : [`Secrets ${describeEncryption(encryption)}`]),
     `backup  ${backup === undefined ? 'none' : `${backup.at}, ${formatMebibytes(backup.bytes)}, ${backup.file}`}`,
     ...(drift === undefined ? [] : [`drift   ${drift.changes} changes`]),
   ];

@@ -15,7 +15,7 @@ import {
   readKeys,
 } from './nodes.ts';
 import { isRotating, mergeProviders } from './plan.ts';
-import { encryptionStateProbe } from './state.ts';
+import { encryptionStateProbe, isEncrypted } from './state.ts';
 
 export const secretsEncryptionVars = z.strictObject({
   step: z
@@ -53,16 +53,6 @@ export const secretsEncryption = defineRole({
 
 const enableFix = 'set security.encryption: true, and run npx konverge site without --limit or --tags';
 
-/** Whether all nodes use the same file with one key. That is written only after all Secrets have been rewritten. */
-const isEncrypted = (nodes: readonly ControlPlaneNode[]): boolean =>
-  nodes.every(
-    ({ isActive, providers, state }) =>
-      isActive &&
-      providers?.length === 1 &&
-      providers[0] !== identity &&
-      state.file?.sha256 === nodes[0]?.state.file?.sha256,
-  );
-
 /** Returns the newest key, which is generated if there is none or `isNew` is set. */
 function selectKey(providers: Providers, keys: Keys, isNew = false): { readonly target: string; readonly keys: Keys } {
   const [newest] = listKeyNames(providers);
@@ -76,7 +66,7 @@ const distribute: Step = async (context, vars, cluster) => {
   const { nodes } = cluster;
   const exposed = nodes.filter(({ name, state }) => state.file?.isPrivate === false && !vars.excluded.includes(name));
   for (const { handle } of exposed) await handle.ensure(privateKeyFile());
-  if (isEncrypted(nodes)) return;
+  if (isEncrypted(nodes.map(({ state }) => state))) return;
   assertAllNodes(vars, cluster);
   const known = await readKeys(nodes);
   const [writer = identity, ...readers] = mergeProviders(nodes);
@@ -89,7 +79,7 @@ const needsDistribution = (nodes: readonly ControlPlaneNode[]): boolean =>
   nodes.some(({ isActive, providers }) => !isActive || providers === undefined);
 
 const encrypt: Step = async (context, vars, cluster) => {
-  if (isEncrypted(cluster.nodes)) return;
+  if (isEncrypted(cluster.nodes.map(({ state }) => state))) return;
   assertAllNodes(vars, cluster);
   const known = await readKeys(cluster.nodes);
   const providers = mergeProviders(cluster.nodes);

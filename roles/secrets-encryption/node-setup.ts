@@ -23,7 +23,8 @@ export async function createFirstKey(context: Context, { apiServer }: Settings, 
 /** Copies the keys to a joining control-plane node, whatever the vars say: kubeadm takes the flags from the cluster. */
 export async function copyKeys(context: Context, via: HostHandle, { apiServer }: Settings): Promise<void> {
   const change = 'copy the keys that encrypt Secrets';
-  const content = await via.read(keyFileProbe);
+  const { file } = await via.read(encryptionStateProbe());
+  const content = file && (await via.read(keyFileProbe));
   if (content !== undefined) await context.ensure(keyFile('copy', change, content));
   else if (context.check && hasEncryptionFlags(apiServer.extraArgs))
     await context.ensure(planned(keyFileKind, 'copy', [{ path: change }]));

@@ -43,6 +43,13 @@ sed -n -e 's/^ *- name: \([A-Za-z0-9-]*\)$/provider \1/p' -e ${`s/^ *- identity:
 /** Whether the API server is configured with konverge's file. */
 export const usesKeyFile = ({ path }: EncryptionState): boolean => path === encryptionFile;
 
+/** Whether all nodes use the same file with one key. That is written only after all Secrets have been rewritten. */
+export const isEncrypted = (nodes: readonly EncryptionState[]): boolean =>
+  nodes.every((node) => {
+    const [key = identity, ...others] = node.file?.providers ?? [];
+    return usesKeyFile(node) && key !== identity && others.length === 0 && node.file?.sha256 === nodes[0]?.file?.sha256;
+  });
+
 /** Reads the file with its keys, or undefined if there is none. */
 export const keyFileProbe: Probe<Secret<string> | undefined> = {
   // Must never fail: the output of a failed probe is displayed.

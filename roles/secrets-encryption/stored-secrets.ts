@@ -47,10 +47,7 @@ list_secrets() {
 
 const sampledPages = 10;
 
-/** The largest number of Secrets that `storedSecretsProbe` reads. */
-export const maxSampledSecrets = sampledPages * pageSize;
-
-/** Counts the Secrets in etcd by provider. */
+/** Counts the first 2000 Secrets in etcd by provider. Reading all could transfer gigabytes. */
 export const storedSecretsProbe = (access: StorageAccess): Probe<Readonly<Record<string, number>>> => ({
   script: sh`${defineListSecrets(access)}
 all=$(list_secrets ${sampledPages}) || exit 1

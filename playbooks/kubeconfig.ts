@@ -2,7 +2,7 @@
 import { runReadCommand } from 'konverge';
 import { kubeconfigCommand } from 'konverge/cluster';
 
-/** Fetches the admin kubeconfig to this machine. See docs/operations/kubeconfig.md. */
+/** Writes a kubeconfig on this machine. See docs/operations/kubeconfig.md. */
 export const kubeconfig = kubeconfigCommand;
 
 await runReadCommand(import.meta, kubeconfig);

@@ -11,7 +11,12 @@ import type { AddonSettings } from './settings.ts';
 export interface AddonVars extends SourceVars {
   readonly cluster: z.output<typeof cluster>;
   readonly kubeadm: z.output<typeof kubeadmSettings>;
-  readonly network: { readonly plugin: string; readonly kubeProxy?: boolean | undefined };
+  readonly network: {
+    readonly plugin: string;
+    readonly kubeProxy?: boolean | undefined;
+    readonly chart?: { readonly namespace?: string | undefined } | undefined;
+    readonly manifest?: { readonly file?: string | undefined } | undefined;
+  };
   readonly coredns?: CorednsSettings | undefined;
   readonly addons?: Readonly<Record<string, AddonSettings | boolean>> | undefined;
 }

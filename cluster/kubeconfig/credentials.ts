@@ -18,6 +18,7 @@ export interface Credentials {
 /** The reason why a node has no usable credentials. It never quotes the file. */
 export interface Unusable {
   readonly problem: string;
+  readonly fix?: string;
 }
 
 const servingFile = '/etc/kubernetes/pki/apiserver.crt';
@@ -53,7 +54,7 @@ function parseCredentials(config: string, servingPem: string): Credentials | Unu
 }
 
 /** Drops the error, whose message may quote the input. */
-function attempt<T>(parse: () => T): T | undefined {
+export function attempt<T>(parse: () => T): T | undefined {
   try {
     return parse();
   } catch {

@@ -26,7 +26,7 @@ export function readLocal(file: string): LocalFile {
     throw badInput(`${file} cannot be read: ${errorMessage(error)}`, { fix });
   }
   if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
-  throw badInput(`git tracks ${local.path}, so the administrator's key would be committed`, {
+  throw badInput(`git tracks ${local.path}, so the credentials would be committed`, {
     fix: `untrack it with git rm --cached, or ${fix}`,
   });
 }

@@ -3,14 +3,25 @@ import { type Document, isAlias, isNode, isSeq, parseDocument, visit } from 'yam
 import { z } from 'zod';
 import { badInput, type KonvergeError, reveal, type Secret } from '../../lib/index.ts';
 
-/** Access to one cluster. The cluster and the context are called `name`, the user `name-admin`. */
-export interface Access {
+/** The values are base64, as in a kubeconfig. */
+export interface ClientCertificate {
+  readonly certificate: string;
+  readonly key: Secret<string>;
+}
+
+export type Authentication = ClientCertificate | { readonly exec: object };
+
+/**
+ * Access to one cluster. The administrator's cluster and context are called `name`, and the user `name-admin`. For anyone
+ * else, `name` is `USER@CLUSTER` and names all three entries, so that they never replace the administrator's.
+ */
+export type Access = Target & Authentication;
+
+export interface Target {
   readonly name: string;
   readonly server: string;
   readonly tlsServerName: string | undefined;
   readonly authority: string;
-  readonly certificate: string;
-  readonly key: Secret<string>;
 }
 
 const settings = z.record(z.string(), z.unknown()).nullish();
@@ -31,7 +42,8 @@ const schema = z.strictObject({
 
 type Kind = 'cluster' | 'user' | 'context';
 const kinds: readonly Kind[] = ['cluster', 'user', 'context'];
-const entryName = (kind: Kind, name: string): string => (kind === 'user' ? `${name}-admin` : name);
+const entryName = (kind: Kind, name: string): string =>
+  kind === 'user' && !name.includes('@') ? `${name}-admin` : name;
 
 export interface Kubeconfig {
   readonly file: string;
@@ -61,6 +73,14 @@ function toPlainObject(document: Document, invalid: (reason: string) => Konverge
   }
 }
 
+/** Returns the settings of an entry of this access, if the file has it. */
+export const findEntry = (
+  { content }: Kubeconfig,
+  kind: Kind,
+  name: string,
+): Readonly<Record<string, unknown>> | undefined =>
+  content[`${kind}s`].find((entry) => entry.name === entryName(kind, name))?.[kind] ?? undefined;
+
 /** Without `--merge`, a file is updated only if all its entries are this cluster's. @throws BadInput */
 export function refuseOtherEntries({ file, content }: Kubeconfig, name: string): void {
   for (const kind of kinds) {
@@ -73,17 +93,18 @@ export function refuseOtherEntries({ file, content }: Kubeconfig, name: string):
 }
 
 /** A merge never replaces an entry that has our name and belongs to another cluster or identity. @throws BadInput */
-export function refuseCollisions({ file, content }: Kubeconfig, { name, authority }: Access): void {
+export function refuseCollisions(config: Kubeconfig, access: Target & Partial<Authentication>): void {
+  const { file, content } = config;
+  const { name, authority } = access;
+  const credential = 'exec' in access ? 'exec' : 'client-certificate-data';
   const userName = entryName('user', name);
-  const [cluster, user, context] = kinds.map(
-    (kind) => content[`${kind}s`].find((entry) => entry.name === entryName(kind, name))?.[kind] ?? undefined,
-  );
+  const [cluster, user, context] = kinds.map((kind) => findEntry(config, kind, name));
   const isShared = content.contexts.some(
     (entry) => entry.context?.['user'] === userName && entry.context['cluster'] !== name,
   );
   const taken = {
     cluster: cluster !== undefined && cluster['certificate-authority-data'] !== authority,
-    user: user !== undefined && (cluster === undefined || isShared || user['client-certificate-data'] === undefined),
+    user: user !== undefined && (cluster === undefined || isShared || user[credential] === undefined),
     context: context !== undefined && (context['cluster'] !== name || context['user'] !== userName),
   };
   const kind = kinds.find((candidate) => taken[candidate]);
@@ -95,14 +116,17 @@ export function refuseCollisions({ file, content }: Kubeconfig, { name, authorit
 }
 
 /** Returns the managed fields of each entry. An undefined field is deleted; unlisted ones, such as a namespace, are kept. */
-function getManagedFields(access: Access): Readonly<Record<Kind, Readonly<Record<string, string | undefined>>>> {
+function getManagedFields(access: Access): Readonly<Record<Kind, Readonly<Record<string, unknown>>>> {
   return {
     cluster: {
       server: access.server,
       'tls-server-name': access.tlsServerName,
       'certificate-authority-data': access.authority,
     },
-    user: { 'client-certificate-data': access.certificate, 'client-key-data': reveal(access.key) },
+    user:
+      'exec' in access
+        ? { exec: access.exec, 'client-certificate-data': undefined, 'client-key-data': undefined }
+        : { 'client-certificate-data': access.certificate, 'client-key-data': reveal(access.key) },
     context: { cluster: access.name, user: entryName('user', access.name) },
   };
 }
@@ -129,7 +153,7 @@ function setEntry(
   document: Document,
   kind: Kind,
   name: string,
-  fields: Readonly<Record<string, string | undefined>>,
+  fields: Readonly<Record<string, unknown>>,
 ): void {
   const key = `${kind}s` as const;
   const index = content[key].findIndex((entry) => entry.name === name);
@@ -145,7 +169,7 @@ function setEntry(
   if (present === undefined) return list.setIn([index, kind], document.createNode(fields));
   for (const [field, value] of Object.entries(fields)) {
     if (value === undefined) list.deleteIn([index, kind, field]);
-    else if (value !== present[field]) list.setIn([index, kind, field], value);
+    else if (!isDeepStrictEqual(value, present[field])) list.setIn([index, kind, field], value);
   }
 }
 

@@ -8,6 +8,7 @@ import { listBackupDefects } from '../artifacts/release-problems.ts';
 import { artifactSources } from '../artifacts/sources.ts';
 import { networkPreflightSteps } from '../network/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
+import { podSecurityStep } from '../security/pod-security-step.ts';
 import { type ClusterHost, isControlPlane, usesExternalEtcd } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
 
@@ -40,6 +41,7 @@ export const clusterPreflightSteps: readonly Step<ClusterVars>[] = [
   releasePreflight
     .for(({ vars }: ClusterHost) => ({ excluded: [...listBackupDefects(vars)], apiPort: vars.cluster.apiPort }))
     .when((host) => isControlPlane(host) && listBackupDefects(host.vars).length > 0),
+  podSecurityStep,
   // A worker checks for itself if its firewall could close the ports in use, because --limit may exclude the others.
   ...networkPreflightSteps.map((step) =>
     step.when((host: ClusterHost) => isControlPlane(host) || host.vars.firewall === 'rules').tagged('firewalld'),

@@ -1,7 +1,7 @@
-import { X509Certificate } from 'node:crypto';
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { proxyException } from '../../roles/proxy-and-ca/vars.ts';
+import { findPemProblem } from './pem.ts';
 import { encryptable } from './url.ts';
 
 const baseUrl = encryptable(fields.baseUrl);
@@ -29,18 +29,3 @@ export const trustedCAs = z
   })
   .optional()
   .describe('additional trusted CA certificates (PEM) for mirrors, registries and the proxy');
-
-function findPemProblem(text: string): string | undefined {
-  if (text.includes('PRIVATE KEY')) return 'contains a private key, but only certificates are allowed';
-  const certificates = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  if (certificates.length === 0) return 'contains no certificate';
-  return certificates.every(isCaCertificate) ? undefined : 'contains a certificate that is invalid or is not a CA';
-}
-
-function isCaCertificate(pem: string): boolean {
-  try {
-    return new X509Certificate(pem).ca;
-  } catch {
-    return false;
-  }
-}

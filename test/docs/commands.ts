@@ -21,6 +21,8 @@ const skippedInLab: readonly RegExp[] = [
   // These need internet access or a bundle; see test/lib/bundle and test/faults/bundle.test.ts.
   running('lock', 'bundle', 'mirror'),
   /variants\/bundled\.ts/,
+  // These need an issuer, or take time; see test/faults/access.test.ts.
+  /kubeconfig --(user|oidc)/,
 ];
 
 /** The npm, npx and node commands in the code blocks of all pages. Others, such as kubectl and scp, are not tested. */

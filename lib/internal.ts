@@ -6,6 +6,7 @@ export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
 export { errorMessage, isHostError, timedOut } from './core/errors.ts';
 export { gitLoginEnv } from './core/git-login.ts';
+export { globMatcher } from './core/glob.ts';
 export {
   canonicalAddress,
   derivedNetworks,
@@ -76,8 +77,17 @@ export { type ManifestState, manifestProbe } from './resources/manifests/manifes
 export type { NeededWorkload } from './resources/needs.ts';
 export { findMismatchedVersion } from './resources/packages/package.ts';
 export { aptConflictsScript, dnfConflictsScript, repoConflictError } from './resources/packages/repo-conflicts.ts';
+export {
+  listUpdateChanges,
+  type PendingUpdates,
+  pendingUpdatesProbe,
+  updatesDownloaded,
+  updatesInstalled,
+} from './resources/packages/updates.ts';
 export { planned } from './resources/planned.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
+export { type RebootState, readBootTime, rebootRequired, rpmRebootPackages } from './resources/system/reboot.ts';
+export { readBoot } from './resources/system/reboot-apply.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { clusterSubnet, hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';

@@ -50,6 +50,7 @@ export * from './network-preflight/index.ts';
 export * from './network-ready/index.ts';
 export * from './node-drained/index.ts';
 export * from './node-metadata/index.ts';
+export * from './os-patch/index.ts';
 export * from './package-repos/index.ts';
 export * from './plugin-preflight/index.ts';
 export * from './preflight/index.ts';

@@ -13,6 +13,7 @@ import { buildEndpointVars, buildKubeadmVars, buildKubeProxyConfig, buildModeVar
 import { kubeletRoleVars } from './kubelet.ts';
 import { buildHaproxyVars, buildKeepalivedVars } from './load-balancer.ts';
 import { registrationTaints } from './node-metadata.ts';
+import { buildOsPatchVars } from './patch.ts';
 import { runtimeRoleVars } from './runtime.ts';
 import { upgradeTargets } from './upgrade.ts';
 
@@ -73,6 +74,7 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
       containerd: host.vars.versions.containerd,
       deleteUnmanagedPods: runtimeRoleVars.nodeDrained(host).deleteUnmanagedPods,
     }),
+    osPatch: buildOsPatchVars,
     kubeadmUpgrade: kubeadm,
     kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), days: host.vars.certificates.days }),
     verify: (host: ClusterHost) => buildVerifyVars(host, etcd),

@@ -19,6 +19,7 @@ import { kubeImagesSettings } from '../../roles/kube-images/index.ts';
 import { kubeconfigSettings } from '../../roles/kubeconfig/index.ts';
 import { nerdctlSettings } from '../../roles/nerdctl/index.ts';
 import { drainSettings } from '../../roles/node-drained/index.ts';
+import { patchSettings } from '../../roles/os-patch/vars.ts';
 import { packagesSettings } from '../../roles/package-repos/index.ts';
 import { preflightSettings } from '../../roles/preflight/index.ts';
 import { selinuxMode } from '../../roles/selinux/vars.ts';
@@ -98,6 +99,7 @@ export const clusterVars = z.strictObject({
   coredns: corednsSettings.optional().describe('name servers of the cluster DNS'),
   addons,
   drain: drainSettings.prefault({}),
+  patch: patchSettings.optional().describe('operating system updates with `konverge patch`'),
   certificates,
   verify: verifySettings.prefault({}),
   backup: backupSettings.prefault({}),

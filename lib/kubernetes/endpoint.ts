@@ -48,7 +48,7 @@ export function waitForEndpointOpen(settings: ClusterSettings): Resource<unknown
 }
 
 /** Waits until the API is ready through the load balancer, at the address in this host's admin.conf. */
-export function waitForEndpointReady(settings: ClusterSettings): Resource<unknown> {
+export function waitForEndpointReady(settings: Pick<ClusterSettings, 'endpoint' | 'endpointPort'>): Resource<unknown> {
   return waitFor(`the API is ready at ${formatEndpoint(settings)}`, {
     until: sh`timeout ${scaledTimeout(15)} kubectl --kubeconfig ${adminConf} --request-timeout=${scaledTimeout(10)}s get --raw /readyz >/dev/null`,
     seconds: 120,

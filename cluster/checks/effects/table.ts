@@ -224,6 +224,7 @@ export const effects: Readonly<Record<string, Effect>> = {
   addons: clusterWide,
 
   ...section('drain', 'seconds deleteUnmanagedPods evenAlone', perNode),
+  ...section('patch', 'exclude reboot rebootOnce rebootSeconds allowQuorumLoss', anywhere),
   'certificates.days': { scope: etcdAndControlPlanes },
   ...section('certificates', 'validityDays caValidityDays', clusterWide),
   'certificates.schedule': perControlPlane,

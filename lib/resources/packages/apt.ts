@@ -3,6 +3,7 @@ import type { Writer } from '../contract.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { ambiguousPackage, packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
+import { printAptPreferences } from './package-plan.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin, parseVersions } from './package-version.ts';
 
@@ -98,6 +99,38 @@ export async function aptUpgrade(host: Writer, names: readonly string[], desired
   const what = isAll ? 'apt-get upgrade' : `apt-get install ${names.join(' ')}`;
   const upgrade = sh`tool ${what} apt ${args} || fail`;
   await runTools(host, lines(aptEnvironment, finishInterruptedRun, refreshOrFail, upgrade), { what });
+}
+
+/** Defines `apt_except ARGUMENT…`, which runs `apt` without the excluded packages. */
+function defineAptExcept(exclude: readonly string[]): Script {
+  const preferences = '/var/lib/konverge/apt-preferences';
+  return sh`${printAptPreferences(exclude)} >${preferences} || exit 1
+apt_except() { apt -o ${`Dir::Etc::Preferences=${preferences}`} "$@"; }`;
+}
+
+/** Updates the package lists, and downloads the packages that `aptUpgradeExcept` would install. */
+export async function aptDownloadUpgrades(host: Writer, exclude: readonly string[]): Promise<void> {
+  const what = 'apt-get upgrade --download-only';
+  // apt plans nothing until an interrupted transaction is finished, which changes the host.
+  const download = sh`if ${hasUnfinishedDpkgRun}; then exit 0; fi
+tool ${what} apt_except upgrade --with-new-pkgs --download-only || fail`;
+  await runTools(host, lines(aptEnvironment, defineAptExcept(exclude), refreshOrFail, download), { what });
+}
+
+/** Exits 0 if dpkg has a journal to replay, or a package is partly installed. */
+export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||
+  dpkg-query -W -f ${'${db:Status-Status}\\n'} | grep -qvx -e installed -e config-files -e not-installed; }`;
+
+/**
+ * Finishes an interrupted transaction, even if some of its packages were never unpacked, and upgrades all packages but
+ * the excluded ones. It uses the current package lists, and removes no package.
+ */
+export async function aptUpgradeExcept(host: Writer, exclude: readonly string[]): Promise<void> {
+  const what = 'apt-get upgrade';
+  const upgrade = sh`tool 'dpkg --configure -a' finish
+if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except install --fix-broken --no-remove || fail; fi
+tool ${what} apt_except upgrade --with-new-pkgs || fail`;
+  await runTools(host, lines(aptEnvironment, defineAptExcept(exclude), upgrade), { what });
 }
 
 /** Installs a .deb file, and its dependencies from the repositories. Missing or outdated lists are updated first. */

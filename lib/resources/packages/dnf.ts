@@ -4,6 +4,7 @@ import { editFile } from '../files/edit.ts';
 import { withExcludes } from './dnf-excludes.ts';
 import { packageMissing } from './package-errors.ts';
 import type { PackageOptions } from './package-manager.ts';
+import { dnfExcludeOptions } from './package-plan.ts';
 import { runTools } from './package-tools.ts';
 import { defineNewestFirst, meetsPin, parseVersions } from './package-version.ts';
 
@@ -46,6 +47,24 @@ export async function dnfUpgrade(host: Writer, names: readonly string[], { hold 
   const options = ['--refresh', '--setopt=skip_if_unavailable=False', ...ignoreHolds];
   await runTransaction(host, ['dnf upgrade', ...names].join(' '), ['dnf', ...options, 'upgrade', ...names]);
 }
+
+const upgradeExcept = (exclude: readonly string[]): readonly string[] => [
+  'dnf',
+  '--setopt=skip_if_unavailable=False',
+  ...dnfExcludeOptions(exclude),
+  'upgrade',
+];
+
+/** Refreshes the metadata, and downloads the packages that `dnfUpgradeExcept` would install. */
+export async function dnfDownloadUpgrades(host: Writer, exclude: readonly string[]): Promise<void> {
+  const what = 'dnf upgrade --downloadonly';
+  const download = sh`tool ${what} ${upgradeExcept(exclude)} --refresh --downloadonly || fail`;
+  await runTools(host, lines(defineDnf, download), { what });
+}
+
+/** Upgrades all packages but the excluded ones, with the current metadata. */
+export const dnfUpgradeExcept = (host: Writer, exclude: readonly string[]): Promise<void> =>
+  runTransaction(host, 'dnf upgrade', upgradeExcept(exclude));
 
 /** Installs an .rpm file, and its dependencies from the repositories. A hold does not apply to it. */
 export async function dnfInstallFile(host: Writer, path: string): Promise<void> {

@@ -45,14 +45,23 @@ else
   /usr/bin/rpm -q --qf 'Remv %{NAME} [%{EVR}]\n' -- "$@"
 fi`;
 
+/** Prints the host's apt_preferences(5), after pins that leave the excluded packages without a version to install. */
+export const printAptPreferences = (exclude: readonly string[]): Script => sh`{
+  for name in ${exclude}; do printf 'Package: %s\nPin: version *\nPin-Priority: -1\n\n' "$name"; done
+  [ ! -e /etc/apt/preferences ] || cat /etc/apt/preferences
+}`;
+
+export const dnfExcludeOptions = (exclude: readonly string[]): readonly string[] =>
+  exclude.map((name) => `--exclude=${name}`);
+
 /**
  * Lists the upgrades that the repositories have now, for the queried packages or for all. apt updates a temporary copy
  * of its lists without running its hooks, so that the probe needs no lock and leaves the host unchanged.
  */
-export function upgradePlan(scope: 'queried' | 'all'): Script {
+export function upgradePlan(scope: 'queried' | 'all', exclude: readonly string[] = []): Script {
   const isAll = scope === 'all';
   // A hold is an exclude in the main section. The resource decides what a hold means for a named package.
-  const dnfScope = isAll ? sh`` : sh`--setopt=disable_excludes=main -- $installed`;
+  const dnfScope = isAll ? sh`${dnfExcludeOptions(exclude)}` : sh`--setopt=disable_excludes=main -- $installed`;
   return sh`
 if ${isAll ? sh`false` : sh`[ "$installed" = ' ' ]`}; then :
 elif [ "$manager" = apt ]; then (
@@ -62,6 +71,7 @@ elif [ "$manager" = apt ]; then (
   cp -Pp /var/lib/apt/lists/*_* "$d/lists"
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success Post-Invoke-Stats >"$d/conf"
   printf 'Dir::State::lists "%s/lists"; Dir::Cache::pkgcache "%s/cache"; Dir::Cache::srcpkgcache "";\n' "$d" "$d" >>"$d/conf"
+  ${exclude.length === 0 ? sh`:` : excludeFromApt(exclude)}
   apt-get -c "$d/conf" -q -o APT::Update::Error-Mode=any update >/dev/null &&
     ${simulateApt} -c "$d/conf" ${isAll ? sh`upgrade --with-new-pkgs` : sh`install -- $installed`}
 )
@@ -69,6 +79,9 @@ else
   dnf -q --refresh --setopt=skip_if_unavailable=False repoquery --upgrades --latest-limit 1 --qf 'Inst %{name} (%{evr})\n' ${dnfScope}
 fi 2>/dev/null || echo failed`;
 }
+
+const excludeFromApt = (exclude: readonly string[]): Script => sh`${printAptPreferences(exclude)} >"$d/preferences"
+  printf 'Dir::Etc::Preferences "%s/preferences";\n' "$d" >>"$d/conf"`;
 
 export function parsePlan(rows: readonly string[]): PackagePlan {
   const packages = new Map<string, PlannedPackage>();

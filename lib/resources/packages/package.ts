@@ -80,7 +80,7 @@ function buildProbe(names: readonly string[], desired: PackageOptions): Probe<Pa
   });
 }
 
-function upgradeChanges(state: PackageState): readonly Change[] {
+export function upgradeChanges(state: PackageState): readonly Change[] {
   if (state.plan?.failed === true) return [refreshChange];
   return (state.plan?.packages ?? []).map((item) => {
     if (state.manager === 'apt') return plannedChange(item);

@@ -41,14 +41,20 @@ export interface RebootState {
 const recordDir = '/var/lib/konverge/reboots';
 
 /** Sets `$booted` to the time at which PID 1 started. That is later than the kernel's boot in a container. */
-const readBootTime = sh`booted=$(($(sed -n 's/^btime //p' /proc/stat) + \${boot##*/} / 100))`;
+export const readBootTime = sh`booted=$(($(sed -n 's/^btime //p' /proc/stat) + \${boot##*/} / 100))`;
 
-/** Debian's packages create the file. On RHEL, it checks the packages that `dnf needs-restarting -r` checks. */
-const rebootRequired: Script = sh`[ ! -e /run/reboot-required ] || exit 0
+/** The packages that `dnf needs-restarting -r` checks. */
+export const rpmRebootPackages: readonly string[] =
+  'kernel kernel-core kernel-rt kernel-uek glibc linux-firmware systemd dbus dbus-broker dbus-daemon microcode_ctl'.split(
+    ' ',
+  );
+
+/** Exits 0 if packages ask for a reboot. Debian's create the file. */
+export const rebootRequired: Script = sh`[ ! -e /run/reboot-required ] || exit 0
 [ ! -e /etc/debian_version ] || exit 1
 ${readBoot}
 ${readBootTime}
-for installed in $(rpm -q --qf '%{INSTALLTIME}\n' kernel kernel-core kernel-rt kernel-uek glibc linux-firmware systemd dbus dbus-broker dbus-daemon microcode_ctl | grep -x '[0-9]*'); do
+for installed in $(rpm -q --qf '%{INSTALLTIME}\n' ${rpmRebootPackages} | grep -x '[0-9]*'); do
   if [ "$installed" -gt "$booted" ] && [ "$installed" -le "$(date +%s)" ]; then exit 0; fi
 done
 exit 1`;

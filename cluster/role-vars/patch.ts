@@ -1,0 +1,12 @@
+import { patchSettings } from '../../roles/os-patch/vars.ts';
+import type { ClusterHost } from '../topology.ts';
+import { buildEndpointVars } from './kubeadm.ts';
+import { runtimeRoleVars } from './runtime.ts';
+
+/** Builds the vars of role os-patch. */
+export function buildOsPatchVars(host: ClusterHost) {
+  const { vip: _, ...endpoint } = buildEndpointVars(host.vars);
+  const { seconds, deleteUnmanagedPods } = runtimeRoleVars.nodeDrained(host);
+  const { rebootOnce, ...settings } = host.vars.patch ?? patchSettings.parse({});
+  return { ...settings, rebootOnce, ...endpoint, drainSeconds: seconds, deleteUnmanagedPods };
+}

@@ -1,0 +1,36 @@
+import { type Probe, sh } from '../../lib/index.ts';
+import { etcdManifest, kubeletConf, staticPodManifestPath, upgradeMarker } from '../../lib/kubernetes/internal.ts';
+import { memberMarker } from '../etcd/paths.ts';
+
+/** Exists from before the drain until the host is back in service. It holds the boot and the pods at its start. */
+export const patchMarker = '/var/lib/konverge/patch.unfinished';
+
+export type EtcdKind = 'stacked' | 'external';
+
+/** What runs on a host. One that has not joined the cluster yet has none of it. */
+export interface HostState {
+  readonly isNode: boolean;
+  readonly hasApiServer: boolean;
+  readonly etcd: EtcdKind | undefined;
+  readonly isPatchUnfinished: boolean;
+  readonly isUpgradeUnfinished: boolean;
+}
+
+const apiServerManifest = staticPodManifestPath('kube-apiserver');
+
+export const hostStateProbe: Probe<HostState> = {
+  script: sh`for path in ${[kubeletConf, apiServerManifest, etcdManifest, memberMarker, patchMarker, upgradeMarker]}; do
+  [ ! -e "$path" ] || echo "$path"
+done`,
+  parse(out) {
+    const paths = new Set(out.toString('utf8').split('\n'));
+    const external = paths.has(memberMarker) ? 'external' : undefined;
+    return {
+      isNode: paths.has(kubeletConf),
+      hasApiServer: paths.has(apiServerManifest),
+      etcd: paths.has(etcdManifest) ? 'stacked' : external,
+      isPatchUnfinished: paths.has(patchMarker),
+      isUpgradeUnfinished: paths.has(upgradeMarker),
+    };
+  },
+};

@@ -18,7 +18,6 @@ import { keepalivedPriority } from '../../roles/keepalived/vars.ts';
 import { kubeImagesSettings } from '../../roles/kube-images/index.ts';
 import { kubeconfigSettings } from '../../roles/kubeconfig/index.ts';
 import { nerdctlSettings } from '../../roles/nerdctl/index.ts';
-import { drainSettings } from '../../roles/node-drained/index.ts';
 import { patchSettings } from '../../roles/os-patch/vars.ts';
 import { packagesSettings } from '../../roles/package-repos/index.ts';
 import { preflightSettings } from '../../roles/preflight/index.ts';
@@ -36,6 +35,7 @@ import { bundle } from './bundle.ts';
 import { certificates } from './certificates.ts';
 import { chrony } from './chrony.ts';
 import { cluster } from './cluster.ts';
+import { drain } from './drain.ts';
 import { kubeadm } from './kubeadm.ts';
 import { checksums, kubernetesKeyUrl, mirror } from './mirror.ts';
 import { network } from './network.ts';
@@ -98,7 +98,7 @@ export const clusterVars = z.strictObject({
   calico,
   coredns: corednsSettings.optional().describe('name servers of the cluster DNS'),
   addons,
-  drain: drainSettings.prefault({}),
+  drain,
   patch: patchSettings.optional().describe('operating system updates with `konverge patch`'),
   certificates,
   verify: verifySettings.prefault({}),

@@ -3,6 +3,7 @@ import { checkAddons } from '../addons/check.ts';
 import { checkCis } from '../cis/check.ts';
 import { checkSecurity } from '../security/check.ts';
 import { isClusterHost } from '../topology.ts';
+import { checkBatchLabel } from '../worker-batches.ts';
 import { checkAdvice } from './advice.ts';
 import { checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
 import { checkPodCapacity } from './capacity.ts';
@@ -29,6 +30,7 @@ const checks: readonly ClusterCheck[] = [
   checkNodeGroups,
   checkSchedulable,
   checkNodeMetadata,
+  checkBatchLabel,
   checkEtcd,
   checkEndpoint,
   checkNodePorts,

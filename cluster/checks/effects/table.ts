@@ -224,6 +224,10 @@ export const effects: Readonly<Record<string, Effect>> = {
   addons: clusterWide,
 
   ...section('drain', 'seconds deleteUnmanagedPods evenAlone', perNode),
+  ...section('drain', 'batch batchLabel', {
+    scope: otherHosts,
+    ifDifferent: () => error('all workers must have the same value', 'set it once, in all.yaml or workers.yaml'),
+  }),
   ...section('patch', 'exclude reboot rebootOnce rebootSeconds allowQuorumLoss', anywhere),
   'certificates.days': { scope: etcdAndControlPlanes },
   ...section('certificates', 'validityDays caValidityDays', clusterWide),

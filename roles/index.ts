@@ -10,6 +10,7 @@ export * from './calico-images/index.ts';
 export * from './calico-preflight/index.ts';
 export * from './certificate-schedule/index.ts';
 export * from './chrony/index.ts';
+export * from './cis-files/index.ts';
 export * from './cni-plugins/index.ts';
 export * from './containerd/index.ts';
 export * from './control-plane-config/index.ts';

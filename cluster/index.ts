@@ -15,6 +15,7 @@ export { firewallSteps, hostnameStep } from './endpoint/change.ts';
 export { endpointPlays, haproxyPlay, keepalivedStep } from './endpoint/plays.ts';
 export { initOptions } from './init-options.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
+export { limitSteps } from './limit.ts';
 export { networkImageSteps, networkSteps } from './network/index.ts';
 export { usesKubeProxy } from './network/kube-proxy.ts';
 export { firewallListsHosts, usesDualStack } from './role-vars/addresses.ts';

@@ -15,6 +15,7 @@ import {
   isWorker,
   keepInstalled,
   kubeconfigHint,
+  limitSteps,
   networkSteps,
   nodeMetadataPlay,
   roleVars,
@@ -69,7 +70,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const { all, group } = cluster;
     const vars = roleVars(group, '.', cluster.leaving);
     const nodes = group('controlPlane', 'workers');
-    const addons = addonSteps(nodes, cluster.folder);
+    const addons = addonSteps(nodes, cluster.folder, cluster.isSelected);
     // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
     const kubernetes = [
       kubePackages.for(vars.kubePackages),
@@ -83,7 +84,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         .when(() => !hasKubeProxy());
     return [
       ...added.beforePreflight,
-      play('Run preflight checks', all, [preflight.for(vars.preflight)]),
+      play('Run preflight checks', all, [...limitSteps(cluster), preflight.for(vars.preflight)]),
       play('Check the vars against the running cluster', nodes, clusterPreflightSteps, { anyErrorsFatal: true }),
 
       play('Configure the operating system', all, [

@@ -10,6 +10,7 @@ import {
   isClusterHost,
   isControlPlane,
   isWorker,
+  limitSteps,
   networkImageSteps,
   networkSteps,
   roleVars,
@@ -49,7 +50,8 @@ const points = extensionPoints({ plays: ['beforeUpgrade', 'afterUpgrade'], steps
 /** Upgrades an existing cluster to the versions in the vars. See docs/operations/upgrade.md. */
 export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'upgrade',
-  ({ group, folder }, added) => {
+  (cluster, added) => {
+    const { group, folder } = cluster;
     const vars = roleVars(group, folder);
     const backupVars = (host: HostView<ClusterVars>) => ({
       ...vars.backup(host),
@@ -59,7 +61,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...vars.kubeadmUpgrade(host), step }));
     const etcdVars = (host: HostView<ClusterVars>) => ({ ...vars.etcd(host), afterIntermediate: true });
     const nodes = group('controlPlane', 'workers');
-    const addons = addonSteps(nodes, folder);
+    const addons = addonSteps(nodes, folder, cluster.isSelected);
     const workers = hostSet(nodes.hosts.filter(isWorker));
     // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
     const nodeUpgrade = [
@@ -79,7 +81,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play(
         'Run upgrade preflight checks',
         nodes,
-        [upgradePreflight.for(vars.upgradePreflight), ...clusterPreflightSteps],
+        [upgradePreflight.for(vars.upgradePreflight), ...clusterPreflightSteps, ...limitSteps(cluster)],
         {
           anyErrorsFatal: true,
         },

@@ -7,10 +7,13 @@ import type { inventory } from '../hosts.ts';
 /** Checks the cluster's health without changing anything. */
 export const verifyPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   'verify',
-  ({ group, folder }) => {
+  ({ group, folder, isSelected }) => {
     const nodes = group('controlPlane', 'workers');
     return [
-      play('Verify the cluster', nodes, [verify.for(roleVars(group).verify), ...addonSteps(nodes, folder).verify]),
+      play('Verify the cluster', nodes, [
+        verify.for(roleVars(group).verify),
+        ...addonSteps(nodes, folder, isSelected).verify,
+      ]),
     ];
   },
   {

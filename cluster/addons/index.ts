@@ -17,24 +17,32 @@ export interface AddonSteps {
  * Returns one step for each add-on, with the tags `addons` and its name. The steps apply only to control-plane nodes.
  * @param nodes - all nodes; the first control-plane node's vars list the add-ons
  * @param folder - the directory of the inventory file
+ * @param isSelected - whether `--limit` selects a host; the first healthy control-plane node that it selects acts
  */
-export function addonSteps({ hosts }: HostSet<ClusterVars>, folder: string): AddonSteps {
+export function addonSteps(
+  { hosts }: HostSet<ClusterVars>,
+  folder: string,
+  isSelected?: (host: string) => boolean,
+): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
   if (vars?.addons === undefined) return { install: [], verify: [] };
   const { ordered } = orderAddons(listAddons(vars));
   const present = ordered.filter((entry) => !isAbsent(entry));
+  const selected = isSelected && controlPlanes.map(({ name }) => name).filter(isSelected);
   const hasWorkers = hosts.some(isWorker);
   const controlPlaneRunsPods = controlPlanes.some((host) => !chooseControlPlaneTaint(host, hasWorkers).tainted);
   const build = (entries: readonly AddonEntry[], toStep: (entry: AddonEntry) => Step<ClusterVars>) =>
     entries.map((entry) => toStep(entry).tagged('addons', entry.name).when(isControlPlane));
   const installing = ({ name, settings, preset }: AddonEntry) =>
-    addonStep<ClusterVars>(name, () => ({ settings, preset, listed: true, controlPlaneRunsPods }), folder);
+    addonStep<ClusterVars>(name, () => ({ settings, preset, listed: true, controlPlaneRunsPods, folder }), selected);
   return {
     install: [
-      ...build(ordered.filter(isAbsent).toReversed(), ({ name, settings }) => addonRemovalStep(name, settings)),
+      ...build(ordered.filter(isAbsent).toReversed(), ({ name, settings }) =>
+        addonRemovalStep(name, settings, selected),
+      ),
       ...build(present, installing),
     ],
-    verify: build(present, ({ name, settings }) => addonVerifyStep(name, settings, vars.verify.seconds)),
+    verify: build(present, ({ name, settings }) => addonVerifyStep(name, settings, vars.verify.seconds, selected)),
   };
 }

@@ -23,6 +23,8 @@ export interface AddonDefinition<V> {
   /** Set for an entry of the var `addons`. */
   readonly listed?: boolean;
   readonly controlPlaneRunsPods?: boolean;
+  /** The directory that relative paths start in. Default: the working directory. */
+  readonly folder?: string;
 }
 
 /** Where an add-on comes from, without the settings of a release. */

@@ -12,7 +12,6 @@ import {
   sh,
   tasks,
 } from '../../lib/index.ts';
-import type { ControlPlaneAccess } from '../../lib/kubernetes/internal.ts';
 import {
   type Addon,
   type AddonRecord,
@@ -34,10 +33,15 @@ export interface AddonStepVars extends SourceVars {
   readonly keepInstalledAddons?: boolean;
 }
 
+type Access = Parameters<typeof recordsProbeOnInstaller>[1];
+
+/** The control-plane nodes that `--limit` selects, or undefined for all. */
+type Selected = Access['selected'];
+
 interface Installation {
   readonly addon: Addon;
   readonly settings: AddonSettings;
-  readonly access: ControlPlaneAccess;
+  readonly access: Access;
   /** Set for a chart. */
   readonly helmVars: ReturnType<typeof buildHelmVars> | undefined;
   readonly keepHelm: boolean;
@@ -47,30 +51,31 @@ interface Installation {
 
 export const addonRolePrefix = 'addon-';
 
-const accessOf = ({ cluster }: AddonStepVars): ControlPlaneAccess => ({
+const accessOf = ({ cluster }: AddonStepVars, selected: Selected): Access => ({
   controlPlaneGroup: 'controlPlane',
   apiPort: cluster.apiPort,
+  ...(selected && { selected }),
 });
 
 /**
- * Returns the step that installs an add-on. Run it on all control-plane nodes: the first healthy one acts.
- * @param folder - the directory that relative paths start in
+ * Returns the step that installs an add-on. Run it on all control-plane nodes: the first healthy one among `selected` acts.
  */
 export function addonStep<V extends AddonStepVars>(
   name: string,
   define: (vars: V) => AddonDefinition<V>,
-  folder = '.',
+  selected?: Selected,
 ): Step<V> {
   const role = defineRole({ name: `${addonRolePrefix}${name}`, vars: z.custom<Installation>(), run: install });
   return role.for(({ vars }: HostView<V>): Installation => {
     const definition = define(vars);
-    const { settings } = definition;
+    const { settings, folder = '.' } = definition;
     const inVersion = (installed?: PresetVersion): Addon => resolveAddon(name, definition, vars, folder, installed);
     const keeps = vars.keepInstalledAddons === true && settings.version === undefined;
     const addon = inVersion();
     const helmVars = addon.source?.type === 'chart' ? buildHelmVars(vars) : undefined;
     const keepHelm = vars.keepInstalledAddons === true && vars.versions.helm === undefined;
-    return { addon, settings, helmVars, keepHelm, access: accessOf(vars), keep: keeps ? inVersion : undefined };
+    const access = accessOf(vars, selected);
+    return { addon, settings, helmVars, keepHelm, access, keep: keeps ? inVersion : undefined };
   });
 }
 
@@ -105,10 +110,14 @@ async function install(context: RoleContext, { addon, access, helmVars, keepHelm
 }
 
 /** Returns the step that removes an add-on. It needs no source, because the cluster has a record of what was installed. */
-export function addonRemovalStep<V extends AddonStepVars>(name: string, settings: AddonSettings): Step<V> {
+export function addonRemovalStep<V extends AddonStepVars>(
+  name: string,
+  settings: AddonSettings,
+  selected?: Selected,
+): Step<V> {
   const removal = { name, delete: settings.delete ?? [], timeout: settings.timeout ?? defaultTimeout };
   return tasks<V>(`${addonRolePrefix}${name}`, async (context, vars) => {
-    const probe = await recordsProbeOnInstaller(context, accessOf(vars));
+    const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const records = await context.read(probe);
     if (records.get(name)?.release !== undefined) await provideHelm(context, () => buildHelmVars(vars), true);
@@ -123,9 +132,10 @@ export function addonVerifyStep<V extends AddonStepVars>(
   name: string,
   settings: AddonSettings,
   seconds: number,
+  selected?: Selected,
 ): Step<V> {
   return tasks<V>(`verify-${addonRolePrefix}${name}`, async (context, vars) => {
-    const probe = await recordsProbeOnInstaller(context, accessOf(vars));
+    const probe = await recordsProbeOnInstaller(context, accessOf(vars, selected));
     if (probe === undefined) return;
     const record = (await context.read(probe)).get(name);
     const deadline = Date.now() + seconds * (context.host.timeoutMultiplier ?? 1) * 1000;

@@ -5,6 +5,11 @@ import type { Port } from '../../lib/kubernetes/internal.ts';
 /** The firewalld service for ports that only cluster hosts may use. */
 export const hostsService = 'konverge-hosts';
 
+/** The policy for traffic to the host itself. */
+export const hostPolicy = 'konverge-host';
+
+export const policyPath = (name: string): string => `/etc/firewalld/policies/${name}.xml`;
+
 /**
  * Returns policies that apply in every zone: firewalld.policy(5). Inbound, cluster hosts may use the cluster ports and
  * pods may use any port. Forwarded traffic is allowed from pods to anywhere and from hosts to pods. The latter covers
@@ -21,13 +26,13 @@ export function policies(hostNetworks: readonly string[], podSubnets: readonly s
   );
   const fromPods = podSubnets.map((subnet) => accept(subnet));
   return [
-    policy('konverge-host', 'HOST', [...toHost, ...fromPods]),
+    policy(hostPolicy, 'HOST', [...toHost, ...fromPods]),
     policy('konverge-pods', 'ANY', [...toPods, ...fromPods]),
   ];
 }
 
 const policy = (name: string, egressZone: 'HOST' | 'ANY', rules: readonly string[]): AnyResource =>
-  file(`/etc/firewalld/policies/${name}.xml`, {
+  file(policyPath(name), {
     content: `<?xml version="1.0" encoding="utf-8"?>
 <policy target="CONTINUE">
   <short>${name}</short>

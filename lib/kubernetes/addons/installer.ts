@@ -1,8 +1,7 @@
-import { type Context, type Probe, refused } from '../../index.ts';
+import { type Context, type HostView, type Probe, refused } from '../../index.ts';
 import { toRoleContext } from '../../internal.ts';
 import {
   type ControlPlaneAccess,
-  findInitCandidate,
   hostApiServer,
   isHealthyControlPlane,
   listControlPlanes,
@@ -15,11 +14,22 @@ import { type AddonRecords, addonRecordsProbe, noRecordsProbe } from './record.t
 /** The offline run assumes a healthy node, so that it validates every add-on and `bundle` sees its downloads. */
 const healthy = { api: 'ready', configured: true, initUnfinished: false } as const;
 
-/** Returns the first healthy control-plane node that still takes part in the run. */
-async function findInstaller(context: Context, access: ControlPlaneAccess): Promise<string | undefined> {
+export interface InstallerAccess extends ControlPlaneAccess {
+  /** The control-plane nodes that `--limit` selects. Default: all. */
+  readonly selected?: readonly string[] | undefined;
+}
+
+/** Lists the control-plane nodes that take part in the run and have not failed. */
+function listCandidates(context: Context, { controlPlaneGroup, selected }: InstallerAccess): readonly HostView[] {
   const { failedHosts } = toRoleContext(context);
-  for (const host of listControlPlanes(context.inventory, access.controlPlaneGroup)) {
-    const handle = failedHosts.has(host.name) ? undefined : await tryConnect(context, host.name);
+  return listControlPlanes(context.inventory, controlPlaneGroup).filter(
+    ({ name }) => !failedHosts.has(name) && (selected?.includes(name) ?? true),
+  );
+}
+
+async function findInstaller(context: Context, access: InstallerAccess): Promise<string | undefined> {
+  for (const host of listCandidates(context, access)) {
+    const handle = await tryConnect(context, host.name);
     const probe = { ...apiStateProbe(hostApiServer(host, access)), assumed: healthy };
     const state = handle && (await ifReachable(() => handle.read(probe)));
     if (state !== undefined && isHealthyControlPlane(state)) return host.name;
@@ -34,10 +44,14 @@ async function findInstaller(context: Context, access: ControlPlaneAccess): Prom
  */
 export async function recordsProbeOnInstaller(
   context: Context,
-  access: ControlPlaneAccess,
+  access: InstallerAccess,
 ): Promise<Probe<AddonRecords> | undefined> {
   const installer = await findInstaller(context, access);
   if (installer !== undefined) return installer === context.host.name ? addonRecordsProbe : undefined;
-  if (context.check) return findInitCandidate(context, access) === context.host.name ? noRecordsProbe : undefined;
-  throw refused(noControlPlane, { fix: 'add-ons need a running cluster: check the earlier plays for errors' });
+  if (context.check) return listCandidates(context, access)[0]?.name === context.host.name ? noRecordsProbe : undefined;
+  if (access.selected === undefined)
+    throw refused(noControlPlane, { fix: 'add-ons need a running cluster: check the earlier plays for errors' });
+  throw refused('--limit selects no control-plane node with a ready API server', {
+    fix: 'add a healthy control-plane node to --limit, or pass --skip-tags addons',
+  });
 }

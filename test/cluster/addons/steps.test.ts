@@ -10,9 +10,9 @@ import { baseVars, loadFixture } from '../../support/inventory.ts';
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';
 
-async function load(addons: string, files: Readonly<Record<string, string>> = {}) {
+async function load(addons: string, files: Readonly<Record<string, string>> = {}, limit?: readonly string[]) {
   const { hosts, folder } = await loadFixture({ files: { ...files, 'all.yaml': `${baseVars}addons: ${addons}\n` } });
-  const { install } = addonSteps(hostSet(hosts), folder);
+  const { install } = addonSteps(hostSet(hosts), folder, limit && ((name) => limit.includes(name)));
   const [step] = install;
   if (step === undefined) throw new Error('there is no step');
   return { hosts, install, step };
@@ -53,8 +53,13 @@ test('the offline run declares the downloads and workloads for a bundle', async 
 });
 
 /** Hosts without kubectl, apart from the API server's health on the `healthy` ones. */
-async function runOn(on: string, healthy: readonly string[], options: { check?: boolean; failedHosts?: string[] }) {
-  const { step, hosts } = await load(`{ a: { objects: [${configMap}] } }`);
+async function runOn(
+  on: string,
+  healthy: readonly string[],
+  options: { check?: boolean; failedHosts?: string[] },
+  limit?: readonly string[],
+) {
+  const { step, hosts } = await load(`{ a: { objects: [${configMap}] } }`, {}, limit);
   const answer = (host: string, script: string): string => {
     if (script.includes('/readyz')) return healthy.includes(host) ? 'api ready\nconfigured\n' : '';
     return script.includes('kubectl is not installed') ? 'kubectl is not installed\n' : '';
@@ -76,6 +81,21 @@ test.each([
     expect(await runOn(on, healthy, { check: true, failedHosts })).toEqual(acts ? ['addon a', 'manifest a'] : []);
   },
 );
+
+test.each([
+  ['mn02', ['mn01', 'mn02', 'mn03'], true],
+  ['mn03', ['mn01', 'mn02', 'mn03'], false],
+  ['mn03', ['mn01', 'mn03'], true],
+])('%s, with the healthy nodes %j and --limit mn02,mn03, plans the add-on: %s', async (on, healthy, acts) => {
+  expect(await runOn(on, healthy, { check: true }, ['mn02', 'mn03'])).toEqual(acts ? ['addon a', 'manifest a'] : []);
+});
+
+test('a --limit without a healthy control-plane node is refused', async () => {
+  await expect(runOn('mn02', ['mn01'], {}, ['mn02'])).rejects.toMatchObject({
+    code: 'Refused',
+    message: expect.stringContaining('--limit'),
+  });
+});
 
 test('a real run without a cluster is refused', async () => {
   await expect(runOn('mn01', [], {})).rejects.toMatchObject({ code: 'Refused' });

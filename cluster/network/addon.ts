@@ -1,4 +1,4 @@
-import type { HostView, Step } from '../../lib/index.ts';
+import { type HostView, image, type Step, tasks } from '../../lib/index.ts';
 import type { Port } from '../../lib/kubernetes/internal.ts';
 import { pluginPreflight } from '../../roles/plugin-preflight/index.ts';
 import { type DesiredPlugin, pluginAddonPrefix } from '../../roles/plugin-preflight/running-plugin.ts';
@@ -12,9 +12,15 @@ export const installAsAddon = (
   define: (vars: NetworkVars) => AddonDefinition<NetworkVars>,
 ): Step<NetworkVars> =>
   addonStep(`${pluginAddonPrefix}${plugin}`, (vars: NetworkVars) => {
-    const { settings, preset } = define(vars);
-    return { preset, settings: { ...settings, wait: false } };
+    const { settings, ...definition } = define(vars);
+    return { ...definition, settings: { ...settings, wait: false } };
   }).tagged('network');
+
+/** Pulls images on each node before an upgrade, because a DaemonSet stops a node's old pod before it pulls. */
+export const pullImages = (list: (vars: NetworkVars) => readonly string[]): Step<NetworkVars> =>
+  tasks<NetworkVars>('network-images', ({ ensure }, vars) => ensure(...list(vars).map((ref) => image(ref)))).tagged(
+    'network',
+  );
 
 /** Refuses to replace the plugin of a running cluster. */
 export const refuseOtherPlugins = (describe: (vars: NetworkVars) => DesiredPlugin): Step<NetworkVars> =>

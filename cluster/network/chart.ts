@@ -1,5 +1,6 @@
 import { addonName } from '../addons/settings.ts';
 import { installAsAddon, portsFor, refuseOtherPlugins } from './addon.ts';
+import { findBaseFolder } from './local-path.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 /** The default name follows the chart, so that another chart is recognized as another plugin. */
@@ -20,7 +21,8 @@ export const chart: NetworkPlugin<'chart'> = {
     const { ports: _ports, workloads: _workloads, timeout: _timeout, ...settings } = vars.network.chart ?? {};
     // The preset only makes a new namespace admit the plugin's privileged pods.
     const preset = { name: 'chart', privileged: true, versions: {}, source: () => ({ manifests: [] }) };
-    return { preset, settings: { ...settings, ...getRelease(vars) } };
+    const folder = findBaseFolder(vars, settings.chart ?? '');
+    return { preset, settings: { ...settings, ...getRelease(vars) }, folder };
   }),
   preflight: refuseOtherPlugins((vars) => {
     const { namespace, release } = getRelease(vars);

@@ -1,9 +1,9 @@
 import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
 import type { Values } from '../../lib/kubernetes/internal.ts';
-import type { Preset } from '../addons/preset.ts';
+import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import { getEndpoint } from '../endpoint/address.ts';
-import { installAsAddon, portsFor, refuseOtherPlugins } from './addon.ts';
+import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
@@ -80,6 +80,13 @@ function listPeerPorts(vars: NetworkVars): readonly string[] {
   ];
 }
 
+/** Only the agent's image is known without rendering the chart, unless the values replace it or need a login for it. */
+function listImages(vars: NetworkVars): readonly string[] {
+  const { version, imageRegistry = 'quay.io/cilium' } = vars.network.cilium ?? {};
+  if (['image', 'imagePullSecrets'].some((name) => getValue(vars, name) !== undefined)) return [];
+  return [`${imageRegistry}/cilium:v${presetVersion(ciliumPreset, { version }, vars.versions.kubernetes)}`];
+}
+
 export const cilium: NetworkPlugin<'cilium'> = {
   name: 'cilium',
   install: installAsAddon('cilium', ({ network }) => {
@@ -91,6 +98,7 @@ export const cilium: NetworkPlugin<'cilium'> = {
     release: `${namespace}/cilium`,
     version: network.cilium?.version,
   })),
+  images: { pull: pullImages(listImages) },
   ports: (vars) => [...portsFor('hosts', listPeerPorts(vars)), ...portsFor('itself', ['9878/tcp', '9879/tcp'])],
   ready: (vars) => ({
     workloads: [

@@ -1,13 +1,16 @@
 import { getOwn, networkOfFamily } from '../../lib/internal.ts';
 import { backendAnnotation } from '../../roles/plugin-preflight/running-plugin.ts';
-import type { Preset } from '../addons/preset.ts';
-import { installAsAddon, portsFor, refuseOtherPlugins } from './addon.ts';
+import { type Preset, presetVersion } from '../addons/preset.ts';
+import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
 import { patchAgent } from './agent.ts';
 import { kubeProxyMode } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 /** Of Documentation/kube-flannel.yml at the tag. */
 const checksums = { '0.28.9': 'e875824be2f552b45711dbda91af81b17eb961d00025d914d9fef18fad8f09c0' };
+
+/** The images of those manifests. */
+const images = { '0.28.9': ['flannel:v0.28.9', 'flannel-cni-plugin:v1.9.1-flannel3'] };
 
 const daemonSet = 'kube-flannel-ds';
 
@@ -56,6 +59,12 @@ export const flannelPreset: Preset<NetworkVars> = {
   },
 };
 
+function listImages(vars: NetworkVars): readonly string[] {
+  const { version, imageRegistry = 'ghcr.io/flannel-io' } = vars.network.flannel ?? {};
+  const names = getOwn(images, presetVersion(flannelPreset, { version }, vars.versions.kubernetes)) ?? [];
+  return names.map((name) => `${imageRegistry}/${name}`);
+}
+
 export const flannel: NetworkPlugin<'flannel'> = {
   name: 'flannel',
   install: installAsAddon('flannel', ({ network: { flannel: settings } }) => ({
@@ -63,6 +72,7 @@ export const flannel: NetworkPlugin<'flannel'> = {
     settings: { version: settings?.version, sha256: settings?.sha256 },
   })),
   preflight: refuseOtherPlugins((vars) => ({ plugin: 'flannel', backend: getBackend(vars) })),
+  images: { pull: pullImages(listImages) },
   ports: (vars) => [...portsFor('hosts', backends[getBackend(vars)].ports), ...portsFor('itself', ['8081/tcp'])],
   ready: ({ network }) => ({
     namespace: 'kube-flannel',

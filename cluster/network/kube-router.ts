@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { getOwn, isDualStack, splitNetworks } from '../../lib/internal.ts';
-import type { Preset } from '../addons/preset.ts';
+import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getEndpoint } from '../endpoint/address.ts';
-import { installAsAddon, portsFor, refuseOtherPlugins } from './addon.ts';
+import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
 import { patchAgent } from './agent.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
@@ -30,6 +30,9 @@ function withHairpinMode(config: Readonly<Record<string, unknown>>): object {
   };
 }
 
+const imageOf = ({ network }: NetworkVars, version: string): string =>
+  `${network.kubeRouter?.imageRegistry ?? 'docker.io/cloudnativelabs'}/kube-router:v${version}`;
+
 export const kubeRouterPreset: Preset<NetworkVars> = {
   name: 'kube-router',
   versions: { '1.29': '2.11.1' },
@@ -42,7 +45,7 @@ export const kubeRouterPreset: Preset<NetworkVars> = {
     ],
   }),
   patch(objects, { vars, version }) {
-    const { imageRegistry = 'docker.io/cloudnativelabs', extraArgs = [] } = vars.network.kubeRouter ?? {};
+    const { extraArgs = [] } = vars.network.kubeRouter ?? {};
     const { host, port } = getEndpoint(vars.cluster);
     const endpoint = [
       { name: 'KUBERNETES_SERVICE_HOST', value: host },
@@ -51,7 +54,7 @@ export const kubeRouterPreset: Preset<NetworkVars> = {
     return patchAgent(objects, {
       daemonSet: 'kube-router',
       // Upstream's manifest names no tag.
-      image: () => `${imageRegistry}/kube-router:v${version}`,
+      image: () => imageOf(vars, version),
       args: [buildArgs(vars), extraArgs],
       // Without kube-proxy, the Service kubernetes works only once kube-router runs.
       env: usesKubeProxy(vars) ? [] : endpoint,
@@ -60,6 +63,11 @@ export const kubeRouterPreset: Preset<NetworkVars> = {
   },
 };
 
+function listImages(vars: NetworkVars): readonly string[] {
+  const { version } = vars.network.kubeRouter ?? {};
+  return [imageOf(vars, presetVersion(kubeRouterPreset, { version }, vars.versions.kubernetes))];
+}
+
 export const kubeRouter: NetworkPlugin<'kube-router'> = {
   name: 'kube-router',
   install: installAsAddon('kube-router', ({ network: { kubeRouter: settings } }) => ({
@@ -67,6 +75,7 @@ export const kubeRouter: NetworkPlugin<'kube-router'> = {
     settings: { version: settings?.version, sha256: settings?.sha256 },
   })),
   preflight: refuseOtherPlugins(() => ({ plugin: 'kube-router' })),
+  images: { pull: pullImages(listImages) },
   // BGP, and IP-in-IP between subnets; its health check, and the API of GoBGP.
   ports: () => [...portsFor('hosts', ['179/tcp', '4']), ...portsFor('itself', ['20244/tcp', '50051/tcp'])],
   ready: ({ network }) => ({

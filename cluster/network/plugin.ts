@@ -33,7 +33,7 @@ export interface NetworkPlugin<Name extends string = string> {
   /** Refuses vars that would break the running plugin. Runs on any node, before anything changes. */
   readonly preflight?: Step<NetworkVars>;
   /** Pull the plugin's images before an upgrade: `download` on the control-plane nodes, then `pull` on all nodes. */
-  readonly images?: Readonly<Record<'download' | 'pull', Step<NetworkVars>>>;
+  readonly images?: { readonly download?: Step<NetworkVars>; readonly pull: Step<NetworkVars> };
   /** Returns the ports that the plugin listens on at every node. */
   readonly ports: (vars: NetworkVars) => readonly Port[];
   /** Returns the workloads to wait for, and the timeout in seconds. */

@@ -35,7 +35,7 @@ export const manifest = z
       .string()
       .min(1)
       .optional()
-      .describe('path of the manifest, relative to the working directory; alternative to url'),
+      .describe('path of the manifest, relative to the inventory file; alternative to url'),
     url: z.url().optional().describe('URL of the manifest, reachable from the control-plane nodes'),
     sha256: fields.sha256.optional().describe('checksum of the manifest at url; default: the one in the lock file'),
     ports: z

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../compat/faults.ts';
 import { readFix } from '../compat/fix-option.ts';
+import { attachFolder } from '../core/inventory-folder.ts';
 import { getAtPath } from '../core/objects.ts';
 import { attachPins, type Pins } from '../core/pins.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
@@ -70,7 +71,10 @@ export async function loadInventory<G extends string, V>(
   );
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
-  for (const { host } of loaded) attachPins(host.vars, pins);
+  for (const { host } of loaded) {
+    attachPins(host.vars, pins);
+    attachFolder(host.vars, dirname(file));
+  }
   const hostCount = Object.keys(definition.hosts).length;
   // Cross-host checks would report false problems if a host were missing.
   const hosts = loaded.map(({ host }) => host);

@@ -1,4 +1,5 @@
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
+import { abbreviateNames } from '../../lib/internal.ts';
 import {
   type ApiServer,
   jsonpathRows,
@@ -144,6 +145,16 @@ export const versionFindings = (pods: readonly PodView[], version: string): read
     .flatMap(({ name, node, image }) =>
       versionMismatch(`pod ${name} on ${node}`, parseImageVersion(image) || undefined, version),
     );
+
+/** Reports the pods of kube-proxy, from its DaemonSet or static, in a cluster that should have none. */
+export function kubeProxyFindings(pods: readonly PodView[]): readonly string[] {
+  const nodes = pods
+    .filter(({ name, node }) => /^kube-proxy-[a-z\d]{5}$/.test(name) || name === `kube-proxy-${node}`)
+    .map(({ node }) => node || 'no host');
+  return nodes.length === 0
+    ? []
+    : [`kube-proxy still has pods on ${abbreviateNames(nodes)}, but network.kubeProxy is false: run npx konverge site`];
+}
 
 /** Reports the pods whose containers restarted between two observations. */
 export function restartFindings(before: readonly PodView[], after: readonly PodView[]): readonly string[] {

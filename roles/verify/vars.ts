@@ -31,6 +31,7 @@ export const verifyVars = verifySettings.extend({
     .default(true)
     .describe('whether konverge installs the network plugin; if false, Nodes need not be Ready'),
   dualStack: z.boolean().optional().describe('whether Nodes, pods and Services are tested with IPv6 too'),
+  kubeProxy: z.boolean().optional().describe('false: no node may run kube-proxy'),
   etcdGroup: z.string().default('etcd').describe('inventory group of the external etcd members'),
 });
 

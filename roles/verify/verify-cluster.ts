@@ -30,6 +30,7 @@ import {
   type ClusterState,
   clusterStateProbe,
   findDnsOnOneNode,
+  kubeProxyFindings,
   nodeFindings,
   onHosts,
   podFindings,
@@ -158,6 +159,7 @@ async function checkClusterState(context: Context, vars: VerifyVars): Promise<Ch
     ...nodeFindings(before.nodes, listNodes(context.inventory, vars), vars.version),
     ...podFindings(before.pods),
     ...versionFindings(before.pods, vars.version),
+    ...(vars.kubeProxy === false ? kubeProxyFindings(before.pods) : []),
     ...findEtcdProblems(etcd, listEtcdMembers(context.inventory, vars)),
   ];
   const notes = clusterNotes(context, vars, all, etcd);

@@ -282,6 +282,17 @@ describe('role verify', () => {
     expect(first.appliedChanges).toEqual([]);
   });
 
+  test.each([
+    ['kube-proxy-x7k2p', false, true],
+    ['kube-proxy-wn01', false, true],
+    ['kube-proxy-exporter-x7k2p', false, false],
+    ['kube-proxy-x7k2p', undefined, false],
+  ])('the pod %s with kubeProxy %s is a finding: %s', async (name, kubeProxy, isFinding) => {
+    const cluster = formatOutput(nodes, [`${name}|wn01|Running|true|0`]);
+    const { notes } = await run('mn01', { cluster, check: true }, { kubeProxy });
+    expect(notes.some((note) => /kube-proxy .*wn01/.test(note))).toBe(isFinding);
+  });
+
   test('reports all findings at once', async () => {
     const bad = {
       cluster: formatOutput(nodes.slice(1), ['a|mn01|Pending||']),

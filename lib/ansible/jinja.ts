@@ -3,7 +3,7 @@ import type { VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import type { Vars } from './parsed-inventory.ts';
 
-/** Deeper nesting is taken to be a reference cycle. */
+/** A longer chain of references is taken to be a cycle. */
 const maxDepth = 8;
 
 const hasExpression = (text: string): boolean => /\{\{|\{%/.test(text);
@@ -28,11 +28,11 @@ function resolve(tree: VarTree | undefined, expansion: Expansion, depth: number)
   if (tree === undefined || depth > maxDepth || expansion.remaining < 0) return undefined;
   expansion.remaining -= 1;
   if (tree.kind === 'list') {
-    const items = tree.items.map((item) => resolve(item, expansion, depth + 1));
+    const items = tree.items.map((item) => resolve(item, expansion, depth));
     return items.includes(undefined) ? undefined : items;
   }
   if (tree.kind === 'map') {
-    const entries = [...tree.entries].map(([key, child]) => [key, resolve(child, expansion, depth + 1)] as const);
+    const entries = [...tree.entries].map(([key, child]) => [key, resolve(child, expansion, depth)] as const);
     return entries.some(([, value]) => value === undefined) ? undefined : Object.fromEntries(entries);
   }
   if (tree.vault === true) return undefined;

@@ -8,9 +8,11 @@ import { type Fallbacks, translateInventory } from '../ansible/kubespray/transla
 import { writeInventory } from '../ansible/kubespray/write-inventory.ts';
 import { badInput, KonvergeError } from '../core/errors.ts';
 import { loadInventory } from '../inventory/index.ts';
+import { quote } from '../script/sh.ts';
 import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { findInventory, importInventory } from './find-inventory.ts';
 import { formatHelp } from './help.ts';
+import { formatLockCommand } from './inventory.ts';
 import { type Command, packageRoot, print } from './program.ts';
 
 export const importFlags = {
@@ -64,16 +66,26 @@ function readFallbacks(): Fallbacks {
 /** Loads the generated inventory to validate it. @throws BadInput listing its problems */
 async function validateOutput(file: string): Promise<number> {
   const displayPath = relative(process.cwd(), file);
-  const next = `npx konverge site --inventory ${displayPath}`;
+  const next = `npx konverge site --inventory ${quote(displayPath)}`;
+  const lock = formatLockCommand({ inventory: displayPath });
   try {
     const { notes } = await loadInventory(await importInventory(file), { file, offline: true });
     return print(
-      ['', `Wrote ${displayPath} and group_vars/ next to it.`, ...notes, `Next: ${next} --check`].join('\n'),
+      [
+        '',
+        `Wrote ${displayPath} and group_vars/ next to it.`,
+        ...notes,
+        'Next:',
+        `  ${lock}`,
+        `  ${next} --check`,
+      ].join('\n'),
     );
   } catch (error) {
     if (!(error instanceof KonvergeError)) throw error;
     throw badInput(`${displayPath} was written, but is not valid yet.\n${error.message}`, {
-      fix: [error.details.fix, `correct the generated files, then run ${next} --list-hosts`].filter(Boolean).join('; '),
+      fix: [error.details.fix, `correct the generated files, then run ${lock} and ${next} --validate`]
+        .filter(Boolean)
+        .join('; '),
     });
   }
 }

@@ -16,7 +16,7 @@ import type { HostFlags } from './host-flags.ts';
 export type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'> & Pick<LoadOptions, 'offline' | 'pins'>;
 
 /** Returns the command that writes the lock file of this inventory. */
-export const formatLockCommand = ({ inventory }: InventoryFlags): string =>
+export const formatLockCommand = ({ inventory }: Pick<InventoryFlags, 'inventory'>): string =>
   inventory === undefined ? noPins.command : `${noPins.command} -i ${quote(inventory)}`;
 
 /** Reads the lock file of the `--inventory` file, or else of the nearest hosts.ts. @throws BadInput */

@@ -76,6 +76,7 @@ const features: readonly (readonly [RegExp, Condition])[] = [
 export function isHarmless(name: string, lookUp: VarLookup, isSet: (name: string) => boolean): boolean {
   if (operational.has(name)) return true;
   const value = lookUp(name);
+  if (name === 'access_ip') return value !== undefined && value === (lookUp('ip') ?? lookUp('ansible_host'));
   if (derived.includes(name)) return value === undefined;
   if (selectors.includes(name)) return value !== undefined;
   if (Object.hasOwn(sameValues, name)) return sameValues[name] === stringify(value);

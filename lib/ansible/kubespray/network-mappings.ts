@@ -1,6 +1,7 @@
 // Mappings to the API endpoint, the cluster's networks, the network plugin and CoreDNS.
 
 import { isPlainMap } from '../../core/objects.ts';
+import { ciliumMappings } from './cilium-mappings.ts';
 import {
   isEmpty,
   isOff,
@@ -165,15 +166,7 @@ const plugins: readonly VarMapping[] = [
     convert: (value: unknown) => (isTruthy(value) || value === 'strict' ? false : undefined),
     when: removesKubeProxy,
   })),
-  ...section(
-    'network.cilium',
-    [
-      ['cilium_version', 'version', toVersion],
-      ['cilium_mtu', 'values.MTU', (value) => omitValue(0)(toNumber(value))],
-      ['cilium_extra_values', 'values'],
-    ],
-    { when: usesPlugin('cilium') },
-  ),
+  ...ciliumMappings,
   ...section(
     'network.flannel',
     [

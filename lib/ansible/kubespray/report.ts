@@ -74,7 +74,7 @@ function listDifferences({ groups }: AnsibleInventory, translations: readonly Ho
       ? []
       : ['every node reaches the API through its own haproxy, at a name in /etc/hosts']),
     ...([...paths].some((path) => path.startsWith('addons.'))
-      ? ["add-ons are upstream's charts and manifests; run npx konverge lock to pin their checksums"]
+      ? ["add-ons are upstream's charts and manifests; pin their checksums with npx konverge lock -i NEWDIR/hosts.ts"]
       : []),
     ...(reflectors.length === 0
       ? []

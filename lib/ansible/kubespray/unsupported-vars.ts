@@ -6,6 +6,7 @@ import {
   isUnset,
   needsKubeProxy,
   usesCalico,
+  usesPlugin,
   usesRuntime,
   usesStackedEtcd,
 } from './mapping.ts';
@@ -105,6 +106,11 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
       usesCalico(lookUp) &&
       (lookUp('calico_ipip_mode') ?? 'Never') === 'Never' &&
       lookUp('calico_vxlan_mode') !== 'Never',
+  },
+  {
+    name: 'cilium_encryption_enabled',
+    alternative: 'for IPsec, create the Secret with its key, and set network.cilium.values.encryption',
+    when: (lookUp) => usesPlugin('cilium')(lookUp) && lookUp('cilium_encryption_type') !== 'wireguard',
   },
   { name: 'dns_mode', alternative: 'kubeadm installs one CoreDNS deployment', harmless: ['coredns'] },
   ...each('nameservers searchdomains', { alternative: "each host's resolv.conf is used" }),

@@ -20,6 +20,7 @@ const readOutput = (name: string, file: string): string => readFileSync(join(fol
 it('generates an inventory that site accepts', async () => {
   const { code, stdout } = await runImport('test/fixtures/kubespray-vip', '--into', join(folder, 'vip'));
   expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining('vip/hosts.ts --check') });
+  expect(stdout).toMatch(/npx konverge lock -i \S*vip\/hosts\.ts\n/);
   expect(stdout).toMatch(
     /^ {2}addons\.metallb: true [^]*^Settings that cannot be converted\n[^]*enable_dns_autoscaler/m,
   );

@@ -149,7 +149,21 @@ const cases: readonly (readonly [Vars, Vars])[] = [
       cilium_version: 'v1.18.2',
       cilium_mtu: '1400',
       cilium_extra_values: { debug: { enabled: true } },
+      ...each('cilium_auto_direct_node_routes cilium_enable_portmap cilium_enable_bpf_masquerade', true),
+      ...each(
+        'cilium_enable_bgp_control_plane cilium_l2announcements cilium_enable_hubble cilium_enable_hubble_ui',
+        true,
+      ),
+      cilium_tunnel_mode: 'geneve',
+      cilium_native_routing_cidr: '10.233.0.0/16',
+      cilium_native_routing_cidr_ipv6: 'fd00::/48',
+      cilium_operator_replicas: 2,
+      cilium_encryption_type: 'wireguard',
     },
+  ],
+  [
+    { kube_network_plugin: 'cilium', cilium_encryption_type: 'wireguard' },
+    { ...each('cilium_encryption_enabled cilium_encryption_node_encryption', true), cilium_tunnel_mode: 'disabled' },
   ],
   [
     { kube_network_plugin: 'kube-router' },

@@ -33,6 +33,10 @@ const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] =
   ],
   ['apiserver_loadbalancer_domain_name: localhost', {}],
   [
+    `metallb_enabled: true\nmetallb_config: { address_pools: { a: { ip_range: [10.0.0.64/28] } }, layer2: [a], controller: ${'{ a: ['.repeat(6)}1${'] }'.repeat(6)} }`,
+    { 'addons.metallb': { pools: { a: ['10.0.0.64/28'] } } },
+  ],
+  [
     'enable_dual_stack_networks: true\nkube_pods_subnet: 10.233.64.0/18\nkube_pods_subnet_ipv6: fd00::/56',
     { 'cluster.podSubnet': ['10.233.64.0/18', 'fd00::/56'] },
   ],

@@ -30,6 +30,7 @@ export function checkPorts(state: PreflightState, vars: PreflightVars): readonly
     const { what, owner = 'the network plugin' } = needed;
     // haproxy and the API server can share a port.
     const sharers = single.flatMap((port) => (port !== needed && port.what === what ? (port.owner ?? []) : []));
+    if (isSharedWithApiServer(needed, state)) sharers.push('haproxy');
     const isSharer = (name: string): boolean =>
       sharers.some((other) => isNamed(name, other) && mayBeRunning(other, state));
     const others = [...new Set(findOtherListeners(needed, state))].filter((name) => !isSharer(name));
@@ -43,6 +44,10 @@ export function checkPorts(state: PreflightState, vars: PreflightVars): readonly
     });
   });
 }
+
+/** An API server that listens already can have shared its port only with the haproxy of the previous endpoint mode. */
+const isSharedWithApiServer = ({ what, owner }: Port, { listeners }: PreflightState): boolean =>
+  owner === 'kube-apiserver' && listeners.some(({ port, owners }) => `${port}/tcp` === what && owners.includes(owner));
 
 function findOtherListeners(needed: Port, state: PreflightState): readonly string[] {
   const { what, owner } = needed;

@@ -128,6 +128,12 @@ describe('a new host', () => {
   });
 });
 
+test("haproxy may have the API server's port only if they already share it", async () => {
+  const haproxy = `${listen(6443, 'haproxy')}\n`;
+  expect((await check(() => `${haproxy}${listen(6443, 'kube-apiserver')}\n`)).problems).toBe('');
+  expect((await check(() => haproxy)).problems).toContain('6443 is in use by haproxy');
+});
+
 test('parseReport reads keyed lines and sections', () => {
   const report = parseReport('a 1\nbegin b\na 2\nbegin c\nend\nodd\na 3 4\n');
   expect([report('a'), report('b'), report('c')]).toEqual([['1', '3 4'], ['a 2', 'begin c'], []]);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { statusSchema } from '../../cluster/status/schema.ts';
-import { changed, env, playbook, playbookArgs, predictedChanges, type SiteRun, ssh } from '../e2e/site.ts';
+import { changed, env, lab, playbook, playbookArgs, predictedChanges, type SiteRun, ssh } from '../e2e/site.ts';
 import { writeSampleAddon } from '../lab/addons.ts';
 import { mirror } from '../lab/layout.ts';
 
@@ -55,6 +55,7 @@ async function killAfter(args: readonly string[], pattern: RegExp): Promise<void
 }
 
 beforeAll(() => {
+  lab('start', 'xn01');
   if (ssh('xn01', 'ls /etc/kubernetes/admin.conf 2>/dev/null || :') !== '') return;
   const { code, failures } = run('site', ...inventory);
   if (code !== 0) throw new Error(`site exited with ${code}: ${JSON.stringify(failures)}`);

@@ -13,7 +13,7 @@ import { hostsOf, type Shape } from '../lab/shape.ts';
 import { withApiClient } from './api-client.ts';
 import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
 
-/** A cluster behind somebody else's haproxy, on xn01. */
+/** A cluster behind somebody else's haproxy, on wn02. */
 
 const port = 9443;
 const cluster: Shape = {

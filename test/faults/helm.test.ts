@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { resetHosts, run } from '../e2e/cluster.ts';
-import { env, failure, labInventory, playbookArgs, resourceEvent, ssh } from '../e2e/site.ts';
+import { env, failure, lab, labInventory, playbookArgs, resourceEvent, ssh } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { busyboxImage, mirror } from '../lab/layout.ts';
 import { freePorts } from '../support/api-server.ts';
@@ -20,6 +20,7 @@ const onHost = async (command: string): Promise<string> =>
   (await promisify(execFile)('ssh', [...sshArguments(host), command])).stdout.trim();
 
 beforeAll(() => {
+  lab('start', host);
   if (ssh(host, 'kubectl get --raw /readyz 2>/dev/null || :') === 'ok') return;
   resetHosts({ controlPlane: [host] });
   run({ controlPlane: [host] }, 'site');

@@ -3,6 +3,7 @@ import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { artifactSources } from '../artifacts/sources.ts';
 import { networkPlugin } from '../network/index.ts';
+import { usesKubeProxy } from '../network/kube-proxy.ts';
 import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
 import { effectiveKubeadm } from '../security/components.ts';
 import { type ClusterHost, etcdClientFiles, externalEtcd, isWorker, usesExternalEtcd } from '../topology.ts';
@@ -88,6 +89,7 @@ function buildVerifyVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) {
     version: vars.versions.kubernetes,
     network: hasNetworkPlugin({ vars }),
     ...(usesDualStack({ vars }) && { dualStack: true }),
+    ...(!usesKubeProxy(vars) && { kubeProxy: false }),
     ...omitUndefined({ externalEtcd: externalEtcd(vars, etcd) }),
   };
 }

@@ -4,7 +4,7 @@ export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
-export { errorMessage, isHostError, timedOut } from './core/errors.ts';
+export { errorMessage, isHostError, isUnreachable, timedOut } from './core/errors.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
 export {

@@ -2,6 +2,7 @@
 import { type HostView, hostSet, main, play, playbook } from 'konverge';
 import {
   type ClusterVars,
+  cisPlays,
   haproxyPlay,
   isClusterHost,
   isWorker,
@@ -50,6 +51,7 @@ export const renew = playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Restart control-plane components', group('controlPlane'), [certificates('take-up')], oneAtATime),
       play('Update admin kubeconfig', group('controlPlane'), [kubeconfig.for(vars.kubeconfig)]),
       play('Renew worker kubelet certificates', workers, [kubeletCertificate.for(vars.kubeletCertificate)]),
+      ...cisPlays(group),
     ];
   },
   {

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { isClusterHost, isEtcdMember, roleVars } from 'konverge/cluster';
+import { cisPlays, isClusterHost, isEtcdMember, roleVars } from 'konverge/cluster';
 import { resolveBackupFile, restore, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -27,6 +27,7 @@ export const restorePlaybook = (file: string, id: string) =>
         play('Start the control plane', controlPlanes, [step('serve')], fatal),
         play('Restart kubelets', nodes, [step('refresh')]),
         play('Restart kube-system pods', etcdAndControlPlane, [step('finish')]),
+        ...cisPlays(group),
         play('Verify the cluster', nodes, [verify.for(vars.verify)]),
         play('Rewrite the restored Secrets', controlPlanes, [step('secrets')], fatal),
       ];

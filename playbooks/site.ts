@@ -3,6 +3,7 @@ import { extensionPoints, type HostView, main, play } from 'konverge';
 import {
   addonSteps,
   type ClusterVars,
+  cisPlays,
   clusterPreflightSteps,
   encryptionPlay,
   endpointPlays,
@@ -147,6 +148,11 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         oneByOne: group('controlPlane'),
       }),
       nodeMetadataPlay(cluster),
+      // Precedes the API servers' flags, which may make them verify these certificates.
+      play('Approve kubelet serving certificates', group('controlPlane'), [
+        kubeletServing.for(vars.kubeletServing).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
+      ]),
+      ...cisPlays(group),
       // If the new flags fail on a node, that node is rolled back and the rollout stops.
       play(
         'Update control-plane configuration',
@@ -159,9 +165,6 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ),
       encryptionPlay('finish', cluster),
 
-      play('Approve kubelet serving certificates', group('controlPlane'), [
-        kubeletServing.for(vars.kubeletServing).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
-      ]),
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
         helm.for(vars.helm, { when: (host) => host.vars.helm.enabled }),

@@ -3,6 +3,7 @@ import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   addonSteps,
   type ClusterVars,
+  cisPlays,
   clusterPreflightSteps,
   etcdIntermediateStep,
   haproxyPlay,
@@ -120,6 +121,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Upgrade control-plane nodes', group('controlPlane'), nodeUpgrade, oneAtATime),
       play('Upgrade worker nodes', workers, nodeUpgrade, { serial: '10%', anyErrorsFatal: true }),
 
+      ...cisPlays(group),
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
         helm.for(vars.helm, { when: (host) => host.vars.helm.enabled }),

@@ -1,5 +1,5 @@
 import { asKonvergeError, type ReadContext } from '../../lib/index.ts';
-import { isHostError } from '../../lib/internal.ts';
+import { isUnreachable } from '../../lib/internal.ts';
 import { hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { type FileListing, fileListingProbe } from '../../roles/cis-files/files.ts';
 import type { ClusterVars } from '../schema/index.ts';
@@ -50,8 +50,9 @@ async function inspectHost(context: Access, host: ClusterHost): Promise<Inspecti
     const processes = await context.read(host.name, processProbe());
     const files = await context.read(host.name, fileListingProbe());
     return { host, facts: { ...processes, files, kubelet: undefined, hasExternalEtcd: usesExternalEtcd(host) } };
-  } catch (error) {
-    return { host, error: { message: asKonvergeError(error).message, unreachable: isHostError(error) } };
+  } catch (thrown) {
+    const error = asKonvergeError(thrown);
+    return { host, error: { message: error.message, unreachable: isUnreachable(error, host.name) } };
   }
 }
 

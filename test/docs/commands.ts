@@ -18,6 +18,8 @@ const skippedInLab: readonly RegExp[] = [
   /--tags motd$/,
   // These disrupt or destroy the cluster; see test/faults.
   running('remove', 'reset', 'upgrade', 'renew', 'defrag', 'restore'),
+  // This needs a cluster with the profile; see test/faults/cis.test.ts.
+  running('cis'),
   // These need internet access or a bundle; see test/lib/bundle and test/faults/bundle.test.ts.
   running('lock', 'bundle', 'mirror'),
   /variants\/bundled\.ts/,

@@ -12,6 +12,7 @@ import { importFlags } from '../../lib/cli/import-kubespray.ts';
 import { clusterFlags } from '../../lib/cli/init-flags.ts';
 import { lockFlags } from '../../lib/cli/lock.ts';
 import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
+import { cisCommand } from '../../playbooks/cis.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removeCommand } from '../../playbooks/remove.ts';
 import { resetCommand } from '../../playbooks/reset.ts';
@@ -25,6 +26,7 @@ const playbookFlags = {
   ...removeCommand.specs,
   ...resetCommand.specs,
   ...toFlagSpecs(statusCommand.flags),
+  ...toFlagSpecs(cisCommand.flags),
   ...toFlagSpecs(kubeconfig.flags),
 };
 const parsers: readonly ((args: readonly string[]) => unknown)[] = [

@@ -1,0 +1,69 @@
+import { spawnSync } from 'node:child_process';
+import { beforeAll, expect, it } from 'vitest';
+import { type CisReport, cisReportSchema } from '../../cluster/index.ts';
+import { failuresOf } from '../cluster/cis/hosts.ts';
+import { expectConverged, expectVersion, kubectlIn, run, useShape } from '../e2e/cluster.ts';
+import { waitUntil } from '../e2e/leaving.ts';
+import { ssh } from '../e2e/site.ts';
+import { kubernetes } from '../lab/layout.ts';
+import { hostsOf } from '../lab/shape.ts';
+import { applyVars, firstNode, keepVars, productionCluster, productionShape } from './production-cluster.ts';
+
+/** The CIS profile and report. The tests run in order; the first needs a cluster without the profile. */
+
+function report(): CisReport {
+  const argv = ['--import', 'tsx', 'playbooks/cis.ts', ...useShape(productionShape()), '--json'];
+  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
+  if (!stdout.startsWith('{')) throw new Error(`cis.ts, exit ${status}: ${stderr}${stdout}`);
+  const result = cisReportSchema.parse(JSON.parse(stdout));
+  process.stdout.write(`exit ${status}: ${JSON.stringify(result.summary)}\n`);
+  expect(status).toBe(result.exitCode);
+  return result;
+}
+
+function expectCompliant(): void {
+  const result = report();
+  expect([failuresOf(result), result.exitCode]).toEqual([[], 0]);
+  expect(result.controls.filter(({ status }) => status !== 'pass').map(({ id }) => id)).toEqual(['1.1.12']);
+}
+
+beforeAll(() => void productionCluster(), 1_800_000);
+
+it('a cluster without the profile fails, and every fact can be read', () => {
+  const result = report();
+  const ids = failuresOf(result).map((failure) => failure.split(' ')[0]);
+  expect(ids).toEqual(expect.arrayContaining(['1.2.5', '1.2.15', '1.3.2', '1.4.1', '4.1.1', '4.1.9', '4.2.14']));
+  expect([ids.filter((id) => id?.endsWith('?')), result.exitCode]).toEqual([[], 2]);
+});
+
+it('the profile passes, logs can be read, and a second run changes nothing', () => {
+  applyVars({ security: { profile: 'cis' } });
+  expectCompliant();
+  const shape = productionShape();
+  expect(kubectlIn(shape, ['-n', 'kube-system', 'logs', '--tail=1', `etcd-${firstNode}`])).not.toBe('');
+  expectConverged(shape);
+});
+
+it('a flag and a mode that are changed by hand fail, until site corrects them', async () => {
+  const last = hostsOf(productionShape()).at(-1) ?? firstNode;
+  const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
+  ssh(
+    firstNode,
+    `umask 077; sed s/profiling=false/profiling=true/ ${manifest} >/etc/kubernetes/new && mv /etc/kubernetes/new ${manifest}`,
+  );
+  ssh(last, 'chmod 644 /var/lib/kubelet/config.yaml');
+  const isRestarted = (): boolean => ssh(firstNode, "pgrep -f '^kube-scheduler .*--profiling=true' || :") !== '';
+  await waitUntil('the scheduler has the new flag', 120, isRestarted);
+  expect(failuresOf(report())).toEqual([`1.4.1 ${firstNode}`, `4.1.9 ${last}`]);
+  applyVars({});
+  expectCompliant();
+});
+
+it('the report still passes after an upgrade', () => {
+  const target = { versions: { kubernetes: kubernetes.default } };
+  run(productionShape(target), 'upgrade');
+  const shape = keepVars(target);
+  expectVersion(shape, kubernetes.default);
+  expectCompliant();
+  expectConverged(shape);
+});

@@ -27,6 +27,7 @@ export {
 } from './core/ip.ts';
 export { memoize } from './core/memoize.ts';
 export { getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
+export { getInventoryFolder } from './core/inventory-folder.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
 export {
@@ -62,6 +63,7 @@ export { minHelmVersion } from './resources/helm/operation.ts';
 export { type HelmReleaseStatus, helmReleaseStatus } from './resources/helm/status.ts';
 export { valuesJson } from './resources/helm/values.ts';
 export { imageName, pullImages } from './resources/image.ts';
+export { defineApiReader } from './resources/manifests/api-reader.ts';
 export { manifestDocuments } from './resources/manifests/documents.ts';
 export {
   apiGroup,

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { getInventoryFolder } from '../../lib/core/inventory-folder.ts';
+import { getInventoryFolder } from '../../lib/internal.ts';
 import type { NetworkVars } from './plugin.ts';
 
 function isFile(path: string): boolean {

@@ -32,3 +32,4 @@ export {
 } from './schema/index.ts';
 export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from './status/index.ts';
 export { isClusterHost, isControlPlane, isEtcdMember, isWorker, leavingHosts, usesExternalEtcd } from './topology.ts';
+export { workerPlays } from './worker-batches.ts';

@@ -17,6 +17,7 @@ import {
   roleVars,
   usesExternalEtcd,
   usesKubeProxy,
+  workerPlays,
 } from 'konverge/cluster';
 import {
   backup,
@@ -119,7 +120,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Upgrade control-plane components', group('controlPlane'), [controlPlane('upgrade')], oneAtATime),
       // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.
       play('Upgrade control-plane nodes', group('controlPlane'), nodeUpgrade, oneAtATime),
-      play('Upgrade worker nodes', workers, nodeUpgrade, { serial: '10%', anyErrorsFatal: true }),
+      ...workerPlays('Upgrade worker nodes', workers, nodeUpgrade),
 
       ...cisPlays(group),
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [

@@ -5,6 +5,7 @@ import type { Playbook } from '../../lib/index.ts';
 import { createCluster, withoutLeavingHosts } from '../../lib/inventory/index.ts';
 import { backupPlaybook } from '../../playbooks/backup.ts';
 import { defrag } from '../../playbooks/defrag.ts';
+import { patch } from '../../playbooks/patch.ts';
 import { remove } from '../../playbooks/remove.ts';
 import { renew } from '../../playbooks/renew.ts';
 import { reset } from '../../playbooks/reset.ts';
@@ -44,7 +45,7 @@ function listSteps(book: Playbook<string, ClusterVars>, inventory: Loaded) {
   );
 }
 
-test.each([site, upgrade, renew, defrag, verifyPlaybook, backupPlaybook, reset({ 'whole-cluster': true })])(
+test.each([site, upgrade, patch, renew, defrag, verifyPlaybook, backupPlaybook, reset({ 'whole-cluster': true })])(
   '$name accepts one machine without the group workers',
   async (book) => {
     const inventory = await load({ controlPlane: ['a'] });

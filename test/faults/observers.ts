@@ -42,7 +42,8 @@ export function stopApiPoller(): ApiPollResult {
   };
 }
 
-const workload = `
+/** Three pods with a disruption budget of two. */
+export const workload = `
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: guarded }

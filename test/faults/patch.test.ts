@@ -1,0 +1,131 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { expectConverged, healthyMembers, kubectlIn, nodeStates, run, useShape } from '../e2e/cluster.ts';
+import { changed, env, playbookArgs, ssh } from '../e2e/site.ts';
+import { startHost } from '../lab/containers.ts';
+import { type ContainerName, containerPrefix } from '../lab/layout.ts';
+import { podman } from '../lab/podman.ts';
+import { hostsOf, type Shape } from '../lab/shape.ts';
+import { startObservers, stopObservers } from './patch-observers.ts';
+import { installOldPackage, packageName, removePackage } from './patch-package.ts';
+import { productionCluster } from './production-cluster.ts';
+
+/** `konverge patch` with a real package update that asks for a reboot, on a cluster that is in use. */
+
+let cluster: Shape;
+let hosts: readonly ContainerName[];
+
+beforeAll(() => {
+  cluster = productionCluster();
+  hosts = hostsOf(cluster);
+  for (const name of hosts) installOldPackage(name);
+});
+afterAll(() => hosts.forEach(removePackage));
+
+const versionOn = (name: ContainerName): string =>
+  ssh(name, `dpkg-query -W -f '\${Version} \${Status}' ${packageName}`);
+
+const listCordoned = (): string =>
+  kubectlIn(cluster, ['get', 'nodes', '-o', 'jsonpath={.items[?(@.spec.unschedulable)].metadata.name}']);
+
+/** A container stops when it reboots, so this starts it again. Returns the hosts in the order of their reboots. */
+function powerOnAfterReboots(): readonly ContainerName[] {
+  const boots: ContainerName[] = [];
+  const stop = new AbortController();
+  async function watch(name: ContainerName): Promise<void> {
+    while (!stop.signal.aborted) {
+      // Polling podman itself would take much of a core.
+      const pid = await podman`podman inspect --format ${'{{.State.Pid}}'} ${`${containerPrefix}${name}`}`;
+      while (!stop.signal.aborted && existsSync(`/proc/${pid.stdout.trim()}`)) await sleep(500);
+      if (stop.signal.aborted) return;
+      await sleep(2000);
+      await startHost(name);
+      boots.push(name);
+    }
+  }
+  const watchers = Promise.all(hosts.map(watch));
+  onTestFinished(async () => {
+    stop.abort();
+    await watchers;
+  });
+  return boots;
+}
+
+/** Runs the playbook, and kills it at the first event that contains all these texts. Resolves to its exit code or signal. */
+async function patchUntil(...texts: readonly string[]): Promise<unknown> {
+  const args = playbookArgs('playbooks/patch.ts', useShape(cluster));
+  const child = spawn(process.execPath, args, { env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    if (/"type":"(host-failed|note)"|"status":"changed"/.test(line)) process.stdout.write(`${line.slice(0, 900)}\n`);
+    if (texts.length > 0 && texts.every((text) => line.includes(text))) child.kill('SIGKILL');
+  });
+  const [code, signal] = await once(child, 'close');
+  return signal ?? code;
+}
+
+it('--check lists the update and the reboot, and changes nothing', () => {
+  const plan = run(cluster, 'patch', '--check');
+  for (const name of hosts) {
+    const changes = plan.resources.filter(({ host }) => host === name).flatMap((resource) => resource.changes);
+    expect(changes).toContainEqual({ path: packageName, from: '1', to: '2' });
+    expect(changed(plan)).toContain(`${name} os-patch reboot when required`);
+    expect(versionOn(name)).toBe('1 install ok installed');
+  }
+  expect(listCordoned()).toBe('');
+});
+
+it('is killed three times and finishes, without a failed request or a violated budget', async () => {
+  const { controlPlane, workers = [] } = cluster;
+  const [first = 'mn01', second = first] = controlPlane;
+  const [worker = first] = workers;
+  const on = (name: string): string => `"host":"${name}"`;
+  // An operator's cordon must stay.
+  const cordoned = controlPlane.at(-1) ?? first;
+  kubectlIn(cluster, ['cordon', cordoned]);
+  onTestFinished(() => void kubectlIn(cluster, ['uncordon', cordoned]));
+  if (workers.length > 0) startObservers(cluster);
+  const boots = powerOnAfterReboots();
+  const startedAt = performance.now();
+
+  // While dpkg configures the package, which then finishes without konverge.
+  expect(await patchUntil(on(first), '"type":"output"', `Setting up ${packageName}`)).toBe('SIGKILL');
+  await expect.poll(() => versionOn(first), { timeout: 60_000, interval: 1000 }).toBe('2 install ok installed');
+  // With the API server and the kubelet stopped, just before the reboot. A single machine stops neither.
+  if (second !== first) {
+    expect(await patchUntil(on(second), '"id":"stop the API server"')).toBe('SIGKILL');
+    // The reboot may have been requested already.
+    await sleep(3000);
+    const isUp = (): string => ssh(second, 'systemctl is-system-running; :');
+    await expect.poll(isUp, { timeout: 180_000, interval: 2000 }).toMatch(/running|degraded/);
+  }
+  // After a reboot, with the Node still cordoned.
+  expect(await patchUntil(on(worker), '"id":"start the kubelet"')).toBe('SIGKILL');
+  expect(await patchUntil()).toBe(0);
+
+  process.stdout.write(`patched in ${((performance.now() - startedAt) / 1000).toFixed(0)} s\n`);
+  if (workers.length > 0) {
+    const { failed, requests, fewestPods } = stopObservers(cluster);
+    expect(failed).toEqual([]);
+    expect(requests).toBeGreaterThan(100);
+    expect(fewestPods).toBe(2);
+  }
+  expect(boots).toEqual(hosts);
+  expect(listCordoned()).toBe(cordoned);
+  for (const name of hosts) {
+    expect(versionOn(name)).toBe('2 install ok installed');
+    expect(ssh(name, `cat /etc/${packageName}.conf; dpkg --audit; apt-mark showhold | grep -c ^kube`)).toBe(
+      'edited\n3',
+    );
+  }
+});
+
+it('leaves a healthy cluster, on which patch and site change nothing', () => {
+  expect(nodeStates(cluster)).toEqual(hosts.toSorted().map((name) => `${name} Ready`));
+  expect(healthyMembers(cluster)).toEqual(cluster.controlPlane);
+  expect(changed(run(cluster, 'patch'))).toEqual([]);
+  expectConverged(cluster);
+});

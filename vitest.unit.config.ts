@@ -23,6 +23,7 @@ export default defineConfig({
       'test/roles/{calico/objects,etcd/decide-member,host/plans,kubeadm-leave/decide-leave}.test.ts',
       'test/{docs/cluster-shapes,lib/cli/init-cluster,roles/node-metadata/role}.test.ts',
       'test/roles/{kube-proxy-config,kubelet-config}.test.ts',
+      'test/roles/secrets-encryption/plan.test.ts',
       'test/{fuzz/corefile,roles/coredns/*,roles/kube-proxy-removal,roles/plugin-preflight}.test.ts',
     ],
     // every-var is too slow for this selection; the others start programs.

@@ -73,6 +73,14 @@ it('etcd has three voting members', () => {
   expect(members).toEqual(Array.from({ length: 3 }, () => expect.stringMatching(/, started, .*, false$/)));
 });
 
+it('a Secret is encrypted in etcd', () => {
+  steps.kubectl(project, ['create', 'secret', 'generic', 'test', '--from-literal=password=canary']);
+  const pki = '/etc/kubernetes/pki/etcd';
+  const etcdctl = `etcdctl --cacert ${pki}/ca.crt --cert ${pki}/peer.crt --key ${pki}/peer.key get /registry/secrets/default/test`;
+  const stored = steps.kubectl(project, `-n kube-system exec etcd-cp2 -- ${etcdctl}`.split(' '));
+  expect([stored.includes('k8s:enc:secretbox:'), stored.includes('canary')]).toEqual([true, false]);
+});
+
 it('a pod on one worker resolves a Service name and gets an answer from a pod on the other', () => {
   expect(steps.callWorkloadIn(project)).toBe('Hello from worker2');
 });

@@ -55,7 +55,11 @@ test.for(['1.30.3', '1.34.3'])('Kubernetes %s', { timeout: 300_000 }, async (ver
 
   const view = host('cp', api.address, 'controlPlane');
   const self = { ...view, ssh: {}, become: { method: 'none' as const }, local: false };
-  const hosts = realHosts([view], async () => ({ host: self, session: sessionOn('dash', environment), facts: fakeFacts(view) }));
+  const hosts = realHosts([view], async () => ({
+    host: self,
+    session: sessionOn('dash', environment),
+    facts: fakeFacts(view),
+  }));
   await hosts.run(secretsEncryption({ step: 'finish', enabled: true, apiPort: port, externalEtcd }), 'cp');
 
   expect(await read(storedSecretsProbe({ api, externalEtcd }))).toEqual({ [oldKey]: 210 });

@@ -12,7 +12,9 @@ import { applyVars, firstNode, keepVars, productionCluster, productionShape } fr
 const count = 250;
 const withEncryption = (encryption: boolean | undefined) => ({ security: { encryption } });
 let shape: Shape;
+let name = '';
 let backup = '';
+let wasPlain = false;
 let kills = 0;
 
 const etcdGet = `pki=/etc/kubernetes/pki/etcd
@@ -79,9 +81,10 @@ afterAll(() => rmSync(backup, { force: true }));
 it('enabling leaves no Secret in plain text', async ({ skip }) => {
   skip(statusOf(shape).status.encryption?.state === 'on', 'an earlier test has encrypted the cluster');
   expect(keysInEtcd()).toContain('plain');
+  wasPlain = true;
   shape = keepVars(withEncryption(true));
   // The other roles have nothing to do, and would add a minute to these runs.
-  const tags = ['--tags', 'secrets-encryption,control-plane-config'];
+  const tags = ['--tags', 'haproxy,secrets-encryption,control-plane-config'];
   await withSecretClient('enabling', () =>
     killAtEachChange({ anyHost: true }, 'playbooks/site.ts', ...useShape(shape), ...tags),
   );
@@ -91,7 +94,8 @@ it('enabling leaves no Secret in plain text', async ({ skip }) => {
 
 it('a rotation leaves every Secret under the new key', async () => {
   run(shape, 'backup');
-  backup = statusOf(shape).status.backup?.file ?? '';
+  const { status } = statusOf(shape);
+  [name, backup] = [status.cluster, status.backup?.file ?? ''];
   const before = keysInEtcd();
   await withSecretClient('rotation', async () => {
     const steps = await killAtEachChange({ until: /drop$/ }, 'playbooks/rotate-key.ts', ...useShape(shape));
@@ -102,20 +106,20 @@ it('a rotation leaves every Secret under the new key', async () => {
   expect(encryption?.state).toBe('on');
   expect(keysInEtcd()).toEqual([encryption?.key]);
   expect(before).not.toContain(encryption?.key);
-  expect(new Set(shape.controlPlane.map((name) => ssh(name, `sha256sum ${encryptionFile}`))).size).toBe(1);
+  expect(new Set(shape.controlPlane.map((node) => ssh(node, `sha256sum ${encryptionFile}`))).size).toBe(1);
   expectAllSecrets();
-  expect(kills).toBeGreaterThanOrEqual(shape.controlPlane.length * 2 + 2);
+  expect(kills).toBeGreaterThanOrEqual(wasPlain && shape.controlPlane.length > 1 ? 10 : 3);
 });
 
 it('the backup from before the rotation restores, and its Secrets get the current key', () => {
   const current = keysInEtcd();
   kubectlIn(shape, ['delete', 'secret', 'canary-1']);
-  run(shape, 'restore', '--from', backup, '--yes', 'lab');
+  run(shape, 'restore', '--from', backup, '--yes', name);
   expect(keysInEtcd()).toEqual(current);
   expectAllSecrets();
   expectConverged(shape);
   expect(statusOf(shape).status.findings.filter(({ area }) => area === 'encryption')).toEqual([]);
-  for (const name of shape.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
+  for (const node of shape.controlPlane) ssh(node, 'rm -rf /var/lib/etcd/member.before-*');
 });
 
 it('site refuses the cluster without the var', () => {
@@ -131,14 +135,16 @@ it.runIf(process.env['KONVERGE_LAB_MACHINE'])('after disabling, backups restore 
   expect([keysInEtcd(), ssh(firstNode, `ls ${encryptionFile} 2>/dev/null || :`)]).toEqual([['plain'], '']);
   run(shape, 'backup');
   const plainBackup = statusOf(shape).status.backup?.file ?? '';
-  run(shape, 'restore', '--from', backup, '--yes', 'lab');
+  run(shape, 'restore', '--from', backup, '--yes', name);
   expect(keysInEtcd()).toEqual(['plain']);
 
   applyVars(withEncryption(true));
   shape = productionShape();
-  run(shape, 'restore', '--from', plainBackup, '--yes', 'lab');
+  run(shape, 'restore', '--from', plainBackup, '--yes', name);
   rmSync(plainBackup);
   expect(keysInEtcd()).toEqual([expect.stringMatching(/^key-/)]);
-  expect(kubectlIn(shape, ['-n', 'kube-system', 'get', 'cm', 'kubeadm-config', '-o', 'yaml'])).toContain(encryptionFile);
+  expect(kubectlIn(shape, ['-n', 'kube-system', 'get', 'cm', 'kubeadm-config', '-o', 'yaml'])).toContain(
+    encryptionFile,
+  );
   expectAllSecrets();
 });

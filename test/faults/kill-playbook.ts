@@ -54,11 +54,15 @@ export function killAfter(seconds: number, file: string, ...args: readonly strin
 /**
  * Reruns a playbook until it finishes, killing it after each change that no earlier run made. Returns those changes in
  * order. With `anyHost`, the same change on another host does not count as new. A run whose failures match
- * `expectedFailure` is repeated.
+ * `expectedFailure` is repeated. No run follows a kill at a change that matches `until`.
  * @throws Error on any other host failure
  */
 export async function killAtEachChange(
-  { anyHost = false, expectedFailure }: { readonly anyHost?: boolean; readonly expectedFailure?: RegExp },
+  {
+    anyHost = false,
+    expectedFailure,
+    until,
+  }: { readonly anyHost?: boolean; readonly expectedFailure?: RegExp; readonly until?: RegExp },
   file: string,
   ...args: readonly string[]
 ): Promise<readonly string[]> {
@@ -71,6 +75,7 @@ export async function killAtEachChange(
   for (;;) {
     const { killedAt: step, failures } = await killAt(newChange, file, args);
     process.stdout.write(`${step === undefined ? `ended ${failures.join('; ')}` : `killed after ${step}`}\n`);
+    if (step !== undefined && until?.test(step) === true) return [...steps, step];
     if (step !== undefined) steps.push(step);
     else if (failures.length === 0) return steps;
     else if (!failures.every((message) => expectedFailure?.test(message) === true)) {

@@ -20,6 +20,7 @@ const kubernetesVersion = '1.34.3';
 /** A real etcd and kube-apiserver on loopback, without nodes or controllers, so no workload ever becomes ready. */
 export interface ApiServer {
   readonly kubeconfig: string;
+  readonly etcdUrl: string;
   /** What scripts in `environment` see as /var/lib. */
   readonly varLib: string;
   /** For `converge` and `runOn`: helm and kubectl on PATH, and a private /var/lib and HOME. */
@@ -37,19 +38,29 @@ export async function installClusterPrograms(): Promise<{ readonly helm: string;
   return { helm: await build(helmArtefact), kubernetes: join(await build(kubernetes), kubernetesVersion) };
 }
 
-export async function startApiServer(): Promise<ApiServer> {
+export interface ApiServerOptions {
+  /** One of the lab's Kubernetes versions. */
+  readonly version?: string;
+  readonly flags?: readonly string[];
+}
+
+export async function startApiServer({
+  version = kubernetesVersion,
+  flags = [],
+}: ApiServerOptions = {}): Promise<ApiServer> {
   const programs = await installClusterPrograms();
   const dir = mkdtempSync(join(tmpdir(), 'konverge-api-'));
   for (const name of ['lib', 'home', 'bin']) mkdirSync(join(dir, name));
   symlinkSync(join(programs.kubernetes, 'kubectl'), join(dir, 'bin/kubectl'));
   const [port = 0, ...etcdPorts] = await freePorts(3);
   const pem = createCredentials(dir, port);
-  const processes = startProcesses(dir, programs.kubernetes, port, etcdPorts);
+  const processes = startProcesses(dir, join(programs.kubernetes, '..', version), port, etcdPorts, flags);
   const kubeconfig = join(dir, 'admin.conf');
   const helmDir = (major: HelmMajor): string => join(programs.helm, helmVersions[major]);
   const env = { HOME: join(dir, 'home'), KUBECONFIG: kubeconfig };
   const server: ApiServer = {
     kubeconfig,
+    etcdUrl: `http://127.0.0.1:${etcdPorts[0]}`,
     varLib: join(dir, 'lib'),
     environment: (major = 3) => ({
       path: [helmDir(major), join(dir, 'bin')],
@@ -115,15 +126,21 @@ users:
   return { cert: readFileSync(join(dir, 'cert'), 'utf8'), key: readFileSync(join(dir, 'key'), 'utf8') };
 }
 
-function startProcesses(dir: string, bin: string, port: number, etcdPorts: readonly number[]): readonly ChildProcess[] {
+function startProcesses(
+  dir: string,
+  bin: string,
+  port: number,
+  etcdPorts: readonly number[],
+  flags: readonly string[],
+): readonly ChildProcess[] {
   const [client, peer] = etcdPorts.map((etcdPort) => `http://127.0.0.1:${etcdPort}`);
   const log = openSync(join(dir, 'log'), 'a');
-  const start = (program: string, args: string): ChildProcess => {
+  const start = (program: string, args: string, extra: readonly string[] = []): ChildProcess => {
     // Under their own names, the restore tests would take them for a control plane that has not stopped.
     const alias = join(dir, `test-${basename(program)}`);
     symlinkSync(program, alias);
     // The processes end with the test process, also if that is killed.
-    return spawn('setpriv', ['--pdeathsig', 'KILL', alias, ...args.split(/\s+/)], {
+    return spawn('setpriv', ['--pdeathsig', 'KILL', alias, ...args.split(/\s+/), ...extra], {
       cwd: dir,
       stdio: ['ignore', log, log],
     });
@@ -140,6 +157,7 @@ function startProcesses(dir: string, bin: string, port: number, etcdPorts: reado
       --service-account-key-file=cert --service-account-signing-key-file=key --service-account-issuer=test
       --service-cluster-ip-range=10.96.0.0/16 --allow-privileged --enable-priority-and-fairness=false
       --disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection`,
+      flags,
     ),
   ];
 }

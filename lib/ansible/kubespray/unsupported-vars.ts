@@ -74,7 +74,7 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
   }),
   { name: 'etcd_version', alternative: 'kubeadm selects the version of a stacked etcd', when: usesStackedEtcd },
   { name: 'etcd_events_cluster_enabled', alternative: 'events are stored in the main etcd' },
-  { name: 'kube_encrypt_secret_data', alternative: 'Secrets are stored unencrypted in etcd' },
+  { name: 'kube_encrypt_secret_data', alternative: 'set security.encryption: true' },
   ...each(
     'kubernetes_audit kubernetes_audit_webhook kube_token_auth kube_webhook_token_auth kube_webhook_authorization',
     {

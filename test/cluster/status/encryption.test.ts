@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { type EncryptionSnapshot, encryptionFindings, probeEncryption, toEncryptionSection } from '../../../cluster/status/encryption.ts';
+import {
+  type EncryptionSnapshot,
+  encryptionFindings,
+  probeEncryption,
+  toEncryptionSection,
+} from '../../../cluster/status/encryption.ts';
 import { probeFailed } from '../../../lib/core/errors.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { encryptionFile } from '../../../roles/secrets-encryption/flags.ts';

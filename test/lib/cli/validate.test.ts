@@ -12,6 +12,7 @@ import { removeCommand } from '../../../playbooks/remove.ts';
 import { renew } from '../../../playbooks/renew.ts';
 import { resetCommand } from '../../../playbooks/reset.ts';
 import { restoreCommand } from '../../../playbooks/restore.ts';
+import { rotateKey } from '../../../playbooks/rotate-key.ts';
 import { site } from '../../../playbooks/site.ts';
 import { upgrade } from '../../../playbooks/upgrade.ts';
 import { verifyPlaybook } from '../../../playbooks/verify.ts';
@@ -40,6 +41,7 @@ const playbooks: Readonly<Record<string, readonly [command: Command, ...args: re
   renew: [playbookCommand(renew)],
   reset: [playbookCommand(resetCommand)],
   restore: [playbookCommand(restoreCommand), '--from', 'backup.tgz'],
+  'rotate-key': [playbookCommand(rotateKey), '-e', 'security.encryption=true'],
   site: [playbookCommand(site)],
   upgrade: [playbookCommand(upgrade)],
   verify: [playbookCommand(verifyPlaybook)],

@@ -34,8 +34,14 @@ test('a new key is the newest even if the clock was set back, has 32 bytes, and 
 test.each([
   [[identity], ['identity']],
   [[newer], ['secretbox']],
-  [[identity, newer, older], ['identity', 'secretbox']],
-  [[older, newer, identity], ['secretbox', 'identity']],
+  [
+    [identity, newer, older],
+    ['identity', 'secretbox'],
+  ],
+  [
+    [older, newer, identity],
+    ['secretbox', 'identity'],
+  ],
 ])('the file for %j is YAML with the providers %j, and is read back', (providers, kinds) => {
   const entries = kinds.map((kind) => ({ [kind]: expect.anything() }));
   expect(parse(format(providers))).toMatchObject({ resources: [{ resources: ['secrets'], providers: entries }] });
@@ -89,7 +95,14 @@ test('after any number of interruptions and changes of target, every node can re
 
 test.each([
   ['a rotation', [[older], [older]], ['add', 'use', 'drop']],
-  ['an interrupted use', [[newer, older], [older, newer]], ['use', 'drop']],
+  [
+    'an interrupted use',
+    [
+      [newer, older],
+      [older, newer],
+    ],
+    ['use', 'drop'],
+  ],
   ['an interrupted drop', [[newer], [newer, older]], ['drop']],
   ['a lost file', [[newer], undefined], ['add']],
   ['nothing to do', [[newer], [newer]], []],

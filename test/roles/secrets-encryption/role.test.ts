@@ -152,11 +152,15 @@ test.each([
   const value = (provider: string): string => `default/a ${provider === identity ? 'k8sx' : storedWith(provider)}\n`;
   const cluster = await stubCluster([node], value(from));
   const steps = await restoreSteps(from === identity ? undefined : configText([from]));
-  await cluster.onAll(sh`mkdir -p /etc/kubernetes/konverge/parked && mv ${manifestPath} /etc/kubernetes/konverge/parked`);
+  await cluster.onAll(
+    sh`mkdir -p /etc/kubernetes/konverge/parked && mv ${manifestPath} /etc/kubernetes/konverge/parked`,
+  );
   const predicted = await cluster.run(steps('secrets'), check);
   await cluster.run(steps('serve'));
   expect(await cluster.providers()).toEqual([[...new Set([to, from])]]);
-  expect(await cluster.onAll(sh`grep -c -e ${`^    - --encryption-provider-config=${encryptionFile}$`} ${manifestPath}`)).toEqual(['1\n']);
+  expect(
+    await cluster.onAll(sh`grep -c -e ${`^    - --encryption-provider-config=${encryptionFile}$`} ${manifestPath}`),
+  ).toEqual(['1\n']);
   expect(await cluster.run(steps('secrets'))).toEqual(expect.arrayContaining([...predicted]));
   expect([cluster.read('secrets'), await cluster.providers()]).toEqual([value(to), [[to]]]);
   expect(cluster.read('stored')).toContain(encryptionFile);

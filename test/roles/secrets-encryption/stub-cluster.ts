@@ -65,12 +65,17 @@ export async function stubCluster(setups: readonly (NodeSetup | undefined)[], se
     /** Returns the changes, without the waits. */
     async run(step: Step, { on = 'cp0', check = false } = {}): Promise<readonly string[]> {
       const { appliedChanges } = await hosts.run(step, on, { check });
-      return appliedChanges.filter(({ name }) => !name.startsWith('gate')).map((change) => `${change.host} ${change.name}`);
+      return appliedChanges
+        .filter(({ name }) => !name.startsWith('gate'))
+        .map((change) => `${change.host} ${change.name}`);
     },
   };
 }
 
-async function createNode({ providers, manifest = manifestWith(providers && encryptionFile) }: NodeSetup, folder: string) {
+async function createNode(
+  { providers, manifest = manifestWith(providers && encryptionFile) }: NodeSetup,
+  folder: string,
+) {
   const box = await sandbox();
   await box.stub('kubectl', kubectlStub(folder));
   await box.stub('systemctl', 'echo inactive');

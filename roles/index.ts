@@ -54,6 +54,7 @@ export * from './node-metadata/index.ts';
 export * from './os-patch/index.ts';
 export * from './package-repos/index.ts';
 export * from './plugin-preflight/index.ts';
+export * from './pod-security-preflight/index.ts';
 export * from './preflight/index.ts';
 export * from './proxy-and-ca/index.ts';
 export * from './release-preflight/index.ts';

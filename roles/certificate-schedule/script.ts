@@ -51,7 +51,7 @@ renew_if_due() {
 renew() {
 ${lines(
   ...listCertificates(input).map(({ name, path }) => sh`renew_if_due ${name} ${path} || return 1`),
-  ...input.users.map((user) => sh`( ${hasAdminConf(user)}\n) || ( ${copyAdminConf(user)}\n) || return 1`),
+  ...input.users.map((user) => sh`( ${hasAdminConf(user)} ) || ( ${copyAdminConf(user)} ) || return 1`),
 )}
 }`;
 

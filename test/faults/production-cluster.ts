@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { isPlainMap } from '../../lib/internal.ts';
 import { resetHosts, run } from '../e2e/cluster.ts';
-import { type SiteRun, ssh } from '../e2e/site.ts';
-import { type ContainerName, groups, kubernetes } from '../lab/layout.ts';
+import { lab, type SiteRun, ssh } from '../e2e/site.ts';
+import { type ContainerName, containerNames, groups, kubernetes } from '../lab/layout.ts';
 import { overridesWithHelm } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
 
@@ -16,7 +16,7 @@ import type { Shape } from '../lab/shape.ts';
 
 type Vars = Readonly<Record<string, unknown>>;
 
-const machine = z.enum(['xn01', 'mn01', 'mn02', 'mn03', 'wn01', 'wn02']).optional();
+const machine = z.enum(containerNames).optional();
 const only = machine.parse(process.env['KONVERGE_LAB_MACHINE'] || undefined);
 
 /** The first control-plane node. */
@@ -78,6 +78,7 @@ export function applyVars(changes: Vars, ...args: readonly string[]): SiteRun {
 
 /** Returns the shape of the running cluster. If there is none, builds one that has `varsOfNewCluster` from the start. */
 export function productionCluster(varsOfNewCluster: Vars = {}): Shape {
+  lab('start', firstNode);
   const ca = readCa();
   if (ca !== '' && ca === readRecord()?.ca) return productionShape();
   mkdirSync(dirname(recordFile), { recursive: true });

@@ -3,6 +3,7 @@ import { getAtPath } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { scaledTimeout } from '../../script/timeout.ts';
 import type { Reader } from '../contract.ts';
+import { defineApiReader } from '../manifests/api-reader.ts';
 
 export interface Response {
   readonly status: number;
@@ -18,68 +19,12 @@ export interface Responses {
 
 export const missingKubeconfig = (kubeconfig: string): string => `${kubeconfig} is missing`;
 
-/** Succeeds if the kubeconfig has exactly one server and embeds a client certificate, as those of kubeadm do. */
-const readCredentials = sh`read_credentials() {
-  count=0 server= ca= cert= key=
-  while read -r field value || [ -n "$field" ]; do
-    case $field in
-      server:) server=$value ;;
-      certificate-authority-data:) ca=$value ;;
-      client-certificate-data:) cert=$value ;;
-      client-key-data:) key=$value ;;
-      *) continue ;;
-    esac
-    count=$((count + 1))
-  done <"$kubeconfig"
-  [ "$count" = 4 ] && [ -n "$server" ] && [ -n "$ca" ] && [ -n "$cert" ] && [ -n "$key" ] || return
-  ca=$(printf %s "$ca" | base64 -d) && cert=$(printf %s "$cert" | base64 -d) && key=$(printf %s "$key" | base64 -d)
-}`;
-
-// The API server indents its JSON for the user agent `curl`.
-const withCurl = sh`with_curl() {
-  accept=$1; shift
-  for path; do printf 'url = "%s/%s"\n' "\${server%/}" "\${path#/}"; done |
-    curl -q -gs -K - -A konverge -H "Accept: $accept" --noproxy '*' --fail-early -w '\n#%{http_code} %{url_effective}\n' \
-      --connect-timeout ${scaledTimeout(3)} --max-time ${scaledTimeout(20)} \
-      --cacert /dev/fd/4 --cert /dev/fd/5 --key /dev/fd/6 4<<CA 5<<CERT 6<<KEY
-$ca
-CA
-$cert
-CERT
-$key
-KEY
-}`;
-
-const withKubectl = sh`with_kubectl() {
-  command -v kubectl >/dev/null || { echo '#problem kubectl is not installed'; return 1; }
-  for path; do
-    { error=$(kubectl --kubeconfig "$kubeconfig" --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s \
-      get --raw "$path" 2>&1 >&3); } 3>&1 && error=none
-    case $error in
-      none) status=200 ;;
-      *'(NotFound)'*) status=404 ;;
-      *'Error from server'*) status=500 ;;
-      *) printf '\n#problem %s\n' "$(printf '%s\n' "$error" | tail -n 1)"; return 1 ;;
-    esac
-    printf '\n#%s %s\n' "$status" "$path"
-  done
-}`;
-
-/**
- * Defines `api_get ACCEPT PATH…`, which prints each response and then the line `#STATUS URL`. One curl process makes all
- * requests, and the key reaches it through a pipe. Other kubeconfigs, and failures, take one kubectl for each path.
- */
-export const defineApiGet = (kubeconfig: string): Script => sh`kubeconfig=${kubeconfig}
-if [ ! -r "$kubeconfig" ]; then echo ${`#problem ${missingKubeconfig(kubeconfig)}`}; exit 0; fi
-${readCredentials}
-${withCurl}
-${withKubectl}
-read_credentials 2>/dev/null || server=
-api_get() {
-  if [ -n "$server" ] && with_curl "$@" 2>/dev/null; then return; fi
-  shift
-  with_kubectl "$@"
-}`;
+/** Defines `api_read`. Without the kubeconfig, the script reports that as the problem and ends. */
+export function requireApiReader(kubeconfig: string): Script {
+  const kubectl = sh`kubectl --kubeconfig "$kubeconfig" --cache-dir /proc/konverge --request-timeout ${scaledTimeout(15)}s`;
+  return sh`if [ ! -r ${kubeconfig} ]; then echo ${`#problem ${missingKubeconfig(kubeconfig)}`}; exit 0; fi
+${defineApiReader({ kubeconfig, kubectl })}`;
+}
 
 /** @throws ProbeFailed if a response is not JSON */
 export function parseResponses(out: Buffer): Responses {
@@ -122,8 +67,8 @@ function parseBody(text: string, path: string): unknown {
 /** Reads paths of the API in one round trip. @throws CommandFailed if the API server does not respond */
 export async function readApi(host: Reader, kubeconfig: string, paths: readonly string[]): Promise<Responses> {
   if (paths.length === 0) return parseResponses(Buffer.alloc(0));
-  const script = sh`${defineApiGet(kubeconfig)}
-api_get application/json ${[...new Set(paths)]} || :`;
+  const script = sh`${requireApiReader(kubeconfig)}
+api_read application/json ${[...new Set(paths)]} || :`;
   const responses = parseResponses((await host.run(script, { what: 'read the cluster', secret: true })).stdout);
   if (responses.problem !== undefined) throw unreadableCluster(responses.problem);
   return responses;

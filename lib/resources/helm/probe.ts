@@ -2,7 +2,7 @@ import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
-import { defineApiGet, parseResponses, type Responses } from './api.ts';
+import { parseResponses, type Responses, requireApiReader } from './api.ts';
 import { type Drift, findDrift, type TrackedObject, trackObjects } from './drift.ts';
 import {
   decodeRelease,
@@ -55,11 +55,11 @@ const getScriptBuilder = memoize((kubeconfig: string) =>
 const metadataOnly = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 
 /** The first request lists the revisions without their content, and their records name the paths for the second. */
-const probeScript = (kubeconfig: string, paths: readonly string[]): Script => sh`${defineApiGet(kubeconfig)}
-history=$(api_get ${metadataOnly} ${paths})
+const probeScript = (kubeconfig: string, paths: readonly string[]): Script => sh`${requireApiReader(kubeconfig)}
+history=$(api_read ${metadataOnly} ${paths})
 printf '%s\n' "$history"
 recorded=$(printf '%s\n' "$history" | grep -o ${`"${pathsAnnotation}":"[A-Za-z0-9%/._~ -]*"`} | cut -d '"' -f 4)
-[ -z "$recorded" ] || api_get application/json $recorded || :`;
+[ -z "$recorded" ] || api_read application/json $recorded || :`;
 
 interface ParsedOutput {
   readonly responses: Responses;

@@ -123,7 +123,8 @@ k get --raw ${path}`,
 it('api_get prints the objects that exist with the credentials of admin.conf, and falls back to kubectl', async () => {
   const host = await node();
   const [cert = '', key = ''] = certificate('kubernetes-admin').split(/(?=-----BEGIN PRIVATE)/);
-  const conf = `    client-certificate-data: ${btoa(cert)}\n    client-key-data: ${btoa(key)}\n`;
+  const cluster = `    certificate-authority-data: ${readFileSync(pathTo('ca'), 'base64')}\n    server: https://127.0.0.1:1\n`;
+  const conf = `${cluster}    client-certificate-data: ${btoa(cert)}\n    client-key-data: ${btoa(key)}\n`;
   const kubectl = `#!/bin/sh
 case $* in *404*) echo 'Error from server (NotFound)' >&2; exit 1 ;; *500*) echo broken >&2; exit 1 ;; esac
 echo 'Warning: deprecated' >&2; echo '{"from":"kubectl"}'`;
@@ -139,7 +140,8 @@ api_get ${codes.map((code, i) => `/objects/${code}/${i}`)}`;
   const found = (i: number) => `{"url":"/objects/200/${i}?pretty=false","client":"kubernetes-admin"}\n`;
   expect(await get(200, 404, 200)).toEqual({ code: 0, stdout: found(0) + found(2), stderr: '' });
   expect(await get(404)).toEqual({ code: 0, stdout: '', stderr: '' });
-  expect(await get(200, 500)).toMatchObject({ code: 1, stderr: 'broken\n' });
+  expect(await get(200, 500)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('/objects/500/1') });
   await host.inside(sh`: >/etc/kubernetes/admin.conf`);
   expect(await get(404, 200)).toEqual({ code: 0, stdout: '{"from":"kubectl"}\n', stderr: '' });
+  expect(await get(200, 500)).toEqual({ code: 1, stdout: '', stderr: 'broken\n' });
 });

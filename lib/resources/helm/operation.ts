@@ -2,6 +2,7 @@ import { badInput, commandFailed, type KonvergeError } from '../../core/errors.t
 import { composedSecret } from '../../core/secret.ts';
 import { isAtLeast } from '../../core/version.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { scaledTimeout } from '../../script/timeout.ts';
 import type { Reader, WriteOptions } from '../contract.ts';
 import { absolutePath } from '../files/paths.ts';
 import { removal } from '../files/removal.ts';
@@ -135,7 +136,7 @@ export function runHelm(operation: Operation, marker: string, args: readonly str
   const directory = releaseDirectory(operation);
   const script = sh`${beginWork}
 (umask 022; mkdir -p /var/lib/konverge) && mkdir -p ${directory} && echo ${marker} >${`${directory}/started`} || exit
-${helmCommand(operation)} ${args} --timeout ${`${operation.timeout}s`} >/dev/null`;
+${helmCommand(operation)} ${args} --timeout ${scaledTimeout(operation.timeout)}s >/dev/null`;
   return runHidden(operation, script, {
     what: `helm ${args[0]} ${operation.name}`,
     stdin: composedSecret(stdin),

@@ -2,7 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Change, type Probe, type Resource, refused, scaledTimeout, sh, type Writer } from '../../index.ts';
-import { apiGroup, describeObject, groupBy, isBuiltIn, type KubeObject } from '../../internal.ts';
+import { apiGroup, describeObject, groupBy, isBuiltIn, type KubeObject, manifestProbe } from '../../internal.ts';
+import { adminConf } from '../paths.ts';
 import { type AddonRecord, type AddonRecords, kubectl, writeRecord } from './record.ts';
 import type { Addon, ProtectedData } from './types.ts';
 
@@ -89,6 +90,32 @@ function recordChanges(current: AddonRecord | undefined, desired: AddonRecord): 
   return isDeepStrictEqual(summarize(current), summarize(desired)) ? [] : [{ path: 'update the list of its objects' }];
 }
 
+const keyWithoutNamespace = (object: KubeObject): string =>
+  objectKey({ ...object, metadata: { name: object.metadata.name } });
+
+/** Returns those of `objects` that `others` has in any namespace. */
+function listMoved(objects: readonly KubeObject[], others: readonly KubeObject[]): readonly KubeObject[] {
+  const keys = new Set(others.map(keyWithoutNamespace));
+  return objects.filter((object) => keys.has(keyWithoutNamespace(object)));
+}
+
+/**
+ * The API server ignores the namespace of a cluster-scoped object, so it is the same object after its namespace changed.
+ * @throws Refused if the cluster cannot be read
+ */
+async function selectClusterScoped(host: Writer, objects: readonly KubeObject[]): Promise<readonly KubeObject[]> {
+  if (objects.length === 0) return [];
+  const probe = manifestProbe(adminConf, objects);
+  const { stdout } = await host.run(probe.script, { what: 'read the objects that moved', secret: true });
+  const { problem, objects: live } = probe.parse(stdout);
+  if (problem !== undefined)
+    throw refused(`cannot read the cluster: ${problem}`, { fix: 'run again when it responds' });
+  return listMoved(
+    objects,
+    live.filter(({ metadata }) => metadata.namespace === undefined),
+  );
+}
+
 /** Deletes the recorded objects that are not in `objects`. CRDs, volumes and namespaces only leave the record. */
 export function addonPruned(
   { name, timeout }: Addon,
@@ -102,9 +129,18 @@ export function addonPruned(
     kind: 'prune',
     id: name,
     probe,
-    diff: (records) => describeDeletions(listStale(records), listDeletable(records)),
+    diff(records) {
+      const deletable = listDeletable(records);
+      const uncertain = listMoved(deletable, objects).filter((object) => !isBuiltIn(object));
+      return [
+        ...describeDeletions(without(listStale(records), uncertain), without(deletable, uncertain)),
+        ...uncertain.map((object) => ({ path: `delete ${describeObject(object)}, unless it is cluster-scoped` })),
+      ];
+    },
     async apply(host, records) {
-      await deleteObjects(host, listDeletable(records), timeout);
+      const deletable = listDeletable(records);
+      const kept = await selectClusterScoped(host, listMoved(deletable, objects));
+      await deleteObjects(host, without(deletable, kept), timeout);
       await writeRecord(host, name, { ...records.get(name), objects: objects.map(identityOf) });
     },
   };

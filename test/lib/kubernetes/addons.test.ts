@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { getAtPath } from '../../../lib/core/objects.ts';
+import { asRecord } from '../../../lib/internal.ts';
 import { type AddonProject, addonHost } from '../../support/addon-host.ts';
 import { type ApiServer, startApiServer } from '../../support/api-server.ts';
 import { serve } from '../../support/file-server.ts';
@@ -86,6 +87,19 @@ test('manifests are predicted, installed in order, pruned and removed without th
   expect(await get('/api/v1/namespaces/shop/persistentvolumeclaims/data', 'kind')).toBe('PersistentVolumeClaim');
   expect(await get('/api/v1/namespaces/shop', 'status', 'phase')).toBe('Active');
   expect(await get('/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com')).toBeUndefined();
+});
+
+test('a new namespace moves the namespaced objects, and keeps the cluster-scoped ones', async () => {
+  const host = await addonHost(api);
+  const spec = { ...asRecord(getAtPath(widgets, ['spec'])), names: { kind: 'Gadget', plural: 'gadgets' } };
+  const crd = { ...widgets, metadata: { name: 'gadgets.example.com' }, spec };
+  const objects = [crd, object('Gadget', 'one', {}, 'example.com/v1'), object('ConfigMap', 'moved')];
+  const uid = () => get('/apis/example.com/v1/gadgets/one', 'metadata', 'uid');
+  await host.run({ addons: { moving: { objects } } }, 'site');
+  const before = await uid();
+  await host.run({ addons: { moving: { objects, namespace: 'elsewhere' } } }, 'site');
+  expect([typeof before, await uid()]).toEqual(['string', before]);
+  expect(await get('/api/v1/namespaces/default/configmaps/moved')).toBeUndefined();
 });
 
 test('site keeps the installed version of a preset, and upgrade moves it', async () => {

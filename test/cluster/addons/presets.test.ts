@@ -44,7 +44,14 @@ test.each(['metrics-server', 'metallb', 'local-path', 'gateway-api'])(
 );
 
 test.each([
-  '{ cert-manager: true }',
+  ['true', { crds: { enabled: true } }],
+  [`{ version: 1.14.7, sha256: ${sum} }`, { installCRDs: true }],
+])('cert-manager: %s needs no lock file, and installs its CRDs', async (settings, values) => {
+  expect((await load(`{ cert-manager: ${settings} }`)).resolve()).toMatchObject([{ source: { values } }]);
+});
+
+test.each([
+  '{ cert-manager: { version: 1.20.3 } }',
   '{ nodelocal-dns: true }',
   '{ gateway-api: { channel: experimental } }',
   '{ metallb: { version: 0.14.9 } }',

@@ -1,7 +1,7 @@
-import { getAtPath } from '../../lib/internal.ts';
+import { getAtPath, omitUndefined } from '../../lib/internal.ts';
 import { commonFields, fieldsMissingIn } from '../../lib/kubernetes/internal.ts';
 import { type ClusterVars, usesServerTlsBootstrap } from '../schema/index.ts';
-import { effectiveKubeadm } from '../security/components.ts';
+import { effectiveKubeadm, getComponentFiles } from '../security/components.ts';
 import { type ClusterHost, isControlPlane, isNode } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
 
@@ -38,6 +38,7 @@ export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
       sharedKubelet,
       unsharedKubelet: isControlPlane(host) ? fieldsMissingIn(configured, kubeletFields(host.vars)) : {},
       kubeletExtraArgs: effectiveKubeadm(host.vars).kubeletExtraArgs,
+      ...omitUndefined({ files: getComponentFiles(host.vars)?.kubelet }),
       apiPort: host.vars.cluster.apiPort,
     }),
     kubeletServing: ({ vars }: ClusterHost) => ({

@@ -110,6 +110,15 @@ export {
   validateKubeadmConfig,
   writeTempConfig,
 } from './kubeadm/config.ts';
+export {
+  type FileSet,
+  fileSetLink,
+  fileSetResources,
+  findFileDirectories,
+  listFileSets,
+  printControlPlaneFiles,
+  printKubeletFiles,
+} from './kubeadm/file-resources.ts';
 export { patchesDir, writeKubeletPatch } from './kubeadm/kubelet-patch.ts';
 export { allowLostAndFound } from './kubeadm/lost-and-found.ts';
 export { existsIn, type NameTable, nameTable, type ValueType } from './kubeadm/name-table.ts';

@@ -1,4 +1,6 @@
 import { type Probe, type Script, scaledTimeout, sh } from '../index.ts';
+import { componentFilesRoot, etcdFilesRoot } from './kubeadm/component-files.ts';
+import { printKubeletFiles } from './kubeadm/file-resources.ts';
 import type { Topology } from './kubeadm/settings.ts';
 import { type ApiServer, defineCurlAsKubelet, defineKubectl, kubectlAsKubelet } from './kubectl.ts';
 import { type NodeSummary, nodeTemplate, parseNode } from './nodes.ts';
@@ -33,6 +35,8 @@ export interface KubeadmState {
   readonly node: NodeSummary | undefined;
   readonly initUnfinished: boolean;
   readonly resetUnfinished: boolean;
+  /** Set if the host has files that konverge wrote for the kubelet. */
+  readonly hasKubeletFiles?: true;
 }
 
 const kubeadmFiles = [
@@ -53,7 +57,8 @@ const kubeadmFiles = [
  */
 export function kubeadmStateProbe(name: string, server: ApiServer, dataDir: string | undefined): Probe<KubeadmState> {
   const script = sh`for f in ${kubeadmFiles}; do [ ! -e "$f" ] || echo "file $f"; done
-find /etc/kubernetes/pki -type f -printf 'file %p\n' 2>/dev/null
+find /etc/kubernetes/pki -type f ! -path ${`${etcdFilesRoot}/*`} -printf 'file %p\n' 2>/dev/null
+${printKubeletFiles}
 ${dataDir === undefined ? sh`:` : sh`[ ! -d ${dataDir}/member ] || echo "data $(du -sk ${dataDir} 2>/dev/null)"`}
 [ ! -f ${caFile} ] || echo "ca $(sha256sum <${caFile})"
 server=
@@ -128,6 +133,7 @@ function parseState(out: Buffer): KubeadmState {
     node: parseNode(lookup('node') ?? ''),
     initUnfinished: values('unfinished').includes('init'),
     resetUnfinished: values('unfinished').includes('reset'),
+    ...(entries.some(({ key }) => key.startsWith(componentFilesRoot)) && { hasKubeletFiles: true }),
   };
 }
 

@@ -71,6 +71,19 @@ export interface CheckedPod {
   readonly healthCheck: Script;
 }
 
+/**
+ * Defines `has_exited_twice POD`. The kubelet restarts a failed container at once, and soon deletes the earlier log, so
+ * the logs of all starts are collected in `$starts`, apart from the `$old_logs`. Use it only if one pod is restarted: a
+ * component can also exit because another one is not up yet.
+ */
+const defineExitedTwice: Script = sh`has_exited_twice() {
+  [ -z "$failed" ] || return 1
+  for log in $(logs "$1"); do
+    case " $old_logs $starts " in *" $log "*) ;; *) [ ! -s "$log" ] || starts="$starts $log" ;; esac
+  done
+  case $starts in ' '*' '*) ! pid_of "$1" >/dev/null ;; *) false ;; esac
+}`;
+
 /** Defines `await_restart POD...`, which waits for a new, healthy process of each pod, and leaves the last one in `$pod`. */
 const defineAwaitRestart = (pods: readonly CheckedPod[]): Script => sh`passes_check() {
   case $1 in
@@ -78,13 +91,14 @@ ${lines(...pods.map(({ pod, healthCheck }) => sh`    ${pod}) ( ${healthCheck} ) 
   esac
 }
 logs() { find /var/log/pods/kube-system_"$1"-*/"$1" -name '*.log' -newer "$dir/manifests/$1.yaml" 2>/dev/null; }
+${pods.length === 1 ? defineExitedTwice : sh`has_exited_twice() { false; }`}
 await_restart() {
-  n=0
+  n=0 starts=
   for pod; do
     until pid_of "$pod" >/dev/null && ! is_old "$pod" && passes_check "$pod" >/dev/null 2>&1; do
       n=$((n + 1))
       # Each start adds a log file, and the old pod has one. A third start indicates a crash loop.
-      [ $n -lt ${scaledTimeout(150)} ] && [ "$(logs "$pod" | wc -l)" -lt 4 ] || return 1
+      [ $n -lt ${scaledTimeout(150)} ] && [ "$(logs "$pod" | wc -l)" -lt 4 ] && ! has_exited_twice "$pod" || return 1
       sleep 1
     done
   done
@@ -100,7 +114,7 @@ export function replaceStaticPods(pods: readonly CheckedPod[]): Script {
   const names = pods.map(({ pod }) => pod);
   return sh`trap '' HUP PIPE
 umask 077
-dir=/etc/kubernetes
+dir=/etc/kubernetes failed=
 pid_of() { pgrep -o -f "^$1 --"; }
 list_pids() { for pod; do printf ' %s ' "$(pid_of "$pod")"; done; }
 is_old() { pid=$(pid_of "$1") && case $old in *" $pid "*) ;; *) false ;; esac; }
@@ -114,6 +128,7 @@ ${names.includes('kube-apiserver') ? withShortApiServerShutdown(sh`stop_pods kub
 stop_pods "$@"
 await_cleanup "$@"
 old=$(list_pids "$@")
+old_logs=$(echo /var/log/pods/kube-system_"$1"-*/"$1"/*.log)
 if install_staged "$@" && await_restart "$@"; then
   for pod; do rm -f "$dir/$pod.yaml.before"; done
   exit 0

@@ -1,7 +1,12 @@
 import { removal, type Script, sh } from '../../lib/index.ts';
 import { formatVersions, konvergeVersion } from '../../lib/internal.ts';
 import type { ApiServer } from '../../lib/kubernetes/internal.ts';
-import { defineKubectl, etcdClientOptions, installEtcdTools } from '../../lib/kubernetes/internal.ts';
+import {
+  componentFilesRoot,
+  defineKubectl,
+  etcdClientOptions,
+  installEtcdTools,
+} from '../../lib/kubernetes/internal.ts';
 import type { BackupVars } from './vars.ts';
 
 /** Name of the archive in the script's working directory. */
@@ -45,6 +50,7 @@ ${defineKubectl(api)}
 k -n kube-system get configmaps -o yaml >configmaps.yaml || exit 1
 cp -a /etc/kubernetes/pki pki || exit 1
 [ ! -d /etc/kubernetes/etcd-client ] || cp -a /etc/kubernetes/etcd-client etcd-client || exit 1
+[ ! -d ${componentFilesRoot} ] || cp -a ${componentFilesRoot} files || exit 1
 keys=$(sed -n 's/^ *- --encryption-provider-config=//p' /etc/kubernetes/manifests/kube-apiserver.yaml)
 [ -z "$keys" ] || cp -a "$keys" encryption.yaml || exit 1
 printf '%s\n' ${about} >about.json

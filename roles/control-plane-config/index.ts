@@ -1,7 +1,8 @@
 import { z } from 'zod';
-import { type Context, defineRole, pkg, refused, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import {
+  type ApiServer,
   assertSafeEtcdManifestChange,
   buildInitConfig,
   type ClusterSettings,
@@ -10,13 +11,14 @@ import {
   configMapEntry,
   controlPlaneComponents,
   controlPlaneTarget,
-  defineKubectl,
   etcdTopology,
+  fileSetResources,
   findHealthyControlPlane,
   hostApiServer,
   listControlPlanes,
   listNodeAddresses,
   type StaticPod,
+  staticPodHealthCheck,
   waitForApiServer,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
@@ -25,7 +27,9 @@ import { assertKubeletsVerifiable } from '../kubelet-serving/trust.ts';
 import { assertSafeEncryptionChange } from '../secrets-encryption/node-setup.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
 import { findClusterConfiguration, findImmutableChanges, mergeSettings } from './cluster-configuration.ts';
+import { discardedFiles, findFileSet, reloadedPod, restoreFilesInUse, tidiedFiles } from './pod-files.ts';
 import { podChanges, staticPod } from './pods.ts';
+import { finishedRestart } from './recovery.ts';
 import { type ControlPlaneState, controlPlaneStateProbe } from './state.ts';
 
 export const controlPlaneConfigVars = z.strictObject({
@@ -37,7 +41,7 @@ export const controlPlaneConfigVars = z.strictObject({
 });
 
 /**
- * Applies the flags, volumes and certificate SANs from the vars to a control-plane node, and stores them in
+ * Applies the flags, files, volumes and certificate SANs from the vars to a control-plane node, and stores them in
  * kubeadm-config for later joins and upgrades. Skips a host that has not joined yet. Run with `serial: 1`.
  */
 export const controlPlaneConfig = defineRole({
@@ -48,14 +52,14 @@ export const controlPlaneConfig = defineRole({
 });
 
 async function configureControlPlane(context: Context, vars: z.output<typeof controlPlaneConfigVars>): Promise<void> {
-  const { host, inventory, ensure, read } = context;
+  const { host, inventory, ensure } = context;
   const api = hostApiServer(host, vars);
   const pods =
     etcdTopology(vars) === 'stacked' ? (['etcd', ...controlPlaneComponents] as const) : controlPlaneComponents;
   const controlPlanes = listControlPlanes(inventory, vars.controlPlaneGroup);
   const machine = { name: host.name, address: host.address };
   const config = buildInitConfig({ settings: vars, machine, controlPlanes });
-  const state = await read(controlPlaneStateProbe(pods, config, api));
+  const state = await readState(context, controlPlaneStateProbe(pods, config, api), api);
   if (state === undefined) return;
   const updated = updateStoredConfig(state, config);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);
@@ -65,12 +69,28 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
     await ensure(pkg('openssl'), apiServerCertificate(names, config, api));
   }
   await restartChangedPods(context, vars, state);
-  if (updated !== state.stored && (await findHealthyControlPlane(context, vars))?.host.name === host.name) {
+  const isStoring = updated !== state.stored && (await findHealthyControlPlane(context, vars))?.host.name === host.name;
+  if (isStoring) {
     if (addonImages(state.stored) !== addonImages(updated)) {
       context.note('CoreDNS and kube-proxy get their new image at the next upgrade');
     }
     await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', updated, api));
   }
+  // Under `--check`, the first node has not stored the new configuration as it would have by now.
+  const tidied = tidiedFiles(vars, state, isStoring || context.check ? updated : state.stored);
+  if (tidied.length > 0) await ensure(tidied);
+}
+
+/** Reads the state after finishing any restart that a crash of the host interrupted. */
+async function readState(
+  { read, ensure }: Context,
+  probe: Probe<ControlPlaneState | undefined>,
+  api: ApiServer,
+): Promise<ControlPlaneState | undefined> {
+  const state = await read(probe);
+  if (state === undefined || state.interrupted.length === 0) return state;
+  await ensure(state.interrupted.map((pod) => finishedRestart(pod, api)));
+  return read(probe);
 }
 
 /** Returns the fields that select the images of CoreDNS and kube-proxy, which only kubeadm applies. */
@@ -97,17 +117,20 @@ function updateStoredConfig({ stored }: ControlPlaneState, config: string): stri
 }
 
 /** Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. */
-async function restartChangedPods(context: Context, vars: ClusterSettings, { pods }: ControlPlaneState): Promise<void> {
-  const changed = [...pods].filter(
-    ([, { current, desired }]) => desired !== '' && podChanges(current, desired).length > 0,
-  );
+async function restartChangedPods(context: Context, vars: ClusterSettings, state: ControlPlaneState): Promise<void> {
+  const { pods } = state;
+  const outdated = await restoreFilesInUse(context, vars, state);
+  const changed = [...pods].flatMap(([pod, { current, desired }]) => {
+    const manifest = desired !== '' && podChanges(current, desired).length > 0 ? desired : undefined;
+    return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
+  });
   if (changed.length === 0) return;
   const etcd = pods.get('etcd');
   if (etcd !== undefined) await assertSafeEtcdManifestChange(context, vars, etcd);
   await context.ensure(pkg('openssl'));
   await takeOutOfService(context, vars);
   try {
-    for (const [pod, { desired }] of changed) await restartPod(context, vars, pod, desired);
+    for (const { pod, manifest } of changed) await restartPod(context, vars, pod, manifest);
   } catch (error) {
     // The failed pod was rolled back and is serving again, so clients need not wait for the next run.
     await returnToService(context, vars).catch(() => {});
@@ -116,24 +139,22 @@ async function restartChangedPods(context: Context, vars: ClusterSettings, { pod
   await returnToService(context, vars);
 }
 
-async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPod, desired: string): Promise<void> {
+/** `manifest` is undefined if only the pod's files were restored. */
+async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPod, manifest?: string): Promise<void> {
   const { host, ensure } = context;
-  await ensure(
-    staticPod(pod, desired, buildHealthCheck(context, vars, pod)),
-    waitForApiServer(host.name, hostApiServer(host, vars)),
-  );
+  const api = hostApiServer(host, vars);
+  const healthCheck = staticPodHealthCheck(pod, api);
+  const files = findFileSet(vars, pod);
+  try {
+    await ensure(
+      manifest === undefined
+        ? files && reloadedPod(pod, files, healthCheck)
+        : [files && fileSetResources(files), staticPod(pod, manifest, healthCheck)],
+      waitForApiServer(host.name, api),
+    );
+  } catch (error) {
+    if (files !== undefined) await ensure(discardedFiles(pod, files)).catch(() => {});
+    throw error;
+  }
   if (pod === 'etcd') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
-}
-
-/** Returns a script that exits 0 if the pod is healthy. */
-function buildHealthCheck({ host }: Context, vars: ClusterSettings, pod: StaticPod): Script {
-  if (pod === 'etcd') {
-    return sh`openssl s_client -connect ${`${host.address}:2379`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;
-  }
-  if (pod === 'kube-apiserver') {
-    return sh`${defineKubectl(hostApiServer(host, vars))}
-k get --raw /readyz`;
-  }
-  const url = `https://127.0.0.1:${pod === 'kube-scheduler' ? 10259 : 10257}/healthz`;
-  return sh`[ "$(curl -ks --noproxy '*' --max-time ${scaledTimeout(3)} ${url})" = ok ]`;
 }

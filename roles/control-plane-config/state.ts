@@ -2,11 +2,15 @@ import { z } from 'zod';
 import { type Probe, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
+  componentFilesRoot,
   defineKubectl,
+  etcdFilesRoot,
   lessGarbageCollection,
+  printControlPlaneFiles,
   type StaticPod,
   staticPodManifestPath,
 } from '../../lib/kubernetes/internal.ts';
+import { parseInterruptedPods, printInterruptedPods } from './recovery.ts';
 
 const configMap = z.object({ data: z.object({ ClusterConfiguration: z.string() }) });
 
@@ -39,6 +43,11 @@ export interface ControlPlaneState {
   readonly certificate: string;
   /** The ClusterConfiguration in the kubeadm-config ConfigMap. */
   readonly stored: string;
+  /** The directories and links of the components' files. */
+  readonly filePaths: readonly string[];
+  /** The files that are newer than the manifest of their pod. */
+  readonly modifiedFiles: readonly string[];
+  readonly interrupted: readonly StaticPod[];
 }
 
 /**
@@ -63,6 +72,12 @@ for pod in ${pods}; do
   printf '\n@@ current %s\n' "$pod"; cat "/etc/kubernetes/manifests/$pod.yaml" 2>/dev/null
   printf '\n@@ desired %s\n' "$pod"; find "$d" -name "$pod.yaml" -exec cat {} +
 done
+printf '\n@@ files\n'; ${printControlPlaneFiles}
+printf '\n@@ modified\n'
+for pod in ${pods}; do
+  for f in ${componentFilesRoot}/"$pod"-*/* ${etcdFilesRoot}/"$pod"-*/*; do [ ! "$f" -nt "/etc/kubernetes/manifests/$pod.yaml" ] || echo "$f"; done
+done
+printf '\n@@ interrupted\n'; ${printInterruptedPods}
 printf '\n@@ certificate\n'; cat /etc/kubernetes/pki/apiserver.crt 2>/dev/null
 printf '\n@@ stored\n'
 ${defineKubectl(api)}
@@ -76,6 +91,9 @@ k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
         pods: new Map(
           pods.map((pod) => [pod, { current: section(`current ${pod}`), desired: section(`desired ${pod}`) }]),
         ),
+        filePaths: section('files').split('\n'),
+        modifiedFiles: section('modified').split('\n'),
+        interrupted: parseInterruptedPods(section('interrupted')),
         certificate: section('certificate'),
         stored: configMap.parse(JSON.parse(section('stored'))).data.ClusterConfiguration,
       };

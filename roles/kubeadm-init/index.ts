@@ -13,6 +13,7 @@ import {
   type KubeadmState,
   kubeadmSettings,
   listControlPlanes,
+  listFileSets,
   listOtherHosts,
   queryHosts,
   readKubeadmState,
@@ -21,6 +22,8 @@ import {
   waitForEndpointOpen,
   waitForEndpointReady,
 } from '../../lib/kubernetes/internal.ts';
+import { recoverStaticPods } from '../control-plane-config/recovery.ts';
+import { writeFileSets } from '../control-plane-config/stored-files.ts';
 import { createFirstKey } from '../secrets-encryption/node-setup.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable } from './endpoint-check.ts';
@@ -59,6 +62,7 @@ export const kubeadmInit = defineRole({
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
 async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {
   const local = await readKubeadmState(context, vars);
+  if (local.api === 'failing' && !local.initUnfinished) await recoverStaticPods(context, vars);
   const mayStart = local.initUnfinished || context.host.name === findInitCandidate(context, vars);
   if (!mayStart || isHealthyControlPlane(local)) return;
   const decision = await observeAndDecide(context, vars, local);
@@ -113,6 +117,7 @@ async function runInit(context: Context, vars: KubeadmInitVars, action: InitDeci
     await context.ensure(waitForEndpointOpen(vars));
   if (action === 'reset-and-init') await context.ensure(resetHost({ name, api }, vars, true));
   if (action !== 'resume') await checkEndpointReachable(context, vars);
+  await writeFileSets(context, listFileSets(vars.files));
   await createFirstKey(context, vars, action === 'resume');
   await context.ensure(initializedCluster({ name, address }, vars, secret({ text }), action === 'resume'));
   await context.ensure(waitForApiServer(name, api), waitForEndpointReady(vars));

@@ -24,6 +24,7 @@ import {
   waitForNodeRegistered,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
+import { removeKubeletFiles } from '../kubelet-config/local-config.ts';
 import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
 
 export const kubeadmJoinVars = z.strictObject(clusterShape);
@@ -42,6 +43,7 @@ export const kubeadmJoin = defineRole({
 async function joinCluster(context: Context, vars: ClusterSettings): Promise<void> {
   const role = getHostRole(context.host, vars);
   const local = await readKubeadmState(context, vars);
+  if (local.hasKubeletFiles === true) await removeKubeletFiles(context, vars);
   if (role === 'worker' && isJoinedWorker(local, vars)) return noteAddressMismatch(context, local);
   const cluster = await queryCluster(context, vars, role);
   if (cluster === undefined) return;

@@ -29,6 +29,7 @@ import {
   deleteNode,
   type EtcdMember,
   etcdTopology,
+  type FileSet,
   findEtcdMember,
   formatEndpoint,
   type HostRole,
@@ -38,6 +39,7 @@ import {
   kubeadmStateProbe,
   kubectlAsKubelet,
   listControlPlanes,
+  listFileSets,
   type Machine,
   promoteEtcdMember,
   removeEtcdMember,
@@ -51,6 +53,7 @@ import {
   writeKubeletPatch,
   writeTempConfig,
 } from '../../lib/kubernetes/internal.ts';
+import { readStoredFileSets, writeFileSets } from '../control-plane-config/stored-files.ts';
 import { checkBackends } from '../local-haproxy/backends.ts';
 import { copyKeys } from '../secrets-encryption/node-setup.ts';
 import {
@@ -118,6 +121,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   // kubeadm would retry an unreachable endpoint for its whole timeout.
   await context.ensure(waitForEndpointOpen(vars));
   if (role === 'control-plane') await copyKeys(context, cluster.via, vars);
+  await writeFileSets(context, await listJoinFiles(join));
   const [created] = await cluster.via.ensure(bootstrapToken(name));
   const token = created.out;
   try {
@@ -135,6 +139,14 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   if (vars.endpointMode === 'node-local') await checkBackends(context, vars.controlPlaneGroup);
   if (vars.endpointMode === 'external')
     context.note(`your load balancer needs ${context.host.address}:${vars.apiPort} as a backend`);
+}
+
+/** A kubelet starts with its own vars, and the static pods with the configuration that is stored in the cluster. */
+async function listJoinFiles({ context, vars, role, cluster }: JoinContext): Promise<readonly FileSet[]> {
+  const kubelet = listFileSets(vars.files, ['kubelet']);
+  if (role === 'worker') return kubelet;
+  if (cluster.membership === undefined) return listFileSets(vars.files);
+  return [...kubelet, ...(await readStoredFileSets(context, cluster.via, vars))];
 }
 
 function buildSecretConfig(

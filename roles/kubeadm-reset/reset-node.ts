@@ -1,6 +1,7 @@
 import { type AnyResource, absent, type HostHandle, service } from '../../lib/index.ts';
 import {
   type ClusterSettings,
+  componentFilesRoot,
   getHostRole,
   hostApiServer,
   markerDir,
@@ -18,6 +19,7 @@ const disabled = { enabled: false, running: false } as const;
 /** Directories used only by pods, the kubelet, kubeadm and Calico. */
 const directories = [
   markerDir,
+  componentFilesRoot,
   '/etc/kubernetes/tmp',
   '/var/lib/calico',
   '/var/log/calico',

@@ -11,6 +11,7 @@ import {
   waitForApiServer,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
+import { supplyStoredFiles } from '../control-plane-config/stored-files.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
 import { restoreMissingManifests, upgradedAddons, upgradedControlPlane } from './resources.ts';
@@ -36,7 +37,7 @@ export const kubeadmUpgrade = defineRole({
 
 const steps = {
   resume: resumeControlPlane,
-  pull: pullIntermediateEtcd,
+  pull: prepareNode,
   etcd: runIntermediateEtcd,
   upgrade: upgradeControlPlane,
 };
@@ -49,6 +50,12 @@ async function resumeControlPlane(context: Context, vars: KubeadmUpgradeVars): P
   const { host, ensure } = context;
   // A ready API server implies that its etcd member is ready.
   await ensure(restoreMissingManifests(vars), waitForApiServer(host.name, hostApiServer(host, vars)));
+}
+
+/** Fetches what the new manifests need, before any node changes. */
+async function prepareNode(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
+  await supplyStoredFiles(context, vars);
+  await pullIntermediateEtcd(context, vars);
 }
 
 /** Takes the node out of the load balancers, upgrades it, waits until it is healthy and puts it back. */

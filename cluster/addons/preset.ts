@@ -31,7 +31,7 @@ export interface PresetInput<V = AddonVars> {
 }
 
 interface Checked {
-  /** Omit it unless upstream published it or you computed it. The lock file then pins the source. */
+  /** Omit it unless it is established (see CONTRIBUTING.md). The lock file then pins the source. */
   readonly sha256?: string | undefined;
 }
 

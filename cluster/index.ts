@@ -32,4 +32,5 @@ export {
 } from './schema/index.ts';
 export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from './status/index.ts';
 export { isClusterHost, isControlPlane, isEtcdMember, isWorker, leavingHosts, usesExternalEtcd } from './topology.ts';
+export { upgradeStages } from './upgrade-stages.ts';
 export { workerPlays } from './worker-batches.ts';

@@ -15,6 +15,7 @@ import {
   networkImageSteps,
   networkSteps,
   roleVars,
+  upgradeStages,
   usesExternalEtcd,
   usesKubeProxy,
   workerPlays,
@@ -142,6 +143,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
+    stages: upgradeStages,
     description: 'Upgrade the cluster to the versions in the vars, draining nodes.',
   },
 );

@@ -42,6 +42,7 @@ import { network } from './network.ts';
 import { node } from './node.ts';
 import { calico } from './plugins.ts';
 import { proxy, trustedCAs } from './proxy.ts';
+import { upgradePath } from './upgrade-path.ts';
 import { versions } from './versions.ts';
 
 /**
@@ -51,6 +52,7 @@ import { versions } from './versions.ts';
 export const clusterVars = z.strictObject({
   cluster: cluster.prefault({}),
   versions,
+  upgradePath,
   mirror,
   kubernetesKeyUrl,
   checksums,

@@ -5,7 +5,7 @@ import { knownMinor, knownMinors, type ReleaseSet } from '../../releases/index.t
 
 const { version } = fields;
 
-const versionFields = z.strictObject({
+export const versionFields = z.strictObject({
   kubernetes: version('1.34.11').describe(
     'version of kubeadm, kubelet, kubectl and the control plane; selects the defaults of all other versions',
   ),

@@ -21,6 +21,24 @@ export interface Prompter {
 const terminalPrompter: Prompter = { isInteractive: hasTerminal, ask: promptSecret };
 const maxPassphraseAttempts = 3;
 
+/** Returns a source of prompters for consecutive runs. Each repeats the answers that the earlier ones got. */
+export function rememberAnswers(prompter: Prompter = terminalPrompter): () => Prompter {
+  const answers = new Map<string, Secret<string>>();
+  return () => {
+    const asked: string[] = [];
+    return {
+      isInteractive: prompter.isInteractive,
+      async ask(prompt) {
+        asked.push(prompt);
+        const key = `${asked.filter((other) => other === prompt).length} ${prompt}`;
+        const answer = answers.get(key) ?? (await prompter.ask(prompt));
+        answers.set(key, answer);
+        return answer;
+      },
+    };
+  };
+}
+
 /** The hosts of hosts.ts and starter/hosts.ts. Other hosts may use their network, 192.0.2.0/24, as test setups do. */
 const exampleAddresses: ReadonlyMap<string, string> = new Map([
   ['k8s-mn01', '192.0.2.11'],

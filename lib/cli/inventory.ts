@@ -6,14 +6,17 @@ import { decodeText } from '../core/text.ts';
 import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { LoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
+import { type MapTree, mergeMaps } from '../inventory/tree.ts';
 import type { Host } from '../inventory/types.ts';
+import type { Stage } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { selectHosts } from '../select/patterns.ts';
 import { findInventory, importInventory, isModule } from './find-inventory.ts';
 import type { HostFlags } from './host-flags.ts';
 
-export type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'> & Pick<LoadOptions, 'offline' | 'pins'>;
+export type InventoryFlags = Pick<HostFlags, 'inventory' | 'vars'> &
+  Pick<LoadOptions, 'offline' | 'pins'> & { readonly stage?: Stage | undefined };
 
 /** Returns the command that writes the lock file of this inventory. */
 export const formatLockCommand = ({ inventory }: Pick<InventoryFlags, 'inventory'>): string =>
@@ -50,9 +53,18 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   const file = isModule(path) ? path : findInventory(undefined, program);
   const project = await importInventory<G, V>(file);
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional);
-  const overrides = await parseOverrides(flags.vars);
+  const overrides = await readOverrides(flags);
   const pins = flags.pins ?? readCliPins(flags, program);
   return loadInventory(definition, { file, overrides, pins, offline: flags.offline ?? false });
+}
+
+const parsedOverrides = new WeakMap<readonly string[], MapTree>();
+
+/** Parses `-e` once for all stages, because `-e @FILE` can be a pipe. */
+async function readOverrides({ vars, stage }: InventoryFlags): Promise<MapTree> {
+  const given = parsedOverrides.get(vars) ?? (await parseOverrides(vars));
+  parsedOverrides.set(vars, given);
+  return stage === undefined ? given : mergeMaps(given, await parseOverrides([JSON.stringify(stage.vars)]));
 }
 
 /** Returns the host names that `--limit` selects, or undefined without a limit. @throws BadInput if it is invalid or matches no host */

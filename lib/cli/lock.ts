@@ -5,7 +5,7 @@ import { badInput, commandFailed, errorMessage, refused } from '../core/errors.t
 import type { PinRequest } from '../core/pins.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { collectNeeds } from '../engine/needs.ts';
-import { createCluster, type HostView, withoutLeavingHosts } from '../inventory/index.ts';
+import { createCluster, type HostView, type Inventory, withoutLeavingHosts } from '../inventory/index.ts';
 import { createPins, formatLockFile, type LockEntry, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
 import {
   type NetworkSettings,
@@ -25,7 +25,7 @@ import { commonFlags, type FlagSpecs, parseArguments, refuseArguments } from './
 import { findInventory } from './find-inventory.ts';
 import { formatHelp } from './help.ts';
 import { inventoryFlags } from './host-flags.ts';
-import { formatLockCommand, type InventoryFlags, loadCliInventory } from './inventory.ts';
+import { formatLockCommand, type InventoryFlags, loadCliInventory, loadCliInventoryQuietly } from './inventory.ts';
 import { type Command, print, printFailure } from './program.ts';
 
 export const lockFlags = {
@@ -91,10 +91,21 @@ async function collectRequests<G extends string, V>(
   const pins = recordPins(withPlaceholders(createPins()));
   const optional = playbooks.flatMap((book) => book.optional ?? []);
   const inventory = await loadCliInventory<G, V>({ ...flags, pins, offline: true }, program, optional);
+  const hosts = withoutLeavingHosts(inventory.hosts);
+  await runOffline(playbooks, inventory);
+  for (const book of playbooks) {
+    for (const stage of book.stages?.declared(hosts) ?? []) {
+      const staged = await loadCliInventoryQuietly<G, V>({ ...flags, pins, offline: true, stage }, program, optional);
+      await runOffline([book], staged);
+    }
+  }
+  return { requests: pins.requests(), settings: network?.(hosts) ?? {} };
+}
+
+async function runOffline<G extends string, V>(playbooks: readonly Playbook<G, V>[], inventory: Inventory<G, V>) {
   const plays = playbooks.flatMap((book) => book.build(createCluster(inventory, book.optional)));
   const hosts = withoutLeavingHosts(inventory.hosts);
   for (const family of ['debian', 'rhel'] as const) await collectNeeds(plays, hosts, { family, arch: 'amd64' });
-  return { requests: pins.requests(), settings: network?.(hosts) ?? {} };
 }
 
 async function withWorkDir<T>(use: (folder: string) => Promise<T>): Promise<T> {

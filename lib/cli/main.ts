@@ -7,6 +7,7 @@ import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import { withPlaceholders } from '../lock/recorder.ts';
 import type { Play, Playbook } from '../play/play.ts';
+import type { Stage } from '../play/stages.ts';
 import { formatCount } from '../report/format.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
@@ -17,11 +18,12 @@ import type { PlaybookWithFlags } from './custom-flags.ts';
 import { findInventory } from './find-inventory.ts';
 import { type Flags, parseFlags } from './flags.ts';
 import { formatPlaybookHelp } from './help.ts';
-import { loadCliInventory, readCliPins, resolveLimit } from './inventory.ts';
+import { loadCliInventory, loadCliInventoryQuietly, readCliPins, resolveLimit } from './inventory.ts';
 import { collectTags, formatListing, formatVarsListing } from './listing.ts';
 import { type Command, formatInvocation, print, runAsProgram } from './program.ts';
 import { requireConfirmation } from './prompts.ts';
 import { runPlaybook } from './run-playbook.ts';
+import { allowsStages, runInStages } from './stages.ts';
 
 /** Runs the playbook and sets the exit code if `meta` belongs to the entry file. Does nothing if the file is imported. */
 export function main<G extends string, V>(
@@ -49,6 +51,14 @@ export const playbookCommand =
     return runSelection(book, definition, flags, inventory, file);
   };
 
+/** A playbook with its command line. */
+type Invocation<G extends string, V> = ReturnType<typeof resolveSelection> & {
+  readonly book: Playbook<G, V>;
+  readonly flags: Flags;
+  readonly program: string;
+  readonly inventoryFile: string;
+};
+
 async function runSelection<G extends string, V>(
   book: Playbook<G, V>,
   definition: PlaybookWithFlags<G, V>,
@@ -57,7 +67,38 @@ async function runSelection<G extends string, V>(
   program: string,
 ): Promise<number> {
   const inventoryFile = findInventory(flags.inventory, program);
-  const { plan, lastRun, selection: requested } = resolveSelection(book.name, flags, inventoryFile);
+  const invocation = { book, flags, program, inventoryFile, ...resolveSelection(book.name, flags, inventoryFile) };
+  const selected = await selectAndValidate(invocation, inventory);
+  const { selection, runnable, prepared } = selected;
+  if (flags.showVars !== undefined) return 0;
+  if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
+  if (flags.validate) return print(formatValidationSummary(prepared));
+  const run = toRun(invocation, inventory, selected);
+  const targets = inventory.hosts.filter(({ name }) =>
+    runnable.some((play) => play.hosts.some((host) => host.name === name)),
+  );
+  if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets);
+  if (flags.out !== undefined) assertPlanWritable(flags.out);
+  if (definition.consent !== undefined && !flags.check) {
+    const terminal = process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined;
+    const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
+    await requireConfirmation(confirmation, flags.custom['yes'], terminal);
+  }
+  const exitCode = await (book.stages !== undefined && allowsStages(run)
+    ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst))
+    : runPlaybook(run));
+  const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
+  if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
+    print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
+  }
+  return exitCode;
+}
+
+/** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
+async function selectAndValidate<G extends string, V>(
+  { book, flags, selection: requested }: Invocation<G, V>,
+  inventory: LoadedInventory<G, V>,
+) {
   const hosts = resolveLimit(requested.limit, inventory);
   const cluster = createCluster(inventory, book.optional);
   const plays = book.build(hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
@@ -73,31 +114,28 @@ async function runSelection<G extends string, V>(
   const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
     validate: flags.list === undefined,
   });
-  if (flags.showVars !== undefined) return 0;
-  if (flags.list !== undefined) return print(formatListing(flags.list, book.name, runnable));
-  if (flags.validate) return print(formatValidationSummary(prepared));
+  return { selection, runnable, prepared };
+}
+
+function toRun<G extends string, V>(
+  { book, flags, program, inventoryFile, plan, lastRun }: Invocation<G, V>,
+  inventory: LoadedInventory<G, V>,
+  { selection, runnable, prepared }: Awaited<ReturnType<typeof selectAndValidate<G, V>>>,
+) {
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.
   const fingerprint = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, roleDirs) };
   const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
   const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
-  const run = { playbook: book.name, flags, selection, ...fingerprint, inventoryFile, plan, resumed };
-  const targets = inventory.hosts.filter(({ name }) =>
-    runnable.some((play) => play.hosts.some((host) => host.name === name)),
-  );
-  if (plan !== undefined) assertPlanVarsMatch(plan, targets);
-  if (flags.out !== undefined) assertPlanWritable(flags.out);
-  if (definition.consent !== undefined && !flags.check) {
-    const terminal = process.stdin.isTTY && !flags.json ? { input: process.stdin, output: process.stderr } : undefined;
-    const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
-    await requireConfirmation(confirmation, flags.custom['yes'], terminal);
-  }
-  const exitCode = await runPlaybook({ ...run, plays: remaining?.plays ?? prepared });
-  const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
-  if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
-    print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
-  }
-  return exitCode;
+  const plays = remaining?.plays ?? prepared;
+  return { playbook: book.name, flags, selection, ...fingerprint, inventoryFile, plan, resumed, plays };
+}
+
+async function prepareStage<G extends string, V>(first: Invocation<G, V>, stage: Stage | undefined, isFirst: boolean) {
+  const { book, flags, program } = first;
+  const invocation = isFirst ? first : { ...first, lastRun: undefined };
+  const inventory = await loadCliInventoryQuietly<G, V>({ ...flags, stage }, program, book.optional);
+  return toRun(invocation, inventory, await selectAndValidate(invocation, inventory));
 }
 
 /** Returns the selection from the flags, the plan (`--plan`) or the journal (`--resume`). @throws BadInput */

@@ -15,12 +15,12 @@ import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.
 import { formatHostProgress } from '../state/progress.ts';
 import { buildResumeNotes, type ResumedRun } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
-import { collectCredentials } from './credentials.ts';
+import { collectCredentials, type Prompter } from './credentials.ts';
 import type { Flags } from './flags.ts';
 import { createStepPrompt } from './prompts.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
-interface PreparedRun {
+export interface PreparedRun {
   readonly playbook: string;
   readonly flags: Flags;
   readonly selection: SelectionFlags;
@@ -33,13 +33,18 @@ interface PreparedRun {
   readonly plan?: Plan | undefined;
   /** Set with `--resume`. */
   readonly resumed?: ResumedRun | undefined;
+  readonly prompter?: Prompter;
 }
+
+/** Returns the names of the hosts that the plays run on. */
+export const listTargets = (prepared: PreparedRun): readonly string[] =>
+  prepared.inventory.map((host) => host.name).filter((host) => isTargeted(host, prepared));
 
 /** Runs the plays, reports their progress and returns the exit code. */
 export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const { flags, inventory, plays } = prepared;
-  const names = inventory.map((host) => host.name).filter((host) => isTargeted(host, prepared));
-  const credentials = await collectCredentials(inventory, new Set(names), flags);
+  const names = listTargets(prepared);
+  const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
   const view = await createViews(flags);
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);

@@ -4,6 +4,7 @@ import type { Cluster, HostSet, HostView, InventoryDefinition, TypedCluster } fr
 import type { BatchSize } from '../select/batches.ts';
 import type { Step } from './role.ts';
 import { applyScope, type Scope } from './scope.ts';
+import type { Stages } from './stages.ts';
 
 export type { Cluster } from '../inventory/types.ts';
 
@@ -35,11 +36,13 @@ export interface Playbook<G extends string = string, V = unknown> {
   readonly optional?: readonly G[];
   /** Returns next steps to print after the whole playbook succeeds, except with `--check` or `--json`. */
   readonly epilogue?: (run: FinishedRun) => string;
+  /** Runs of this playbook that may have to come first. */
+  readonly stages?: Stages<V>;
   build(cluster: Cluster<G, V>): readonly Play<V>[];
 }
 
 export interface PlaybookOptions<Optional extends string, V>
-  extends Pick<Playbook<Optional>, 'optional' | 'description' | 'epilogue'> {
+  extends Pick<Playbook<Optional, V>, 'optional' | 'description' | 'epilogue' | 'stages'> {
   /** Selects the hosts that the playbook and its roles see. Default: all. */
   readonly scope?: Scope<V>;
 }

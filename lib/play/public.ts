@@ -1,3 +1,4 @@
 // The public API for composing playbooks.
 
 export { tasks } from './define-role.ts';
+export type { Stage, StageContext, Stages } from './stages.ts';

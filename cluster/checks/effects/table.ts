@@ -223,6 +223,7 @@ export const effects: Readonly<Record<string, Effect>> = {
 
   addons: clusterWide,
 
+  upgradePath: { scope: controlPlanes, ifDifferent: differs('upgrade uses the value of the first control-plane node') },
   ...section('drain', 'seconds deleteUnmanagedPods evenAlone', perNode),
   ...section('drain', 'batch batchLabel', {
     scope: otherHosts,

@@ -39,7 +39,7 @@ function checkUpgradePath(oldest: string, newest: string, version: string): Diag
   const { major, minor } = parseVersion(oldest);
   return {
     message: `the cluster runs ${oldest}: an upgrade to ${version} would skip a minor version`,
-    fix: `upgrade to the latest ${major}.${minor + 1} release first`,
+    fix: `upgrade to the latest ${major}.${minor + 1} release first. upgrade does that itself, except from a bundle or with --limit, --tags, --start-at, --out or --plan`,
   };
 }
 

@@ -1,0 +1,76 @@
+import { asKonvergeError, KonvergeError } from '../core/errors.ts';
+import { createHostPool } from '../engine/host-pool.ts';
+import { runProbe } from '../engine/results.ts';
+import { withoutLeavingHosts } from '../inventory/index.ts';
+import type { Host } from '../inventory/types.ts';
+import type { Stage, Stages } from '../play/stages.ts';
+import { printToStderr } from '../report/index.ts';
+import { stageFile } from '../state/stage-file.ts';
+import { collectCredentials, rememberAnswers } from './credentials.ts';
+import { listTargets, type PreparedRun, runPlaybook } from './run-playbook.ts';
+
+type Run<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
+
+/** Loads and validates the run of a stage, or of the target. Only the first run continues the journal of `--resume`. */
+type Prepare<V> = (stage: Stage | undefined, isFirst: boolean) => Promise<Run<V>>;
+
+/** A stage needs every host and role, and a plan file describes one run. */
+export const allowsStages = ({ selection, flags }: PreparedRun): boolean =>
+  selection.tags.length === 0 &&
+  [selection.limit, selection.startAt, flags.plan, flags.out].every((value) => value === undefined);
+
+/**
+ * Runs the stages that the hosts need and then `target`, and stops at the first run that fails. All are validated before
+ * the first one starts. `--check` checks only the first, because the others start from its result.
+ */
+export async function runInStages<V>(stages: Stages<V>, target: Run<V>, prepare: Prepare<V>): Promise<number> {
+  const prompter = rememberAnswers();
+  const file = stageFile(target.inventoryFile, target.playbook);
+  const found = await findStages(stages, { ...target, prompter: prompter() }, file.read());
+  if (found.length === 0) return runPlaybook({ ...target, prompter: prompter() });
+  const steps = [];
+  for (const [i, stage] of [...found, undefined].entries()) {
+    const run = await prepare(stage, i === 0).catch((error: unknown) => Promise.reject(inStage(error, stage)));
+    const title = `step ${i + 1} of ${found.length + 1}: ${stages.describe(withoutLeavingHosts(run.inventory))}`;
+    steps.push({ stage, run, title });
+  }
+  printToStderr(
+    [`${target.playbook} takes ${steps.length} steps:`, ...steps.map(({ title }) => `  ${title}`)].join('\n'),
+  );
+  for (const { stage, run, title } of steps) {
+    const { check } = run.flags;
+    printToStderr(check ? `checking ${title}\nThe vars of the later steps are valid.` : title);
+    if (!check && stage !== undefined) file.write(stage.name);
+    const exitCode = await runPlaybook({ ...run, prompter: prompter() });
+    // The later steps are changes even if this one has none.
+    if (check) return exitCode === 0 && run.flags.exitCode ? 5 : exitCode;
+    if (exitCode !== 0) return exitCode;
+    file.remove();
+  }
+  return 0;
+}
+
+async function findStages<V>(stages: Stages<V>, run: Run<V>, interrupted: string | undefined) {
+  const { hosts, options } = await collectCredentials(
+    run.inventory,
+    new Set(listTargets(run)),
+    run.flags,
+    run.prompter,
+  );
+  const pool = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
+  try {
+    return await stages.find({
+      hosts: withoutLeavingHosts(run.inventory),
+      interrupted,
+      read: async (host, probe) => runProbe((await pool.open(host)).session, probe),
+    });
+  } finally {
+    await pool.close();
+  }
+}
+
+function inStage(cause: unknown, stage: Stage | undefined): unknown {
+  const { code, message, details } = asKonvergeError(cause);
+  if (stage === undefined || code !== 'BadInput') return cause;
+  return new KonvergeError(code, `the vars do not work for the step to ${stage.name}: ${message}`, details);
+}

@@ -15,7 +15,7 @@ import {
   toTaints,
   toVolumes,
 } from './converters.ts';
-import { isOn, isUnset, omitValue, removesKubeProxy, section, type VarMapping } from './mapping.ts';
+import { isUnset, omitValue, removesKubeProxy, section, type VarMapping } from './mapping.ts';
 
 const toBooleanFlag = (value: unknown): string => stringify(toBoolean(value));
 
@@ -129,16 +129,6 @@ const apiServer: readonly VarMapping[] = [
     ['kube_api_aggregator_routing', 'enable-aggregator-routing', toBooleanFlag],
     ['event_ttl_duration', 'event-ttl', (value) => omitValue('1h0m0s')(toFlag(value))],
   ]),
-  ...section(
-    'kubeadm.apiServerExtraArgs',
-    [
-      ['kube_oidc_url', 'oidc-issuer-url', toFlag],
-      ...['client_id', 'username_claim', 'username_prefix', 'groups_claim', 'groups_prefix'].map(
-        (name) => [`kube_oidc_${name}`, `oidc-${name.replace('_', '-')}`, toFlag] as const,
-      ),
-    ],
-    { when: isOn('kube_oidc_auth'), remark: 'with `kube_oidc_auth`' },
-  ),
   ...controlPlane('apiServer', 'apiserver', 'apiserver'),
 ];
 

@@ -2,6 +2,7 @@
 
 import { isEmpty, stringify, type VarLookup } from './converters.ts';
 import { type Condition, isDualStack, isOn, usesCalico, usesPlugin, usesRuntime } from './mapping.ts';
+import { oidcVars } from './security-mappings.ts';
 
 /** Vars that only control how Kubespray runs, or where it keeps its own files. */
 const operational = new Set(
@@ -35,6 +36,7 @@ const derived = ['kube_apiserver_ip', 'skydns_server', 'skydns_server_secondary'
 /** These only select which other vars are converted. */
 const selectors = [
   'kube_oidc_auth',
+  ...oidcVars,
   'ipv6_stack',
   'enable_dual_stack_networks',
   'kube_vip_enabled',
@@ -66,6 +68,7 @@ const features: readonly (readonly [RegExp, Condition])[] = [
   [/^kube_oidc_/, isOn('kube_oidc_auth')],
   [/^kube_encrypt(?:ion)?_/, isOn('kube_encrypt_secret_data')],
   [/^audit_(?:log|policy)_/, isOn('kubernetes_audit')],
+  [/^kube_pod_security_/, isOn('kube_pod_security_use_default')],
   [/^nvidia_/, isOn('nvidia_accelerator_enabled')],
   [/^ntp_/, isOn('ntp_enabled')],
   [/_ipv6$/, isDualStack],

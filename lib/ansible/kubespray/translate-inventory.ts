@@ -5,6 +5,7 @@ import type { Vars } from '../parsed-inventory.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
 import { kubesprayDefaults } from './defaults.ts';
 import { affectsHost } from './scope.ts';
+import { oidcVars } from './security-mappings.ts';
 import { type TranslatedVar, type Translation, translateVars } from './translate.ts';
 import { varMappings } from './var-mappings.ts';
 
@@ -23,10 +24,12 @@ const defaultOrigin = { file: "Kubespray's default" };
 /** Vars that describe the whole cluster, but that inventories often set only for `k8s_cluster` or `etcd`. */
 const clusterWide = new Set([
   ...varMappings
-    .filter(({ to }) => /^(?:cluster|versions|network|calico|coredns|certificates|addons|helm)\./.test(to))
+    .filter(({ to }) => /^(?:cluster|versions|network|calico|coredns|certificates|addons|helm|security)\./.test(to))
     .map(({ from }) => from),
   'kube_vip_enabled',
   'kube_vip_controlplane_enabled',
+  'kube_oidc_auth',
+  ...oidcVars,
   'container_manager',
   'ipv4_stack',
   'ipv6_stack',
@@ -83,10 +86,10 @@ function mergeLeaves(vars: readonly TranslatedVar[]): readonly TranslatedVar[] {
     const key = leaf.path.join('.');
     if (leaf.origin !== defaultOrigin || !leaves.has(key)) leaves.set(key, leaf);
   }
-  // `addons.NAME: true` is implied by any setting of that add-on.
+  // `addons.NAME: true` and `security.NAME: true` are implied by any setting below them.
   const keys = [...leaves.keys()];
   const isImplied = (key: string): boolean =>
-    key.startsWith('addons.') && keys.some((other) => other.startsWith(`${key}.`));
+    /^(?:addons|security)\./.test(key) && keys.some((other) => other.startsWith(`${key}.`));
   return [...leaves].flatMap(([key, leaf]) => (leaf.value === true && isImplied(key) ? [] : leaf));
 }
 

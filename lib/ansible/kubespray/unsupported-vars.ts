@@ -30,7 +30,7 @@ const addOns = `enable_dns_autoscaler cloud_provider external_cloud_provider ing
 dashboard_enabled local_volume_provisioner_enabled registry_enabled argocd_enabled deploy_netchecker
 node_feature_discovery_enabled nvidia_accelerator_enabled kube_network_plugin_multus kube_vip_services_enabled`;
 
-const apiServerFile = 'install the file yourself, and set kubeadm.apiServerExtraArgs and apiServerExtraVolumes';
+const apiServerFile = 'supply its file with componentFiles.apiServer';
 const inExtra = 'set it in containerd.extra';
 const containerd = usesRuntime('containerd');
 const inCalico = "configure it with Calico's own resources after the cluster is created";
@@ -74,14 +74,16 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
   }),
   { name: 'etcd_version', alternative: 'kubeadm selects the version of a stacked etcd', when: usesStackedEtcd },
   { name: 'etcd_events_cluster_enabled', alternative: 'events are stored in the main etcd' },
-  { name: 'kube_encrypt_secret_data', alternative: 'set security.encryption: true' },
-  ...each(
-    'kubernetes_audit kubernetes_audit_webhook kube_token_auth kube_webhook_token_auth kube_webhook_authorization',
-    {
-      alternative: apiServerFile,
-    },
-  ),
-  { name: 'kube_oidc_ca_file', alternative: apiServerFile, when: isOn('kube_oidc_auth') },
+  {
+    name: 'kube_encryption_algorithm',
+    alternative: 'the provider is always secretbox, with a key that konverge generates',
+    harmless: ['secretbox'],
+    when: isOn('kube_encrypt_secret_data'),
+  },
+  ...each('kubernetes_audit_webhook kube_token_auth kube_webhook_token_auth kube_webhook_authorization', {
+    alternative: apiServerFile,
+  }),
+  { name: 'kube_oidc_ca_file', alternative: 'set ca: !file PATH in security.oidc', when: isOn('kube_oidc_auth') },
   { name: 'kube_api_anonymous_auth', alternative: "haproxy's health checks need anonymous access", harmless: ['true'] },
   { name: 'kubeadm_patches', alternative: 'kubeadm.*ExtraArgs and kubeadm.kubelet' },
   ...each('kube_reserved system_reserved', {

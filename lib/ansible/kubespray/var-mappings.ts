@@ -27,6 +27,7 @@ import {
 } from './mapping.ts';
 import { networkMappings } from './network-mappings.ts';
 import { listDroppedMirrorFields, toMirrors, toRegistries } from './registries.ts';
+import { securityMappings } from './security-mappings.ts';
 
 const cluster: readonly VarMapping[] = [
   { from: 'cluster_name', to: 'cluster.name' },
@@ -187,6 +188,7 @@ export const varMappings: readonly VarMapping[] = [
   ...containerd,
   ...etcd,
   ...componentMappings,
+  ...securityMappings,
   ...certificates,
   ...addonMappings,
   ...host,

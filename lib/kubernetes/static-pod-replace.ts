@@ -115,7 +115,7 @@ export function replaceStaticPods(pods: readonly CheckedPod[]): Script {
   return sh`trap '' HUP PIPE
 umask 077
 dir=/etc/kubernetes failed=
-pid_of() { pgrep -o -f "^$1 --"; }
+pid_of() { ${printStaticPodPid(sh`"$1"`)}; }
 list_pids() { for pod; do printf ' %s ' "$(pid_of "$pod")"; done; }
 is_old() { pid=$(pid_of "$1") && case $old in *" $pid "*) ;; *) false ;; esac; }
 ${defineStop}
@@ -137,7 +137,7 @@ failed=$pod
 last_lines=$(logs "$failed" | xargs -r ls -1t | head -n 1 | xargs -r cat | ${tailLog})
 old=
 for pod; do
-  cmp -s "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" || old=$old$(list_pids "$pod")
+  [ "$(cat "$dir/$pod.yaml.before")" = "$(cat "$dir/manifests/$pod.yaml")" ] || old=$old$(list_pids "$pod")
   mv -f "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" && touch "$dir/manifests/$pod.yaml"
 done
 await_restart "$@" && result='the previous manifest was restored' || result='the previous manifest was restored, but the pod is still unhealthy'

@@ -20,7 +20,7 @@ async function replace(images: Readonly<Record<string, string>>) {
   const root = await createFileTree(Object.fromEntries(files));
   const dir = `${root}/etc/kubernetes`;
   const stubs = await stubCommands({
-    pgrep: `pod=\${3#^} file=${dir}/manifests/\${pod% --}.yaml
+    pgrep: `pod=\${3#*[?]}; file=${dir}/manifests/\${pod%% *}.yaml
 if grep -q interim $file; then { echo ---; cat $file; } >>${root}/stopped; exit 1; fi
 cksum <$file | cut -d ' ' -f 1`,
     find: `! grep -q broken "$5" || printf '%s\\n' /dev/null /dev/null /dev/null /dev/null`,

@@ -1,19 +1,16 @@
 // Benchmarks a run without changes. The lab must be up and converged; --bare wipes its hosts before each run. See
 // CONTRIBUTING.md.
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { lab } from '../e2e/site.ts';
 import { hosts as machines } from '../lab/layout.ts';
+import { checkOut, median, root } from './comparison.ts';
 import { tenAddons } from './fleet/addons.ts';
 import { startDelayProxy, startSilentServer } from './fleet/delay.ts';
 import { type Measurement, measure, type Scenario, silentPort } from './fleet/measure.ts';
 import { fleetNetwork } from './fleet/network.ts';
 
 const shift = 10_000;
-const root = join(import.meta.dirname, '../..');
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -37,20 +34,6 @@ const largeFleetArgs = [
   "kubeadm.controllerManagerExtraArgs.node-cidr-mask-size='26'",
 ];
 const numbers = (text: string): readonly number[] => text.split(',').map(Number);
-
-/** Checks out and builds another commit in a temporary worktree. */
-function checkOut(commit: string): { readonly folder: string; readonly remove: () => void } {
-  const folder = mkdtempSync(join(tmpdir(), 'konverge-against-'));
-  const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: root, stdio: 'ignore' });
-  git('worktree', 'add', '--force', '--detach', folder, commit);
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  // Use the current benchmark inventory and lab versions for both commits.
-  for (const dir of ['test/bench', 'test/lab']) cpSync(join(root, dir), join(folder, dir), { recursive: true });
-  execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'inherit' });
-  return { folder, remove: () => git('worktree', 'remove', '--force', folder) };
-}
-
-const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)] ?? 0;
 
 function formatRow(name: string, all: readonly Measurement[]): string {
   const medianOf = (key: keyof Measurement): number => median(all.map((sample) => sample[key]));

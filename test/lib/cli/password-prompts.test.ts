@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { collectCredentials, type Prompter } from '../../../lib/cli/credentials.ts';
+import { collectCredentials, type Prompter, rememberAnswers } from '../../../lib/cli/credentials.ts';
 import { reveal, type Secret, secret } from '../../../lib/core/secret.ts';
 import type { Host } from '../../../lib/inventory/types.ts';
 import { spawnInTerminal } from '../../support/pseudo-terminal.ts';
@@ -55,6 +55,22 @@ describe('password prompts', () => {
       ['asked-ssh', 'asked-sudo'],
     ]);
     expect(prompter.prompts).toHaveLength(2);
+  });
+
+  it('are not repeated for the later stages of a command', async () => {
+    const stub = stubPrompter('wrong', 'right');
+    const prompter = rememberAnswers(stub);
+    const askTwice = async ({ ask }: Prompter) => [
+      reveal(await ask('Passphrase: ')),
+      reveal(await ask('Passphrase: ')),
+    ];
+    expect([await askTwice(prompter()), await askTwice(prompter())].flat()).toEqual([
+      'wrong',
+      'right',
+      'wrong',
+      'right',
+    ]);
+    expect(stub.prompts).toHaveLength(2);
   });
 
   it('reuse the SSH password for sudo if the second answer is empty', async () => {

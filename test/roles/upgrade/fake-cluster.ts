@@ -44,6 +44,8 @@ export interface Outputs {
   readonly etcd?: string;
   /** The image tag in etcd's manifest. */
   readonly etcdTag?: string;
+  /** The image tag in the etcd manifest that kubeadm generates. */
+  readonly nextEtcdTag?: string;
   /** More fields of the ClusterConfiguration. */
   readonly configuration?: string;
   /** The installed version of the Kubernetes packages. */
@@ -119,6 +121,8 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}): TestHosts {
       return 'no';
     },
     reply(name, script) {
+      const { etcdTag = '3.5.33-0', nextEtcdTag = etcdTag } = outputs;
+      if (script.includes('--dry-run')) return [etcdTag, nextEtcdTag].map(etcdManifestWith).join('@@\n');
       if (script.includes('kubeadm upgrade'))
         versions = { ...versions, configured: next, controlPlanes: { ...versions.controlPlanes, [name]: next } };
       return '';

@@ -109,3 +109,8 @@ test("the stored configuration follows the lifetime, and kubeadm's default is no
   expect(parse(longer)).toMatchObject({ certificateValidityPeriod: '17520h' });
   expect(parse(mergeSettings(longer, desired()))).toMatchObject({ certificateValidityPeriod: '8760h' });
 });
+
+test('the program is valid shell with users whose kubeconfig it updates', async () => {
+  const plan = await planRole(certificateSchedule({ schedule: 'monthly', users: ['root', 'ops'] }));
+  expect(await runOn('dash', sh`sh -n`, {}, plannedContent(plan, renewalProgram))).toMatchObject({ code: 0 });
+});

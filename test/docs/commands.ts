@@ -17,7 +17,7 @@ const skippedInLab: readonly RegExp[] = [
   // This needs the extended playbook of its page; see playbooks.test.ts.
   /--tags motd$/,
   // These disrupt or destroy the cluster; see test/faults.
-  running('remove', 'reset', 'upgrade', 'renew', 'defrag', 'restore', 'rotate-key'),
+  running('remove', 'reset', 'upgrade', 'patch', 'renew', 'defrag', 'restore', 'rotate-key'),
   // This needs a cluster with the profile; see test/faults/cis.test.ts.
   running('cis'),
   // These need internet access or a bundle; see test/lib/bundle and test/faults/bundle.test.ts.

@@ -7,6 +7,7 @@ import type { Step } from '../../lib/play/role.ts';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { backupPlaybook } from '../../playbooks/backup.ts';
 import { defrag } from '../../playbooks/defrag.ts';
+import { patch } from '../../playbooks/patch.ts';
 import { remove } from '../../playbooks/remove.ts';
 import { renew } from '../../playbooks/renew.ts';
 import { reset } from '../../playbooks/reset.ts';
@@ -30,6 +31,7 @@ const playbooks = [
   site,
   backupPlaybook,
   defrag,
+  patch,
   renew,
   upgrade,
   reset({ 'whole-cluster': true }),

@@ -8,6 +8,7 @@ import { createCluster } from '../../../lib/inventory/index.ts';
 import { backupPlaybook } from '../../../playbooks/backup.ts';
 import { defrag } from '../../../playbooks/defrag.ts';
 import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
+import { patch } from '../../../playbooks/patch.ts';
 import { removeCommand } from '../../../playbooks/remove.ts';
 import { renew } from '../../../playbooks/renew.ts';
 import { resetCommand } from '../../../playbooks/reset.ts';
@@ -37,6 +38,7 @@ const playbooks: Readonly<Record<string, readonly [command: Command, ...args: re
   backup: [playbookCommand(backupPlaybook)],
   defrag: [playbookCommand(defrag)],
   mirror: [playbookCommand(mirrorPlaybook), '-e', 'mirror=http://192.168.10.11:5080'],
+  patch: [playbookCommand(patch)],
   remove: [playbookCommand(removeCommand)],
   renew: [playbookCommand(renew)],
   reset: [playbookCommand(resetCommand)],

@@ -81,7 +81,9 @@ const encryptionFlagsAdded = (): Resource<unknown> =>
   command('encryption flags', {
     what: 'configure the API server with the encryption keys',
     unless: sh`grep -qsF -e ${`--${encryptionFlag}=${encryptionFile}`} ${manifests}`,
-    run: sh`sed -i ${`s|^\\( *\\)- kube-apiserver$|&\\n${flagLines.join('\\n')}|`} ${parkedManifest}`,
+    run: sh`umask 077
+sed ${`s|^\\( *\\)- kube-apiserver$|&\\n${flagLines.join('\\n')}|`} ${parkedManifest} >${parkedManifest}.new &&
+  mv -f ${parkedManifest}.new ${parkedManifest}`,
   });
 
 /** Lets the stopped API server of this node read the backup's Secrets. */
@@ -133,6 +135,7 @@ export function withEncryptionFlags(stored: string): string {
   const flags = stored.includes('kubeadm.k8s.io/v1beta3')
     ? { ...(typeof current === 'object' && current), ...encryptionFlags }
     : [...(Array.isArray(current) ? current : []), ...added];
+  if (!document.has('apiServer')) document.set('apiServer', document.createNode({}));
   document.setIn(path, document.createNode(flags));
   return document.toString({ lineWidth: 0 });
 }

@@ -11,8 +11,6 @@ import { encryptionFile } from '../../../roles/secrets-encryption/flags.ts';
 import { encryptionStateProbe } from '../../../roles/secrets-encryption/state.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
-const { hosts } = await loadFixture();
-const controlPlanes = hosts.slice(0, 2);
 const key = 'key-20260102T030405Z-1a2b';
 const flag = (path: string): string => `joined\n- --encryption-provider-config=${path}\n`;
 const node = (providers: readonly string[], hash = 'a', mode = 'private'): string =>
@@ -26,7 +24,9 @@ interface Answers {
 }
 
 /** Answers the state probe of each node, and the later probes in their order. */
-function probe({ nodes, load = 'loaded', stored = `${key} 3\n` }: Answers): Promise<EncryptionSnapshot> {
+async function probe({ nodes, load = 'loaded', stored = `${key} 3\n` }: Answers): Promise<EncryptionSnapshot> {
+  const { hosts } = await loadFixture();
+  const controlPlanes = hosts.slice(0, 2);
   const asked = new Set<string>();
   async function read<T>(name: string, { script, parse }: Probe<T>): Promise<T> {
     const isState = script.text === encryptionStateProbe().script.text;
@@ -67,6 +67,7 @@ test.each<[Answers, boolean | undefined, string | undefined, readonly RegExp[]]>
   [{ nodes: [on, flag(encryptionFile)] }, true, 'changing', [/not finished/, /^error mn02.*missing/]],
 ])('the state and findings of case %#', async (answers, encryption, state, expected) => {
   const snapshot = await probe(answers);
+  const { hosts } = await loadFixture();
   const vars = { ...(hosts[0] ?? expect.unreachable()).vars, security: { encryption } };
   expect(toEncryptionSection(snapshot)?.state).toBe(state);
   expect(encryptionFindings(snapshot, vars).map(({ severity, message }) => `${severity} ${message}`)).toEqual(

@@ -147,13 +147,35 @@ describe('the API server starts to verify kubelets', () => {
   });
 });
 
-test('a worker that has its serving certificate asks no control-plane node', async () => {
-  const asked = new Set<string>();
-  const hosts = fakeHosts({
-    hosts: [host('mn01', '10.0.0.11', 'controlPlane'), host('wn01', '10.0.0.100', 'workers')],
-    state: {},
-    answer: (name) => (asked.add(name), ''),
+describe('approval of serving certificates', () => {
+  const nodes = [{ name: 'wn01', address: '10.0.0.100' }];
+  const [controlPlane, worker] = [host('mn01', '10.0.0.11', 'controlPlane'), host('wn01', '10.0.0.100', 'workers')];
+
+  /** The stub control-plane node reports the worker as unsigned if it is asked to wait for it. */
+  const cluster = (workerSays: string) =>
+    fakeHosts({
+      hosts: [controlPlane, worker],
+      state: { packages: ['openssl'] },
+      answer(name, script) {
+        if (name === 'wn01') return workerSays;
+        if (script.includes('api ready')) return 'api ready\nconfigured\n';
+        return script.includes('for node in wn01') ? 'unsigned wn01\n' : '';
+      },
+    });
+
+  test.each([
+    ['a worker without one gets it through the control plane', 'unsigned\n', 1],
+    ['a worker with one changes nothing', '', 0],
+  ])('%s', async (_, workerSays, count) => {
+    const { appliedChanges } = await cluster(workerSays).run(kubeletServing({ nodes, delegate: true }), 'wn01');
+    expect(appliedChanges).toHaveLength(count);
   });
-  await hosts.run(kubeletServing({ nodes: [{ name: 'wn01', address: '10.0.0.100' }], delegate: true }), 'wn01');
-  expect([...asked]).toEqual(['wn01']);
+
+  test.each([
+    [[], 1],
+    [['wn01'], 0],
+  ])('with the failed hosts %j, the control plane waits for %i nodes', async (failedHosts, count) => {
+    const { appliedChanges } = await cluster('').run(kubeletServing({ nodes }), 'mn01', { failedHosts });
+    expect(appliedChanges).toHaveLength(count);
+  });
 });

@@ -10,7 +10,8 @@ const withVars = (all: string, others = {}): InventoryFixture => ({ files: { 'al
 
 async function settingsOf(vars: string) {
   const [host] = (await loadFixture(withVars(profile + vars))).hosts;
-  return effectiveKubeadm(host?.vars ?? expect.unreachable('no host'));
+  if (host === undefined) throw new Error('the inventory has no host');
+  return effectiveKubeadm(host.vars);
 }
 
 test("the operator's flags and fields win, and the operator's admission plugins are kept", async () => {

@@ -35,7 +35,7 @@ export async function readStoredFileSets(
   const sets: FileSet[] = [];
   for (const stored of findFileDirectories(await via.read(storedConfigProbe(hostApiServer(via.host, vars))))) {
     const own = configured.find(({ directory }) => directory === stored.directory);
-    sets.push(own ?? { ...stored, files: await copyFromAnyNode(context, vars, stored.directory, via.host.name) });
+    sets.push(own ?? { ...stored, files: await copyFromAnyNode(context, vars, stored.directory) });
   }
   return sets;
 }
@@ -56,7 +56,6 @@ async function copyFromAnyNode(
   context: Context,
   { controlPlaneGroup }: ClusterSettings,
   directory: string,
-  member: string,
 ): Promise<FileContents> {
   const hosts = listControlPlanes(context.inventory, controlPlaneGroup);
   const results = await queryHosts(context, hosts, (handle) => handle.read(fileContentsProbe(directory)));
@@ -65,7 +64,7 @@ async function copyFromAnyNode(
   const [files = {}] = results.map(({ answer }) => answer ?? {}).toSorted((a, b) => count(b) - count(a));
   if (count(files) > 0) return files;
   throw refused(`the ConfigMap kubeadm-config names ${directory}, which no control-plane node has`, {
-    fix: `run \`npx konverge site --limit ${member}\` with the cluster's current version first; it stores the files of the vars`,
+    fix: 'first run `npx konverge site` with the version that the cluster runs, and with --limit for the control-plane nodes that have joined',
   });
 }
 

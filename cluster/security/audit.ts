@@ -38,9 +38,6 @@ export function getAuditLogSpace(setting: AuditSetting | undefined) {
   return { directory, mib: maxSize * (maxBackups + 1) };
 }
 
-/** The API server has a volume of its own at or below each of these. */
-const mountedDirectories = ['/etc/kubernetes', '/etc/ssl', '/etc/pki', '/etc/ca-certificates'];
-
 export const audit: Feature<AuditSetting> = {
   contribute(setting) {
     if (setting === false) return {};
@@ -63,16 +60,10 @@ export const audit: Feature<AuditSetting> = {
   },
 
   check(setting) {
-    if (typeof setting === 'boolean') return [];
-    const { policy, directory } = resolveSettings(setting);
+    const policy = typeof setting === 'boolean' ? undefined : setting.policy;
     const message = policy === undefined ? undefined : findPolicyProblem(renderAuditPolicy(policy));
     const isPath = typeof policy === 'string' && /^\S+$/.test(policy);
     const fix = isPath ? `write !file ${policy}` : 'see https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/';
-    const parent = mountedDirectories.find((mounted) => `${directory}/`.startsWith(`${mounted}/`));
-    const misplaced = { path: ['directory'], message: `is in ${parent}`, fix: 'use a directory for logs' };
-    return [
-      ...(message === undefined ? [] : [{ path: ['policy'], message, fix }]),
-      ...(parent === undefined ? [] : [misplaced]),
-    ];
+    return message === undefined ? [] : [{ path: ['policy'], message, fix }];
   },
 };

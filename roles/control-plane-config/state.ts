@@ -86,7 +86,7 @@ k get --raw /api/v1/namespaces/kube-system/configmaps/kubeadm-config`,
       const text = out.toString('utf8');
       if (text === '') return undefined;
       const parts = new Map(text.split(/^@@ /m).map((part) => [part.split('\n', 1)[0], part.replace(/^.*\n/, '')]));
-      const section = (name: string): string => parts.get(name) ?? '';
+      const section = (name: string): string => parts.get(name)?.replace(/^\s+$/, '') ?? '';
       return {
         pods: new Map(
           pods.map((pod) => [pod, { current: section(`current ${pod}`), desired: section(`desired ${pod}`) }]),

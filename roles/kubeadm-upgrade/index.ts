@@ -54,8 +54,9 @@ async function resumeControlPlane(context: Context, vars: KubeadmUpgradeVars): P
 
 /** Fetches what the new manifests need, before any node changes. */
 async function prepareNode(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
-  await supplyStoredFiles(context, vars);
+  // The images come first: a bundle finds them in the offline pass, which ends at the first read.
   await pullIntermediateEtcd(context, vars);
+  await supplyStoredFiles(context, vars);
 }
 
 /** Takes the node out of the load balancers, upgrades it, waits until it is healthy and puts it back. */

@@ -104,7 +104,6 @@ test.each<[string, ...string[]]>([
   [`${audit}, ${volume('name: a, mountPath: /var/log/kubernetes/audit, readOnly: false')}`],
   ['security: { audit: { policy: files/policy.yaml } }', 'security.audit.policy'],
   ['security: { audit: { policy: { rules: [{ level: Request }] } } }'],
-  ['security: { audit: { directory: /etc/kubernetes/audit } }', 'security.audit.directory'],
   [`${file('apiServer')}, ${flags('token-auth-file: /etc/kubernetes/files/kube-apiserver/a')}`],
   [
     `${file('apiServer')}, ${flags('token-auth-file: /etc/kubernetes/files/kube-apiserver/b')}`,

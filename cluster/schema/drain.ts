@@ -1,12 +1,14 @@
 import { z } from 'zod';
+import { fields } from '../../lib/index.ts';
 import { drainSettings } from '../../roles/node-drained/index.ts';
-
-const batchProblem = "must be a number of nodes, or a percentage from '1%' to '100%'";
 
 export const drain = drainSettings
   .extend({
     batch: z
-      .union([z.int().min(1, batchProblem), z.string().regex(/^(?:[1-9]\d?|100)%$/, batchProblem)])
+      .union([
+        z.int().min(1),
+        fields.pattern(/^(?:[1-9]\d?|100)%$/, "is not a percentage from '1%' to '100%'", "'25%'"),
+      ])
       .optional()
       .describe(
         "how many workers are drained at once, as a number or a percentage; default: '10%', or all with batchLabel",

@@ -63,6 +63,8 @@ await_cleanup() {
   for pod; do
     while [ $n -lt 16 ] && ls -d /var/lib/kubelet/pods/*/containers/"$pod" >/dev/null 2>&1; do n=$((n + 1)); sleep 0.25; done
   done
+  # The kubelet releases the name of a pod up to a second after it has removed the directory.
+  case $old in *[0-9]*) sleep 1.5 ;; esac
 }`;
 
 /** A static pod, and a script that exits 0 if it is healthy. */

@@ -33,7 +33,7 @@ test.each([
 });
 
 test.each([
-  ['{ batch: 0 }', undefined, /drain\.batch: .*number of nodes/],
+  ['{ batch: 0 }', undefined, /drain\.batch: .*too small/],
   ["{ batch: '0%' }", undefined, /drain\.batch: .*percentage/],
   ["{ batch: '101%' }", undefined, /drain\.batch: .*percentage/],
   ['{ batch: 1.5 }', undefined, /drain\.batch/],

@@ -32,7 +32,7 @@ it('a component that does not start is rolled back with all the others', () => {
   expectVersion(productionShape(), kubernetes.previousPatch);
 });
 
-it('the upgrade renews the certificates, restarts each pod once and fails no request', async () => {
+it('the upgrade renews the certificates, leaves kubeadm no pod to restart and fails no request', async () => {
   const shape = productionShape(target);
   const before = listCertificates();
   const on = shape.workers?.[0] ?? firstNode;

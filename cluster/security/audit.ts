@@ -1,17 +1,25 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
+import { checkDedicatedDirectory } from '../../lib/internal.ts';
 import { findPolicyProblem, renderAuditPolicy } from './audit-policy.ts';
 import type { Feature } from './feature.ts';
 
 /** The limits are the minimums of the CIS Kubernetes Benchmark. */
 const defaults = { directory: '/var/log/kubernetes/audit', maxSize: 100, maxBackups: 10, maxAge: 30 };
 
+/** Unlike a data directory, it may be below /var/log. */
+const logDirectory = fields.absolutePath.superRefine((path, context) => {
+  const message = /^\/var\/log(?:\/[\w-][\w.-]*)+\/?$/.test(path) ? undefined : checkDedicatedDirectory(path);
+  const params = { fix: `use a dedicated directory, such as ${defaults.directory}` };
+  if (message !== undefined) context.addIssue({ code: 'custom', message, params });
+});
+
 const settings = z.strictObject({
   policy: z
     .union([z.string(), z.record(z.string(), z.json())])
     .optional()
     .describe('your own policy, as !file PATH or as its fields; the default records every request without its body'),
-  directory: fields.ownFolder.optional().describe(`directory of audit.log; default: ${defaults.directory}`),
+  directory: logDirectory.optional().describe(`directory of audit.log; default: ${defaults.directory}`),
   maxSize: z.int().min(1).optional().describe(`size in MiB at which the log is rotated; default: ${defaults.maxSize}`),
   maxBackups: z.int().min(1).optional().describe(`number of rotated files to keep; default: ${defaults.maxBackups}`),
   maxAge: z

@@ -100,5 +100,5 @@ const droppedSettings: AnyResource = {
 const restoredSettings = output("restore the kubelet's previous settings", {
   run: sh`journalctl -u kubelet -n 8 -o cat --no-pager 2>/dev/null
 cp -p ${savedFiles} /var/lib/kubelet/ && systemctl restart kubelet.service && ${dropSaved}`,
-  parse: (out) => out.toString().trimEnd(),
+  parse: (out) => out.trimEnd(),
 });

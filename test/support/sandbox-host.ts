@@ -32,7 +32,7 @@ export async function sandboxHost() {
     hosts,
     log,
     /** Runs a role and returns the titles of its changes. */
-    async run(body: Body | Step, check = false) {
+    run: async (body: Body | Step, check = false) => {
       const { appliedChanges } = await hosts.run(toStep(body), 'web1', { check });
       return appliedChanges.map(({ name }) => name);
     },

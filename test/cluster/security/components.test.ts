@@ -1,6 +1,8 @@
+import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { roleVars } from '../../../cluster/role-vars/index.ts';
+import { auditSetting } from '../../../cluster/security/audit.ts';
 import { findPolicyProblem, renderAuditPolicy } from '../../../cluster/security/audit-policy.ts';
 import { isSecret, secret } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
@@ -13,7 +15,7 @@ import { verdicts } from '../checks/verdicts.ts';
 async function load(vars: string) {
   const loaded = await loadFixture({ files: { 'all.yaml': `${baseVars}${vars}` } });
   const { group } = createCluster(loaded, ['etcd']);
-  const host = loaded.hosts[0] ?? expect.unreachable();
+  const host = loaded.hosts[0] ?? assert.fail('no host');
   const builders = roleVars(group);
   return { loaded, host, builders, kubeadm: builders.controlPlaneConfig(host) };
 }
@@ -125,10 +127,20 @@ test('control-plane nodes must have the same files', () => {
   expect(verdicts({ all: '', mn02: file('scheduler', 'flag: config') })).toEqual(['error componentFiles.scheduler']);
 });
 
+test.each([
+  ['/var/log/kubernetes/audit', true],
+  ['/data/audit', true],
+  ['/var/log', false],
+  ['/var/log/../lib', false],
+  ['/etc/kubernetes/audit', false],
+])('the audit directory %s is accepted: %s', (directory, isAccepted) => {
+  expect(auditSetting.safeParse({ directory }).success).toBe(isAccepted);
+});
+
 describe('an audit policy', () => {
   const header = 'apiVersion: audit.k8s.io/v1\nkind: Policy\n';
   test.each([
-    [renderAuditPolicy(), undefined],
+    [renderAuditPolicy(), 'is valid'],
     ['a: [', 'YAML'],
     ['a: *missing', 'YAML'],
     ['kind: Policy', 'audit.k8s.io/v1'],
@@ -137,7 +149,7 @@ describe('an audit policy', () => {
     [`${header}rules: [{ level: None, user: [a] }]`, 'field user'],
     [`${header}omitStage: []\nrules: [{ level: None }]`, 'field omitStage'],
   ])('%#', (text, problem) => {
-    expect(findPolicyProblem(text)).toEqual(problem && expect.stringContaining(problem));
+    expect(findPolicyProblem(text) ?? 'is valid').toContain(problem);
   });
 
   test('keeps a user named like a YAML 1.1 boolean a string', () => {

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
 import { type Context, reveal, secret, sh, tasks } from '../../../lib/index.ts';
 import { filesDirectory, listFileSets, replaceStaticPod } from '../../../lib/kubernetes/internal.ts';
@@ -21,7 +22,7 @@ import { sandboxHost } from '../../support/sandbox-host.ts';
 
 const files = { 'config.yaml': 'a: 1\n', token: secret('token-8f3a61') };
 const vars = clusterSettings({ files: { scheduler: files } });
-const set = listFileSets(vars.files)[0] ?? expect.unreachable();
+const set = listFileSets(vars.files)[0] ?? assert.fail('no files');
 const old = filesDirectory('scheduler', { 'config.yaml': 'old' });
 const manifests = '/etc/kubernetes/manifests';
 const manifest = (directory: string, image = 'a'): string =>
@@ -43,7 +44,7 @@ async function createNode(stored = '') {
   await node.shell(sh`touch -d '1 minute ago' ${set.directory}/*`);
   const readState = async ({ read }: Context) =>
     (await read(controlPlaneStateProbe(['kube-scheduler'], '', { address: '127.0.0.1', port: 1 }))) ??
-    expect.unreachable();
+    assert.fail('no state');
   return { ...node, scheduler, readState };
 }
 

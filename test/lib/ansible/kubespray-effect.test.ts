@@ -233,7 +233,7 @@ const cases: readonly (readonly [Vars, Vars])[] = [
   [{ http_proxy: 'http://proxy.test:3128' }, each('no_proxy additional_no_proxy', 'a.test, .b.test')],
   [{ ntp_manage_config: true }, { ntp_servers: ['time.test iburst', '0.pool.test'] }],
   [
-    { kube_oidc_auth: true, kube_oidc_url: 'https://a.test', kube_oidc_client_id: 'a' },
+    { kube_oidc_auth: true, kube_oidc_url: 'https://a.test', kube_oidc_client_id: 'a', kube_oidc_groups_claim: 'a' },
     {
       kube_oidc_url: 'https://b.test',
       ...each('kube_oidc_client_id kube_oidc_username_claim kube_oidc_groups_claim', 'b'),

@@ -5,8 +5,7 @@ import { runtimeRoleVars } from './runtime.ts';
 
 /** Builds the vars of role os-patch. */
 export function buildOsPatchVars(host: ClusterHost) {
-  const { vip: _, ...endpoint } = buildEndpointVars(host.vars);
   const { seconds, deleteUnmanagedPods } = runtimeRoleVars.nodeDrained(host);
   const { rebootOnce, ...settings } = host.vars.patch ?? patchSettings.parse({});
-  return { ...settings, rebootOnce, ...endpoint, drainSeconds: seconds, deleteUnmanagedPods };
+  return { ...settings, rebootOnce, ...buildEndpointVars(host.vars), drainSeconds: seconds, deleteUnmanagedPods };
 }

@@ -9,9 +9,10 @@ import {
   tryConnect,
 } from '../../lib/kubernetes/internal.ts';
 import { etcdHosts } from '../etcd/peers.ts';
-import { defineEtcdctl, listOtherControlPlanes, usesVirtualIp } from './control-plane.ts';
+import { defineEtcdctl, listOtherControlPlanes } from './control-plane.ts';
 import type { EtcdKind, HostState } from './state.ts';
 import type { OsPatchVars } from './vars.ts';
+import { usesVirtualIp } from './virtual-ip.ts';
 
 const recoverFirst = 'recover the other hosts first (`npx konverge status` shows the problem), then run again';
 

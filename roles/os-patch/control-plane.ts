@@ -25,28 +25,16 @@ import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts'
 import { temporary } from './node.ts';
 import type { EtcdKind, HostState } from './state.ts';
 import type { OsPatchVars } from './vars.ts';
+import { reclaimVip, releaseVip, usesVirtualIp } from './virtual-ip.ts';
 
 // Moves the work of a host's API server and etcd member to the other hosts, and back.
 
 export const listOtherControlPlanes = (context: Context, vars: OsPatchVars): readonly HostView[] =>
   listOtherHosts(context, listControlPlanes(context.inventory, vars.controlPlaneGroup));
 
-export const usesVirtualIp = ({ endpointMode = 'virtual-ip' }: OsPatchVars): boolean => endpointMode === 'virtual-ip';
-
 /** Whether the host has an API server whose clients can use another one. */
 const hasReplacement = (context: Context, vars: OsPatchVars, state: HostState): boolean =>
   state.hasApiServer && listOtherControlPlanes(context, vars).length > 0;
-
-/** keepalived is disabled too, or it would take the address back at boot, before this host's API server is ready. */
-const virtualIpReleased = temporary('release the virtual IP', {
-  unless: sh`! systemctl -q is-active keepalived.service && ! systemctl -q is-enabled keepalived.service`,
-  run: sh`systemctl disable --now keepalived.service`,
-});
-
-const keepalivedRunning = temporary('start keepalived', {
-  unless: sh`systemctl -q is-active keepalived.service && systemctl -q is-enabled keepalived.service`,
-  run: sh`systemctl enable --now keepalived.service`,
-});
 
 /**
  * A shutdown would stop the API server and its etcd member at once, and fail the requests in progress. On SIGTERM the API
@@ -81,7 +69,7 @@ export async function leaveService(context: Context, vars: OsPatchVars, state: H
   const { host, ensure } = context;
   if (hasReplacement(context, vars, state)) {
     await takeOutOfService(context, vars);
-    if (usesVirtualIp(vars)) await ensure(virtualIpReleased, waitForEndpointReady(vars));
+    if (usesVirtualIp(vars)) await releaseVip(context, vars);
   }
   if (state.etcd === 'external') await ensure(transferLeadership(host.name, localEtcdctl(host.address)));
 }
@@ -102,5 +90,6 @@ export async function resumeService(context: Context, vars: OsPatchVars, state: 
   );
   if (!state.hasApiServer) return;
   await returnToService(context, vars);
-  await ensure(usesVirtualIp(vars) && keepalivedRunning, waitForEndpointReady(vars));
+  if (usesVirtualIp(vars)) await reclaimVip(context, vars, listOtherControlPlanes(context, vars));
+  await ensure(waitForEndpointReady(vars));
 }

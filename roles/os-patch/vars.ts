@@ -36,6 +36,7 @@ export const osPatchVars = patchSettings.extend({
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
   endpointMode: clusterShape.endpointMode,
+  vip: clusterShape.vip.describe('the virtual IP, if endpoint is a DNS name'),
   apiPort: clusterShape.apiPort,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   etcdGroup: etcdVars.shape.etcdGroup,

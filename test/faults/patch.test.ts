@@ -4,27 +4,41 @@ import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { expectConverged, healthyMembers, kubectlIn, nodeStates, run, useShape } from '../e2e/cluster.ts';
-import { changed, env, playbookArgs, ssh } from '../e2e/site.ts';
+import { kubectlIn, nodeStates, useShape } from '../e2e/cluster.ts';
+import { changed, env, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
+import { runStatus } from '../e2e/status.ts';
 import { startHost } from '../lab/containers.ts';
-import { type ContainerName, containerPrefix } from '../lab/layout.ts';
+import { type ContainerName, containerPrefix, groups } from '../lab/layout.ts';
 import { podman } from '../lab/podman.ts';
-import { hostsOf, type Shape } from '../lab/shape.ts';
+import { hostsOf, type Shape, shapeSchema } from '../lab/shape.ts';
 import { startObservers, stopObservers } from './patch-observers.ts';
 import { installOldPackage, packageName, removePackage } from './patch-package.ts';
 import { productionCluster } from './production-cluster.ts';
 
 /** `konverge patch` with a real package update that asks for a reboot, on a cluster that is in use. */
 
+/** The inventory of a running cluster to use instead: of the five hosts, or of those in LAB_SHAPE. */
+const inventoryFile = process.env['KONVERGE_LAB_INVENTORY'] || undefined;
+const givenShape = (): Shape => shapeSchema.parse(JSON.parse(process.env['LAB_SHAPE'] ?? JSON.stringify(groups)));
+
 let cluster: Shape;
 let hosts: readonly ContainerName[];
 
 beforeAll(() => {
-  cluster = productionCluster();
+  cluster = inventoryFile === undefined ? productionCluster() : givenShape();
   hosts = hostsOf(cluster);
   for (const name of hosts) installOldPackage(name);
 });
 afterAll(() => hosts.forEach(removePackage));
+
+const inventoryArgs = (): readonly string[] =>
+  inventoryFile === undefined ? useShape(cluster) : ['--inventory', inventoryFile];
+
+function run(name: string, ...args: readonly string[]): SiteRun {
+  const result = playbook(`playbooks/${name}.ts`, ...inventoryArgs(), ...args);
+  expect(result).toMatchObject({ failures: [], code: 0 });
+  return result;
+}
 
 const versionOn = (name: ContainerName): string =>
   ssh(name, `dpkg-query -W -f '\${Version} \${Status}' ${packageName}`);
@@ -57,7 +71,7 @@ function powerOnAfterReboots(): readonly ContainerName[] {
 
 /** Runs the playbook, and kills it at the first event that contains all these texts. Resolves to its exit code or signal. */
 async function patchUntil(...texts: readonly string[]): Promise<unknown> {
-  const args = playbookArgs('playbooks/patch.ts', useShape(cluster));
+  const args = playbookArgs('playbooks/patch.ts', inventoryArgs());
   const child = spawn(process.execPath, args, { env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
   createInterface({ input: child.stdout }).on('line', (line) => {
     if (/"type":"(host-failed|note)"|"status":"changed"/.test(line)) process.stdout.write(`${line.slice(0, 900)}\n`);
@@ -68,7 +82,7 @@ async function patchUntil(...texts: readonly string[]): Promise<unknown> {
 }
 
 it('--check lists the update and the reboot, and changes nothing', () => {
-  const plan = run(cluster, 'patch', '--check');
+  const plan = run('patch', '--check');
   for (const name of hosts) {
     const changes = plan.resources.filter(({ host }) => host === name).flatMap((resource) => resource.changes);
     expect(changes).toContainEqual({ path: packageName, from: '1', to: '2' });
@@ -125,7 +139,7 @@ it('is killed three times and finishes, without a failed request or a violated b
 
 it('leaves a healthy cluster, on which patch and site change nothing', () => {
   expect(nodeStates(cluster)).toEqual(hosts.toSorted().map((name) => `${name} Ready`));
-  expect(healthyMembers(cluster)).toEqual(cluster.controlPlane);
-  expect(changed(run(cluster, 'patch'))).toEqual([]);
-  expectConverged(cluster);
+  expect(runStatus(...inventoryArgs()).findings.filter((finding) => finding.startsWith('error'))).toEqual([]);
+  expect(changed(run('patch'))).toEqual([]);
+  expect(changed(run('site'))).toEqual([]);
 });

@@ -8,6 +8,7 @@ import {
   drainPreviewProbe,
   etcdManifest,
   etcdStateProbe,
+  fileExistsProbe,
   kubeletConf,
   staticPodManifestPath,
   uncordonedNode,
@@ -21,6 +22,7 @@ import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
 import { hostStateProbe, patchMarker } from '../../../roles/os-patch/state.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
+import { vipMarker } from '../../../roles/os-patch/virtual-ip.ts';
 import {
   apiServerOn,
   inventory,
@@ -105,6 +107,7 @@ function patchOn(target: string, scenario: Scenario) {
     if (runsStateProbe(name, script)) return apiDown.includes(name) ? '' : kubeadmStateOutput.controlPlane;
     if (runsEtcdProbe(name, script) || runsProbe(script, etcdStateProbe(localEtcdctl(address))))
       return etcdDown.includes(name) ? '' : etcdOutput(members, target, etcdDown);
+    if (runsProbe(script, fileExistsProbe(vipMarker))) return name === 'mn01' ? 'yes' : '';
     if (runsProbe(script, canHoldVipProbe)) return scenario.withoutKeepalived ? '' : 'yes';
     if (runsProbe(script, nodeNamesProbe(api))) return target;
     if (runsProbe(script, drainPreviewProbe(target, api))) return `${cordon()}\n@@\n${scenario.pods ?? ''}\n@@\n\n@@\n`;
@@ -216,8 +219,13 @@ describe('a control-plane node', () => {
       'mn01: gate etcd is healthy with member mn01',
       'mn03: command enable haproxy backend mn01',
       'mn01: command start keepalived',
+      'mn02: command hand the virtual IP back',
       'mn02: cordon mn01',
     ]);
+  });
+
+  test('that did not hold the virtual IP does not move it', async () => {
+    expect((await stepsOf('mn02', work)).filter((step) => step.includes('hand the virtual IP'))).toEqual([]);
   });
 
   test.each([

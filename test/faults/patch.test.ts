@@ -94,39 +94,35 @@ it('--check lists the update and the reboot, and changes nothing', () => {
 
 it('is killed three times and finishes, without a failed request or a violated budget', async () => {
   const { controlPlane, workers = [] } = cluster;
-  const [first = 'mn01', second = first] = controlPlane;
-  const [worker = first] = workers;
+  const [[first, second, cordoned], [worker]] = [controlPlane, workers];
+  if (!first || !second || !cordoned || !worker)
+    throw new Error('the test needs three control-plane nodes and a worker');
   const on = (name: string): string => `"host":"${name}"`;
   // An operator's cordon must stay.
-  const cordoned = controlPlane.at(-1) ?? first;
   kubectlIn(cluster, ['cordon', cordoned]);
   onTestFinished(() => void kubectlIn(cluster, ['uncordon', cordoned]));
-  if (workers.length > 0) startObservers(cluster);
+  startObservers(cluster);
   const boots = powerOnAfterReboots();
   const startedAt = performance.now();
 
   // While dpkg configures the package, which then finishes without konverge.
   expect(await patchUntil(on(first), '"type":"output"', `Setting up ${packageName}`)).toBe('SIGKILL');
   await expect.poll(() => versionOn(first), { timeout: 60_000, interval: 1000 }).toBe('2 install ok installed');
-  // With the API server and the kubelet stopped, just before the reboot. A single machine stops neither.
-  if (second !== first) {
-    expect(await patchUntil(on(second), '"id":"stop the API server"')).toBe('SIGKILL');
-    // The reboot may have been requested already.
-    await sleep(3000);
-    const isUp = (): string => ssh(second, 'systemctl is-system-running; :');
-    await expect.poll(isUp, { timeout: 180_000, interval: 2000 }).toMatch(/running|degraded/);
-  }
+  // With the API server and the kubelet stopped, just before the reboot.
+  expect(await patchUntil(on(second), '"id":"stop the API server"')).toBe('SIGKILL');
+  // The reboot may have been requested already.
+  await sleep(3000);
+  const isUp = (): string => ssh(second, 'systemctl is-system-running; :');
+  await expect.poll(isUp, { timeout: 180_000, interval: 2000 }).toMatch(/running|degraded/);
   // After a reboot, with the Node still cordoned.
   expect(await patchUntil(on(worker), '"id":"start the kubelet"')).toBe('SIGKILL');
   expect(await patchUntil()).toBe(0);
 
   process.stdout.write(`patched in ${((performance.now() - startedAt) / 1000).toFixed(0)} s\n`);
-  if (workers.length > 0) {
-    const { failed, requests, fewestPods } = stopObservers(cluster);
-    expect(failed).toEqual([]);
-    expect(requests).toBeGreaterThan(100);
-    expect(fewestPods).toBe(2);
-  }
+  const { failed, requests, fewestPods } = stopObservers(cluster);
+  expect(failed).toEqual([]);
+  expect(requests).toBeGreaterThan(100);
+  expect(fewestPods).toBe(2);
   expect(boots).toEqual(hosts);
   expect(listCordoned()).toBe(cordoned);
   for (const name of hosts) {

@@ -17,13 +17,13 @@ export interface PendingUpdates extends PackageState {
 /** Asks the repositories for the updates of all packages, except held ones and those that match a glob of `exclude`. */
 export function pendingUpdatesProbe(exclude: readonly string[]): Probe<PendingUpdates> {
   const plan = { name: 'upgrade', script: upgradePlan('all', exclude) };
-  const { script, parse } = packageProbe({ names: [], plan, alone: true });
+  const probe = packageProbe({ names: [], plan, alone: true });
   return {
     script: sh`if ${isDetachedScriptRunning} || { [ -s /var/lib/dpkg/status ] && ${hasUnfinishedDpkgRun}; }; then echo unfinished; else echo finished; fi
-${script}`,
+${probe.script}`,
     parse(out) {
       const end = out.indexOf('\n');
-      return { ...parse(out.subarray(end + 1)), isUnfinished: out.toString('utf8', 0, end) === 'unfinished' };
+      return { ...probe.parse(out.subarray(end + 1)), isUnfinished: out.toString('utf8', 0, end) === 'unfinished' };
     },
   };
 }

@@ -1,11 +1,21 @@
 // Pod Security, OIDC and user kubeconfigs against a real API server, controller manager and OIDC issuers.
 
 import { execFile, spawn } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { kubeconfigCommand } from '../../cluster/kubeconfig/index.ts';
@@ -16,7 +26,7 @@ import { fakeFacts, host, realHosts } from '../../lib/testing/index.ts';
 import { createPodSchema } from '../../roles/pod-security-preflight/pod.ts';
 import { findViolations } from '../../roles/pod-security-preflight/standards.ts';
 import { admits, reviewToken, startApiServerWith, varsWith } from '../support/access-server.ts';
-import { type ApiServer, installClusterPrograms } from '../support/api-server.ts';
+import { type ApiServer, freePorts, installClusterPrograms } from '../support/api-server.ts';
 import { type OidcIssuer, startOidcIssuer } from '../support/oidc-issuer.ts';
 import { sessionOn } from '../support/resource-harness.ts';
 import { privileged, samplePod, samplePods } from '../support/sample-pods.ts';
@@ -180,7 +190,7 @@ describe('konverge kubeconfig', () => {
       check: () => Promise.reject(new Error('not used')),
     };
     const { text, exitCode } = await kubeconfigCommand.look(reader, kubeconfigCommand.flags.parse(options));
-    expect(exitCode, text).toBe(0);
+    if (exitCode !== 0) throw new Error(`exit code ${exitCode}: ${text}`);
     return text;
   }
 
@@ -240,6 +250,17 @@ describe('konverge kubeconfig', () => {
     expect(parse(readFileSync(file, 'utf8')).users).toEqual([expect.objectContaining({ name: '../eve@kubernetes' })]);
     expect(readFileSync(file, 'utf8')).not.toContain(readFileSync(join(dirname(server.kubeconfig), 'key'), 'base64'));
     await expect(kubeconfig({ user: 'ada', output: file })).rejects.toMatchObject({ code: 'BadInput' });
+  });
+
+  test('nothing is written if the API server does not answer', async () => {
+    const running = vars;
+    onTestFinished(() => void (vars = running));
+    const [apiPort] = await freePorts(1);
+    vars = varsWith({ cluster: { apiPort } });
+    await expect(kubeconfig({ user: 'late' }, false)).rejects.toThrow(
+      /exit code 2: .*cp1: no certificate was issued: .*refused/s,
+    );
+    expect(existsSync(join(root, 'kubeconfig-late'))).toBe(false);
   });
 
   test('with --oidc, kubectl logs in through a stub of kubelogin', async () => {

@@ -9,8 +9,8 @@ export interface OidcIssuer {
   /** The private CA of its TLS certificate. */
   readonly ca: string;
   /** Signs an ID token with these claims. */
-  token(claims: object): Promise<string>;
-  stop(): Promise<void>;
+  readonly token: (claims: object) => Promise<string>;
+  readonly stop: () => Promise<void>;
 }
 
 /** Starts oauth2-mock-server with TLS at an address of this machine. It answers only while the event loop is free. */
@@ -25,7 +25,7 @@ export async function startOidcIssuer(address = '127.0.0.1'): Promise<OidcIssuer
   const server = new OAuth2Server(join(dir, 'server.key'), join(dir, 'server.crt'));
   const ca = readFileSync(join(dir, 'ca.crt'), 'utf8');
   rmSync(dir, { recursive: true });
-  await server.issuer.keys.generate('ES256');
+  await server.issuer.keys.generate('RS256');
   await server.start(0, address);
   const url = `https://${address}:${server.address().port}`;
   server.issuer.url = url;

@@ -157,7 +157,7 @@ test.each([
   expect(error?.issues.map(({ path }) => path[0])).toEqual(['security']);
 });
 
-test.each([
+test.each<readonly [object, string]>([
   [{ user: 'ada', groups: 'dev,system:masters' }, '--groups'],
   [{ user: 'ada', groups: 'kubeadm:cluster-admins' }, '--groups'],
   [{ user: 'ada', groups: 'dev,' }, '--groups'],
@@ -189,8 +189,8 @@ test.each([
 });
 
 test('the reason why no certificate was issued is reported', () => {
-  const { parse: read } = signedCertificate({ address: '192.0.2.1', port: 6443 }, 'AAAA', 600);
-  expect(read(Buffer.from('Warning: a\nconnection refused\n'))).toMatchObject({
+  const probe = signedCertificate({ address: '192.0.2.1', port: 6443 }, 'AAAA', 600);
+  expect(probe.parse(Buffer.from('Warning: a\nconnection refused\n'))).toMatchObject({
     problem: expect.stringMatching(/refused$/),
   });
 });

@@ -47,7 +47,7 @@ while n=$((n + 1)); do
   sleep 0.5
 done >log`;
 
-/** With one control-plane node, requests fail while its API server restarts, so only errors of the server count. */
+/** With one control-plane node, requests fail while its API server restarts, so only status 500 counts, which an unreadable Secret causes. */
 async function withSecretClient(title: string, operation: () => Promise<readonly string[]>): Promise<void> {
   const start = 'systemd-run --quiet --collect --unit=secret-client sh /run/secret-client/script';
   ssh(firstNode, `mkdir -p -m 700 /run/secret-client && cat >/run/secret-client/script && ${start}`, client);
@@ -57,7 +57,9 @@ async function withSecretClient(title: string, operation: () => Promise<readonly
     ssh(firstNode, 'systemctl stop secret-client');
   }
   const results = ssh(firstNode, 'cat /run/secret-client/log && rm -r /run/secret-client').split('\n');
-  const failed = results.filter((line) => (shape.controlPlane.length > 1 ? !/^200/.test(line) : /^500/.test(line)));
+  const failed = results.filter((line) =>
+    shape.controlPlane.length > 1 ? !line.startsWith('200') : line.startsWith('500'),
+  );
   process.stdout.write(`${title}: ${results.length} requests, ${failed.length} failed, ${kills} kills so far\n`);
   expect(results.length).toBeGreaterThan(30);
   expect(failed).toEqual([]);

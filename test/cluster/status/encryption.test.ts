@@ -6,7 +6,7 @@ import {
   toEncryptionSection,
 } from '../../../cluster/status/encryption.ts';
 import { probeFailed } from '../../../lib/core/errors.ts';
-import type { Probe } from '../../../lib/index.ts';
+import { firstHost, hostSet, type Probe } from '../../../lib/index.ts';
 import { encryptionFile } from '../../../roles/secrets-encryption/flags.ts';
 import { encryptionStateProbe } from '../../../roles/secrets-encryption/state.ts';
 import { loadFixture } from '../../support/inventory.ts';
@@ -28,13 +28,13 @@ async function probe({ nodes, load = 'loaded', stored = `${key} 3\n` }: Answers)
   const { hosts } = await loadFixture();
   const controlPlanes = hosts.slice(0, 2);
   const asked = new Set<string>();
-  async function read<T>(name: string, { script, parse }: Probe<T>): Promise<T> {
-    const isState = script.text === encryptionStateProbe().script.text;
+  async function read<T>(name: string, asking: Probe<T>): Promise<T> {
+    const isState = asking.script.text === encryptionStateProbe().script.text;
     const later = asked.has(name) ? stored : load;
     if (!isState) asked.add(name);
     const answer = isState ? (nodes[controlPlanes.findIndex((host) => host.name === name)] ?? '') : later;
     if (answer instanceof Error) throw answer;
-    return parse(Buffer.from(answer));
+    return asking.parse(Buffer.from(answer));
   }
   return probeEncryption({ read, inventory: hosts }, controlPlanes, () => true);
 }
@@ -68,7 +68,7 @@ test.each<[Answers, boolean | undefined, string | undefined, readonly RegExp[]]>
 ])('the state and findings of case %#', async (answers, encryption, state, expected) => {
   const snapshot = await probe(answers);
   const { hosts } = await loadFixture();
-  const vars = { ...(hosts[0] ?? expect.unreachable()).vars, security: { encryption } };
+  const vars = { ...firstHost(hostSet(hosts)).vars, security: { encryption } };
   expect(toEncryptionSection(snapshot)?.state).toBe(state);
   expect(encryptionFindings(snapshot, vars).map(({ severity, message }) => `${severity} ${message}`)).toEqual(
     expected.map((pattern) => expect.stringMatching(pattern)),

@@ -27,7 +27,7 @@ const vars = { security: { audit: true }, componentFiles: { scheduler: scheduler
 
 const root = '/etc/kubernetes/files';
 const controlPlane = (): readonly ContainerName[] => productionShape().controlPlane;
-const pidOf = (host: ContainerName, program: string): string => ssh(host, `pgrep -o -f '^${program} --'`);
+const pidOf = (host: ContainerName, program: string): string => ssh(host, `pgrep -o -f '^(/[^ ]*/)?${program} --'`);
 const site = (changes: Readonly<Record<string, unknown>>, ...args: readonly string[]) =>
   playbook('playbooks/site.ts', ...useShape(productionShape(changes)), ...args);
 
@@ -148,7 +148,7 @@ describe('a file of the kubelet', () => {
 });
 
 describe('a file of etcd', () => {
-  it('is visible in its pod', () => {
+  it('is visible in its pod, and removed with its var', () => {
     const content = ssh(firstNode, 'cat /etc/kubernetes/pki/etcd/peer.crt');
     const key = ssh(firstNode, 'cat /etc/kubernetes/pki/etcd/peer.key');
     const etcd = {
@@ -160,6 +160,8 @@ describe('a file of etcd', () => {
     for (const host of controlPlane()) {
       expect(ssh(host, `cat /proc/${pidOf(host, 'etcd')}/cmdline`)).toContain('/etc/kubernetes/pki/etcd/files/etcd-');
     }
+    applyVars({ componentFiles: { etcd: undefined } });
+    expect(ssh(firstNode, 'ls /etc/kubernetes/pki/etcd/files')).toBe('');
   });
 });
 

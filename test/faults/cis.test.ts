@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { beforeAll, expect, it } from 'vitest';
 import { type CisReport, cisReportSchema } from '../../cluster/index.ts';
 import { failuresOf } from '../cluster/cis/hosts.ts';
-import { expectConverged, expectVersion, kubectlIn, run, useShape } from '../e2e/cluster.ts';
+import { expectConverged, expectVersion, kubectlIn, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
 import { ssh } from '../e2e/site.ts';
 import { kubernetes } from '../lab/layout.ts';
@@ -59,11 +60,24 @@ it('a flag and a mode that are changed by hand fail, until site corrects them', 
   expectCompliant();
 });
 
-it('the report still passes after an upgrade', () => {
+it('the report still passes after an upgrade', ({ skip }) => {
+  const isUpgraded = ssh(firstNode, 'kubelet --version').endsWith(`v${kubernetes.default}`);
+  skip(isUpgraded, 'the cluster already has the newest version');
   const target = { versions: { kubernetes: kubernetes.default } };
   run(productionShape(target), 'upgrade');
   const shape = keepVars(target);
   expectVersion(shape, kubernetes.default);
   expectCompliant();
   expectConverged(shape);
+});
+
+it('the report still passes after renew and restore', () => {
+  const shape = productionShape();
+  run(shape, 'renew', '-e', 'certificates.validityDays=730', '-e', 'certificates.days=400');
+  expectCompliant();
+  run(shape, 'backup');
+  const file = statusOf(shape).status.backup?.file ?? '';
+  run(shape, 'restore', '--from', file, '--yes', 'lab');
+  rmSync(file);
+  expectCompliant();
 });

@@ -8,19 +8,15 @@ import {
   run,
 } from '../e2e/cluster.ts';
 import { ssh } from '../e2e/site.ts';
-import { kubernetes, versionArgs } from '../lab/layout.ts';
+import { groups, kubernetes, versionArgs } from '../lab/layout.ts';
 import { hostsOf, type Shape } from '../lab/shape.ts';
 import { withApiClient } from './api-client.ts';
 import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
 
-/** A cluster behind somebody else's haproxy, on wn02. */
+/** A cluster behind somebody else's haproxy, on xn05. */
 
 const port = 9443;
-const cluster: Shape = {
-  controlPlane: ['xn03', 'xn04', 'xn05'],
-  workers: ['xn05', 'xn06'],
-  vars: { cluster: { endpoint: { host: balancerAddress, port } } },
-};
+const cluster: Shape = { ...groups, vars: { cluster: { endpoint: { host: balancerAddress, port } } } };
 const older = versionArgs(kubernetes.previousPatch);
 
 beforeAll(() => startBalancer(cluster, port));
@@ -30,16 +26,16 @@ it('site builds the cluster, and installs no load balancer', () => {
   resetHosts(cluster);
   run(cluster, 'site', ...older);
   for (const name of hostsOf(cluster)) expect(ssh(name, 'command -v haproxy keepalived || :')).toBe('');
-  expect(ssh('xn06', 'grep server: /etc/kubernetes/kubelet.conf')).toBe(`server: https://${balancerAddress}:${port}`);
+  expect(ssh('wn01', 'grep server: /etc/kubernetes/kubelet.conf')).toBe(`server: https://${balancerAddress}:${port}`);
 });
 
 it('a workload crosses nodes, and a second run changes nothing', () => {
-  expectWorkingCluster(cluster, { from: 'xn06', to: 'xn05' });
+  expectWorkingCluster(cluster, { from: 'wn01', to: 'wn02' });
   expectConverged(cluster, ...older);
 });
 
 it('a patch upgrade fails no request', async () => {
-  const { failed } = await withApiClient({ on: 'xn06' }, 'upgrade', () => run(cluster, 'upgrade'));
+  const { failed } = await withApiClient({ on: 'wn01' }, 'upgrade', () => run(cluster, 'upgrade'));
   expectVersion(cluster, kubernetes.default);
   expect(failed).toEqual([]);
 });

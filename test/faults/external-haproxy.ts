@@ -2,9 +2,9 @@ import { lab, ssh } from '../e2e/site.ts';
 import { containerHosts } from '../lab/layout.ts';
 import { addressIn, type Shape } from '../lab/shape.ts';
 
-/** A load balancer that konverge does not manage: haproxy on a host outside the cluster, as its own unit. */
+/** A load balancer that konverge does not manage: haproxy on a spare host, as its own unit. */
 
-const host = 'wn02';
+const host = 'xn05';
 const unit = 'external-haproxy';
 
 export const balancerAddress = containerHosts[host].address;

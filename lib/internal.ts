@@ -7,6 +7,7 @@ export { toRoleContext } from './compat/role-context.ts';
 export { errorMessage, isHostError, isUnreachable, timedOut } from './core/errors.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
+export { getInventoryFolder } from './core/inventory-folder.ts';
 export {
   canonicalAddress,
   derivedNetworks,
@@ -27,7 +28,6 @@ export {
 } from './core/ip.ts';
 export { memoize } from './core/memoize.ts';
 export { getAtPath, getOwn, groupBy, isPlainMap, omitUndefined, revealAll } from './core/objects.ts';
-export { getInventoryFolder } from './core/inventory-folder.ts';
 export { konvergeVersion } from './core/package-version.ts';
 export { trimTrailingSlashes } from './core/paths.ts';
 export {

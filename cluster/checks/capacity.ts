@@ -4,8 +4,9 @@ import { parseNetwork, splitNetworks } from '../../lib/internal.ts';
 import { getNodeMask } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isNode } from '../topology.ts';
+import { checkEach } from './check-each.ts';
 import { getKubeletSettings } from './components/kubelet-settings.ts';
-import { at, checkEach, error, note } from './findings.ts';
+import { at, error, note } from './findings.ts';
 import { type ClusterCheck, getClusterVars } from './topology.ts';
 
 const defaultMaxPods = 110;

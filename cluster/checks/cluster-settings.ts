@@ -6,8 +6,9 @@ import { kubeProxyMode, usesKubeProxy } from '../network/kube-proxy.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane, isNode } from '../topology.ts';
 import { checkCertificates } from './certificates.ts';
+import { checkEach } from './check-each.ts';
 import { checkCoredns } from './coredns.ts';
-import { at, checkEach, error, note } from './findings.ts';
+import { at, error, note } from './findings.ts';
 import { type ClusterCheck, getClusterVars } from './topology.ts';
 
 /** Checks the network plugin, CoreDNS and the certificates. The control-plane nodes configure them for the whole cluster. */

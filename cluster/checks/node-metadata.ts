@@ -5,8 +5,9 @@ import { canRunDns, listTaints, splitTaints, withoutNulls } from '../node-metada
 import type { ClusterVars } from '../schema/index.ts';
 import { hasExplicitTaint } from '../schema/kubeadm.ts';
 import { type ClusterHost, isNode, isWorker, listControlPlanes } from '../topology.ts';
+import { checkEach } from './check-each.ts';
 import { labelKey, labelValue } from './components/labels.ts';
-import { at, checkEach, error, type Finding, note } from './findings.ts';
+import { at, error, type Finding, note } from './findings.ts';
 import { firstFinding, satisfying } from './rules.ts';
 import type { ClusterCheck } from './topology.ts';
 

@@ -15,7 +15,8 @@ import { usesDualStack } from '../role-vars/addresses.ts';
 import { findSysctl } from '../role-vars/requirements.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
-import { at, checkEach, error, note } from './findings.ts';
+import { checkEach } from './check-each.ts';
+import { at, error, note } from './findings.ts';
 import { type ClusterCheck, getClusterVars } from './topology.ts';
 
 export const checkPodNetwork: ClusterCheck = (hosts) => {

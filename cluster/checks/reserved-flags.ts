@@ -4,7 +4,7 @@ import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
 import { criSocket } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listControlPlanes } from '../topology.ts';
-import { checkEach } from './findings.ts';
+import { checkEach } from './check-each.ts';
 import type { ClusterCheck } from './topology.ts';
 
 /** A flag or field that konverge depends on, with the reason and the alternative. */

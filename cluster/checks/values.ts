@@ -4,7 +4,8 @@ import { getAtPath } from '../../lib/internal.ts';
 import { listReleasePlugins } from '../../roles/cni-plugins/vars.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isCalendarEvent } from './calendar.ts';
-import { at, checkEach, error, note } from './findings.ts';
+import { checkEach } from './check-each.ts';
+import { at, error, note } from './findings.ts';
 import {
   asNote,
   between,

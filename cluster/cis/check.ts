@@ -1,5 +1,6 @@
 import type { Problem } from '../../lib/index.ts';
-import { at, checkEach, error } from '../checks/findings.ts';
+import { checkEach } from '../checks/check-each.ts';
+import { at, error } from '../checks/findings.ts';
 import type { ClusterCheck } from '../checks/topology.ts';
 import { type ClusterVars, usesServerTlsBootstrap } from '../schema/index.ts';
 import { kubeletCaFlag } from '../security/profile.ts';

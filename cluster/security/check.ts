@@ -8,7 +8,8 @@ import {
   filesVolumeName,
   mountsFiles,
 } from '../../lib/kubernetes/internal.ts';
-import { at, checkEach, error } from '../checks/findings.ts';
+import { checkEach } from '../checks/check-each.ts';
+import { at, error } from '../checks/findings.ts';
 import type { ClusterCheck } from '../checks/topology.ts';
 import { getComponentFiles } from './components.ts';
 import { listSources, type SecurityVars, type Source } from './contributions.ts';

@@ -151,7 +151,7 @@ export const oidc: Feature<OidcSetting> = {
     // The API server reads YAML 1.1, in which a value such as `no` needs quotes.
     const content = stringify(config, { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 });
     const files = { 'authentication.yaml': { content, flag: 'authentication-config' } };
-    return { apiServer: { files, listFlags: isAlpha(vars) ? { 'feature-gates': [`${gate}=true`] } : {} } };
+    return { apiServer: { files, ...(isAlpha(vars) && { listFlags: { 'feature-gates': [`${gate}=true`] } }) } };
   },
   check(setting, { vars }) {
     if (setting === true || setting.length === 0) return [];

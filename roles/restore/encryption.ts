@@ -67,11 +67,15 @@ async function mergeBackupKeys(
   return { cluster, config: { providers, keys }, isBackupPlain: text === undefined };
 }
 
-const readBackupKeys = ({ from }: RestoreVars): Promise<string | undefined> => readBackupEntry(from, 'encryption.yaml');
+/** A damaged backup is reported where it is unpacked. Only a dry run continues after that step without having read it. */
+function readBackupKeys({ from }: RestoreVars, mayBeDamaged: boolean): Promise<string | undefined> {
+  const keys = readBackupEntry(from, 'encryption.yaml');
+  return mayBeDamaged ? keys.catch(() => undefined) : keys;
+}
 
-/** @throws Refused if the restored Secrets would be unreadable. A damaged backup is reported where it is unpacked. */
+/** @throws Refused if the restored Secrets would be unreadable */
 export async function checkBackupKeys(context: Context, vars: RestoreVars): Promise<void> {
-  await mergeBackupKeys(context, vars, await readBackupKeys(vars).catch(() => undefined));
+  await mergeBackupKeys(context, vars, await readBackupKeys(vars, true));
 }
 
 const flagLines = Object.entries(encryptionFlags).map(([name, value]) => `\\1- --${name}=${value}`);
@@ -88,7 +92,7 @@ sed ${`s|^\\( *\\)- kube-apiserver$|&\\n${flagLines.join('\\n')}|`} ${parkedMani
 
 /** Lets the stopped API server of this node read the backup's Secrets. */
 export async function installBackupKeys(context: Context, vars: RestoreVars): Promise<void> {
-  const merged = await mergeBackupKeys(context, vars, await readBackupKeys(vars));
+  const merged = await mergeBackupKeys(context, vars, await readBackupKeys(vars, context.check));
   if (merged === undefined) return;
   const keys = keyFile('restore', 'accept the Secrets of the backup', formatConfig(merged.config));
   await context.ensure(keys, encryptionFlagsAdded());
@@ -97,7 +101,7 @@ export async function installBackupKeys(context: Context, vars: RestoreVars): Pr
 /** Stores the restored Secrets as the cluster did before the restore, and removes the keys of the backup. */
 export async function rewriteRestoredSecrets(context: Context, vars: RestoreVars): Promise<void> {
   if (!(await isCoordinator(context, vars))) return;
-  const merged = await mergeBackupKeys(context, vars, await readBackupKeys(vars));
+  const merged = await mergeBackupKeys(context, vars, await readBackupKeys(vars, context.check));
   if (merged === undefined) return;
   const { cluster, config, isBackupPlain } = merged;
   const [target = identity] = config.providers;

@@ -15,7 +15,7 @@ async function load(limit: readonly string[] | undefined, vars = '') {
   const run = async (answer: (host: string, script: string) => string) => {
     const fake = fakeHosts({ hosts, answer });
     for (const host of hosts.filter(({ name }) => limit?.includes(name)))
-      for (const step of steps.filter(({ isFor }) => isFor(host))) await fake.run(step, host.name);
+      for (const step of steps.filter((each) => each.isFor(host))) await fake.run(step, host.name);
     return fake.notes;
   };
   return { hosts, steps, run };

@@ -132,7 +132,7 @@ describe('operations', () => {
     const readSerials = (): readonly string[] => controlPlane.map((name) => ssh(name, serial));
     const before = readSerials();
     const { failed } = await withApiClient({ on: 'wn01' }, 'renew', () =>
-      run(cluster, 'renew', '-e', 'certificates.days=365'),
+      run(cluster, 'renew', '-e', 'certificates.validityDays=730', '-e', 'certificates.days=400'),
     );
     expect(readSerials().filter((now) => before.includes(now))).toEqual([]);
     expect(failed).toEqual([]);

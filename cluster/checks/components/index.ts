@@ -1,5 +1,5 @@
 import { isControlPlane, isEtcdMember, isNode } from '../../topology.ts';
-import { checkEach } from '../findings.ts';
+import { checkEach } from '../check-each.ts';
 import type { ClusterCheck } from '../topology.ts';
 import { checkControlPlane } from './control-plane.ts';
 import { checkEtcdFlags } from './etcd.ts';

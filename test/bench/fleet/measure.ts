@@ -4,6 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 
+/** With LAB_SHAPE, the benchmark runs on that cluster as it is, without additional hosts or delay. */
+const inventory = process.env['LAB_SHAPE'] === undefined ? 'test/bench/fleet/hosts.ts' : 'test/lab/variants/shape.ts';
+
 /** The SSH port of unresponsive hosts. */
 export const silentPort = 31_999;
 
@@ -43,7 +46,7 @@ export async function measure(folder: string, { hosts, shift, dead, flags }: Sce
   const startedAt = performance.now();
   const program = spawn(
     process.execPath,
-    [...preload, 'playbooks/site.ts', '--inventory', 'test/bench/fleet/hosts.ts', '--json', ...flags],
+    [...preload, 'playbooks/site.ts', '--inventory', inventory, '--json', ...flags],
     {
       cwd: folder,
       env: {

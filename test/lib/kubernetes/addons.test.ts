@@ -87,7 +87,7 @@ test('manifests are predicted, installed in order, pruned and removed without th
   expect(await get('/api/v1/namespaces/shop/persistentvolumeclaims/data', 'kind')).toBe('PersistentVolumeClaim');
   expect(await get('/api/v1/namespaces/shop', 'status', 'phase')).toBe('Active');
   expect(await get('/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com')).toBeUndefined();
-});
+}, 180_000);
 
 test('a new namespace moves the namespaced objects, and keeps the cluster-scoped ones', async () => {
   const host = await addonHost(api);

@@ -102,7 +102,7 @@ dpkg -i ${[...names, 'pinned'].map((name) => `${debs}/${name}_1.0-1_all.deb`)}`)
       },
     };
     await updatesInstalled(pending, exclude).apply(recorder, undefined, { changed: () => false });
-    // One script, because each call of `inside` mounts the overlay anew.
+    // One script, because each call of `inside` mounts the overlay again.
     const probeOutput = await box.inside(sh`setsid sh -c ${script.text} >/dev/null 2>&1 &
 timeout 20 sh -c 'until [ -e /run/begun ]; do sleep 0.1; done' && kill -KILL -$! || exit 1
 ( ${pendingUpdatesProbe(exclude).script} )

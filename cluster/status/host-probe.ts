@@ -1,5 +1,5 @@
 import { type Probe, scaledTimeout, sh } from '../../lib/index.ts';
-import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir } from '../../lib/kubernetes/internal.ts';
+import { adminConf, defineCurlAsKubelet, kubeletConf, markerDir, patchMarker } from '../../lib/kubernetes/internal.ts';
 import { parseBackupTime } from '../../roles/backup/files.ts';
 import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { parseRenewal, printRenewal, type Renewal } from './renewal.ts';
@@ -57,7 +57,7 @@ export function hostStatusProbe({ vip, endpoint, api, livenessPort }: HostProbeO
     script: sh`${defineGet}
 echo "tracking $(chronyc -c tracking 2>/dev/null)"
 ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo vip`}
-for f in ${markerDir}/*.unfinished; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
+for f in ${markerDir}/*.unfinished ${patchMarker}; do [ ! -e "$f" ] || basename "$f" .unfinished | sed 's/^/unfinished /'; done
 echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo backup-failed
 ${printRenewal}

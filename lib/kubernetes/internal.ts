@@ -176,6 +176,7 @@ export {
   kubeletConf,
   kubeletConfig,
   markerDir,
+  patchMarker,
   resetMarker,
   upgradeMarker,
 } from './paths.ts';

@@ -14,6 +14,8 @@ export const initMarker = `${markerDir}/init.unfinished`;
 export const resetMarker = `${markerDir}/reset.unfinished`;
 /** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */
 export const upgradeMarker = `${markerDir}/upgrade.unfinished`;
+/** Exists from before the drain of `patch` until the host is back in service. It holds the boot and the pods at its start. */
+export const patchMarker = '/var/lib/konverge/patch.unfinished';
 
 /** The static pod manifest of a stacked etcd member. */
 export const etcdManifest = '/etc/kubernetes/manifests/etcd.yaml';

@@ -1,9 +1,14 @@
 import { dirname } from 'node:path';
 import { type AnyResource, command, type Script, sh, waitFor } from '../../lib/index.ts';
 import { readBoot } from '../../lib/internal.ts';
-import { type ApiServer, kubectlAsKubelet, nodeTemplate, uncordonedNode } from '../../lib/kubernetes/internal.ts';
+import {
+  type ApiServer,
+  kubectlAsKubelet,
+  nodeTemplate,
+  patchMarker,
+  uncordonedNode,
+} from '../../lib/kubernetes/internal.ts';
 import { localUnit } from '../local-haproxy/paths.ts';
-import { patchMarker } from './state.ts';
 
 /** A command that the role reverts, so it does not count as a change. */
 export const temporary = (id: string, options: Parameters<typeof command>[1]): AnyResource => ({

@@ -1,9 +1,12 @@
 import { type Probe, sh } from '../../lib/index.ts';
-import { etcdManifest, kubeletConf, staticPodManifestPath, upgradeMarker } from '../../lib/kubernetes/internal.ts';
+import {
+  etcdManifest,
+  kubeletConf,
+  patchMarker,
+  staticPodManifestPath,
+  upgradeMarker,
+} from '../../lib/kubernetes/internal.ts';
 import { memberMarker } from '../etcd/paths.ts';
-
-/** Exists from before the drain until the host is back in service. It holds the boot and the pods at its start. */
-export const patchMarker = '/var/lib/konverge/patch.unfinished';
 
 export type EtcdKind = 'stacked' | 'external';
 

@@ -116,6 +116,8 @@ it('is killed three times and finishes, without a failed request or a violated b
   await expect.poll(isUp, { timeout: 180_000, interval: 2000 }).toMatch(/running|degraded/);
   // After a reboot, with the Node still cordoned.
   expect(await patchUntil(on(worker), '"id":"start the kubelet"')).toBe('SIGKILL');
+  const unfinished = expect.stringContaining(`${worker}: patch was started but has not finished`);
+  expect(runStatus(...inventoryArgs()).findings).toContainEqual(unfinished);
   expect(await patchUntil()).toBe(0);
 
   process.stdout.write(`patched in ${((performance.now() - startedAt) / 1000).toFixed(0)} s\n`);

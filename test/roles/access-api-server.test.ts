@@ -183,7 +183,7 @@ describe('konverge kubeconfig', () => {
     const reader = {
       inventory: [node()],
       hosts: [node()],
-      groups: {},
+      groups: new Map(),
       folder: root,
       json,
       read: <State>(_host: string, probe: Parameters<typeof runProbe<State>>[1]) => runProbe(session(), probe),

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { z } from 'zod';
+import type { inventory } from '../../../hosts.ts';
 import { createReadCommand } from '../../../lib/cli/adhoc/read-command.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
 import { defineRole, hostSet, play, playbook, refused } from '../../../lib/index.ts';
@@ -180,7 +181,9 @@ test('the epilogue of site follows only a successful run of the whole playbook',
     },
   });
   const output = async (fails: boolean, ...args: string[]) => {
-    const book = playbook('stub', ({ all }) => [play('Run', hostSet(all.hosts.slice(0, 1)), [role({ fails })])]);
+    const book = playbook<typeof inventory>('stub', ({ all }) => [
+      play('Run', hostSet(all.hosts.slice(0, 1)), [role({ fails })]),
+    ]);
     const { code, stdout } = await runInProcess(
       playbookCommand({ ...site, build: (cluster) => book.build(cluster) }),
       invocation(args),

@@ -176,7 +176,7 @@ test.each<readonly [object, string]>([
   const reader = {
     inventory: hosts,
     hosts,
-    groups: {},
+    groups: new Map(),
     folder: '/nonexistent',
     json: false,
     read: connect,

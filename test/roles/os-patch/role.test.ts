@@ -14,13 +14,14 @@ import {
   uncordonedNode,
   upgradeMarker,
 } from '../../../lib/kubernetes/internal.ts';
+import { patchMarker } from '../../../lib/kubernetes/paths.ts';
 import { fakeHosts, host, type RunResult } from '../../../lib/testing/index.ts';
 import { localEtcdctl } from '../../../roles/etcd/member-state.ts';
 import { memberMarker } from '../../../roles/etcd/paths.ts';
 import { canHoldVipProbe } from '../../../roles/os-patch/availability.ts';
 import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
-import { hostStateProbe, patchMarker } from '../../../roles/os-patch/state.ts';
+import { hostStateProbe } from '../../../roles/os-patch/state.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
 import { vipMarker } from '../../../roles/os-patch/virtual-ip.ts';
 import {

@@ -199,6 +199,7 @@ export {
   staticPodManifestPath,
 } from './static-pod.ts';
 export {
+  previousManifestPath,
   replaceStaticPod,
   replaceStaticPods,
   stagedManifestPath,

@@ -5,6 +5,9 @@ import { printStaticPodPid, type StaticPod, tailLog } from './static-pod.ts';
 /** Where a new manifest waits for `replaceStaticPods`. The kubelet does not read this directory. */
 export const stagedManifestPath = (pod: StaticPod): string => `/etc/kubernetes/${pod}.yaml.konverge`;
 
+/** Where `replaceStaticPods` keeps the previous manifest until the pod is healthy. */
+export const previousManifestPath = (pod: StaticPod): string => `/etc/kubernetes/${pod}.yaml.before`;
+
 /** Returns a script that exits 0 if the pod on the host of `api` is healthy. */
 export function staticPodHealthCheck(pod: StaticPod, api: ApiServer): Script {
   if (pod === 'etcd') {

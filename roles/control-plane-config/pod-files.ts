@@ -18,6 +18,7 @@ import {
   findFileDirectories,
   listFileSets,
   mountsFiles,
+  previousManifestPath,
   replaceStaticPod,
   type StaticPod,
   staticPodManifestPath,
@@ -72,7 +73,7 @@ ${replaceStaticPod(pod, healthCheck)}`;
 export const discardedFiles = (pod: StaticPod, { directory }: FileSet): Resource<unknown> =>
   command(`remove the rejected files of ${pod}`, {
     changes: [{ path: 'directory', from: directory }],
-    unless: sh`[ ! -d ${directory} ] || grep -qsF ${directory} ${staticPodManifestPath(pod)} ${`/etc/kubernetes/${pod}.yaml.before`}`,
+    unless: sh`[ ! -d ${directory} ] || grep -qsF ${directory} ${staticPodManifestPath(pod)} ${previousManifestPath(pod)}`,
     run: sh`${removal}
 remove_tree ${directory}`,
   });

@@ -10,6 +10,7 @@ import {
   fileSetResources,
   hostApiServer,
   listFileSets,
+  previousManifestPath,
   printCrashLogs,
   type StaticPod,
   staticPodHealthCheck,
@@ -32,7 +33,7 @@ export const parseInterruptedPods = (text: string): readonly StaticPod[] =>
 
 /** Keeps the new manifest if its pod is healthy, and otherwise restores the previous one, but never an older image. */
 export function finishedRestart(pod: StaticPod, api: ApiServer): Resource<unknown> {
-  const [manifest, previous] = [staticPodManifestPath(pod), `/etc/kubernetes/${pod}.yaml.before`];
+  const [manifest, previous] = [staticPodManifestPath(pod), previousManifestPath(pod)];
   return command(`interrupted restart of ${pod}`, {
     changes: [{ path: 'restore the previous manifest unless the pod is healthy' }],
     unless: sh`[ ! -f ${previous} ]`,

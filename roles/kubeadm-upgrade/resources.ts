@@ -6,6 +6,7 @@ import {
   type ClusterVersions,
   clusterVersionsProbe,
   configuredVersion,
+  controlPlaneComponents,
   controlPlaneManifests,
   decideUpgradeStep,
   defineKubectl,
@@ -14,7 +15,9 @@ import {
   markerDir,
   needsAddonUpgrade,
   patchesDir,
+  previousManifestPath,
   printCrashLogs,
+  stagedManifestPath,
   type UpgradeStep,
   upgradeMarker,
   withShortApiServerShutdown,
@@ -89,6 +92,12 @@ interface Attempt {
 
 const skipEtcd: Script = sh`with_etcd=false`;
 
+/** What remains if the host crashes during `restartAtPatchRelease`, whose work kubeadm then finishes. */
+const restartLeftovers = (['etcd', ...controlPlaneComponents] as const).flatMap((pod) => [
+  stagedManifestPath(pod),
+  previousManifestPath(pod),
+]);
+
 /**
  * kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE. Its CreateJob preflight check
  * allows 15 s, which slow image pulls can exceed in a healthy cluster, so that check is retried and finally ignored.
@@ -114,7 +123,7 @@ upgrade() { kubeadm upgrade ${args} --ignore-preflight-errors "$1" --etcd-upgrad
 ignored=${ignorePreflightErrors.join(',')} failure=
 ${withShortApiServerShutdown(runKubeadm)}
 [ -z "$failure" ] || { tail -n 60 "$log" >&2; exit "$failure"; }
-rm -f ${upgradeMarker}
+rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
 ${awaitMirrorPods(name, version)}`;
 }

@@ -1,19 +1,19 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type CisReport, cisReportSchema } from '../../cluster/index.ts';
 import { failuresOf } from '../cluster/cis/hosts.ts';
-import { expectConverged, expectVersion, kubectlIn, run, statusOf, useShape } from '../e2e/cluster.ts';
+import { expectConverged, expectVersion, kubectlIn, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
-import { ssh } from '../e2e/site.ts';
+import { lab, ssh } from '../e2e/site.ts';
 import { kubernetes } from '../lab/layout.ts';
-import { hostsOf } from '../lab/shape.ts';
+import { hostsOf, type Shape } from '../lab/shape.ts';
 import { applyVars, firstNode, keepVars, productionCluster, productionShape } from './production-cluster.ts';
 
 /** The CIS profile and report. The tests run in order; the first needs a cluster without the profile. */
 
-function report(): CisReport {
-  const argv = ['--import', 'tsx', 'playbooks/cis.ts', ...useShape(productionShape()), '--json'];
+function report(shape: Shape = productionShape()): CisReport {
+  const argv = ['--import', 'tsx', 'playbooks/cis.ts', ...useShape(shape), '--json'];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
   if (!stdout.startsWith('{')) throw new Error(`cis.ts, exit ${status}: ${stderr}${stdout}`);
   const result = cisReportSchema.parse(JSON.parse(stdout));
@@ -22,8 +22,8 @@ function report(): CisReport {
   return result;
 }
 
-function expectCompliant(): void {
-  const result = report();
+function expectCompliant(shape?: Shape): void {
+  const result = report(shape);
   expect([failuresOf(result), result.exitCode]).toEqual([[], 0]);
   expect(result.controls.filter(({ status }) => status !== 'pass').map(({ id }) => id)).toEqual(['1.1.12']);
 }
@@ -80,4 +80,14 @@ it('the report still passes after renew and restore', () => {
   run(shape, 'restore', '--from', file, '--yes', 'lab');
   rmSync(file);
   expectCompliant();
+});
+
+it('a new cluster of two spare hosts passes after its first run', () => {
+  const vars = { security: { profile: 'cis' } };
+  const shape: Shape = { controlPlane: ['xn01'], workers: ['xn06'], vars };
+  resetHosts(shape);
+  onTestFinished(() => void lab('stop', ...hostsOf(shape)));
+  run(shape, 'site');
+  expectCompliant(shape);
+  expectConverged(shape);
 });

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { keepInstalled } from '../../cluster/artifacts/keep-installed.ts';
 import { networkPlugin } from '../../cluster/network/index.ts';
 import { getAtPath } from '../../lib/core/objects.ts';
 import { type AddonProject, addonHost, loadAddonProject } from '../support/addon-host.ts';
@@ -36,8 +37,10 @@ async function project(network: object, vars: object = {}): Promise<AddonProject
 
 describeUpstream("upstream's chart or manifest of each network plugin", () => {
   let api: ApiServer;
+  let host: Awaited<ReturnType<typeof addonHost>>;
   beforeEach(async () => {
     api = await startApiServer();
+    host = await addonHost(api);
   });
   afterEach(() => api.stop());
 
@@ -45,18 +48,18 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
   const agent = (namespace: string, name: string) =>
     get(`/apis/apps/v1/namespaces/${namespace}/daemonsets/${name}`, 'spec', 'template', 'spec', 'containers', 0);
 
-  async function apply(desired: AddonProject, check = false) {
+  async function apply(desired: AddonProject) {
     const [node] = (await loadAddonProject(desired)).hosts;
     const plugin = node && networkPlugin(node.vars);
-    const steps = [plugin?.preflight ?? [], plugin?.install ?? []].flat();
-    return (await addonHost(api)).run(desired, steps, check);
+    // As in `site`, the Helm on the host's PATH is kept, so none is downloaded.
+    const steps = [plugin?.preflight ?? [], plugin?.install ?? []].flat().map(keepInstalled);
+    return host.run(desired, steps);
   }
 
   async function converge(desired: AddonProject): Promise<void> {
     const [node = expect.unreachable()] = (await loadAddonProject(desired)).hosts;
     expect((await apply(desired)).names).not.toEqual([]);
-    // Each run gets a new host, which downloads a manifest again.
-    expect((await apply(desired)).names.filter((name) => !name.startsWith('download'))).toEqual([]);
+    expect((await apply(desired)).names).toEqual([]);
     const { namespace = 'kube-system', workloads = [] } = networkPlugin(node.vars).ready(node.vars);
     await api.kubectl(['-n', namespace, 'get', ...workloads]);
   }

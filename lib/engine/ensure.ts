@@ -222,6 +222,12 @@ function convergenceError(resource: AnyResource, remaining: readonly Change[], o
       fix: 'run both scripts on the host: `unless` must exit 0 after `run` has succeeded',
     });
   }
+  if (resource.kind === 'gate') {
+    return didNotConverge(`the condition held only for a moment: ${resource.id}`, {
+      ...details,
+      fix: 'a pod or service that keeps crashing causes this: check its restarts and its log, then run again',
+    });
+  }
   return didNotConverge(`still differs from the desired state after apply: ${describeChanges(remaining)}`, {
     ...details,
     fix: 'check whether another process on the host reverts the change, or the host does not support it',

@@ -7,6 +7,7 @@ import { type EnsureContext, ensureAll } from '../../../lib/engine/ensure.ts';
 import { command } from '../../../lib/resources/command.ts';
 import type { AnyResource, Resource } from '../../../lib/resources/contract.ts';
 import { precondition } from '../../../lib/resources/precondition.ts';
+import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { type ShellSession, shellSession } from '../../support/shell-session.ts';
 
@@ -110,6 +111,17 @@ describe('ensure', () => {
     writeFileSync(join(dir, 'svc'), 'up');
     await ensureAll(context({ check: true }), [conf, service]);
     expect(reports).toEqual(['conf would-change', 'svc would-change']);
+  });
+
+  it('points to a crash loop when the condition of a wait holds only once', async () => {
+    const calls = join(dir, 'calls');
+    const until = sh`echo >>${calls}; [ "$(wc -l <${calls})" -eq 2 ]`;
+    const wait = waitFor('the pod is Ready', { until, seconds: 5, fix: 'start it' });
+    await expect(ensureAll(context(), [wait])).rejects.toMatchObject({
+      code: 'DidNotConverge',
+      message: 'the condition held only for a moment: the pod is Ready',
+      details: { fix: expect.stringContaining('keeps crashing') },
+    });
   });
 
   it('throws DidNotConverge when the diff is not empty after apply', async () => {

@@ -72,6 +72,7 @@ const fallbackChecks: Readonly<Record<string, Script>> = {
   overlay: sh`grep -qw overlay /proc/filesystems`,
   nf_conntrack: sh`[ -e /proc/sys/net/netfilter/nf_conntrack_max ]`,
   ip_vs: sh`[ -e /proc/net/ip_vs ]`,
+  nf_tables: sh`grep -qsw nft_do_chain /proc/kallsyms`,
 };
 
 /** Prints the names of missing modules and sets $modules. */

@@ -98,7 +98,7 @@ test('another network plugin is refused before anything changes', () => {
 
 const scheduled = latest({ certificates: { validityDays: 400, schedule: 'monthly' } });
 const processes = (): readonly string[] =>
-  ssh(host, "pgrep -f '^(etcd|kube-(apiserver|controller-manager|scheduler)) '").split('\n');
+  ssh(host, "pgrep -f '^(/[^ ]*/)?(etcd|kube-(apiserver|controller-manager|scheduler)) --'").split('\n');
 
 test('the timer renews for a new lifetime, restarts each component once, and appears in status', () => {
   run(scheduled, 'site');

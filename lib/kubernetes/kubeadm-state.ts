@@ -96,16 +96,22 @@ exit 0`,
   parse: parseState,
 });
 
-/** Every kubelet may read the kubeadm-config ConfigMap, which it needs in order to join. */
+/**
+ * Every kubelet may read the kubeadm-config ConfigMap, which it needs in order to join. Early in init, it is missing and
+ * admin.conf has no permissions yet. After any other error the API server counts as failing, so that init is not resumed.
+ */
 const apiStateScript = ({ address, port }: ApiServer): Script => sh`if [ -f ${adminConf} ]; then
   ${defineKubectl({ address, port })}
   api=${`https://${address}:${port}`}
   if peek "$api/readyz" "$api/api/v1/namespaces/kube-system/configmaps/kubeadm-config" >/dev/null; then
     echo api ready
     echo configured
-  elif k get --raw /readyz >/dev/null 2>&1; then
+  elif k get --raw /readyz >/dev/null 2>&1 &&
+    { config=$(k -n kube-system get configmap kubeadm-config -o name 2>&1) && config=found ||
+      case $config in *'(NotFound)'* | *'(Forbidden)'*) ;; *) false ;; esac; }
+  then
     echo api ready
-    [ -z "$(k -n kube-system get configmap kubeadm-config --ignore-not-found -o name 2>/dev/null)" ] || echo configured
+    [ "$config" != found ] || echo configured
   else
     echo api failing
   fi

@@ -26,7 +26,7 @@ export const calicoPreflight = defineRole({
       findHealthyControlPlane(context, vars),
     );
     if (via === undefined) return;
-    const state = requireState(local ?? (await readState(via)));
+    const state = requireState(local === undefined || 'problem' in local ? await readState(via) : local);
     // Only a cluster without Calico can have another plugin, so a converged one is not asked.
     if (state.node === undefined) {
       assertNoProblems(await checkPluginChange(via, hostApiServer(via.host, vars), { plugin: 'calico' }));

@@ -50,7 +50,7 @@ async function installCalico(context: Context, vars: CalicoVars): Promise<void> 
     live: {
       probe: calicoStateProbe(api),
       async prepare(result) {
-        const state = requireState(result);
+        const state = requireState(result ?? (await context.read(calicoStateProbe(api))));
         assertNoProblems(await checkCalicoChange(context, api, state, vars));
         await updatePool(context, api, state, vars);
         for (const effect of describeEffects(state, vars)) context.note(effect);

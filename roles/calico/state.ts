@@ -69,25 +69,31 @@ const paths = [
   '/apis/crd.projectcalico.org/v1/ippools',
 ];
 
-/**
- * Runs on a control-plane node. The result is undefined if its API server does not respond, so the probe can share a
- * round trip with the health check.
- */
-export function calicoStateProbe(api: ApiServer): Probe<CalicoState | undefined> {
+/** Why the state could not be read. */
+interface FailedRead {
+  readonly problem: string;
+}
+
+const failureMarker = 'unavailable\n';
+
+/** Runs on a control-plane node. A failed read is a result, so the probe can share a round trip with the health check. */
+export function calicoStateProbe(api: ApiServer): Probe<CalicoState | FailedRead> {
   return {
-    script: concurrentProbe(sh`[ -f ${adminConf} ] || { echo unavailable; exit 0; }
+    script: concurrentProbe(sh`[ -f ${adminConf} ] || { echo ${`${failureMarker}${adminConf} is missing`}; exit 0; }
 ${defineApiGet(api)}
-objects=$(api_get ${paths} 2>/dev/null) || objects=unavailable
-printf '%s\n' "$objects"`),
-    parse: (out) => (out.toString('utf8') === 'unavailable\n' ? undefined : parseState(out.toString('utf8'))),
+{ errors=$(api_get ${paths} 2>&1 >&3); } 3>&1 || printf %s ${failureMarker} "$errors"`),
+    parse(out) {
+      const text = out.toString('utf8');
+      return text.startsWith(failureMarker) ? { problem: text.slice(failureMarker.length).trim() } : parseState(text);
+    },
   };
 }
 
 /** @throws Refused if a healthy API server did not return the state, because a change could then be unsafe */
-export function requireState(state: CalicoState | undefined): CalicoState {
-  if (state !== undefined) return state;
-  throw refused("cannot read Calico's objects from the API server", {
-    fix: 'check that `kubectl -n kube-system get daemonsets` works on a control-plane node, then run again',
+export function requireState(state: CalicoState | FailedRead): CalicoState {
+  if (!('problem' in state)) return state;
+  throw refused(`cannot read Calico's objects from the API server: ${state.problem.replaceAll('\n', '; ')}`, {
+    fix: 'check that `kubectl -n kube-system get daemonsets,configmaps,services,ippools.crd.projectcalico.org` works on a control-plane node, then run again',
   });
 }
 

@@ -133,11 +133,11 @@ ${awaitMirrorPods(name, version)}`;
  * only when it syncs the pod, which can be a minute after the API server is back. Changing the mirror pod causes a sync.
  */
 const awaitMirrorPods = (name: string, version: string): Script => sh`
-on_pods() { k -n kube-system "$@" -l tier=control-plane --field-selector spec.nodeName=${name} 2>/dev/null; }
+on_pods() { k -n kube-system "$@" -l tier=control-plane --field-selector spec.nodeName=${name}; }
 pods() { on_pods get pods -o ${imagesTemplate}; }
 n=0
-until [ "$(pods | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
-  [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null
+until [ "$(pods 2>/dev/null | grep -c ${`:v${version}$`})" -ge 3 ] && k get --raw /readyz >/dev/null 2>&1; do
+  [ $((n % 5)) != 0 ] || on_pods annotate pods --overwrite "konverge/sync=$n" >/dev/null 2>&1
   n=$((n + 1)); [ $n -lt ${scaledTimeout(120)} ] || { echo 'not all control-plane components are running the new version' >&2; { pods; ${printCrashLogs}; } >&2; exit 1; }
   sleep 1
 done`;

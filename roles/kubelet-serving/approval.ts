@@ -41,7 +41,8 @@ unexpected_name() {
   done
 }
 pending() {
-  k get csr -o ${csrTemplate} | sed -n 's/^\([^ ]*\) system:node:\([^ ]*\) |/\1 \2 /p' | while read -r request node text; do
+  requests=$(k get csr -o ${csrTemplate}) || return
+  printf '%s\n' "$requests" | sed -n 's/^\([^ ]*\) system:node:\([^ ]*\) |/\1 \2 /p' | while read -r request node text; do
     names=$(printf %s "$text" | base64 -d | openssl req -noout -text |
       sed -n '/Subject Alternative Name/{n;s/DNS://g;s/IP Address://g;s/,/ /g;p;}')
     wrong=$(unexpected_name "$node" "\${names:-(none)}")

@@ -40,7 +40,10 @@ export const nodeDrained = defineRole({ name: 'node-drained', vars: nodeDrainedV
 async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<void> {
   const { host, read, note } = context;
   const desired = { kubelet: vars.version, containerd: vars.containerd, runc: vars.runc };
-  const reasons = listDrainReasons(await read(nodeVersionsProbe(host.name)), desired);
+  const current = await read(nodeVersionsProbe(host.name));
+  if (current.problem !== undefined)
+    note(`cannot read the Node, so its kubelet counts as outdated: ${current.problem}`);
+  const reasons = listDrainReasons(current, desired);
   if (reasons.length === 0) return;
   note(reasons.join(', '));
   const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');

@@ -14,7 +14,7 @@ export const signingKey: Artefact = { name: 'signing-key', recipe: 'signing-key.
 /** Contains `VERSION/BINARY`, such as `1.34.3/kubeadm`. */
 export const kubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
 
-const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
+export const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 
 const stubs: Artefact = {
   name: 'stubs',

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { build } from '../lab/artefact.ts';
-import { helm as helmArtefact, kubernetes } from '../lab/artefacts.ts';
+import { helm as helmArtefact, kubernetes, parts } from '../lab/artefacts.ts';
 import type { RunEnvironment } from './resource-harness.ts';
 
 export type HelmMajor = 3 | 4;
@@ -20,6 +20,7 @@ const kubernetesVersion = '1.34.3';
 /** A real etcd and kube-apiserver on loopback, without nodes or controllers, so no workload ever becomes ready. */
 export interface ApiServer {
   readonly kubeconfig: string;
+  readonly port: number;
   readonly etcdUrl: string;
   /** What scripts in `environment` see as /var/lib. */
   readonly varLib: string;
@@ -34,19 +35,26 @@ export interface ApiServer {
 }
 
 /** Takes the programs from the lab's cache, and installs them there if they are missing. */
-export async function installClusterPrograms(): Promise<{ readonly helm: string; readonly kubernetes: string }> {
-  return { helm: await build(helmArtefact), kubernetes: join(await build(kubernetes), kubernetesVersion) };
+export async function installClusterPrograms(): Promise<Readonly<Record<'helm' | 'kubernetes' | 'etcd', string>>> {
+  return {
+    helm: await build(helmArtefact),
+    kubernetes: join(await build(kubernetes), kubernetesVersion),
+    etcd: join(await build(parts), 'usr/bin/etcd'),
+  };
 }
 
 export interface ApiServerOptions {
   /** One of the lab's Kubernetes versions. */
   readonly version?: string;
   readonly flags?: readonly string[];
+  /** Runs the lab's etcd 3.5. With this machine's 3.4, the API server does not serve consistent lists from its cache. */
+  readonly labEtcd?: boolean;
 }
 
 export async function startApiServer({
   version = kubernetesVersion,
   flags = [],
+  labEtcd = false,
 }: ApiServerOptions = {}): Promise<ApiServer> {
   const programs = await installClusterPrograms();
   const dir = mkdtempSync(join(tmpdir(), 'konverge-api-'));
@@ -54,12 +62,17 @@ export async function startApiServer({
   symlinkSync(join(programs.kubernetes, 'kubectl'), join(dir, 'bin/kubectl'));
   const [port = 0, ...etcdPorts] = await freePorts(3);
   const pem = createCredentials(dir, port);
-  const processes = startProcesses(dir, join(programs.kubernetes, '..', version), port, etcdPorts, flags);
+  const binaries = {
+    etcd: labEtcd ? programs.etcd : '/usr/bin/etcd',
+    apiServer: join(programs.kubernetes, '..', version, 'kube-apiserver'),
+  };
+  const processes = startProcesses(dir, binaries, port, etcdPorts, flags);
   const kubeconfig = join(dir, 'admin.conf');
   const helmDir = (major: HelmMajor): string => join(programs.helm, helmVersions[major]);
   const env = { HOME: join(dir, 'home'), KUBECONFIG: kubeconfig };
   const server: ApiServer = {
     kubeconfig,
+    port,
     etcdUrl: `http://127.0.0.1:${etcdPorts[0]}`,
     varLib: join(dir, 'lib'),
     environment: (major = 3) => ({
@@ -128,7 +141,7 @@ users:
 
 function startProcesses(
   dir: string,
-  bin: string,
+  binaries: { readonly etcd: string; readonly apiServer: string },
   port: number,
   etcdPorts: readonly number[],
   flags: readonly string[],
@@ -147,11 +160,11 @@ function startProcesses(
   };
   return [
     start(
-      '/usr/bin/etcd',
+      binaries.etcd,
       `--data-dir=etcd --listen-client-urls=${client} --advertise-client-urls=${client} --listen-peer-urls=${peer}`,
     ),
     start(
-      join(bin, 'kube-apiserver'),
+      binaries.apiServer,
       `--etcd-servers=${client} --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
       --endpoint-reconciler-type=none --tls-cert-file=cert --tls-private-key-file=key --client-ca-file=cert
       --service-account-key-file=cert --service-account-signing-key-file=key --service-account-issuer=test

@@ -88,8 +88,9 @@ const podReasons = [
 async function describePods(host: Writer, workloads: readonly KubeObject[]): Promise<string> {
   const reasons: string[] = [];
   for (const { metadata } of workloads) {
-    const script = sh`${kubectl} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons} || :`;
-    const { stdout } = await host.run(script, { what: 'list the pods', secret: true });
+    const script = sh`${kubectl} -n ${metadata.namespace ?? 'default'} get pods -o ${podReasons}`;
+    const { code, stdout, stderr } = await host.run(script, { what: 'list the pods', secret: true, okCodes: [0, 1] });
+    if (code !== 0) reasons.push(`cannot list the pods of ${metadata.name}: ${stderr.toString('utf8')}`);
     const rows = stdout.toString('utf8').split('\n');
     reasons.push(...rows.filter((row) => row.startsWith(`${metadata.name}-`) && !/^\S+\s*$/.test(row)).slice(0, 3));
   }

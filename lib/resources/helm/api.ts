@@ -9,6 +9,8 @@ export interface Response {
   readonly status: number;
   /** Undefined unless the status is 200. */
   readonly body: unknown;
+  /** The request, the status and the API server's message. Undefined if the status is 200. */
+  readonly error: string | undefined;
 }
 
 export interface Responses {
@@ -28,30 +30,60 @@ ${defineApiReader({ kubeconfig, kubectl })}`;
 
 /** @throws ProbeFailed if a response is not JSON */
 export function parseResponses(out: Buffer): Responses {
-  const texts = new Map<string, { readonly status: number; readonly text: string }>();
+  const texts = new Map<string, { readonly status: number; readonly pages: readonly string[] }>();
   let problem: string | undefined;
+  let pages: string[] = [];
   let text = '';
   for (const line of out.toString('utf8').split('\n')) {
     if (!line.startsWith('#')) {
       text += line;
       continue;
     }
-    const [, status, path] = /^#(\d{3}) (?:https?:\/\/[^/]+.*?)?(\/(?:apis?\/.*|version))$/.exec(line) ?? [];
-    if (line.startsWith('#problem ')) problem = line.slice('#problem '.length);
-    else if (path !== undefined) texts.set(normalizePath(path), { status: Number(status), text });
+    pages.push(text);
     text = '';
+    if (line === '#page') continue;
+    const [, status, path] = /^#(\d{3}) (.*)$/.exec(line) ?? [];
+    if (line.startsWith('#problem ')) problem = line.slice('#problem '.length);
+    else if (path !== undefined) texts.set(path, { status: Number(status), pages });
+    pages = [];
   }
   return {
     problem,
     get(path) {
-      const found = texts.get(normalizePath(path));
-      return found && { status: found.status, body: found.status === 200 ? parseBody(found.text, path) : undefined };
+      const found = texts.get(path);
+      return found && toResponse(path, found.status, found.pages);
     },
   };
 }
 
-/** Versions of curl differ in the case of the percent-encoding that they print. */
-const normalizePath = (path: string): string => path.replaceAll(/%../g, (code) => code.toUpperCase());
+function toResponse(path: string, status: number, pages: readonly string[]): Response {
+  if (status !== 200) {
+    return { status, body: undefined, error: `GET ${path}: HTTP ${status}: ${statusMessage(pages.join(''))}` };
+  }
+  const bodies = pages.map((page) => parseBody(page, path));
+  const body = bodies.length === 1 ? bodies[0] : { items: bodies.flatMap((page) => listAt(page, 'items')) };
+  return { status, body, error: undefined };
+}
+
+/** Returns the message of a Status. Some errors, such as the 429 of priority and fairness, are plain text. */
+function statusMessage(text: string): string {
+  try {
+    return stringAt(JSON.parse(text), 'message') ?? text;
+  } catch {
+    return text;
+  }
+}
+
+/** Returns undefined only if the path does not exist. @throws CommandFailed if the read failed */
+export function bodyIfFound(responses: Responses, path: string): unknown {
+  const response = responses.get(path);
+  if (response?.status === 200 || response?.status === 404) return response.body;
+  throw unreadableCluster(describeFailure(responses, path));
+}
+
+/** Returns why a path has no body. */
+export const describeFailure = (responses: Responses, path: string): string =>
+  responses.problem ?? responses.get(path)?.error ?? `GET ${path}: no response`;
 
 function parseBody(text: string, path: string): unknown {
   try {

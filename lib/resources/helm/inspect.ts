@@ -1,7 +1,7 @@
 // Reads what the probe leaves out, because only a release that must change needs it.
 
 import type { KubeObject } from '../manifests/kube-object.ts';
-import { listAt, type Responses, readApi, stringAt, unreadableCluster } from './api.ts';
+import { bodyIfFound, describeFailure, listAt, type Responses, readApi, stringAt, unreadableCluster } from './api.ts';
 import { refuseForeign, skipsCrds } from './desired.ts';
 import { findDrift, trackObjects } from './drift.ts';
 import { crdReference, discoveryPath, isKubeObject, objectPath } from './objects.ts';
@@ -19,8 +19,9 @@ export interface Inspection {
 /** @throws CommandFailed if the cluster cannot be read; Refused for somebody else's release */
 export async function inspect(operation: Operation): Promise<Inspection> {
   const path = historyPath(operation);
-  const response = (await readApi(operation.host, operation.kubeconfig, [path])).get(path);
-  if (response?.status !== 200) throw unreadableCluster(`listing the Secrets of ${operation.namespace} failed`);
+  const responses = await readApi(operation.host, operation.kubeconfig, [path]);
+  const response = responses.get(path);
+  if (response?.status !== 200) throw unreadableCluster(describeFailure(responses, path));
   const history = parseHistory(response.body);
   const refusal = refuseForeign(operation, history);
   if (refusal !== undefined) throw refusal;
@@ -57,7 +58,7 @@ export async function readObjects(
   objects: readonly KubeObject[],
 ): Promise<readonly (KubeObject | undefined)[]> {
   const { paths, responses } = await readPaths(operation, objects);
-  return paths.map((path) => responses.get(path)?.body).map((body) => (isKubeObject(body) ? body : undefined));
+  return paths.map((path) => bodyIfFound(responses, path)).map((body) => (isKubeObject(body) ? body : undefined));
 }
 
 /** Returns the names of the CRDs from crds/ that belong to a revision. */

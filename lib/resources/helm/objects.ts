@@ -1,7 +1,7 @@
 import { getAtPath } from '../../core/objects.ts';
 import { manifestDocuments } from '../manifests/documents.ts';
 import { apiGroup, asRecord, isRecord, type KubeObject } from '../manifests/kube-object.ts';
-import { encodeSegment, listAt, type Responses, stringAt } from './api.ts';
+import { bodyIfFound, encodeSegment, listAt, type Responses, stringAt } from './api.ts';
 
 /** Parses what a chart rendered. Unlike a user's manifest, it may have null fields and documents that are no objects. */
 export const parseRendered = (text: string): readonly KubeObject[] =>
@@ -87,7 +87,7 @@ export const discoveryPath = ({ apiVersion }: KubeObject): string =>
 /** Returns the path of an object. A kind that the server does not have gets a path that yields 404. */
 export function objectPath(object: KubeObject, namespace: string, discovery: Responses): string {
   const base = discoveryPath(object);
-  const resource = listAt(discovery.get(base)?.body, 'resources').find(
+  const resource = listAt(bodyIfFound(discovery, base), 'resources').find(
     (item) => stringAt(item, 'kind') === object.kind && stringAt(item, 'name')?.includes('/') === false,
   );
   const plural = stringAt(resource, 'name') ?? `${object.kind.toLowerCase()}s`;

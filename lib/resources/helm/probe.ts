@@ -2,7 +2,7 @@ import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
-import { parseResponses, type Responses, requireApiReader } from './api.ts';
+import { describeFailure, parseResponses, type Responses, requireApiReader } from './api.ts';
 import { type Drift, findDrift, type TrackedObject, trackObjects } from './drift.ts';
 import {
   decodeRelease,
@@ -80,9 +80,7 @@ function parseCached(ref: ReleaseRef, out: Buffer): HelmReleaseState {
 function toState(ref: ReleaseRef, responses: Responses): HelmReleaseState {
   const response = responses.get(historyPath(ref));
   if (responses.problem !== undefined || response?.status !== 200) {
-    const problem =
-      responses.problem ?? `listing the Secrets of ${ref.namespace} failed (${response?.status ?? 'no response'})`;
-    return { problem, history: [], current: undefined };
+    return { problem: describeFailure(responses, historyPath(ref)), history: [], current: undefined };
   }
   const history = parseHistory(response.body);
   return { problem: undefined, history, current: toCurrent(ref, history.at(-1), responses) };

@@ -3,7 +3,7 @@ import { reveal } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { defineSumOf } from '../files/fetch.ts';
 import type { KubeObject } from '../manifests/kube-object.ts';
-import { readApi, stringAt } from './api.ts';
+import { bodyIfFound, readApi, stringAt } from './api.ts';
 import type { Chart } from './chart.ts';
 import type { DesiredRelease } from './desired.ts';
 import { checksumMismatch, downloadFailed, fetchChart } from './fetch-chart.ts';
@@ -46,7 +46,7 @@ export async function render(
   { isUpgrade, keep }: { readonly isUpgrade: boolean; readonly keep: boolean },
 ): Promise<Rendered | RenderFailure> {
   const { host, kubeconfig, name } = operation;
-  const version = stringAt((await readApi(host, kubeconfig, ['/version'])).get('/version')?.body, 'gitVersion');
+  const version = stringAt(bodyIfFound(await readApi(host, kubeconfig, ['/version']), '/version'), 'gitVersion');
   const flags = [
     ...(desired.skipCrds ? [] : ['--include-crds']),
     ...(isUpgrade ? ['--is-upgrade'] : []),

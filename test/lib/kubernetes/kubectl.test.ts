@@ -126,7 +126,7 @@ it('api_get prints the objects that exist with the credentials of admin.conf, an
   const cluster = `    certificate-authority-data: ${readFileSync(pathTo('ca'), 'base64')}\n    server: https://127.0.0.1:1\n`;
   const conf = `${cluster}    client-certificate-data: ${btoa(cert)}\n    client-key-data: ${btoa(key)}\n`;
   const kubectl = `#!/bin/sh
-case $* in *404*) echo 'Error from server (NotFound)' >&2; exit 1 ;; *500*) echo broken >&2; exit 1 ;; esac
+case $* in */404/*) echo 'Error from server (NotFound)' >&2; exit 1 ;; */500/*) echo broken >&2; exit 1 ;; esac
 echo 'Warning: deprecated' >&2; echo '{"from":"kubectl"}'`;
   await host.inside(sh`printf %s ${conf} >/etc/kubernetes/admin.conf
 printf %s ${kubectl} >/usr/bin/kubectl
@@ -137,10 +137,10 @@ api_get ${codes.map((code, i) => `/objects/${code}/${i}`)}`;
     const { code, stdout, stderr } = await runOn('dash', script, host);
     return { code, stdout: stdout.toString(), stderr: stderr.toString() };
   };
-  const found = (i: number) => `{"url":"/objects/200/${i}?pretty=false","client":"kubernetes-admin"}\n`;
+  const found = (i: number) => `{"url":"/objects/200/${i}?limit=500","client":"kubernetes-admin"}\n`;
   expect(await get(200, 404, 200)).toEqual({ code: 0, stdout: found(0) + found(2), stderr: '' });
   expect(await get(404)).toEqual({ code: 0, stdout: '', stderr: '' });
-  expect(await get(200, 500)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('/objects/500/1') });
+  expect(await get(200, 403)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('/objects/403/1') });
   await host.inside(sh`: >/etc/kubernetes/admin.conf`);
   expect(await get(404, 200)).toEqual({ code: 0, stdout: '{"from":"kubectl"}\n', stderr: '' });
   expect(await get(200, 500)).toEqual({ code: 1, stdout: '', stderr: 'broken\n' });

@@ -159,6 +159,16 @@ describe.each(shells)('%s', (shell) => {
     expect(state).toMatchObject({ configured: false, node: undefined });
   });
 
+  test.each([
+    ['NotFound', 'ready'],
+    ['Forbidden', 'ready'],
+    ['InternalError', 'failing'],
+  ])('after %s for kubeadm-config, kubeadmStateProbe reports the API server as %s', async (reason, expected) => {
+    const stub = `case "$*" in *kubeadm-config*) echo 'Error from server (${reason})' >&2; exit 1 ;; esac`;
+    const state = await readState(shell, complete, { kubectl: stub, systemctl: 'echo active' });
+    expect(state).toMatchObject({ api: expected, configured: false });
+  });
+
   test('membershipProbe reports the Node, the members and the CA, and fails without the API', async () => {
     const kubectlStub = `case "$*" in
       *"get node"*) printf '%s' 'mn02|Unknown|10.0.0.22|v1.29.6|{}|' ;;

@@ -1,16 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
-import { z } from 'zod';
-
-export interface Outcome {
-  readonly passed: number;
-  readonly failed: number;
-  /** Lines for the summary, because the output before it can be thousands of lines long. */
-  readonly failures: readonly string[];
-  readonly skipped: readonly string[];
-}
+import { join } from 'node:path';
+import { type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
 
 export interface Stage {
   readonly title: string;
@@ -30,36 +22,6 @@ const script = (name: string): Stage => ({
       ? { passed: 1, failed: 0, failures: [], skipped: [] }
       : failure(`npm run ${name}`),
 });
-
-const vitestReport = z.object({
-  testResults: z.array(
-    z.object({
-      name: z.string(),
-      status: z.string(),
-      message: z.string(),
-      assertionResults: z.array(z.object({ fullName: z.string(), status: z.string() })),
-    }),
-  ),
-});
-
-function outcomeOf({ testResults }: z.infer<typeof vitestReport>): Outcome {
-  const files = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));
-  const tests = (wanted: (status: string) => boolean): readonly string[] =>
-    files.flatMap(({ name, assertionResults }) =>
-      assertionResults.filter(({ status }) => wanted(status)).map(({ fullName }) => `${name}: ${fullName}`),
-    );
-  // A file that does not load, or whose hook throws, has no failed test of its own.
-  const brokenFiles = files
-    .filter((file) => file.status === 'failed' && file.assertionResults.every(({ status }) => status !== 'failed'))
-    .map(({ name, message }) => `${name}: ${message || 'a hook failed'}`);
-  const failures = [...brokenFiles, ...tests((status) => status === 'failed')];
-  return {
-    passed: tests((status) => status === 'passed').length,
-    failed: failures.length,
-    failures,
-    skipped: tests((status) => status !== 'passed' && status !== 'failed'),
-  };
-}
 
 const vitest = (title: string, args: readonly string[]): Stage => ({
   title,

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type Outcome, runStages, selections } from '../../scripts/test-stages.ts';
+import { runStages, selections } from '../../scripts/test-stages.ts';
+import type { Outcome } from '../../scripts/vitest-report.ts';
 
 function summaryOf(...outcomes: readonly Partial<Outcome>[]) {
   let text = '';

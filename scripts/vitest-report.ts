@@ -1,0 +1,40 @@
+import { relative } from 'node:path';
+import { z } from 'zod';
+
+export interface Outcome {
+  readonly passed: number;
+  readonly failed: number;
+  /** Lines for the summary, because the output before it can be thousands of lines long. */
+  readonly failures: readonly string[];
+  readonly skipped: readonly string[];
+}
+
+export const vitestReport = z.object({
+  testResults: z.array(
+    z.object({
+      name: z.string(),
+      status: z.string(),
+      message: z.string(),
+      assertionResults: z.array(z.object({ fullName: z.string(), status: z.string() })),
+    }),
+  ),
+});
+
+export function outcomeOf({ testResults }: z.infer<typeof vitestReport>): Outcome {
+  const files = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));
+  const tests = (wanted: (status: string) => boolean): readonly string[] =>
+    files.flatMap(({ name, assertionResults }) =>
+      assertionResults.filter(({ status }) => wanted(status)).map(({ fullName }) => `${name}: ${fullName}`),
+    );
+  // A file that does not load, or whose hook throws, has no failed test of its own.
+  const brokenFiles = files
+    .filter((file) => file.status === 'failed' && file.assertionResults.every(({ status }) => status !== 'failed'))
+    .map(({ name, message }) => `${name}: ${message || 'a hook failed'}`);
+  const failures = [...brokenFiles, ...tests((status) => status === 'failed')];
+  return {
+    passed: tests((status) => status === 'passed').length,
+    failed: failures.length,
+    failures,
+    skipped: tests((status) => status !== 'passed' && status !== 'failed'),
+  };
+}

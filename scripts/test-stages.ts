@@ -1,36 +1,47 @@
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { type Outcome, outcomeOf, vitestReport } from './vitest-report.ts';
+
+type PrintLine = (line: string) => void;
 
 export interface Stage {
   readonly title: string;
-  run(): Outcome;
+  run(print: PrintLine): Promise<Outcome>;
 }
 
-const succeeds = (command: string, args: readonly string[]): boolean =>
-  spawnSync(command, args, { stdio: 'inherit' }).status === 0;
+/** Stages that do not depend on each other, and run side by side. */
+export type Phase = readonly Stage[];
+
+async function succeeds(command: string, args: readonly string[], print: PrintLine): Promise<boolean> {
+  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
+  await once(child, 'close');
+  return child.exitCode === 0;
+}
 
 const failure = (text: string): Outcome => ({ passed: 0, failed: 1, failures: [text], skipped: [] });
 
 /** A script of package.json. It counts as one test. */
 const script = (name: string): Stage => ({
   title: name,
-  run: () =>
-    succeeds('npm', ['run', '--silent', name])
+  run: async (print) =>
+    (await succeeds('npm', ['run', '--silent', name], print))
       ? { passed: 1, failed: 0, failures: [], skipped: [] }
       : failure(`npm run ${name}`),
 });
 
 const vitest = (title: string, args: readonly string[]): Stage => ({
   title,
-  run() {
+  async run(print) {
     const folder = mkdtempSync(join(tmpdir(), 'konverge-test-'));
     try {
       const file = join(folder, 'report.json');
       const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`];
-      const ok = succeeds('npx', ['vitest', 'run', ...args, ...reporters]);
+      const ok = await succeeds('npx', ['vitest', 'run', ...args, ...reporters], print);
       if (!existsSync(file)) return failure(`${title}: vitest exited without a report`);
       const outcome = outcomeOf(vitestReport.parse(JSON.parse(readFileSync(file, 'utf8'))));
       if (ok || outcome.failed > 0) return outcome;
@@ -42,36 +53,60 @@ const vitest = (title: string, args: readonly string[]): Stage => ({
   },
 });
 
-const staticChecks = ['format:check', 'lint', 'types', 'cycles'].map(script);
-const unit = vitest('unit tests', ['--config', 'vitest.unit.config.ts']);
-const coverage = vitest('unit and integration tests, with coverage', ['--config', 'vitest.config.ts', '--coverage']);
-const lab = vitest('lab tests', ['--config', 'vitest.e2e.config.ts']);
-const check = [...staticChecks, coverage];
+const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map(script);
+const unit: Phase = [vitest('unit tests', ['--config', 'vitest.unit.config.ts'])];
+const coverage: Phase = [vitest('unit and integration tests', ['--config', 'vitest.config.ts', '--coverage'])];
+
+/** The lifecycle test has hosts of its own, and spends most of its time waiting for restarts. */
+const lifecycleFile = 'test/e2e/lifecycle.test.ts';
+const lab: Phase = [
+  vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile]),
+  vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile]),
+];
 
 /** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */
-export const selections: ReadonlyMap<string, readonly Stage[]> = new Map([
-  ['all', [...check, lab]],
-  ['check', check],
-  ['quick', [...staticChecks, unit]],
+export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
+  ['all', [staticChecks, coverage, lab]],
+  ['check', [staticChecks, coverage]],
+  ['quick', [staticChecks, unit]],
   ['unit', [unit]],
   ['coverage', [coverage]],
   ['lab', [lab]],
 ]);
 
-/** Runs every stage, also after a failure, and prints a summary. Returns whether all passed. */
-export function runStages(stages: readonly Stage[], print: (text: string) => void): boolean {
-  const outcomes = stages.map((stage) => {
-    print(`\n── ${stage.title}\n`);
-    return stage.run();
-  });
-  for (const [heading, key] of [
-    ['skipped', 'skipped'],
-    ['failed', 'failures'],
-  ] as const) {
-    const lines = outcomes.flatMap((outcome) => outcome[key]);
-    if (lines.length > 0) print(`\n${heading}:\n${lines.map((line) => `  ${line}\n`).join('')}`);
+interface Result extends Outcome {
+  /** The line of the stage in the list of durations. */
+  readonly time: string;
+}
+
+const timeLine = (startedAt: number, title: string): string =>
+  `${((performance.now() - startedAt) / 1000).toFixed(0).padStart(4)} s  ${title}`;
+
+function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
+  print(`\n── ${phase.map(({ title }) => title).join(' | ')}`);
+  const startedAt = performance.now();
+  return Promise.all(
+    phase.map(async (stage) => {
+      const outcome = await stage.run(phase.length === 1 ? print : (line) => print(`[${stage.title}] ${line}`));
+      return { ...outcome, time: timeLine(startedAt, stage.title) };
+    }),
+  );
+}
+
+/** Runs every phase, also after a failure, and prints a summary. Returns whether all stages passed. */
+export async function runPhases(phases: readonly Phase[], print: PrintLine): Promise<boolean> {
+  const startedAt = performance.now();
+  const results: Result[] = [];
+  for (const phase of phases) results.push(...(await runPhase(phase, print)));
+  const sections = {
+    time: [...results.map(({ time }) => time), timeLine(startedAt, 'total')],
+    skipped: results.flatMap(({ skipped }) => skipped),
+    failed: results.flatMap(({ failures }) => failures),
+  };
+  for (const [heading, lines] of Object.entries(sections)) {
+    if (lines.length > 0) print(`\n${heading}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
   }
-  const total = (key: 'passed' | 'failed'): number => outcomes.reduce((sum, outcome) => sum + outcome[key], 0);
-  print(`\n${total('passed')} passed, ${total('failed')} failed\n`);
+  const total = (key: 'passed' | 'failed'): number => results.reduce((sum, result) => sum + result[key], 0);
+  print(`\n${total('passed')} passed, ${total('failed')} failed`);
   return total('failed') === 0;
 }

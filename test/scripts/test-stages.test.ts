@@ -1,33 +1,44 @@
 import { expect, test } from 'vitest';
-import { runStages, selections } from '../../scripts/test-stages.ts';
-import type { Outcome } from '../../scripts/vitest-report.ts';
+import { runPhases, selections } from '../../scripts/test-stages.ts';
 
-function summaryOf(...outcomes: readonly Partial<Outcome>[]) {
-  let text = '';
-  const stages = outcomes.map((outcome) => ({
-    title: 'stage',
-    run: () => ({ passed: 0, failed: 0, failures: [], skipped: [], ...outcome }),
-  }));
-  const ok = runStages(stages, (more) => {
-    text += more;
-  });
-  return { ok, summary: text.replaceAll('\n── stage\n', '') };
+const outcome = (fields = {}) => ({ passed: 0, failed: 0, failures: [], skipped: [], ...fields });
+const stage = (title: string, fields = {}) => ({ title, run: async () => outcome(fields) });
+
+async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
+  const lines: string[] = [];
+  const ok = await runPhases(phases, (line) => lines.push(line));
+  return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
 test('`npm test` is `npm run check` followed by the lab', () => {
   expect(selections.get('all')).toEqual(['check', 'lab'].flatMap((name) => selections.get(name)));
 });
 
-test('skipped tests are listed and do not fail the run', () => {
-  expect(summaryOf({ passed: 2 }, { passed: 1, skipped: ['a.test.ts: x'] })).toEqual({
+test('the time of each stage and skipped tests are listed, and the run passes', async () => {
+  expect(await outputOf([stage('a', { passed: 2 })], [stage('b', { passed: 1, skipped: ['b.test.ts: x'] })])).toEqual({
     ok: true,
-    summary: '\nskipped:\n  a.test.ts: x\n\n3 passed, 0 failed\n',
+    text: '\n── a\n\n── b\n\ntime:\nN s a\nN s b\nN s total\n\nskipped:\n  b.test.ts: x\n\n3 passed, 0 failed',
   });
 });
 
-test('a failed stage fails the run, and later stages still run', () => {
-  expect(summaryOf({ failed: 1, failures: ['npm run lint'] }, { passed: 4 })).toEqual({
+test('a failed stage fails the run, and later stages still run', async () => {
+  const failed = stage('lint', { failed: 1, failures: ['npm run lint'] });
+  expect(await outputOf([failed], [stage('tests', { passed: 4 })])).toEqual({
     ok: false,
-    summary: '\nfailed:\n  npm run lint\n\n4 passed, 1 failed\n',
+    text: expect.stringMatching(/\nfailed:\n {2}npm run lint\n\n4 passed, 1 failed$/),
   });
+});
+
+test('the stages of a phase run side by side and label their lines, and the next phase waits for them', async () => {
+  const talking = (title: string) => ({
+    title,
+    async run(print: (line: string) => void) {
+      print('starts');
+      await Promise.resolve();
+      print('ends');
+      return outcome();
+    },
+  });
+  const { text } = await outputOf([talking('a'), talking('b')], [talking('c')]);
+  expect(text).toContain('── a | b\n[a] starts\n[b] starts\n[a] ends\n[b] ends\n\n── c\nstarts\nends\n');
 });

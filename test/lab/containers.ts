@@ -79,6 +79,8 @@ async function createHost(name: ContainerName): Promise<void> {
     // On cgroup v1, podman's systemd mode exposes the machine's whole systemd hierarchy to every host. They would all create
     // their units in its root, and the kubelet would not find its slices.
     ['--systemd=false', '--env', 'container=podman', '--stop-signal', 'SIGRTMIN+3'],
+    // The kernel ends PID 1 with a signal when it reboots or powers off. `podman stop` leaves the host off.
+    ['--restart', 'on-failure'],
     ['--tmpfs', '/run:mode=755', '--tmpfs', '/run/lock', '--tmpfs', '/tmp:mode=1777'],
     // A new network namespace inherits this from the machine, where podman turns it on. Distributions ship it off.
     ['--sysctl', 'net.ipv4.ip_forward=0'],
@@ -132,7 +134,7 @@ export async function upHost(name: ContainerName): Promise<void> {
   await waitForSsh(name);
 }
 
-export async function startHost(name: ContainerName): Promise<void> {
+async function startHost(name: ContainerName): Promise<void> {
   await recordLostExit(containerName(name));
   const started = await podman({ nothrow: true })`podman start ${containerName(name)}`;
   if (started.exitCode === 0) return raiseCpuShares();

@@ -7,10 +7,9 @@ export default defineConfig({
   resolve: { alias: sourceAliases },
   test: {
     include: ['test/e2e/**/*.test.ts'],
-    // The hosts of the cluster with a virtual IP. The quick start always uses all five.
+    // The hosts of the cluster with a virtual IP.
     env: { KONVERGE_LAB_HOSTS: process.env['KONVERGE_LAB_HOSTS'] ?? 'mn01,wn01,wn02' },
-    maxConcurrency: 3,
-    globalSetup: ['test/support/machine-setup.ts', 'test/support/build-setup.ts'],
+    globalSetup: ['test/e2e/setup.ts'],
     fileParallelism: false,
     sequence: { sequencer: AlphabeticalSequencer },
     testTimeout: 20 * 60_000,

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Example project: hosts without a cluster
+*/
+
 import { beforeAll, expect, test, vi } from 'vitest';
 import { countReloads, createCertificate, exampleHosts, fetchPage, runExample } from './example-project.ts';
 import { changed, lab, predictedChanges, ssh } from './site.ts';
@@ -8,7 +15,6 @@ let keyLine = '';
 const onEach = (command: string) => exampleHosts.map((host) => ssh(host, command));
 
 beforeAll(() => {
-  lab('up', ...exampleHosts);
   lab('reset', ...exampleHosts);
   keyLine = createCertificate();
 });

@@ -1,7 +1,14 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Cluster of one machine: cluster with stubs
+  Node labels and taints: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
 import type { Shape } from '../lab/shape.ts';
 import { expectConverged, expectWorkingCluster, kubectlIn, resetHosts, run, statusOf } from './cluster.ts';
-import { lab } from './site.ts';
 
 /** A cluster of one machine. test/faults/growth.test.ts adds two more. */
 
@@ -11,10 +18,7 @@ const machine: Shape = {
   vars: { node: { labels: { tier: 'a' }, annotations: { 'example.com/note': 'x y' } } },
 };
 
-beforeAll(() => {
-  lab('up', 'mn01');
-  resetHosts(machine);
-});
+beforeAll(() => resetHosts(machine));
 
 it('site builds a cluster whose only node runs a workload', () => {
   run(machine, 'site');

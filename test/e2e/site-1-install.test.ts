@@ -1,7 +1,16 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Installation with a virtual IP: cluster with stubs
+  Drift repair: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
-import { hostNames, kubernetes, network, selectedGroups, selectedHosts } from '../lab/layout.ts';
+import { kubernetes, network, selectedGroups, selectedHosts } from '../lab/layout.ts';
 import { compareAllHosts, snapshotAllHosts } from '../lab/snapshot.ts';
 import { changed, lab, playbook, type SiteRun, site, ssh } from './site.ts';
+import { runStatus } from './status.ts';
 
 /** Installs a cluster with a virtual IP on fresh hosts, then checks idempotence. Each test builds on the previous one. */
 
@@ -14,10 +23,10 @@ let predicted: SiteRun;
 let installed: SiteRun;
 
 describe('installation on fresh hosts', () => {
-  it('the lab starts five hosts', () => {
-    lab('up');
-    lab('reset', ...hostNames);
-    expect(lab('status').match(/^[mw]n.* running$/gm)).toHaveLength(5);
+  it('the lab starts the hosts', () => {
+    lab('reset', ...selectedHosts);
+    const status = lab('status');
+    for (const name of selectedHosts) expect(status).toMatch(new RegExp(`^${name} .* running$`, 'm'));
   });
 
   it('--check changes nothing and exits 0', async () => {
@@ -71,8 +80,11 @@ describe('installation on fresh hosts', () => {
     }
   });
 
-  it('verify passes', () => {
+  it('verify passes, and status finds no error and one holder of the VIP', () => {
     expect(playbook('playbooks/verify.ts')).toMatchObject({ code: 0, failures: [] });
+    const { status, findings } = runStatus();
+    expect(findings.filter((finding) => finding.startsWith('error'))).toEqual([]);
+    expect(status.vip.holders).toHaveLength(1);
   });
 });
 

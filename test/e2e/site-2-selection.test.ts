@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Selection by tag and limit: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Renewal of repository keys: cluster with stubs
+*/
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Bastion hosts and the SSH agent: cluster with stubs
+*/
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Components without a pinned version: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { newestVersions } from '../lab/releases.ts';
 import { changed, labInventory, playbook, site } from './site.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Removal of a worker: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
 import { busyboxImage, selectedHosts } from '../lab/layout.ts';
 import { kubectl, listNodes, remove, waitUntil } from './leaving.ts';

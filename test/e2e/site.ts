@@ -62,13 +62,12 @@ export function playbookArgs(file: string, args: readonly string[]): readonly st
 }
 
 /** Runs a playbook against the lab and parses its events. */
-export function playbook(file: string, ...args: readonly string[]): SiteRun {
+export const playbook = (file: string, ...args: readonly string[]): SiteRun => runNode(playbookArgs(file, args));
+
+/** Runs Node with these arguments, and parses the events that it prints. */
+export function runNode(args: readonly string[], cwd = '.'): SiteRun {
   const startedAt = performance.now();
-  const result = spawnSync(process.execPath, playbookArgs(file, args), {
-    encoding: 'utf8',
-    env: env(),
-    maxBuffer: 1 << 28,
-  });
+  const result = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', env: env(), maxBuffer: 1 << 28 });
   return parseRun(result.status, result.stdout, result.stderr, (performance.now() - startedAt) / 1000);
 }
 

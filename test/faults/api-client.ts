@@ -8,11 +8,11 @@ import type { ContainerName } from '../lab/layout.ts';
 
 const unit = 'api-client';
 
-const script = (name: ContainerName, timeout: number): string => `
-server=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf)
+const script = (timeout: number): string => `
+server=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf) node=$(hostname)
 while :; do
   result=$(curl -s -m ${timeout} -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert /etc/kubernetes/pki/ca.crt \\
-    --cert /var/lib/kubelet/pki/kubelet-client-current.pem "$server/api/v1/nodes/${name}")
+    --cert /var/lib/kubelet/pki/kubelet-client-current.pem "$server/api/v1/nodes/$node")
   echo "$(date +%s.%N) $result"
   sleep 0.2
 done >/run/${unit}.log
@@ -47,7 +47,7 @@ export async function withApiClient(
   operation: () => unknown,
 ): Promise<ClientResult> {
   const start = `systemctl stop ${unit} 2>/dev/null; systemd-run --quiet --collect --unit=${unit} sh /run/${unit}.sh`;
-  ssh(on, `cat >/run/${unit}.sh; ${start}; sleep 1`, script(on, timeout));
+  ssh(on, `cat >/run/${unit}.sh; ${start}; sleep 1`, script(timeout));
   const startedAt = performance.now();
   try {
     await operation();

@@ -73,7 +73,7 @@ export async function killAtEachChange(
     return resource?.status === 'changed' && !steps.includes(stepKey(resource)) ? stepKey(resource) : undefined;
   }
   for (;;) {
-    const { killedAt: step, failures } = await killAt(newChange, file, args);
+    const { killedAt: step, failures } = await killAt(newChange, playbookArgs(file, args));
     process.stdout.write(`${step === undefined ? `ended ${failures.join('; ')}` : `killed after ${step}`}\n`);
     if (step !== undefined && until?.test(step) === true) return [...steps, step];
     if (step !== undefined) steps.push(step);
@@ -84,15 +84,17 @@ export async function killAtEachChange(
   }
 }
 
+type Matcher = (event: unknown) => string | undefined;
+
 interface Killed {
   /** The name of the event that triggered the kill, or undefined if the run finished first. */
   readonly killedAt: string | undefined;
   readonly failures: readonly string[];
 }
 
-/** Runs a playbook, and kills it at the first event for which `match` returns a name. */
-function killAt(match: (event: unknown) => string | undefined, file: string, args: readonly string[]): Promise<Killed> {
-  const child = spawn(process.execPath, playbookArgs(file, args), { env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
+/** Runs Node with these arguments, and kills it at the first event for which `match` returns a name. */
+export function killAt(match: Matcher, args: readonly string[], cwd = '.'): Promise<Killed> {
+  const child = spawn(process.execPath, args, { cwd, env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
   let killedAt: string | undefined;
   const failures: string[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => {
@@ -108,18 +110,15 @@ function killAt(match: (event: unknown) => string | undefined, file: string, arg
 
 const activity = z.looseObject({ type: z.string(), host: z.string(), role: z.string(), status: z.string().optional() });
 
-/**
- * Runs a playbook, and kills it at the first change or command output that matches one of the moments, each `ROLE` or
- * `ROLE HOST`.
- */
-export function killAtEvent(moments: ReadonlySet<string>, file: string, ...args: readonly string[]): Promise<Killed> {
-  return killAt(
-    (event) => {
-      const { type, host, role, status } = activity.safeParse(event).data ?? {};
-      const isActive = type === 'output' || status === 'changed';
-      return [...moments].find((moment) => isActive && [role, `${role} ${host}`].includes(moment));
-    },
-    file,
-    args,
-  );
-}
+/** Matches the first change or command output of one of the moments, each `ROLE` or `ROLE HOST`. */
+export const atMoment =
+  (moments: Iterable<string>): Matcher =>
+  (event) => {
+    const { type, host, role, status } = activity.safeParse(event).data ?? {};
+    const isActive = type === 'output' || status === 'changed';
+    return [...moments].find((moment) => isActive && [role, `${role} ${host}`].includes(moment));
+  };
+
+/** Runs a playbook against the lab, and kills it at one of the moments. */
+export const killAtEvent = (moments: Iterable<string>, file: string, ...args: readonly string[]): Promise<Killed> =>
+  killAt(atMoment(moments), playbookArgs(file, args));

@@ -7,6 +7,7 @@ import { resetHosts } from './containers.ts';
 import { cacheDir, hostNames } from './layout.ts';
 import { withLock } from './lock.ts';
 import { quickStart } from './shape.ts';
+import { callWorkload } from './workload.ts';
 
 /** Runs the README's quick start on five fresh lab hosts in two subnets, then a pod-to-pod request. Arguments are passed to `site`. */
 
@@ -17,7 +18,7 @@ await withLock(async () => {
 });
 
 // Imported only now: the overrides are read from the lock file that `up` writes.
-const { callWorkloadIn, createProject, kubectl, pack } = await import('./quick-start.ts');
+const { createProject, kubectl, pack } = await import('./quick-start.ts');
 
 const folder = join(cacheDir, 'demo');
 const project = join(folder, 'my-cluster');
@@ -29,9 +30,9 @@ function konverge(...args: readonly string[]): void {
 
 rmSync(folder, { recursive: true, force: true });
 logProgress(`packing konverge, installing it in ${project}, and running konverge init`);
-createProject(project, pack(folder));
+createProject(project, pack(folder), quickStart);
 konverge('site', ...process.argv.slice(2));
 konverge('kubeconfig');
 console.log(kubectl(project, ['get', 'nodes', '-o', 'wide']));
 logProgress('a pod on worker1 requests http://web, a Service in front of a pod on worker2');
-console.log(callWorkloadIn(project));
+console.log(callWorkload((args, input) => kubectl(project, args, input), { from: 'worker1', to: 'worker2' }));

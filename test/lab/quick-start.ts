@@ -4,12 +4,11 @@ import { join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import { artefactPath } from './artefact.ts';
 import { kubernetes as programs } from './artefacts.ts';
-import { groups, type HostName, keyPath, knownHostsPath, kubernetes, users } from './layout.ts';
+import { type ContainerName, keyPath, knownHostsPath, kubernetes, users } from './layout.ts';
 import { overrides } from './overrides.ts';
-import { addressIn, quickStart } from './shape.ts';
-import { callWorkload } from './workload.ts';
+import { addressIn, type Shape } from './shape.ts';
 
-/** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the end-to-end test. */
+/** The README's quick start, step by step, on the lab's hosts. Used by the demo and by the lifecycle test. */
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -22,30 +21,31 @@ export function pack(folder: string): string {
   return join(folder, run(root, 'npm', ['pack', '--silent', '--pack-destination', folder]));
 }
 
-const addresses = (names: readonly HostName[]): string => names.map((name) => addressIn(quickStart, name)).join(',');
-
-function edit(path: string, change: (text: string) => string): void {
+export function editHosts(project: string, change: (text: string) => string): void {
+  const path = join(project, 'hosts.ts');
   writeFileSync(path, change(readFileSync(path, 'utf8')));
 }
 
-function withOverrides(text: string): string {
-  const document = parseDocument(text);
-  for (const [key, value] of Object.entries(overrides)) document.set(key, value);
-  return document.toString();
+/** Replaces top-level vars in the project's group_vars/all.yaml. */
+export function setVars(project: string, vars: object): void {
+  const path = join(project, 'group_vars/all.yaml');
+  const document = parseDocument(readFileSync(path, 'utf8'));
+  for (const [key, value] of Object.entries(vars)) document.set(key, value);
+  writeFileSync(path, document.toString());
 }
 
 /** Installs konverge from `source` (an archive or a git URL) in an empty folder, runs `init`, and adds the lab's overrides. */
-export function createProject(folder: string, source: string): void {
+export function createProject(folder: string, source: string, shape: Shape): void {
   mkdirSync(folder, { recursive: true });
   // Without --prefix, npm would install into the nearest folder above that has a package.json or node_modules.
   run(folder, 'npm', ['install', '--prefix', '.', '--silent', '--prefer-offline', '--no-audit', '--no-fund', source]);
-  const machines = ['--control-plane', addresses(groups.controlPlane), '--workers', addresses(groups.workers)];
+  const addresses = (names: readonly ContainerName[] = []): string =>
+    names.map((name) => addressIn(shape, name)).join(',');
+  const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
   run(folder, 'npx', ['konverge', 'init', ...machines, '--user', users.sudoer, '--identity', keyPath]);
   // A user would have the host keys in ~/.ssh/known_hosts.
-  edit(join(folder, 'hosts.ts'), (text) =>
-    text.replaceAll(/\bidentity: /g, `knownHosts: ${JSON.stringify(knownHostsPath)}, $&`),
-  );
-  edit(join(folder, 'group_vars/all.yaml'), withOverrides);
+  editHosts(folder, (text) => text.replaceAll(/\bidentity: /g, `knownHosts: ${JSON.stringify(knownHostsPath)}, $&`));
+  setVars(folder, overrides);
 }
 
 /** Runs kubectl on this machine with the kubeconfig that `konverge kubeconfig` wrote into the project. */
@@ -56,7 +56,3 @@ export const kubectl = (project: string, args: readonly string[], input?: string
     ['--kubeconfig', 'kubeconfig', ...args],
     input,
   );
-
-/** Starts a web server on worker2, and returns what a pod on worker1 gets when it calls the server's Service by name. */
-export const callWorkloadIn = (project: string): string =>
-  callWorkload((args, input) => kubectl(project, args, input), { from: 'worker1', to: 'worker2' });

@@ -10,15 +10,18 @@ export interface Placement {
   readonly to: string;
   /** The Service's only IP family. */
   readonly family?: 'IPv4' | 'IPv6';
+  /** Lets the pods run on tainted control-plane nodes. */
+  readonly tolerateControlPlane?: boolean;
 }
 
-const pod = (name: string, nodeName: string, script: string): object => ({
+const pod = (name: string, nodeName: string, script: string, tolerateControlPlane: boolean): object => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, labels: { app: name } },
   spec: {
     // Unlike nodeName, this goes through the scheduler, which honors taints.
     nodeSelector: { 'kubernetes.io/hostname': nodeName },
+    tolerations: tolerateControlPlane ? [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }] : [],
     terminationGracePeriodSeconds: 0,
     containers: [
       {
@@ -31,9 +34,9 @@ const pod = (name: string, nodeName: string, script: string): object => ({
   },
 });
 
-const workload = ({ from, to, family = 'IPv4' }: Placement): readonly object[] => [
-  pod('web', to, 'echo "Hello from $NODE" > /tmp/index.html && exec httpd -f -p 8080 -h /tmp'),
-  pod('client', from, 'exec sleep infinity'),
+const workload = ({ from, to, family = 'IPv4', tolerateControlPlane = false }: Placement): readonly object[] => [
+  pod('web', to, 'echo "Hello from $NODE" > /tmp/index.html && exec httpd -f -p 8080 -h /tmp', tolerateControlPlane),
+  pod('client', from, 'exec sleep infinity', tolerateControlPlane),
   {
     apiVersion: 'v1',
     kind: 'Service',

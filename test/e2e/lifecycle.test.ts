@@ -1,0 +1,222 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Installation from the package, node-local API endpoint: cluster with stubs
+  Upgrade to the next minor version: cluster with stubs
+  Renewal of certificates: cluster with stubs
+  Encryption of Secrets, and key rotation: cluster with stubs
+  Operating system updates with reboots: cluster with stubs
+  Backup and restore: cluster with stubs
+  Replacement of the first control-plane node: cluster with stubs
+  Reset: cluster with stubs
+*/
+
+import { spawnSync } from 'node:child_process';
+import { rmSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { type Status, statusSchema } from '../../cluster/status/index.ts';
+import { withApiClient } from '../faults/api-client.ts';
+import { destroyEtcdData } from '../faults/destroy-etcd.ts';
+import { atMoment, killAt } from '../faults/kill-playbook.ts';
+import { installOldPackage, packageName } from '../faults/patch-package.ts';
+import { type ContainerName, kubernetes } from '../lab/layout.ts';
+import { overrides } from '../lab/overrides.ts';
+import { createProject, editHosts, kubectl as kubectlIn, pack, setVars } from '../lab/quick-start.ts';
+import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
+import { callWorkload } from '../lab/workload.ts';
+import { resetHosts } from './cluster.ts';
+import { waitUntil } from './leaving.ts';
+import { expectNoChanges, konverge, konvergeArgs, kubectl, project, tryKonverge } from './project.ts';
+import { lab, ssh } from './site.ts';
+
+/**
+ * A cluster from the README's quick start to its reset: the packed package, node-local mode, two routed subnets. The steps
+ * run in order; `-t` repeats one on the existing cluster. KONVERGE_LAB_SOURCE installs from a git URL instead.
+ */
+
+const [cp1, cp2, cp3, worker1] = ['xn01', 'xn02', 'xn03', 'xn04'] as const;
+const shape: Shape = { controlPlane: [cp1, cp2, cp3], workers: [worker1], routed: [cp3, worker1] };
+const machines = hostsOf(shape);
+
+/** For the time in which cp1, the server of the fetched kubeconfig, is down. */
+const kubectlOnCp2 = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
+
+const setVersion = (version: string): void =>
+  setVars(project, { versions: { ...overrides.versions, kubernetes: version } });
+
+function etcdctl(args: string): string {
+  const pki = '/etc/kubernetes/pki/etcd';
+  const login = `--cacert ${pki}/ca.crt --cert ${pki}/peer.crt --key ${pki}/peer.key`;
+  return kubectl(`-n kube-system exec etcd-cp2 -- etcdctl ${login} ${args}`);
+}
+
+const readMembers = (): readonly string[] =>
+  [...etcdctl('member list').matchAll(/, started, (\w+), .*, false$/gm)].map(([, name = '']) => name).toSorted();
+
+/** Returns `NAME STATUS VERSION` for each Node. The status of a cordoned Node is `Ready,SchedulingDisabled`. */
+const readNodes = (): readonly string[] =>
+  kubectl('get nodes --no-headers')
+    .split('\n')
+    .map((line) => line.replace(/ +(\S+) .* /, ' $1 '));
+
+const readStatus = (): Status => statusSchema.parse(JSON.parse(tryKonverge('status', '--json').stdout));
+
+/** Returns the name of the key that encrypts the test's Secret in etcd. */
+function readSecretKey(): string {
+  const stored = etcdctl('get /registry/secrets/default/test');
+  expect(stored).not.toContain('canary');
+  return /k8s:enc:secretbox:v1:([^:]+):/.exec(stored)?.[1] ?? expect.unreachable('the Secret is not encrypted');
+}
+
+const readSecret = (): string => atob(kubectl('get secret test -o jsonpath={.data.password}'));
+
+function expectWorkingCluster(version: string = kubernetes.default): void {
+  expect(readNodes()).toEqual(['cp1', 'cp2', 'cp3', 'worker1'].map((name) => `${name} Ready v${version}`));
+  expect(readMembers()).toEqual(['cp1', 'cp2', 'cp3']);
+  const acrossSubnets = { from: 'cp1', to: 'worker1', tolerateControlPlane: true };
+  expect(callWorkload((args, input) => kubectlIn(project, args, input), acrossSubnets)).toBe('Hello from worker1');
+}
+
+/** Runs a step under a client that does not retry, and then expects site to change nothing. */
+async function withoutFailedRequest(title: string, step: () => unknown): Promise<void> {
+  const { failed, requests } = await withApiClient({ on: worker1 }, title, step);
+  expect(failed).toEqual([]);
+  expect(requests).toBeGreaterThan(10);
+  expectNoChanges('site');
+}
+
+describe('install', () => {
+  it('init creates the project, for hosts in two subnets that have IP forwarding off', () => {
+    resetHosts(shape);
+    rmSync(dirname(project), { recursive: true, force: true });
+    createProject(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)), shape);
+    setVersion(kubernetes.previousMinor);
+    expect(machines.map((name) => ssh(name, 'cat /proc/sys/net/ipv4/ip_forward'))).toEqual(machines.map(() => '0'));
+    expect(ssh(cp1, `ping -c 1 ${addressIn(shape, worker1)}`)).toContain('ttl=63');
+  });
+
+  it('site builds the previous minor version as a sudo user, and prints the kubeconfig command', () => {
+    const { stdout, stderr } = konverge('site');
+    expect(stdout + stderr).toContain('npx konverge kubeconfig');
+    expect(ssh(worker1, 'journalctl --no-pager -q -t sudo')).toMatch(/ops : .*USER=root/);
+    expectNoChanges('site');
+  });
+
+  it('the fetched kubeconfig is private and ignored by git, and the cluster runs a workload', () => {
+    konverge('kubeconfig');
+    expect(statSync(`${project}/kubeconfig`).mode & 0o777).toBe(0o600);
+    expect(spawnSync('sh', ['-c', 'git init -q && git check-ignore kubeconfig'], { cwd: project }).status).toBe(0);
+    expectWorkingCluster(kubernetes.previousMinor);
+  });
+
+  it('every host reaches the API through its own haproxy', () => {
+    const request = "curl -sk --max-time 5 -w ' from %{remote_ip}' https://k8s-api.internal:6443/readyz";
+    expect(machines.map((name) => ssh(name, request))).toEqual(machines.map(() => 'ok from 127.0.0.10'));
+  });
+
+  it('a Secret is encrypted in etcd', () => {
+    kubectl('create secret generic test --from-literal=password=canary');
+    expect(readSecretKey()).not.toBe('');
+  });
+});
+
+describe('operate', () => {
+  it('upgrade moves to the next minor version, although it is killed once', { timeout: 40 * 60_000 }, async () => {
+    setVersion(kubernetes.default);
+    await withoutFailedRequest('upgrade', async () => {
+      const moment = 'kubelet-upgrade cp2';
+      const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
+      expect(killed).toEqual({ killedAt: moment, failures: [] });
+      konverge('upgrade', '--json');
+    });
+    expectWorkingCluster();
+    for (const name of shape.controlPlane) {
+      const server = `https://${addressIn(shape, name)}:6443`;
+      expect(kubectl(`--server ${server} get --raw /version`)).toContain(`"v${kubernetes.default}"`);
+    }
+  });
+
+  it('renew replaces the certificates that every API server and etcd member serves', async () => {
+    const readSerial = (name: ContainerName, port: number): string =>
+      ssh(name, `openssl s_client -connect 127.0.0.1:${port} </dev/null 2>/dev/null | openssl x509 -noout -serial`);
+    const readSerials = () => shape.controlPlane.flatMap((name) => [readSerial(name, 6443), readSerial(name, 2379)]);
+    const before = readSerials();
+    await withoutFailedRequest('renew', () => konverge('renew', '--json', '--force'));
+    expect(readSerials().filter((serial) => before.includes(serial))).toEqual([]);
+  });
+
+  it('rotate-key encrypts the Secret with a new key', async () => {
+    const before = readSecretKey();
+    await withoutFailedRequest('rotate-key', () => konverge('rotate-key', '--json'));
+    expect(readSecretKey()).not.toBe(before);
+    expect(readSecret()).toBe('canary');
+  });
+
+  it('patch installs an update on a control-plane node, and reboots only that node', async () => {
+    const readBoots = () => machines.map((name) => ssh(name, 'systemctl show -p UserspaceTimestampMonotonic'));
+    const before = readBoots();
+    installOldPackage(cp1);
+    await withoutFailedRequest('patch', () => konverge('patch', '--json'));
+    expect(ssh(cp1, `dpkg-query -W ${packageName}`)).toBe(`${packageName}\t2`);
+    expect(readBoots().map((boot, i) => boot !== before[i])).toEqual([true, false, false, false]);
+    expectWorkingCluster();
+  });
+});
+
+describe('recover', () => {
+  it('backup stores a private file on the controller, leaves nothing on the hosts, and appears in status', async () => {
+    const startedAt = Date.now();
+    kubectl('create configmap before');
+    await withoutFailedRequest('backup', () => konverge('backup', '--json'));
+    const { backup, findings } = readStatus();
+    expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+    expect(Date.parse(backup?.at ?? '')).toBeGreaterThan(startedAt);
+    expect(statSync(backup?.file ?? '').mode & 0o777).toBe(0o600);
+    for (const name of shape.controlPlane) expect(ssh(name, 'ls /var/lib/konverge/backup 2>/dev/null || :')).toBe('');
+  });
+
+  it('restore brings back the backup after every etcd member loses its data', async () => {
+    const file = readStatus().backup?.file ?? '';
+    kubectl('create configmap after');
+    await destroyEtcdData(shape.controlPlane);
+    konverge('restore', '--json', '--from', file, '--yes', 'kubernetes');
+    expect(kubectl('get configmap before after --ignore-not-found -o name')).toBe('configmap/before');
+    expect(readSecret()).toBe('canary');
+    expectWorkingCluster();
+    expectNoChanges('site');
+  });
+
+  it('site converges the other hosts while the first control-plane node has no power', async () => {
+    lab('cut', cp1);
+    const state = `${kubectlOnCp2} get node cp1 --no-headers`;
+    await waitUntil('cp1 is not Ready', 180, () => ssh(cp2, state).includes('NotReady'));
+    const { code, recap } = tryKonverge('site', '--json');
+    const summary = recap.map(({ host, changed, failed, unreachable }) => [host, unreachable || changed + failed]);
+    expect(Object.fromEntries(summary)).toEqual({ cp1: true, cp2: 0, cp3: 0, worker1: 0 });
+    expect(code).toBe(4);
+  });
+
+  it('remove and site replace that node with a new machine', async () => {
+    const leaving = "cp1: { state: 'leaving', ";
+    await withoutFailedRequest('replace', () => {
+      editHosts(project, (text) => text.replace('cp1: { ', leaving));
+      konverge('remove', '--json', '--yes', 'cp1');
+      expect(ssh(worker1, 'cat /etc/haproxy/konverge.cfg')).not.toContain(addressIn(shape, cp1));
+      expect(ssh(cp2, `${kubectlOnCp2} get nodes -o name`)).not.toContain('cp1');
+      lab('reset', cp1);
+      editHosts(project, (text) => text.replace(leaving, 'cp1: { '));
+      konverge('site', '--json');
+    });
+    expectWorkingCluster();
+  });
+});
+
+it('reset removes Kubernetes from every host, and a second run changes nothing', () => {
+  const reset = ['--whole-cluster', '--yes', 'kubernetes'];
+  konverge('reset', '--json', ...reset);
+  const listLeftovers = `ss -Hltn sport = :6443; pgrep -l 'kube|etcd'; ls /etc/kubernetes/*.conf /var/lib/etcd/* 2>/dev/null; :`;
+  expect(machines.map((name) => ssh(name, listLeftovers))).toEqual(machines.map(() => ''));
+  expectNoChanges('reset', ...reset);
+});

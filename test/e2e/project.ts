@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { cacheDir } from '../lab/layout.ts';
+import { kubectl as kubectlIn } from '../lab/quick-start.ts';
+import { changed, runNode, type SiteRun } from './site.ts';
+
+/** A user's project, with konverge installed from its package. It stays in the cache, so that a failed step can be repeated. */
+
+export const project = join(cacheDir, 'lifecycle', 'my-cluster');
+
+/** Returns Node's arguments for `npx konverge`. A kill must reach konverge itself, and not npx. */
+export const konvergeArgs = (...args: readonly string[]): readonly string[] => ['node_modules/.bin/konverge', ...args];
+
+export const tryKonverge = (...args: readonly string[]): SiteRun => runNode(konvergeArgs(...args), project);
+
+/** Runs a command, and expects it to succeed. */
+export function konverge(...args: readonly string[]): SiteRun {
+  const result = tryKonverge(...args);
+  const { code, failures, stdout, stderr } = result;
+  if (code !== 0) {
+    const output = failures.length > 0 ? JSON.stringify(failures, undefined, 2) : stdout.slice(-4000);
+    throw new Error(`konverge ${args.join(' ')} exited with ${code}:\n${output}\n${stderr}`);
+  }
+  return result;
+}
+
+export const kubectl = (args: string): string => kubectlIn(project, args.split(' '));
+
+export function expectNoChanges(command: string, ...args: readonly string[]): void {
+  const run = konverge(command, '--json', ...args);
+  expect(changed(run)).toEqual([]);
+  expect(run.recap).not.toEqual([]);
+}

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Pod Security and OIDC on Kubernetes 1.30 to 1.33: API server
+*/
+
 // The files of security.oidc and security.podSecurity against the real API server of each older minor version. Needs no lab.
 
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -1,3 +1,10 @@
+/* evidence
+needs: production cluster
+proves:
+  Pod Security and OIDC: cluster with stubs
+  Kubeconfig for a named user: cluster with stubs
+*/
+
 // Pod Security and OIDC, turned on in one run on a running cluster, and a kubeconfig for a named user.
 
 import { execFile } from 'node:child_process';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Add-on presets, with upstream's files: API server
+*/
+
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  File resources, compared with Ansible's modules: hosts without a cluster
+*/
+
 import { execFileSync, execSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  System resources, compared with Ansible's modules: hosts without a cluster
+*/
+
 import { expect, test } from 'vitest';
 import {
   authorizedKeys,

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Air-gapped installation: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -75,10 +82,4 @@ it('site builds a five-node cluster from the bundle', () => {
   const again = site(...bundled);
   expect(again).toMatchObject(succeeded);
   expect(changed(again)).toEqual([]);
-});
-
-it('cleanup: restores the default cluster', async () => {
-  await setUpstreamReachable(true);
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject(succeeded);
 });

@@ -1,3 +1,9 @@
+/* evidence
+needs: production cluster
+proves:
+  CIS profile and report: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -8,7 +14,7 @@ import { waitUntil } from '../e2e/leaving.ts';
 import { lab, ssh } from '../e2e/site.ts';
 import { kubernetes } from '../lab/layout.ts';
 import { hostsOf, type Shape } from '../lab/shape.ts';
-import { applyVars, firstNode, keepVars, productionCluster, productionShape } from './production-cluster.ts';
+import { applyVars, firstNode, keepVars, productionClusterToUpgrade, productionShape } from './production-cluster.ts';
 
 /** The CIS profile and report. The tests run in order; the first needs a cluster without the profile. */
 
@@ -28,7 +34,7 @@ function expectCompliant(shape?: Shape): void {
   expect(result.controls.filter(({ status }) => status !== 'pass').map(({ id }) => id)).toEqual(['1.1.12']);
 }
 
-beforeAll(() => void productionCluster(), 1_800_000);
+beforeAll(() => void productionClusterToUpgrade(), 1_800_000);
 
 it('a cluster without the profile fails, and every fact can be read', () => {
   const result = report();
@@ -60,9 +66,7 @@ it('a flag and a mode that are changed by hand fail, until site corrects them', 
   expectCompliant();
 });
 
-it('the report still passes after an upgrade', ({ skip }) => {
-  const isUpgraded = ssh(firstNode, 'kubelet --version').endsWith(`v${kubernetes.default}`);
-  skip(isUpgraded, 'the cluster already has the newest version');
+it('the report still passes after an upgrade', () => {
   const target = { versions: { kubernetes: kubernetes.default } };
   run(productionShape(target), 'upgrade');
   const shape = keepVars(target);

@@ -1,3 +1,12 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Certificate lifetimes and the renewal timer: cluster with stubs
+  CoreDNS settings: cluster with stubs
+  Cluster without kube-proxy: cluster with stubs
+*/
+
 import { beforeAll, expect, test, vi } from 'vitest';
 import { expectConverged, kubectlIn, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { changed, playbook, ssh } from '../e2e/site.ts';

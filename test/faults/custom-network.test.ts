@@ -1,10 +1,17 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Network plugin of your own, or none: cluster with stubs
+*/
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../architecture/imports.ts';
-import { lab, site, ssh } from '../e2e/site.ts';
+import { lab, ssh } from '../e2e/site.ts';
 import { inventory } from '../lab/hosts.ts';
 import { calicoManifestUrl, hostNames, mirror } from '../lab/layout.ts';
 
@@ -86,9 +93,4 @@ describe('without a network plugin', () => {
     }
     expect(readFileSync(join(folder, 'hosts.ts'), 'utf8')).toBe(hostsFile);
   });
-});
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
 });

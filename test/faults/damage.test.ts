@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Drift repair: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
 import { changed, predictedChanges, site, ssh } from '../e2e/site.ts';
 import { damages } from './damages.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Verification of pod traffic, Services and DNS: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { env, inventoryFile, playbook, ssh } from '../e2e/site.ts';

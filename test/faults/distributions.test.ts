@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Hosts with cloud-init or ufw: hosts without a cluster
+*/
+
 import { expect, test } from 'vitest';
 import { type Script, sh } from '../../lib/index.ts';
 import { noActiveUfw, ufwRulesUnloaded } from '../../roles/firewalld/ufw.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Dual-stack networks: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { expectConverged, expectWorkingCluster, healthyMembers, kubectlIn, resetHosts, run } from '../e2e/cluster.ts';
 import { ssh } from '../e2e/site.ts';

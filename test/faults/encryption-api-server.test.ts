@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Encryption of Secrets, and key rotation: API server
+*/
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

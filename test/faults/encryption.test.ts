@@ -1,3 +1,9 @@
+/* evidence
+needs: production cluster
+proves:
+  Encryption of Secrets, and key rotation: cluster with stubs
+*/
+
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { encryptionFile } from '../../roles/secrets-encryption/flags.ts';

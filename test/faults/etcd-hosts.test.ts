@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  External etcd on its own hosts: cluster with stubs
+*/
+
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { changed, lab, labInventory, playbook, site, ssh } from '../e2e/site.ts';
@@ -95,9 +102,4 @@ it('renew replaces the etcd member and client certificates without a failed requ
   }
   expect(changed(run('renew'))).toEqual([]);
   expect(changed(run('site'))).toEqual([]);
-});
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject(succeeded);
 });

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  External load balancer: cluster with stubs
+*/
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
   expectConverged,

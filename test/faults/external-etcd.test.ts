@@ -1,8 +1,15 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  External etcd on the control-plane nodes: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
 import { changed, lab, labInventory, site, ssh } from '../e2e/site.ts';
 import { groups, type HostName, hostNames, hosts } from '../lab/layout.ts';
 
-/** External etcd on the control-plane nodes. The last test restores the default cluster. */
+/** External etcd on the control-plane nodes. */
 
 const siteWithExternalEtcd = (): ReturnType<typeof site> => site(...labInventory('external-etcd'));
 
@@ -65,13 +72,5 @@ describe('external etcd on the control-plane nodes', () => {
     expect(run.failures).toEqual([]);
     expect(run.code).toBe(0);
     expectHealthy('mn01');
-  });
-
-  it('cleanup: restores the default cluster', () => {
-    lab('reset', ...hostNames);
-    const run = site();
-    expect(run.failures).toEqual([]);
-    expect(run.code).toBe(0);
-    expect(changed(site())).toEqual([]);
   });
 });

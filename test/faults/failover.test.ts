@@ -1,3 +1,11 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Failover of the virtual IP: cluster with stubs
+  Replacement of the first control-plane node: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';

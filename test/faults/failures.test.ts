@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Failures of one host: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
 import { lab, labInventory, site, ssh } from '../e2e/site.ts';
 

@@ -1,3 +1,10 @@
+/* evidence
+needs: production cluster
+proves:
+  Audit log: cluster with stubs
+  Files of the components: cluster with stubs
+*/
+
 import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';

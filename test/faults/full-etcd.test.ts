@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Defragmentation of a full etcd: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { kubectl } from '../e2e/leaving.ts';
 import { changed, playbook, site, ssh } from '../e2e/site.ts';
@@ -42,7 +49,7 @@ it('defrag makes the changes that --check listed and restores writes without a f
   expect(changed(defrag())).toEqual([]);
 });
 
-it('cleanup: restores the default cluster', () => {
+it('site restores the default quota, and a second run changes nothing', () => {
   expect(kubectl('get --raw /readyz')).toBe('ok');
   expect(site()).toMatchObject(succeeded);
   expect(changed(site())).toEqual([]);

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Growing from one machine to three, and shrinking: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import {
   expectConverged,

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Helm releases: API server
+*/
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scenarios } from '../lib/resources/helm/scenarios.ts';
 import { type ApiServer, startApiServer } from '../support/api-server.ts';

@@ -1,4 +1,11 @@
-import { describe, expect, it } from 'vitest';
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Installation, killed in each play: cluster with stubs
+*/
+
+import { beforeAll, describe, expect, it } from 'vitest';
 import { changed, lab, playNames, site, ssh } from '../e2e/site.ts';
 import { hostNames } from '../lab/layout.ts';
 import { compareSnapshots, type Snapshot, takeSnapshot } from '../lab/snapshot.ts';
@@ -22,9 +29,14 @@ const playsWithoutChanges = [
   'Verify the cluster',
 ];
 
+beforeAll(() => {
+  lab('reset', ...hostNames);
+  const { code, stderr } = site();
+  if (code !== 0) throw new Error(`site failed: ${stderr}`);
+});
+
 describe('site is killed once in each play and rerun', () => {
   it('ends in the same state as an uninterrupted run, with no partial files', async () => {
-    expect(site()).toMatchObject({ code: 0, failures: [] });
     const uninterrupted = await Promise.all(hostNames.map((name) => takeSnapshot(name)));
     lab('reset', ...hostNames);
     const killed: string[] = [];

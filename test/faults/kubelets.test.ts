@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Kubelet settings and serving certificates: cluster with stubs
+*/
+
 import { afterAll, expect, it } from 'vitest';
 import { kubectl } from '../e2e/leaving.ts';
 import { changed, playbook, site, ssh } from '../e2e/site.ts';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  File resources, while a user swaps links: hosts without a cluster
+*/
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, lchownSync } from 'node:fs';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Network plugins Cilium, flannel and kube-router, with upstream's files: API server
+*/
+
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';

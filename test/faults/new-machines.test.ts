@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Restore on new machines: cluster with stubs
+*/
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -29,7 +36,7 @@ it('new machines use the CA from the backup, and restore recovers the objects', 
   expect(listNodes()).toEqual(hostNames);
 });
 
-it('cleanup: restores the default cluster', () => {
+it('site changes nothing afterwards', () => {
   kubectl('delete configmap before');
   for (const name of groups.controlPlane) ssh(name, 'rm -rf /var/lib/etcd/member.before-*');
   expect(changed(site())).toEqual([]);

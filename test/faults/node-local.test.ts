@@ -1,3 +1,11 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Node-local API endpoint: cluster with stubs
+  Change of the endpoint mode: cluster with stubs
+*/
+
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, describe, expect, it } from 'vitest';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Node labels and taints on 500 Nodes: API server
+*/
+
 import { expect, onTestFinished, test } from 'vitest';
 import { startApiServer } from '../support/api-server.ts';
 import { getNode, patchWorkers, withKubectl } from '../support/node-api.ts';

@@ -1,3 +1,9 @@
+/* evidence
+needs: production cluster
+proves:
+  Operating system updates with reboots: cluster with stubs
+*/
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -81,9 +81,18 @@ export function productionCluster(varsOfNewCluster: Vars = {}): Shape {
   lab('start', firstNode);
   const ca = readCa();
   if (ca !== '' && ca === readRecord()?.ca) return productionShape();
-  mkdirSync(dirname(recordFile), { recursive: true });
-  writeFileSync(recordFile, '');
+  rmSync(recordFile, { force: true });
   resetHosts(hosts);
   applyVars(varsOfNewCluster);
   return productionShape();
+}
+
+/** Like `productionCluster`, but builds a new one if an earlier test has upgraded it or applied the CIS profile. */
+export function productionClusterToUpgrade(): Shape {
+  const usable = z.object({
+    versions: z.object({ kubernetes: z.literal(kubernetes.previousPatch) }),
+    security: z.object({ profile: z.never().optional() }).optional(),
+  });
+  if (!usable.safeParse(keptVars()).success) rmSync(recordFile);
+  return productionCluster();
 }

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Removal of nodes: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { kubectl, listEtcdMembers, listNodes, remove, waitUntil } from '../e2e/leaving.ts';
 import { changed, lab, site, ssh } from '../e2e/site.ts';

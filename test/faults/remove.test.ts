@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Removal of nodes: cluster with stubs
+*/
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kubectl, listEtcdMembers, listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Certificate renewal, also after expiry: cluster with stubs
+*/
+
 import { describe, expect, it } from 'vitest';
 import { changed, playbook, site, ssh } from '../e2e/site.ts';
 import { groups, type HostName, hosts } from '../lab/layout.ts';

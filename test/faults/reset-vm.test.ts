@@ -1,3 +1,9 @@
+/* evidence
+needs: VM
+proves:
+  Reset next to NFS, IPVS, firewalld and podman: hosts without a cluster
+*/
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

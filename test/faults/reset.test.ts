@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Reset: cluster with stubs
+*/
+
 import { afterAll, describe, expect, it } from 'vitest';
 import { listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';
 import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';

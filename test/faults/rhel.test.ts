@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Hosts with dnf and firewalld: cluster with stubs
+*/
+
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { listHostPorts } from '../../cluster/role-vars/ports.ts';
@@ -143,10 +150,4 @@ it('a Debian 12 worker replaces an el9 one, and the default firewall setting sto
   expect(nodes.filter((node) => /^wn01 +Ready .* Debian GNU/.test(node))).toHaveLength(1);
   for (const name of hostNames) expect(ssh(name, 'systemctl is-active firewalld || :')).toBe('inactive');
   expect(changed(site())).toEqual([]);
-});
-
-it('cleanup: restores the default cluster', () => {
-  vi.unstubAllEnvs();
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
 });

@@ -1,3 +1,9 @@
+/* evidence
+needs: VM
+proves:
+  Host preparation with Debian's SELinux policy enforced: hosts without a cluster
+*/
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { changed, lab, labInventory, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { vm } from '../lab/layout.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Control-plane settings, with rollback: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { kubectl } from '../e2e/leaving.ts';
 import { changed, site, ssh } from '../e2e/site.ts';

@@ -1,3 +1,10 @@
+/* evidence
+needs: default cluster
+keepsDefaultCluster: true
+proves:
+  Status of an unhealthy cluster: cluster with stubs
+*/
+
 import { afterAll, expect, it } from 'vitest';
 import { changed, lab, site, ssh } from '../e2e/site.ts';
 import { runStatus } from '../e2e/status.ts';

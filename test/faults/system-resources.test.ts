@@ -1,19 +1,28 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  System resources and reboots: hosts without a cluster
+*/
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { changed, env, lab, labInventory, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
 import { hostState } from '../lab/containers.ts';
 
-// Accounts, keys, jobs, mounts, checkouts and reboots on two hosts, as a sudo user. To cover both OS families, first run
-// `KONVERGE_LAB_SYSTEMS=el9 npm run lab -- reset mn03`.
+// Accounts, keys, jobs, mounts, checkouts and reboots on two hosts, as a sudo user. Set KONVERGE_LAB_SYSTEMS=mn03=el9
+// for both OS families.
 
 const file = 'test/faults/system-playbook.ts';
 const slowly = { timeout: 180_000, interval: 2000 };
 
 describe.each(['mn02', 'mn03'] as const)('%s', (host) => {
   const args = [...labInventory('sudo'), '--limit', host];
+
+  beforeAll(() => void lab('reset', host));
 
   function run(step: string, ...flags: readonly string[]): SiteRun {
     vi.stubEnv('KONVERGE_TEST_STEP', step);

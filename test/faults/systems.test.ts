@@ -1,10 +1,18 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Hosts with Debian 13: cluster with stubs
+  Hosts with dnf and firewalld: cluster with stubs
+*/
+
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { changed, lab, labInventory, playbook, predictedChanges, type SiteRun, site, ssh } from '../e2e/site.ts';
-import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 import { mispredictions, oneOfEachRole } from './rounds.ts';
 
-/** Two-node clusters on other operating systems. The last test restores the default cluster. */
+/** Two-node clusters on other operating systems. */
 
 const pair = labInventory('pair');
 const previousPatch = versionArgs(kubernetes.previousPatch);
@@ -76,10 +84,4 @@ describe.each([
     expect(run.failures).toEqual([]);
     expect(kubectl('get nodes --no-headers').split(` v${kubernetes.default}`)).toHaveLength(3);
   });
-});
-
-it('cleanup: restores the default cluster', () => {
-  vi.unstubAllEnvs();
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
 });

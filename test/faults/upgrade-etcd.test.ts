@@ -1,3 +1,11 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade through etcd's intermediate release: cluster with stubs
+  Calico settings: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { changed, lab, labInventory, playbook, predictedChanges, site, ssh } from '../e2e/site.ts';
 import { kubernetes, versionArgs } from '../lab/layout.ts';

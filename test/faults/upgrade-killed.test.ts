@@ -1,6 +1,13 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade of a minor version, interrupted: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
-import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
-import { groups, hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { changed, playbook, ssh } from '../e2e/site.ts';
+import { groups, kubernetes, versionArgs } from '../lab/layout.ts';
 import { collectKubeadmKills, killKubeadm } from './kill-kubeadm.ts';
 import { killAtEachChange } from './kill-playbook.ts';
 import { expectedVersions, readVersions } from './observers.ts';
@@ -32,9 +39,4 @@ it('upgrade completes after konverge and kubeadm are killed at least fifty times
   expect(groups.controlPlane.map((name) => ssh(name, findStaleFiles))).toEqual(['', '', '']);
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
   expect(steps.length + pods.length + triggers.length).toBeGreaterThanOrEqual(50);
-});
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
 });

@@ -1,7 +1,14 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade that loses a control-plane node: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
 import { listEtcdMembers, remove, whileLeaving } from '../e2e/leaving.ts';
 import { lab, playbook, site } from '../e2e/site.ts';
-import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { killKubeadmDuringUpgrade, powerOffDuringUpgrade } from './interrupt-upgrade.ts';
 import { expectedVersions, readVersions } from './observers.ts';
 import { installOlderVersions } from './older-versions.ts';
@@ -37,9 +44,4 @@ it('a new machine replaces the lost node', () => {
   expect(site(...toNext)).toMatchObject(succeeded);
   expect(listEtcdMembers('mn01')).toEqual(['mn01', 'mn02', 'mn03']);
   expect(readVersions()).toEqual(expectedVersions(kubernetes.default));
-});
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject(succeeded);
 });

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade through several minor versions: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { changed, lab, playbook, site } from '../e2e/site.ts';
 import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
@@ -37,8 +44,3 @@ it.each([second, kubernetes.default])(
     expect(changed(site(...versionArgs(version)))).toEqual([]);
   },
 );
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
-});

@@ -1,3 +1,9 @@
+/* evidence
+needs: production cluster
+proves:
+  Upgrade of a patch version, interrupted: cluster with stubs
+*/
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { beforeAll, expect, it } from 'vitest';
@@ -5,7 +11,7 @@ import { expectConverged, expectVersion, healthyMembers, run, useShape } from '.
 import { changed, env, lab, playbookArgs, ssh } from '../e2e/site.ts';
 import { type ContainerName, groups, kubernetes } from '../lab/layout.ts';
 import { withApiClient } from './api-client.ts';
-import { keepVars, productionCluster, productionShape } from './production-cluster.ts';
+import { keepVars, productionClusterToUpgrade, productionShape } from './production-cluster.ts';
 
 /** Interrupts a patch upgrade of five hosts while the static pods of a node restart. */
 
@@ -31,7 +37,7 @@ async function killUpgradeAt(host: ContainerName, pod: string): Promise<void> {
   expect(child.signalCode).toBe('SIGKILL');
 }
 
-beforeAll(() => void productionCluster());
+beforeAll(() => void productionClusterToUpgrade());
 
 it('finishes after a power loss on one node and a kill on the next', async () => {
   const { longestGap } = await withApiClient({ on: 'wn01', timeout: 2 }, 'interrupted patch upgrade', async () => {

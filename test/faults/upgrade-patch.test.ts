@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade of a patch version: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
 import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
 import { hostNames, kubernetes, versionArgs } from '../lab/layout.ts';

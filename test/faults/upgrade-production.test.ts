@@ -1,9 +1,15 @@
+/* evidence
+needs: production cluster
+proves:
+  Upgrade of a patch version, with rollback: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
 import { expectConverged, expectVersion, run, useShape } from '../e2e/cluster.ts';
 import { changed, playbook, ssh } from '../e2e/site.ts';
 import { kubernetes, mirror } from '../lab/layout.ts';
 import { withApiClient } from './api-client.ts';
-import { firstNode, keepVars, productionCluster, productionShape } from './production-cluster.ts';
+import { firstNode, keepVars, productionClusterToUpgrade, productionShape } from './production-cluster.ts';
 
 /** A patch upgrade, in which the static pods of a node restart together. */
 
@@ -17,7 +23,7 @@ const listCertificates = (): readonly string[] =>
     'cd /etc/kubernetes && sha256sum pki/api*.crt pki/*client.crt pki/etcd/[hps]*.crt *admin.conf controller-manager.conf scheduler.conf',
   ).split('\n');
 
-beforeAll(() => void productionCluster());
+beforeAll(() => void productionClusterToUpgrade());
 
 it('a component that does not start is rolled back with all the others', () => {
   const before = readManifests();

@@ -1,3 +1,10 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Upgrade through several minor versions: cluster with stubs
+*/
+
 import { expect, it } from 'vitest';
 import { expectConverged, expectVersion, expectWorkingCluster, resetHosts, run, useShape } from '../e2e/cluster.ts';
 import { changed, ssh } from '../e2e/site.ts';

@@ -1,6 +1,13 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: false
+proves:
+  Upgrade of a minor version, interrupted: cluster with stubs
+*/
+
 import { beforeAll, expect, it } from 'vitest';
-import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
-import { groups, hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { changed, lab, playbook, ssh } from '../e2e/site.ts';
+import { groups, kubernetes, versionArgs } from '../lab/layout.ts';
 import { powerOffDuringUpgrade } from './interrupt-upgrade.ts';
 import { killAfter } from './kill-playbook.ts';
 import { expectedVersions, readVersions } from './observers.ts';
@@ -37,9 +44,4 @@ it('the upgrade completes after konverge is killed ten times and kubeadm five ti
   expect(run.failures).toEqual([]);
   expect(readVersions()).toEqual(expectedVersions(kubernetes.default));
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
-});
-
-it('cleanup: restores the default cluster', () => {
-  lab('reset', ...hostNames);
-  expect(site()).toMatchObject({ code: 0, failures: [] });
 });

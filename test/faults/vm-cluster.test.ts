@@ -1,3 +1,9 @@
+/* evidence
+needs: VM
+proves:
+  IPVS, and recovery after a reboot: cluster with stubs
+*/
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

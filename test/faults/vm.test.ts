@@ -1,3 +1,9 @@
+/* evidence
+needs: VM
+proves:
+  Kernel modules, sysctls, swap and clock skew: hosts without a cluster
+*/
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { changed, lab, labInventory, type SiteRun, site, ssh } from '../e2e/site.ts';

@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Pod Security and OIDC: API server
+*/
+
 // Pod Security, OIDC and user kubeconfigs against a real API server, controller manager and OIDC issuers.
 
 import { execFile, spawn } from 'node:child_process';

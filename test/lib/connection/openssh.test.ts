@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  OpenSSH as the transport: hosts without a cluster
+*/
+
 import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

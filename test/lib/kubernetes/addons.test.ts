@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Add-ons: API server
+*/
+
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { getAtPath } from '../../../lib/core/objects.ts';

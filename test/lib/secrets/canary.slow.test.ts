@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Secrets stay out of output and files: hosts without a cluster
+*/
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

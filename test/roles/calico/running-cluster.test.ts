@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Calico settings: fake hosts
+*/
+
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import type { Step } from '../../../lib/index.ts';

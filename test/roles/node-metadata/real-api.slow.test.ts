@@ -1,3 +1,9 @@
+/* evidence
+needs: no lab
+proves:
+  Node labels and taints: API server
+*/
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nodeRecordsProbe } from '../../../roles/node-metadata/state.ts';
 import type { DesiredNode } from '../../../roles/node-metadata/vars.ts';

@@ -2,8 +2,8 @@ import { defineConfig } from 'vitest/config';
 import { AlphabeticalSequencer } from './test/support/alphabetical-sequencer.ts';
 import { sourceAliases } from './test/support/source-aliases.ts';
 
-// Fault tests, on the cluster that the end-to-end tests leave: hosts are stopped, wiped or damaged, and runs are killed. Also
-// runs the fuzz tests with more inputs than `npm test`. Too slow for CI.
+// Fault tests, which scripts/test-faults.ts starts one at a time: hosts are stopped, wiped or damaged, and runs are killed.
+// `npm run test:fuzz` uses it to run the fuzz tests with more inputs than `npm test`. Too slow for CI.
 export default defineConfig({
   resolve: { alias: sourceAliases },
   test: {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 
 /**
  * By default the seed is fixed, so results are reproducible. `KONVERGE_RUNS=20000 npx vitest run test/fuzz` runs more
- * cases with a new seed each time, as `npm run drills` does. `KONVERGE_SEED` replays the seed that a failure printed.
+ * cases with a new seed each time, as `npm run test:fuzz` does. `KONVERGE_SEED` replays the seed that a failure printed.
  */
 const { KONVERGE_RUNS: runs, KONVERGE_SEED: fixedSeed } = process.env;
 export const seed = Number(fixedSeed ?? (runs === undefined ? 1 : Date.now() % 1e9));

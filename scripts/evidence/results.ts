@@ -1,0 +1,36 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { z } from 'zod';
+
+export const resultsFile = 'test/results.jsonl';
+
+const result = z.strictObject({
+  test: z.string(),
+  /** Whether KONVERGE_LAB_PROGRAMS was set. */
+  realPrograms: z.boolean(),
+  result: z.enum(['passed', 'failed']),
+  commit: z.string().regex(/^[0-9a-f]{8,40}$/),
+  /** Absent, like the next two, from a result that was taken from an earlier report. */
+  finished: z.iso.datetime().optional(),
+  seconds: z.number().optional(),
+  skippedCases: z.number().optional(),
+});
+
+export type Result = z.output<typeof result>;
+
+/** Keeps the latest result of each test with stubs, and the latest with real programs. A merge can leave several. */
+export function latestResults(results: readonly Result[]): readonly Result[] {
+  const keyOf = ({ test, realPrograms }: Result): string => `${test} ${realPrograms}`;
+  const oldestFirst = results.toSorted((a, b) => (a.finished ?? '').localeCompare(b.finished ?? ''));
+  const latest = new Map(oldestFirst.map((entry) => [keyOf(entry), entry]));
+  return [...latest.values()].toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+export function readResults(): readonly Result[] {
+  const lines = readFileSync(resultsFile, 'utf8').split('\n').filter(Boolean);
+  return latestResults(lines.map((line) => result.parse(JSON.parse(line))));
+}
+
+export function recordResult(entry: Result): void {
+  const lines = latestResults([...readResults(), entry]).map((each) => `${JSON.stringify(each)}\n`);
+  writeFileSync(resultsFile, lines.join(''));
+}

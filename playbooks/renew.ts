@@ -1,5 +1,5 @@
 #!/usr/bin/env -S node --import tsx
-import { type HostView, hostSet, main, play, playbook } from 'konverge';
+import { type HostView, hostSet, main, play, playbook, withFlags, z } from 'konverge';
 import {
   type ClusterVars,
   cisPlays,
@@ -19,46 +19,54 @@ type Host = HostView<ClusterVars>;
 const renewalThreshold = ({ vars }: Host): number => Math.max(90, vars.certificates.days);
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** Renews the cluster's certificates for a year and restarts the components that use them. See docs/operations/certificates.md. */
-export const renew = playbook<typeof inventory, 'etcd' | 'workers'>(
-  'renew',
-  ({ group }) => {
-    const vars = roleVars(group);
-    const workers = hostSet(group('workers').hosts.filter(isWorker));
-    const etcdVars = (host: Host) => ({ ...vars.etcd(host), renewBelow: renewalThreshold(host) });
-    const etcdClientVars = (host: Host) => ({ ...vars.etcdClient(host), renewBelow: renewalThreshold(host) });
-    const certificates = (step: 'renew' | 'take-up') =>
-      kubeCertificates.for((host: Host) => ({ ...vars.kubeCertificates(host), step }));
-    return [
-      haproxyPlay('Update haproxy configuration', group),
-      // These kubelets come first because they run the control-plane pods.
-      play('Renew control-plane kubelet certificates', group('controlPlane'), [
-        kubeletCertificate.for(vars.kubeletCertificate),
-      ]),
-      play(
-        'Renew external etcd certificates',
-        group('etcd'),
-        [keepInstalled(etcd.for(etcdVars)).when(usesExternalEtcd)],
-        oneAtATime,
-      ),
-      play('Renew etcd client certificates', group('controlPlane'), [
-        keepInstalled(etcdClient.for(etcdClientVars)).when(usesExternalEtcd),
-      ]),
-      // Renew on all nodes before any restart, or the first would wait for etcd peers with expired certificates.
-      play('Renew control-plane certificates', group('controlPlane'), [certificates('renew')], {
-        anyErrorsFatal: true,
-      }),
-      play('Restart control-plane components', group('controlPlane'), [certificates('take-up')], oneAtATime),
-      play('Update admin kubeconfig', group('controlPlane'), [kubeconfig.for(vars.kubeconfig)]),
-      play('Renew worker kubelet certificates', workers, [kubeletCertificate.for(vars.kubeletCertificate)]),
-      ...cisPlays(group),
-    ];
-  },
-  {
-    optional: ['etcd', 'workers'],
-    scope: isClusterHost,
-    description: "Renew the cluster's certificates, one control-plane node at a time.",
-  },
-);
+const description = "Renew the cluster's certificates, one control-plane node at a time.";
 
-await main(import.meta, renew);
+const flags = z.strictObject({
+  force: z.boolean().default(false).describe('also renew certificates that are not due; does not revoke the old ones'),
+});
+
+const buildRenew = ({ force }: z.output<typeof flags>) =>
+  playbook<typeof inventory, 'etcd' | 'workers'>(
+    'renew',
+    ({ group }) => {
+      const vars = roleVars(group);
+      const workers = hostSet(group('workers').hosts.filter(isWorker));
+      const renewal = (host: Host) => ({ renewBelow: renewalThreshold(host), ...(force && { forceRenewal: true }) });
+      const etcdVars = (host: Host) => ({ ...vars.etcd(host), ...renewal(host) });
+      const etcdClientVars = (host: Host) => ({ ...vars.etcdClient(host), ...renewal(host) });
+      const certificates = (step: 'renew' | 'take-up') =>
+        kubeCertificates.for((host: Host) => ({ ...vars.kubeCertificates(host), step, ...(force && { force }) }));
+      return [
+        haproxyPlay('Update haproxy configuration', group),
+        // These kubelets come first because they run the control-plane pods.
+        play('Renew control-plane kubelet certificates', group('controlPlane'), [
+          kubeletCertificate.for(vars.kubeletCertificate),
+        ]),
+        play(
+          'Renew external etcd certificates',
+          group('etcd'),
+          [keepInstalled(etcd.for(etcdVars)).when(usesExternalEtcd)],
+          oneAtATime,
+        ),
+        play('Renew etcd client certificates', group('controlPlane'), [
+          keepInstalled(etcdClient.for(etcdClientVars)).when(usesExternalEtcd),
+        ]),
+        // Renew on all nodes before any restart, or the first would wait for etcd peers with expired certificates.
+        play('Renew control-plane certificates', group('controlPlane'), [certificates('renew')], {
+          anyErrorsFatal: true,
+        }),
+        play('Restart control-plane components', group('controlPlane'), [certificates('take-up')], oneAtATime),
+        play('Update admin kubeconfig', group('controlPlane'), [kubeconfig.for(vars.kubeconfig)]),
+        play('Renew worker kubelet certificates', workers, [kubeletCertificate.for(vars.kubeletCertificate)]),
+        ...cisPlays(group),
+      ];
+    },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, description },
+  );
+
+/** Renews the certificates that are due and restarts the components that use them. See docs/operations/certificates.md. */
+export const renew = buildRenew({ force: false });
+
+export const renewCommand = withFlags({ description, flags, book: buildRenew });
+
+await main(import.meta, renewCommand);

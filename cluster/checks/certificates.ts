@@ -20,7 +20,11 @@ export function checkCertificates({ certificates, versions, status, cluster }: C
     ),
     ...at(
       ['certificates', 'days'],
-      days >= validityDays && error(`must be less than the lifetime of ${validityDays} days`, 'lower it, or remove it'),
+      days >= validityDays &&
+        error(
+          `must be less than the lifetime of ${validityDays} days`,
+          'lower it or remove it; to renew now, run `npx konverge renew --force`',
+        ),
     ),
     ...at(
       ['certificates', certificates.validityDays === undefined ? 'caValidityDays' : 'validityDays'],

@@ -16,11 +16,11 @@ import {
 import { planned } from '../../lib/internal.ts';
 import { ifReachable } from '../../lib/kubernetes/internal.ts';
 import { etcdCaProbe } from '../etcd/ca.ts';
-import { signedCertificate } from '../etcd/certificate.ts';
+import { readCertificateToReplace, signedCertificate } from '../etcd/certificate.ts';
 import { signingProbe } from '../etcd/certificate-scripts.ts';
 import { etcdKubeletDropInAbsent } from '../etcd/install.ts';
 import { probeEtcdPeers } from '../etcd/peers.ts';
-import { cappedRenewBelow, certificateDays, renewBelow } from '../etcd/vars.ts';
+import { cappedRenewBelow, certificateDays, forceRenewal, renewBelow } from '../etcd/vars.ts';
 import { problemIf } from '../preflight/diagnostics.ts';
 
 const { absolutePath } = fields;
@@ -34,6 +34,7 @@ export const etcdClientVars = z.strictObject({
   keyFile: absolutePath.describe('path of its private key, in the same directory'),
   certificateDays,
   renewBelow,
+  forceRenewal,
 });
 
 type EtcdClientVars = z.output<typeof etcdClientVars>;
@@ -80,11 +81,10 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   }
   const sign = (request: string): Promise<string> =>
     signer.handle.read(signingProbe({ request, sans: [], usage: 'clientAuth', days: vars.certificateDays }));
-  const spec = { name: clientName, sans: [], authority: signer.pem, renewBelow: cappedRenewBelow(vars) };
-  await ensure(
-    file(vars.caFile, { content: signer.pem }),
-    signedCertificate({ certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' }, spec, sign),
-  );
+  const files = { certFile: vars.certFile, keyFile: vars.keyFile, owner: 'root' };
+  const replace = await readCertificateToReplace(context, files, vars.forceRenewal);
+  const spec = { name: clientName, sans: [], authority: signer.pem, renewBelow: cappedRenewBelow(vars), replace };
+  await ensure(file(vars.caFile, { content: signer.pem }), signedCertificate(files, spec, sign));
 }
 
 interface Signer {

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { type Change, type Context, type Probe, type Resource, sh } from '../../lib/index.ts';
 import {
   type CertificateFiles,
   createRequestScript,
@@ -16,6 +16,8 @@ interface CertificateSpec {
   readonly authority: string | undefined;
   /** The certificate is reissued when fewer than this many days remain. */
   readonly renewBelow: number;
+  /** A certificate in PEM format that is replaced even if it is valid. */
+  readonly replace?: string | undefined;
 }
 
 interface CertificateState {
@@ -58,6 +60,13 @@ export function signedCertificate(
     },
   };
 }
+
+/** Returns the certificate that a forced renewal replaces: the one that the host has now. */
+export const readCertificateToReplace = async (
+  { read }: Pick<Context, 'read'>,
+  files: CertificateFiles,
+  force: boolean | undefined,
+): Promise<string | undefined> => (force === true ? (await read(certificateProbe(files))).pem : undefined);
 
 function certificateProbe({ certFile, keyFile }: CertificateFiles): Probe<CertificateState> {
   return {
@@ -104,7 +113,7 @@ function diffCertificate(state: CertificateState, spec: CertificateSpec, owner: 
 
 function reasonToIssue(
   { pem, keyFits, now }: CertificateState,
-  { sans, authority, renewBelow }: CertificateSpec,
+  { sans, authority, renewBelow, replace }: CertificateSpec,
 ): string | undefined {
   if (pem === undefined) return 'missing';
   const certificate = new X509Certificate(pem);
@@ -113,6 +122,7 @@ function reasonToIssue(
   const names = listAltNames(certificate);
   if (names.toSorted().join() !== [...new Set(sans)].toSorted().join())
     return `currently valid for ${names.join(', ') || 'no name'}`;
+  if (pem === replace) return 'forced';
   const days = Math.floor((new Date(certificate.validTo).getTime() - now.getTime()) / msPerDay);
   return days < renewBelow ? `${days} days left` : undefined;
 }

@@ -1,7 +1,7 @@
 import { type AnyResource, type Context, file, refused } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { type CaState, caKeyProbe, decideCa, etcdCaProbe, generatedCa } from './ca.ts';
-import { signedCertificate } from './certificate.ts';
+import { readCertificateToReplace, signedCertificate } from './certificate.ts';
 import { signingProbe } from './certificate-scripts.ts';
 import { account, caFiles, memberFiles } from './paths.ts';
 import type { Peer } from './peers.ts';
@@ -32,8 +32,10 @@ export async function ensureCertificates(
   const sans = [host.name, host.address, 'localhost', '127.0.0.1'];
   const sign = (request: string): Promise<string> =>
     read(signingProbe({ request, sans, usage: 'serverAuth,clientAuth', days: vars.certificateDays }));
-  const spec = { name: host.name, sans, authority: pem, renewBelow: cappedRenewBelow(vars) };
-  await ensure(signedCertificate({ ...memberFiles, owner: account }, spec, sign));
+  const files = { ...memberFiles, owner: account };
+  const replace = await readCertificateToReplace(context, files, vars.forceRenewal);
+  const spec = { name: host.name, sans, authority: pem, renewBelow: cappedRenewBelow(vars), replace };
+  await ensure(signedCertificate(files, spec, sign));
   return restartOn;
 }
 

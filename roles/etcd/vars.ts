@@ -15,6 +15,8 @@ export const renewBelow = z
   .default(90)
   .describe('reissue a certificate that has fewer days left than this; capped below certificateDays');
 
+export const forceRenewal = z.boolean().optional().describe('reissue the certificate, however many days it has left');
+
 /** Keeps the threshold below the lifetime, so that a new certificate is not due immediately. */
 export const cappedRenewBelow = (vars: Pick<EtcdVars, 'renewBelow' | 'certificateDays'>): number =>
   Math.min(vars.renewBelow, vars.certificateDays - 1);
@@ -50,6 +52,7 @@ export const etcdVars = etcdSettings.safeExtend({
     .default('konverge')
     .describe('initial cluster token, which separates clusters that bootstrap on the same network'),
   renewBelow,
+  forceRenewal,
   afterIntermediate: z
     .boolean()
     .optional()

@@ -11,7 +11,7 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
-import { certificatesProbe, certificatesRenewed, findDueCertificates, type Lifetime } from './renew.ts';
+import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
 import { certificatesInUse, consumerProbe, reasonToRestart } from './restart.ts';
 import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 
@@ -34,8 +34,8 @@ async function renew(context: Context, vars: KubeCertificatesVars): Promise<void
   const { host, ensure, read, check } = context;
   const certificates = listCertificates(vars);
   await ensure(pkg('openssl'));
-  const { now } = await read(certificatesProbe(certificates));
-  await ensure(certificatesRenewed(certificates, now, vars.days, getLifetime(context, vars)));
+  const initial = await read(certificatesProbe(certificates));
+  await ensure(certificatesRenewed(certificates, initial, vars, getLifetime(context, vars)));
   if (check || etcdTopology(vars) === 'external') return;
   // Members with expired certificates reject their peers. A rolling restart would never regain quorum, so all of them
   // restart at once.
@@ -59,7 +59,9 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
   const duePaths =
     current === undefined
       ? []
-      : findDueCertificates(current, current.now, vars.days, getLifetime(context, vars)).map(({ path }) => path);
+      : certificatesRenewed(certificates, current, vars, getLifetime(context, vars))
+          .diff(current, { changed: () => false })
+          .map(({ path }) => path);
   const states = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
   if (duePaths.length > 0 || states.some((state) => reasonToRestart(state) !== undefined)) {
     await takeOutOfService(context, vars);

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { writeTempConfig } from '../../lib/kubernetes/internal.ts';
 import type { Certificate } from './catalog.ts';
-import { defaultRenewalDays } from './vars.ts';
+import { defaultRenewalDays, type KubeCertificatesVars } from './vars.ts';
 
 /** The state of one certificate on the host. */
 interface CertificateStatus extends Certificate {
@@ -10,6 +10,7 @@ interface CertificateStatus extends Certificate {
   readonly expires: Date | undefined;
   /** False if a renewal was interrupted between writing the key and the certificate. */
   readonly keyFits: boolean;
+  readonly serial?: string | undefined;
 }
 
 interface CertificatesState {
@@ -48,10 +49,12 @@ done`,
   };
 }
 
-function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits'> {
+function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits' | 'serial'> {
   const [pem] = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/.exec(part) ?? [];
   const keyFits = part.split('\n', 1)[0]?.endsWith(' yes') === true;
-  return { keyFits, expires: pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo) };
+  if (pem === undefined) return { keyFits, expires: undefined };
+  const { validTo, serialNumber } = new X509Certificate(pem);
+  return { keyFits, expires: new Date(validTo), serial: serialNumber };
 }
 
 const msPerDay = 86_400_000;
@@ -63,44 +66,48 @@ export interface Lifetime {
 }
 
 /**
- * Returns the existing certificates that expire within `days` of `since`, that do not match their key, or that last
- * longer than a new one would.
+ * Returns the existing certificates that expire within `days` of `since`, that do not match their key, that last
+ * longer than a new one would, or that are among `forced`.
  */
 export const findDueCertificates = (
   { statuses }: CertificatesState,
   since: Date,
   days: number,
   lifetime?: Lifetime,
+  forced: readonly CertificateStatus[] = [],
 ): readonly CertificateStatus[] =>
-  statuses.filter(({ expires, keyFits }) => {
+  statuses.filter(({ path, expires, keyFits, serial }) => {
     if (expires === undefined) return false;
+    if (forced.some((old) => old.path === path && old.serial === serial)) return true;
     const daysLeft = (expires.getTime() - since.getTime()) / msPerDay;
     if (!keyFits || lifetime === undefined) return !keyFits || daysLeft < Math.min(days, defaultRenewalDays());
     return daysLeft < Math.min(days, defaultRenewalDays(lifetime.days)) || daysLeft > lifetime.days + 1;
   });
 
 /**
- * Renews the kubeadm certificates that expire within `days` of `since`. `since` is the time of this run's first probe,
+ * Renews the kubeadm certificates that are due, or all of them with `force`. `initial` is this run's first probe,
  * so that no certificate is renewed twice. Running components use the old certificates until they restart.
  */
 export function certificatesRenewed(
   certificates: readonly Certificate[],
-  since: Date,
-  days: number,
+  initial: CertificatesState,
+  { days, force }: Pick<KubeCertificatesVars, 'days' | 'force'>,
   lifetime?: Lifetime,
 ): Resource<CertificatesState> {
+  const findDue = (state: CertificatesState): readonly CertificateStatus[] =>
+    findDueCertificates(state, initial.now, days, lifetime, force === true ? initial.statuses : []);
   return {
     kind: 'certificates',
     id: 'kubeadm',
     probe: certificatesProbe(certificates),
     diff: (state): readonly Change[] =>
-      findDueCertificates(state, since, days, lifetime).map(({ path, expires, keyFits }) => ({
+      findDue(state).map(({ path, expires, keyFits }) => ({
         path,
         from: keyFits && expires !== undefined ? `expires ${expires.toISOString().slice(0, 10)}` : 'key mismatch',
         to: `renewed for ${lifetime === undefined ? 'one year' : `${lifetime.days} days`}`,
       })),
     async apply(host, state) {
-      const names = findDueCertificates(state, since, days, lifetime).map(({ name }) => name);
+      const names = findDue(state).map(({ name }) => name);
       // Without --config, kubeadm asks the API server, and uses its default if the old certificates have expired.
       const [prepare, flags] =
         lifetime === undefined ? [sh``, sh``] : [writeTempConfig('renew'), sh`--config "$d/config.yaml"`];

@@ -21,6 +21,7 @@ export const certificatesSettings = z.strictObject({
 
 export const kubeCertificatesVars = certificatesSettings.extend({
   step: z.enum(['renew', 'take-up']).describe('step to run; use one play per step, in this order'),
+  force: z.boolean().optional().describe('renew all certificates, however many days they have left'),
   ...clusterShape,
 });
 

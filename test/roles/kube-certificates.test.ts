@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { listCertificates, listConsumers } from '../../roles/kube-certificates/catalog.ts';
 import { kubeCertificates } from '../../roles/kube-certificates/index.ts';
-import { certificatesProbe, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
+import { certificatesProbe, certificatesRenewed, findDueCertificates } from '../../roles/kube-certificates/renew.ts';
 import { annotation, reasonToRestart, withAnnotation } from '../../roles/kube-certificates/restart.ts';
 import { clusterInput, clusterSettings } from '../support/cluster-settings.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
@@ -52,6 +52,20 @@ describe.each(shells)('%s', (shell) => {
     expect(names(90)).toEqual([expiring.path, mismatched.path, conf]);
     expect(names(364)).toEqual([expiring.path, mismatched.path, conf]);
     expect(names(10)).toEqual([mismatched.path]);
+  });
+
+  test('force renews a certificate that is not due, once', async () => {
+    const folder = await tempDir();
+    const all = [{ name: 'apiserver', path: createCertificate(folder, 'apiserver', 365).path }];
+    const probe = certificatesProbe(all);
+    const read = async () => probe.parse((await runOn(shell, probe.script)).stdout);
+    const initial = await read();
+    const changes = async (force: boolean) =>
+      certificatesRenewed(all, initial, { days: 364, force }).diff(await read(), { changed: () => false });
+    expect(await changes(false)).toEqual([]);
+    expect(await changes(true)).toMatchObject([{ path: all[0]?.path, to: 'renewed for one year' }]);
+    createCertificate(folder, 'apiserver', 365);
+    expect(await changes(true)).toEqual([]);
   });
 });
 

@@ -30,8 +30,8 @@ describe.each(shells)('with openssl, in %s', (shell) => {
     expect(new X509Certificate(authority).ca).toBe(true);
     expect(isSecret(await runProbe(shell, host, caKeyProbe))).toBe(true);
 
-    const desired = (names = sans, days = 365, pem = authority, renewBelow = 90) =>
-      signedCertificate(files, { name: 'mn01', sans: names, authority: pem, renewBelow }, (request) =>
+    const desired = (names = sans, days = 365, pem = authority, renewBelow = 90, replace?: string) =>
+      signedCertificate(files, { name: 'mn01', sans: names, authority: pem, renewBelow, replace }, (request) =>
         runProbe(shell, host, signingProbe({ request, sans: names, usage: 'serverAuth,clientAuth', days })),
       );
     expect(await convergeIn(shell, host, desired())).toEqual([
@@ -47,6 +47,10 @@ describe.each(shells)('with openssl, in %s', (shell) => {
     );
 
     const firstChange = async (resource: Resource<unknown>) => (await convergeIn(shell, host, resource))[0]?.path;
+    const forced = desired(sans, 365, authority, 90, issued.toString());
+    expect(await firstChange(forced)).toContain('(forced)');
+    expect(await firstChange(forced)).toBeUndefined();
+    expect(new X509Certificate(await run(`cat ${files.certFile}`)).publicKey.equals(issued.publicKey)).toBe(false);
     await run(`rm ${files.certFile}`);
     await convergeIn(shell, host, desired(sans, 200));
     expect(await firstChange(desired())).toBeUndefined();

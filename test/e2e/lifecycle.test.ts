@@ -19,7 +19,7 @@ import { describe, expect, it } from 'vitest';
 import { type Status, statusSchema } from '../../cluster/status/index.ts';
 import { withApiClient } from '../faults/api-client.ts';
 import { destroyEtcdData } from '../faults/destroy-etcd.ts';
-import { atMoment, killAt } from '../faults/kill-playbook.ts';
+import { atChange, atMoment, killAt } from '../faults/kill-playbook.ts';
 import { installOldPackage, packageName } from '../faults/patch-package.ts';
 import { type ContainerName, kubernetes } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
@@ -29,7 +29,7 @@ import { callWorkload } from '../lab/workload.ts';
 import { resetHosts } from './cluster.ts';
 import { waitUntil } from './leaving.ts';
 import { expectNoChanges, konverge, konvergeArgs, kubectl, project, tryKonverge } from './project.ts';
-import { lab, ssh } from './site.ts';
+import { lab, listBoots, ssh } from './site.ts';
 
 /**
  * A cluster from the README's quick start to its reset: the packed package, node-local mode, two routed subnets. The steps
@@ -155,12 +155,10 @@ describe('operate', () => {
   });
 
   it('patch installs an update on a control-plane node, and reboots only that node', async () => {
-    const readBoots = () => machines.map((name) => ssh(name, 'systemctl show -p UserspaceTimestampMonotonic'));
-    const before = readBoots();
     installOldPackage(cp1);
     await withoutFailedRequest('patch', () => konverge('patch', '--json'));
     expect(ssh(cp1, `dpkg-query -W ${packageName}`)).toBe(`${packageName}\t2`);
-    expect(readBoots().map((boot, i) => boot !== before[i])).toEqual([true, false, false, false]);
+    expect(machines.map((name) => listBoots(name).length)).toEqual([2, 1, 1, 1]);
     expectWorkingCluster();
   });
 });
@@ -188,7 +186,10 @@ describe('recover', () => {
     expectNoChanges('site');
   });
 
-  it('site converges the other hosts while the first control-plane node has no power', async () => {
+  it('site converges the other hosts after the first control-plane node is lost during patch', async () => {
+    const reboot = konvergeArgs('patch', '--json', '--limit', 'cp1', '-e', 'patch.rebootOnce=lost');
+    const stopped = 'stop the API server';
+    expect(await killAt(atChange(stopped), reboot, project)).toEqual({ killedAt: stopped, failures: [] });
     lab('cut', cp1);
     const state = `${kubectlOnCp2} get node cp1 --no-headers`;
     await waitUntil('cp1 is not Ready', 180, () => ssh(cp2, state).includes('NotReady'));

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { z } from 'zod';
 import { sshArguments } from '../lab/identity.ts';
-import { type AnyHostName, hostNames, selectedHosts } from '../lab/layout.ts';
+import { type AnyHostName, bootLog, type ContainerName, hostNames, selectedHosts } from '../lab/layout.ts';
 
 /** Runs konverge and the lab's commands as child processes, the way an operator would. */
 
@@ -145,3 +145,6 @@ export function ssh(host: AnyHostName, command: string, input: string | Buffer =
     throw new Error(`${host}: ${command}: exit ${result.status}: ${result.stderr}${result.stdout}`);
   return result.stdout.trim();
 }
+
+/** Returns the time of each boot of a container, oldest first. */
+export const listBoots = (host: ContainerName): readonly string[] => ssh(host, `cat ${bootLog}`).split('\n');

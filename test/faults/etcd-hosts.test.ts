@@ -3,19 +3,22 @@ needs: own hosts
 keepsDefaultCluster: false
 proves:
   External etcd on its own hosts: cluster with stubs
+  Operating system updates with a virtual IP and external etcd: cluster with stubs
 */
 
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { changed, lab, labInventory, playbook, site, ssh } from '../e2e/site.ts';
+import { changed, lab, labInventory, listBoots, playbook, site, ssh } from '../e2e/site.ts';
 import { runStatus } from '../e2e/status.ts';
 import { type HostName, hostNames, hosts, kubernetes, pauseImage, versionArgs } from '../lab/layout.ts';
 import { mirroredVersions } from '../lab/releases.ts';
 import { topology } from '../lab/variants/etcd-hosts.ts';
+import { withApiClient } from './api-client.ts';
 import { destroyEtcdData } from './destroy-etcd.ts';
 import { expectedVersions, readVersions, startApiPoller, stopApiPoller } from './observers.ts';
+import { installOldPackage } from './patch-package.ts';
 
-/** External etcd on dedicated hosts: installation, upgrade, restore and certificate renewal. */
+/** External etcd on dedicated hosts: installation, upgrade, restore, certificate renewal and patch, with a virtual IP. */
 
 const succeeded = { code: 0, failures: [] };
 const [oldest, next] = kubernetes.older;
@@ -101,5 +104,14 @@ it('renew replaces the etcd member and client certificates without a failed requ
     expect(changed(renewed)).toContain(`${name} kube-certificates certificates-in-use kube-apiserver`);
   }
   expect(changed(run('renew'))).toEqual([]);
+  expect(changed(run('site'))).toEqual([]);
+});
+
+it('patch reboots the etcd hosts and the holders of the virtual IP without a failed request', async () => {
+  for (const name of new Set([...topology.etcd, ...topology.controlPlane])) installOldPackage(name);
+  const { failed } = await withApiClient({ on: 'wn01' }, 'patch', () => expect(run('patch')).toMatchObject(succeeded));
+  expect(failed).toEqual([]);
+  expect(hostNames.map((name) => listBoots(name).length)).toEqual([2, 2, 2, 1, 2]);
+  expect(runStatus(...baseArgs).status.vip.holders).toHaveLength(1);
   expect(changed(run('site'))).toEqual([]);
 });

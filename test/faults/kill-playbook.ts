@@ -119,6 +119,14 @@ export const atMoment =
     return [...moments].find((moment) => isActive && [role, `${role} ${host}`].includes(moment));
   };
 
+/** Matches the change of the resource with this id. */
+export const atChange =
+  (id: string): Matcher =>
+  (event) => {
+    const resource = resourceEvent.safeParse(event).data;
+    return resource?.status === 'changed' && resource.id === id ? id : undefined;
+  };
+
 /** Runs a playbook against the lab, and kills it at one of the moments. */
 export const killAtEvent = (moments: Iterable<string>, file: string, ...args: readonly string[]): Promise<Killed> =>
   killAt(atMoment(moments), playbookArgs(file, args));

@@ -6,39 +6,25 @@ proves:
   Change of the endpoint mode: cluster with stubs
 */
 
-import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, describe, expect, it } from 'vitest';
-import {
-  expectConverged,
-  expectVersion,
-  expectWorkingCluster,
-  healthyMembers,
-  kubectlIn,
-  nodeStates,
-  resetHosts,
-  run,
-  statusOf,
-  useShape,
-} from '../e2e/cluster.ts';
+import { expectConverged, expectWorkingCluster, nodeStates, resetHosts, run, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
-import { changed, lab, ssh } from '../e2e/site.ts';
-import { groups, type HostName, kubernetes, network, versionArgs } from '../lab/layout.ts';
+import { lab, ssh } from '../e2e/site.ts';
+import { groups, type HostName, network } from '../lab/layout.ts';
 import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
 import { withApiClient } from './api-client.ts';
-import { destroyEtcdData } from './destroy-etcd.ts';
 import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
 import { killAtEvent } from './kill-playbook.ts';
 
 /**
- * The life of a cluster in node-local mode, with the worker in a second subnet. The tests share the cluster and run in
+ * Faults of a cluster in node-local mode, with the worker in a second subnet. The tests share the cluster and run in
  * order; `-t` continues on an existing one.
  */
 
 const { controlPlane } = groups;
 const cluster: Shape = { controlPlane, workers: ['mn02', 'wn01'], routed: ['wn01'] };
 const acrossSubnets = { from: 'wn01', to: 'mn02' };
-const older = versionArgs(kubernetes.previousPatch);
 
 /** The installation is killed at the first change or command output of each of these roles, on that host if one is named. */
 const moments = [
@@ -59,17 +45,17 @@ describe('installation', () => {
     resetHosts(cluster);
     const pending = new Set(moments);
     while (pending.size > 0) {
-      const { killedAt, failures } = await killAtEvent(pending, 'playbooks/site.ts', ...useShape(cluster), ...older);
+      const { killedAt, failures } = await killAtEvent(pending, 'playbooks/site.ts', ...useShape(cluster));
       process.stdout.write(`killed in ${killedAt}\n`);
       expect({ failures, killedAt }).toEqual({ failures: [], killedAt: expect.toBeOneOf([...pending]) });
       pending.delete(killedAt ?? '');
     }
-    run(cluster, 'site', ...older);
+    run(cluster, 'site');
   });
 
   it('runs a workload across the subnets, and a second run changes nothing', () => {
     expectWorkingCluster(cluster, acrossSubnets);
-    expectConverged(cluster, ...older);
+    expectConverged(cluster);
     for (const name of hostsOf(cluster)) expect(ssh(name, "find /etc /usr/local /opt -name '.*.konverge.*'")).toBe('');
   });
 });
@@ -90,13 +76,6 @@ describe('availability', () => {
     // The gap ended while the host was still off.
     expect(longestGap).toBeLessThan(outage);
     await waitUntil('all nodes are Ready', 180, () => nodeStates(cluster).every((node) => node.endsWith(' Ready')));
-    expectConverged(cluster, ...older);
-  });
-
-  it('a patch upgrade fails no request', async () => {
-    const { failed } = await withApiClient({ on: 'wn01' }, 'upgrade', () => run(cluster, 'upgrade'));
-    expectVersion(cluster, kubernetes.default);
-    expect(failed).toEqual([]);
     expectConverged(cluster);
   });
 });
@@ -134,50 +113,10 @@ describe('change of mode', () => {
   });
 });
 
-describe('operations', () => {
-  it('renew replaces the served certificates without a failed request', async () => {
-    const serial = 'openssl s_client -connect 127.0.0.1:6443 </dev/null 2>/dev/null | openssl x509 -noout -serial';
-    const readSerials = (): readonly string[] => controlPlane.map((name) => ssh(name, serial));
-    const before = readSerials();
-    const { failed } = await withApiClient({ on: 'wn01' }, 'renew', () =>
-      run(cluster, 'renew', '-e', 'certificates.validityDays=730', '-e', 'certificates.days=400'),
-    );
-    expect(readSerials().filter((now) => before.includes(now))).toEqual([]);
-    expect(failed).toEqual([]);
-  });
-
-  it('restore brings back a backup after every member loses its data', async () => {
-    kubectlIn(cluster, ['delete', 'configmap', 'before', 'after', '--ignore-not-found']);
-    kubectlIn(cluster, ['create', 'configmap', 'before']);
-    run(cluster, 'backup');
-    const file = statusOf(cluster).status.backup?.file ?? '';
-    kubectlIn(cluster, ['create', 'configmap', 'after']);
-    await destroyEtcdData(controlPlane);
-    run(cluster, 'restore', '--from', file, '--yes', 'lab');
-    rmSync(file);
-    const found = kubectlIn(cluster, ['get', 'configmap', 'before', 'after', '--ignore-not-found', '-o', 'name']);
-    expect(found).toBe('configmap/before');
-    expectWorkingCluster(cluster, acrossSubnets);
-    expectConverged(cluster);
-  });
-
-  it("remove takes a control-plane node out of the worker's haproxy without a failed request", async () => {
-    const leaving: Shape = { ...cluster, leaving: ['mn03'] };
-    const { failed } = await withApiClient({ on: 'wn01' }, 'remove', () => run(leaving, 'remove', '--yes', 'mn03'));
-    expect(ssh('wn01', 'cat /etc/haproxy/konverge.cfg')).not.toContain(addressIn(cluster, 'mn03'));
-    expect(nodeStates(cluster)).toEqual(['mn01 Ready', 'mn02 Ready', 'wn01 Ready']);
-    expect(failed).toEqual([]);
-  });
-
-  it('site joins the removed node again', () => {
-    run(cluster, 'site');
-    expect(healthyMembers(cluster)).toEqual(controlPlane);
-  });
-
-  it('reset stops every haproxy, and a second run changes nothing', () => {
-    const reset = () => run(cluster, 'reset', '--whole-cluster', '--yes', 'lab');
-    reset();
-    for (const name of hostsOf(cluster)) expect(ssh(name, 'ss -Hltn sport = :6443')).toBe('');
-    expect(changed(reset())).toEqual([]);
-  });
+it("remove takes a running control-plane node out of the worker's haproxy without a failed request", async () => {
+  const leaving: Shape = { ...cluster, leaving: ['mn03'] };
+  const { failed } = await withApiClient({ on: 'wn01' }, 'remove', () => run(leaving, 'remove', '--yes', 'mn03'));
+  expect(ssh('wn01', 'cat /etc/haproxy/konverge.cfg')).not.toContain(addressIn(cluster, 'mn03'));
+  expect(nodeStates(cluster)).toEqual(['mn01 Ready', 'mn02 Ready', 'wn01 Ready']);
+  expect(failed).toEqual([]);
 });

@@ -6,16 +6,13 @@ proves:
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { kubectlIn, nodeStates, useShape } from '../e2e/cluster.ts';
-import { changed, env, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
+import { changed, env, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
 import { runStatus } from '../e2e/status.ts';
-import { startHost } from '../lab/containers.ts';
-import { type ContainerName, containerPrefix, groups } from '../lab/layout.ts';
-import { podman } from '../lab/podman.ts';
+import { type ContainerName, groups } from '../lab/layout.ts';
 import { hostsOf, type Shape, shapeSchema } from '../lab/shape.ts';
 import { startObservers, stopObservers } from './patch-observers.ts';
 import { installOldPackage, packageName, removePackage } from './patch-package.ts';
@@ -52,29 +49,6 @@ const versionOn = (name: ContainerName): string =>
 const listCordoned = (): string =>
   kubectlIn(cluster, ['get', 'nodes', '-o', 'jsonpath={.items[?(@.spec.unschedulable)].metadata.name}']);
 
-/** A container stops when it reboots, so this starts it again. Returns the hosts in the order of their reboots. */
-function powerOnAfterReboots(): readonly ContainerName[] {
-  const boots: ContainerName[] = [];
-  const stop = new AbortController();
-  async function watch(name: ContainerName): Promise<void> {
-    while (!stop.signal.aborted) {
-      // Polling podman itself would take much of a core.
-      const pid = await podman`podman inspect --format ${'{{.State.Pid}}'} ${`${containerPrefix}${name}`}`;
-      while (!stop.signal.aborted && existsSync(`/proc/${pid.stdout.trim()}`)) await sleep(500);
-      if (stop.signal.aborted) return;
-      await sleep(2000);
-      await startHost(name);
-      boots.push(name);
-    }
-  }
-  const watchers = Promise.all(hosts.map(watch));
-  onTestFinished(async () => {
-    stop.abort();
-    await watchers;
-  });
-  return boots;
-}
-
 /** Runs the playbook, and kills it at the first event that contains all these texts. Resolves to its exit code or signal. */
 async function patchUntil(...texts: readonly string[]): Promise<unknown> {
   const args = playbookArgs('playbooks/patch.ts', inventoryArgs());
@@ -108,7 +82,7 @@ it('is killed three times and finishes, without a failed request or a violated b
   kubectlIn(cluster, ['cordon', cordoned]);
   onTestFinished(() => void kubectlIn(cluster, ['uncordon', cordoned]));
   startObservers(cluster);
-  const boots = powerOnAfterReboots();
+  const bootsBefore = hosts.map(listBoots);
   const startedAt = performance.now();
 
   // While dpkg configures the package, which then finishes without konverge.
@@ -131,7 +105,9 @@ it('is killed three times and finishes, without a failed request or a violated b
   expect(failed).toEqual([]);
   expect(requests).toBeGreaterThan(100);
   expect(fewestPods).toBe(2);
-  expect(boots).toEqual(hosts);
+  const boots = hosts.map((name, i) => listBoots(name).slice(bootsBefore[i]?.length));
+  expect(boots.map(({ length }) => length)).toEqual(hosts.map(() => 1));
+  expect(boots.flat()).toEqual(boots.flat().toSorted());
   expect(listCordoned()).toBe(cordoned);
   for (const name of hosts) {
     expect(versionOn(name)).toBe('2 install ok installed');

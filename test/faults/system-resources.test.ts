@@ -5,13 +5,13 @@ proves:
   System resources and reboots: hosts without a cluster
 */
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { changed, env, lab, labInventory, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
-import { hostState } from '../lab/containers.ts';
+import { changed, env, labInventory, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
+import { sshArguments } from '../lab/identity.ts';
 
 // Accounts, keys, jobs, mounts, checkouts and reboots on two hosts, as a sudo user. Set KONVERGE_LAB_SYSTEMS=mn03=el9
 // for both OS families.
@@ -37,12 +37,6 @@ describe.each(['mn02', 'mn03'] as const)('%s', (host) => {
     });
     createInterface({ input: child.stdout }).on('line', (line) => onLine(line, () => child.kill('SIGKILL')));
     return once(child, 'close');
-  }
-
-  /** A container stops when it reboots. */
-  async function powerOn(): Promise<void> {
-    await expect.poll(() => hostState(host), slowly).not.toBe('running');
-    lab('start', host);
   }
 
   it('makes the changes that --check listed, and then none', () => {
@@ -83,22 +77,25 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
   });
 
   it('reboots, continues with the lock, and finds everything as it was', async () => {
-    const exit = start('reboot');
-    await powerOn();
-    expect(await exit).toEqual([0, null]);
+    const before = listBoots(host).length;
+    expect(await start('reboot')).toEqual([0, null]);
+    expect(listBoots(host)).toHaveLength(before + 1);
     expect(changed(run('create'))).toEqual([]);
   });
 
   it('does not repeat a reboot after a kill', async () => {
     ssh(host, 'rm /etc/k-boot.conf');
+    const before = listBoots(host).length;
     let killRun = (): void => {};
     const exit = start('reboot', (_, kill) => {
       killRun = kill;
     });
-    await expect.poll(() => hostState(host), slowly).not.toBe('running');
+    const isRunning = (): boolean =>
+      spawnSync('ssh', [...sshArguments(host), '[ $(systemctl is-system-running) != stopping ]']).status === 0;
+    await expect.poll(isRunning, { ...slowly, interval: 100 }).toBe(false);
     killRun();
     expect(await exit).toEqual([null, 'SIGKILL']);
-    await powerOn();
+    await expect.poll(() => listBoots(host), slowly).toHaveLength(before + 1);
     expect(run('reboot')).toMatchObject({ code: 0, recap: [{ changed: 0 }] });
   });
 

@@ -12,12 +12,12 @@ import { kubernetes, versionArgs } from '../lab/layout.ts';
 import type { Shape } from '../lab/shape.ts';
 import { killAtEvent } from './kill-playbook.ts';
 
-/** Upgrades one machine by two minor versions in one command, which is killed during the first step. */
+/** Upgrades two nodes from the oldest Kubernetes on the mirror to the newest, in one command that is killed during the first step. */
 
-const machine = 'xn02';
-const shape: Shape = { controlPlane: [machine] };
-const [, , start, between] = kubernetes.older;
-const path = ['-e', `upgradePath=${JSON.stringify([between])}`];
+const [machine, worker] = ['xn05', 'xn06'] as const;
+const shape: Shape = { controlPlane: [machine], workers: [worker] };
+const [start, ...between] = kubernetes.older;
+const path = ['-e', `upgradePath=${JSON.stringify(between)}`];
 
 it(`site builds a ${start} cluster`, () => {
   resetHosts(shape);
@@ -25,16 +25,18 @@ it(`site builds a ${start} cluster`, () => {
   expectVersion(shape, start);
 });
 
-it('the next run completes the interrupted step, and takes the second', async () => {
+it('the next run completes the interrupted step, and takes the others', { timeout: 60 * 60_000 }, async () => {
   const killed = await killAtEvent(new Set(['kubelet-upgrade']), 'playbooks/upgrade.ts', ...useShape(shape), ...path);
   expect(killed).toEqual({ killedAt: 'kubelet-upgrade', failures: [] });
-  expect(ssh(machine, 'cat /etc/kubernetes/manifests/kube-apiserver.yaml')).toContain(`:v${between}`);
+  expect(ssh(machine, 'cat /etc/kubernetes/manifests/kube-apiserver.yaml')).toContain(`:v${between[0]}`);
 
   const { resources } = run(shape, 'upgrade', ...path);
   const restarts = resources.filter(({ id, status }) => status === 'changed' && id.startsWith('restart the kubelet'));
-  expect(restarts.map(({ id }) => id.split(' ').at(-1))).toEqual([between, kubernetes.default]);
+  const versionsOn = (name: string) =>
+    restarts.filter(({ host }) => host === name).map(({ id }) => id.split(' ').at(-1));
+  for (const name of [machine, worker]) expect(versionsOn(name)).toEqual([...between, kubernetes.default]);
   expectVersion(shape, kubernetes.default);
-  expectWorkingCluster(shape, { from: machine, to: machine });
+  expectWorkingCluster(shape, { from: worker, to: worker });
 });
 
 it('upgrade and site then change nothing', () => {

@@ -7,6 +7,7 @@ import { prepareHost, waitForSsh } from './boot.ts';
 import { newHostKey } from './identity.ts';
 import {
   addressOn,
+  bootLog,
   bundle,
   type ContainerName,
   containerHosts,
@@ -58,6 +59,7 @@ export async function removeHost(name: ContainerName): Promise<void> {
 
 function bootScript(name: ContainerName, segment: Network): string {
   return [
+    `date +%s >>${bootLog}`,
     // podman would turn on IPv6 forwarding for the whole machine, so each host sets its own address. Nothing has the
     // gateway's address, but a Service's cluster IP needs a default route.
     `ip -6 address add ${ipv6Address(addressOn(segment, name))}/64 dev eth0 nodad`,

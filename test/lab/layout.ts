@@ -187,6 +187,9 @@ export const lockPath = join(stateDir, 'lab-lock.json');
 /** The lock file of the arm64 mirror. Exists only while the VM does. */
 export const armLockPath = join(vmDirectory(arm.name), 'lab-lock.json');
 
+/** Each boot of a container appends its time to this file. */
+export const bootLog = '/var/log/boots';
+
 export const containerPrefix = 'konverge-lab-';
 export const mirrorContainer = `${containerPrefix}mirror`;
 

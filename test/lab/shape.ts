@@ -14,6 +14,8 @@ export const shapeSchema = z.strictObject({
   leaving: names.optional(),
   /** Whether the inventory has the hosts' IPv6 addresses. */
   ipv6: z.boolean().optional(),
+  /** The inventory names the hosts in this domain instead of giving their addresses. The test makes the names resolve. */
+  domain: z.string().optional(),
   /** Top-level vars other than those in overrides.ts. */
   vars: vars.optional(),
   hostVars: z.partialRecord(z.enum(containerNames), vars).optional(),

@@ -12,7 +12,7 @@ function entry(name: ContainerName): HostEntry {
   const address = addressIn(shape, name);
   return {
     ...hostEntry(name),
-    address,
+    address: shape.domain === undefined ? address : `${name}.${shape.domain}`,
     vars: { ...overridesWithHelm, ...shape.vars, ...shape.hostVars?.[name] },
     ...(shape.ipv6 === true ? { ipv6Address: ipv6Address(address) } : {}),
     ...(shape.leaving?.includes(name) === true ? { state: 'leaving' } : {}),

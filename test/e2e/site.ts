@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { z } from 'zod';
 import { sshArguments } from '../lab/identity.ts';
-import { type AnyHostName, hostNames, selectedHosts } from '../lab/layout.ts';
+import { type AnyHostName, bootLog, type ContainerName, hostNames, selectedHosts } from '../lab/layout.ts';
 
 /** Runs konverge and the lab's commands as child processes, the way an operator would. */
 
@@ -62,13 +62,12 @@ export function playbookArgs(file: string, args: readonly string[]): readonly st
 }
 
 /** Runs a playbook against the lab and parses its events. */
-export function playbook(file: string, ...args: readonly string[]): SiteRun {
+export const playbook = (file: string, ...args: readonly string[]): SiteRun => runNode(playbookArgs(file, args));
+
+/** Runs Node with these arguments, and parses the events that it prints. */
+export function runNode(args: readonly string[], cwd = '.'): SiteRun {
   const startedAt = performance.now();
-  const result = spawnSync(process.execPath, playbookArgs(file, args), {
-    encoding: 'utf8',
-    env: env(),
-    maxBuffer: 1 << 28,
-  });
+  const result = spawnSync(process.execPath, args, { cwd, encoding: 'utf8', env: env(), maxBuffer: 1 << 28 });
   return parseRun(result.status, result.stdout, result.stderr, (performance.now() - startedAt) / 1000);
 }
 
@@ -146,3 +145,6 @@ export function ssh(host: AnyHostName, command: string, input: string | Buffer =
     throw new Error(`${host}: ${command}: exit ${result.status}: ${result.stderr}${result.stdout}`);
   return result.stdout.trim();
 }
+
+/** Returns the time of each boot of a container, oldest first. */
+export const listBoots = (host: ContainerName): readonly string[] => ssh(host, `cat ${bootLog}`).split('\n');

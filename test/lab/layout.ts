@@ -154,6 +154,7 @@ export const bundle = {
 export const kubernetes = {
   older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'],
   previousPatch: '1.34.0',
+  previousMinor: '1.33.4',
   default: '1.34.3',
 } as const;
 
@@ -185,6 +186,9 @@ export const knownHostsFile = (name: AnyHostName): string =>
 export const lockPath = join(stateDir, 'lab-lock.json');
 /** The lock file of the arm64 mirror. Exists only while the VM does. */
 export const armLockPath = join(vmDirectory(arm.name), 'lab-lock.json');
+
+/** Each boot of a container appends its time to this file. */
+export const bootLog = '/var/log/boots';
 
 export const containerPrefix = 'konverge-lab-';
 export const mirrorContainer = `${containerPrefix}mirror`;

@@ -42,6 +42,12 @@ describe.each(shells)('%s', (shell) => {
     );
   });
 
+  test('fails with the response if the requests cannot be listed', async () => {
+    const path = [await stubCommands({ kubectl: 'echo forbidden >&2; exit 1', curl: 'exit 0' })];
+    const { code, stderr } = await runOn(shell, servingCertificatesApproved(nodes, api).probe.script, { path });
+    expect([code, stderr.toString()]).toEqual([1, 'forbidden\n']);
+  });
+
   test('lists a node whose serving certificate is not signed by the cluster CA', async () => {
     const path = [await stubCommands({ kubectl: ':', curl: 'case "$*" in *10.0.0.100:*) exit 60 ;; esac' })];
     const { probe } = servingCertificatesApproved(nodes, api);

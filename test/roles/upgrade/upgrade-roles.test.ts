@@ -131,6 +131,13 @@ test.each(shells)('nodeVersionsProbe reads the kubelet, containerd and runc vers
   expect(parse(Buffer.from(text))).toEqual({ containerd: '1.6.20', runc: '1.1.5', kubelet: '' });
 });
 
+test('nodeVersionsProbe reports why the Node cannot be read', async () => {
+  const probe = nodeVersionsProbe('wn01');
+  const path = [await stubCommands({ kubectl: 'echo warning >&2; echo Unauthorized >&2; exit 1' })];
+  const { stdout } = await runOn('dash', probe.script, { path });
+  expect(probe.parse(stdout)).toMatchObject({ kubelet: '', problem: 'Unauthorized' });
+});
+
 test('node-drained needs no control-plane node if the versions are current', async () => {
   const output = `containerd containerd x v1.7.2 y\nrunc version 1.1.5\nwn01|True|10.0.0.100|v${next}|{}|False`;
   const cluster = fakeHosts({ hosts: inventory, answer: (name) => (name === 'wn01' ? output : undefined) });

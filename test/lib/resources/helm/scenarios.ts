@@ -23,6 +23,7 @@ import {
   sha256,
 } from '../../../support/helm.ts';
 import { localWriter, noPriorChanges, runOn, tempDir } from '../../../support/resource-harness.ts';
+import { stubCommands } from '../../../support/stub-commands.ts';
 
 type Scenario = (api: ApiServer, major: HelmMajor) => Promise<void>;
 
@@ -93,9 +94,9 @@ const drift: Scenario = async (api, major) => {
     spec: { versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }] },
   });
   const probe = helmReleaseStatus(release.ref);
-  const { stdout } = await runOn('busybox sh', probe.script, api.environment(major));
-  // The fallback to kubectl prints paths instead of URLs.
-  expect(stdout.toString()).not.toMatch(/^#\d{3} \//m);
+  // The probe needs only curl.
+  const withoutKubectl = { ...api.environment(major), path: [await stubCommands({ kubectl: 'exit 1' })] };
+  const { stdout } = await runOn('busybox sh', probe.script, withoutKubectl);
   const status = probe.parse(stdout);
   expect(status).toMatchObject({
     status: 'deployed',

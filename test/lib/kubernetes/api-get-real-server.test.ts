@@ -28,7 +28,7 @@ async function createCrd(group: string, kind: string): Promise<string> {
 // The API server starts a kind's cache at the first request. Until it is ready, a list gets 429 if it has a selector or
 // no limit. On a busy machine the cache can be ready before the request proceeds, so the test lists several kinds.
 test('the first list of a custom resource gets 429, and the read passes', async () => {
-  const lists = await Promise.all([...'ABCDEFGH'].map((letter) => createCrd('first.example.org', `Kind${letter}`)));
+  const lists = await Promise.all(Array.from({ length: 12 }, (_, i) => createCrd('first.example.org', `Kind${i}`)));
   const paths = lists.map((path) => `${path}?labelSelector=a`);
   const responses = await readApi(localWriter('dash'), server.kubeconfig, paths);
   const metrics = await server.kubectl(['get', '--raw', '/metrics']);

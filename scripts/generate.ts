@@ -5,6 +5,9 @@ import { clusterVars } from '../cluster/index.ts';
 import { unsupportedVars } from '../lib/ansible/kubespray/unsupported-vars.ts';
 import { varMappings } from '../lib/ansible/kubespray/var-mappings.ts';
 import { varsJsonSchema } from '../lib/internal.ts';
+import { declaredTests } from './evidence/declarations.ts';
+import { evidencePage } from './evidence/page.ts';
+import { readResults } from './evidence/results.ts';
 import { markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleSchema, roleNames } from './roles.ts';
 import { varsTable } from './vars-table.ts';
@@ -50,6 +53,7 @@ export const generatedFiles: readonly GeneratedFile[] = [
     path: 'docs/migrating/kubespray.md',
     update: (page) => replaceSection(replaceSection(page, 'mappings', mappingsTable), 'unsupported', unsupportedTable),
   },
+  { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
   ...roleNames().map((role) => ({
     path: `roles/${role}/README.md`,
     update: async (page: string) => replaceSection(page, 'vars', varsTable(await loadRoleSchema(role))),

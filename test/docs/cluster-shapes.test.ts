@@ -27,10 +27,7 @@ const definition = z.strictObject({
   groups: z.record(z.string(), z.array(z.string())),
 });
 
-const examples = textOf('docs/cluster-shapes.md')
-  .split(/^## /m)
-  .slice(1)
-  .filter((text) => !text.startsWith('What has run'));
+const examples = textOf('docs/cluster-shapes.md').split(/^## /m).slice(1);
 
 test.each(examples.map((text) => [text.split('\n', 1).join(''), text]))(
   'the example "%s" is valid',

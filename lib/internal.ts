@@ -4,7 +4,14 @@ export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
-export { errorMessage, isHostError, isUnreachable, timedOut } from './core/errors.ts';
+export {
+  errorMessage,
+  type HostFinding,
+  isHostError,
+  isUnreachable,
+  refusedForFindings,
+  timedOut,
+} from './core/errors.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
 export { getInventoryFolder } from './core/inventory-folder.ts';
@@ -53,6 +60,7 @@ export { abbreviateNames } from './inventory/problems.ts';
 export { localFile } from './local/sources.ts';
 export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';
+export { formatCount } from './report/format.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';
@@ -89,7 +97,7 @@ export {
 export { planned } from './resources/planned.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export { type RebootState, readBootTime, rebootRequired, rpmRebootPackages } from './resources/system/reboot.ts';
-export { readBoot } from './resources/system/reboot-apply.ts';
+export { readBoot, slowRebootFix } from './resources/system/reboot-apply.ts';
 export { sameSysctl, sysctlKey } from './resources/system/sysctl-values.ts';
 export { clusterSubnet, hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
-import { main, play, playbook } from 'konverge';
-import { addonSteps, isClusterHost, roleVars } from 'konverge/cluster';
+import { type HostView, main, play, playbook } from 'konverge';
+import { addonSteps, type ClusterVars, isClusterHost, roleVars } from 'konverge/cluster';
 import { verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -9,10 +9,11 @@ export const verifyPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   'verify',
   ({ group, folder, isSelected }) => {
     const nodes = group('controlPlane', 'workers');
+    const vars = roleVars(group);
     return [
       play('Verify the cluster', nodes, [
-        verify.for(roleVars(group).verify),
-        ...addonSteps(nodes, folder, isSelected).verify,
+        verify.for((host: HostView<ClusterVars>) => ({ ...vars.verify(host), standalone: true })),
+        ...addonSteps(nodes, folder, isSelected, { standalone: true }).verify,
       ]),
     ];
   },

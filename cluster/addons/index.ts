@@ -1,6 +1,7 @@
 // The steps of the var `addons`.
 
 import type { HostSet, Step } from '../../lib/index.ts';
+import { getWaitSeconds } from '../../roles/verify/vars.ts';
 import { chooseControlPlaneTaint } from '../control-plane-taint.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane, isWorker } from '../topology.ts';
@@ -18,11 +19,13 @@ export interface AddonSteps {
  * @param nodes - all nodes; the first control-plane node's vars list the add-ons
  * @param folder - the directory of the inventory file
  * @param isSelected - whether `--limit` selects a host; the first healthy control-plane node that it selects acts
+ * @param options - `standalone`: nothing is starting, so the checks wait only for `verify.standaloneSeconds`
  */
 export function addonSteps(
   { hosts }: HostSet<ClusterVars>,
   folder: string,
   isSelected?: (host: string) => boolean,
+  options: { readonly standalone?: boolean } = {},
 ): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
@@ -43,6 +46,8 @@ export function addonSteps(
       ),
       ...build(present, installing),
     ],
-    verify: build(present, ({ name, settings }) => addonVerifyStep(name, settings, vars.verify.seconds, selected)),
+    verify: build(present, ({ name, settings }) =>
+      addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected),
+    ),
   };
 }

@@ -16,6 +16,7 @@ import {
   type Addon,
   type AddonRecord,
   checkAddon,
+  downNodesProbe,
   ensureAddon,
   type PresetVersion,
   recordsProbeOnInstaller,
@@ -158,8 +159,11 @@ export function addonVerifyStep<V extends AddonStepVars>(
 
 async function inspect(context: RoleContext, name: string, settings: AddonSettings, record: AddonRecord | undefined) {
   const { broken, unready, drift } = await checkAddon(context.read, record);
-  const notReady = unready.map((title) => `add-on ${name}: ${title} is not ready`);
-  const needsReady = settings.wait !== false;
+  // The role verify reports a Node that is down, and fails its host.
+  const down = unready.length === 0 ? [] : await context.read(downNodesProbe);
+  const reason = down.length === 0 ? '' : `, with ${down.join(', ')} down`;
+  const notReady = unready.map((title) => `add-on ${name}: ${title} is not ready${reason}`);
+  const needsReady = settings.wait !== false && down.length === 0;
   return {
     problems: [...broken.map((text) => `add-on ${name} ${text}`), ...(needsReady ? notReady : [])],
     notes: [

@@ -24,7 +24,6 @@ import { preflightSettings } from '../../roles/preflight/index.ts';
 import { selinuxMode } from '../../roles/selinux/vars.ts';
 import { kernelSettings } from '../../roles/sysctl/index.ts';
 import { kernelModules, networkManager } from '../../roles/sysctl/vars.ts';
-import { verifySettings } from '../../roles/verify/index.ts';
 import { addons } from '../addons/schema.ts';
 import { componentFiles } from '../security/component-files.ts';
 import { effectiveKubeadm } from '../security/components.ts';
@@ -43,6 +42,7 @@ import { node } from './node.ts';
 import { calico } from './plugins.ts';
 import { proxy, trustedCAs } from './proxy.ts';
 import { upgradePath } from './upgrade-path.ts';
+import { verify } from './verify.ts';
 import { versions } from './versions.ts';
 
 /**
@@ -103,7 +103,7 @@ export const clusterVars = z.strictObject({
   drain,
   patch: patchSettings.optional().describe('operating system updates with `konverge patch`'),
   certificates,
-  verify: verifySettings.prefault({}),
+  verify,
   backup: backupSettings.prefault({}),
   status: statusSettings.prefault({}),
 });

@@ -22,6 +22,15 @@ export interface ErrorDetails extends OptionalFix {
   /** Whether the host may have been modified, or undefined if that is unknown. */
   readonly touched?: boolean;
   readonly cause?: unknown;
+  /** The problems that the message lists. Each fails the host that it names, if that host is in the play. */
+  readonly findings?: readonly HostFinding[];
+}
+
+/** A problem that a role has found, on its own host unless `host` is set. */
+export interface HostFinding {
+  readonly message: string;
+  readonly fix?: string | undefined;
+  readonly host?: string | undefined;
 }
 
 /** A problem and how to correct it. */
@@ -84,6 +93,12 @@ export const didNotConverge = (message: string, details?: ErrorDetails): Konverg
 /** A role refuses to continue because doing so would be unsafe in the current state. */
 export const refused = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Refused', message, { touched: false, ...details });
+
+/** Lists each distinct message and fix once. */
+export function refusedForFindings(findings: readonly HostFinding[]): KonvergeError {
+  const join = (texts: readonly (string | undefined)[]): string => [...new Set(texts)].filter(Boolean).join('\n');
+  return refused(join(findings.map(({ message }) => message)), { fix: join(findings.map(({ fix }) => fix)), findings });
+}
 
 export const interrupted = (message: string, details?: ErrorDetails): KonvergeError =>
   new KonvergeError('Interrupted', message, details);

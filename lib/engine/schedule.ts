@@ -4,6 +4,7 @@ import { asKonvergeError, type KonvergeError } from '../core/errors.ts';
 import { yieldToEventLoop } from '../core/event-loop.ts';
 import type { HostView } from '../inventory/types.ts';
 import { exceedsFailureLimit, splitIntoBatches } from '../select/batches.ts';
+import { attributeError } from './blame.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
 import type { Emit } from './emit.ts';
@@ -28,6 +29,11 @@ export interface Run extends RunState {
   skip(host: string, count: number): void;
 }
 
+interface RunningPlay extends PlayPosition {
+  /** The errors that roles have found on other hosts than their own. Those hosts fail at the end of the play. */
+  readonly blamed: Map<string, KonvergeError>;
+}
+
 /**
  * Runs plays, batches and each host's roles in order, and the hosts of a batch in parallel. A host that fails is dropped
  * and the others continue. The run stops when a whole batch fails, or more of it than the play allows.
@@ -38,14 +44,17 @@ export async function runPlays(run: Run, plays: readonly PreparedPlay[]): Promis
     const hosts = play.hosts.filter((host) => !run.failedHosts.has(host.name));
     if (hosts.every((host) => play.stepsOn(host).length === 0)) continue;
     run.emit({ type: 'play-start', play: play.title, hosts: hosts.map((host) => host.name) });
-    const canContinue = await runPlay(run, { play, later: plays.slice(i + 1) }, hosts);
+    const blamed = new Map<string, KonvergeError>();
+    const canContinue = await runPlay(run, { play, later: plays.slice(i + 1), blamed }, hosts);
+    // A host fails only once, and its own error comes first.
+    for (const [host, error] of blamed) if (!run.failedHosts.has(host)) run.fail(host, play.title, error);
     run.emit({ type: 'play-end', play: play.title, ms: performance.now() - startedAt });
     if (!canContinue) return skipPlays(run, plays.slice(i + 1));
   }
 }
 
 /** Runs the `oneByOne` hosts and the other hosts as two concurrent lanes. Returns false if the run must stop. */
-async function runPlay(run: Run, position: PlayPosition, hosts: readonly HostView[]): Promise<boolean> {
+async function runPlay(run: Run, position: RunningPlay, hosts: readonly HostView[]): Promise<boolean> {
   const { serial, throttle, oneByOne, anyErrorsFatal = false } = position.play.options;
   const names = new Set(oneByOne?.hosts.map(({ name }) => name));
   const sequential = hosts.filter(({ name }) => names.has(name));
@@ -70,7 +79,7 @@ interface Lane {
   readonly extraHosts?: number;
 }
 
-async function runLane(run: Run, position: PlayPosition, lane: Lane): Promise<boolean> {
+async function runLane(run: Run, position: RunningPlay, lane: Lane): Promise<boolean> {
   const { play } = position;
   const { maxFailPercent = 100 } = play.options;
   const { batches, limit, isFatal, extraHosts = 0 } = lane;
@@ -96,7 +105,7 @@ async function preconnect(run: Run, host: HostView): Promise<void> {
 }
 
 /** Never rejects, because the other hosts would keep running unobserved. */
-async function runHost(run: Run, position: PlayPosition, host: HostView): Promise<void> {
+async function runHost(run: Run, position: RunningPlay, host: HostView): Promise<void> {
   const { play } = position;
   const steps = play.stepsOn(host);
   let completed = 0;
@@ -104,7 +113,7 @@ async function runHost(run: Run, position: PlayPosition, host: HostView): Promis
     run.throwIfInterrupted();
     if (run.confirmRole === undefined) await prefetch(run, position, host);
     for (const step of steps) {
-      await abortable(runStep(run, play.title, host, step), run.abandoned);
+      await abortable(runStep(run, position, host, step), run.abandoned);
       completed += 1;
     }
   } catch (thrown) {
@@ -115,7 +124,8 @@ async function runHost(run: Run, position: PlayPosition, host: HostView): Promis
   }
 }
 
-async function runStep(run: Run, play: string, { name: host }: HostView, step: HostStep): Promise<void> {
+async function runStep(run: Run, position: RunningPlay, { name: host }: HostView, step: HostStep): Promise<void> {
+  const play = position.play.title;
   const { role } = step;
   const answer = await run.confirmRole?.(play, role);
   // Answering `quit` has already requested a stop.
@@ -127,9 +137,20 @@ async function runStep(run: Run, play: string, { name: host }: HostView, step: H
   const startedAt = performance.now();
   const tripsBefore = connected.session.trips;
   run.emit({ type: 'role-start', host, play, role });
-  if (!(await tryRoleFromCache(run, connected, step))) await runRole(run, connected, step);
+  if (!(await tryRoleFromCache(run, connected, step)))
+    await runRole(run, connected, step).catch((error: unknown) => blame(run, position, host, asKonvergeError(error)));
   const ms = performance.now() - startedAt;
   run.emit({ type: 'role-end', host, play, role, ms, trips: connected.session.trips - tripsBefore });
+}
+
+/** Records the findings about other hosts. @throws what remains for `host` */
+function blame(run: Run, { play, blamed }: RunningPlay, host: string, error: KonvergeError): void {
+  const { own, others } = attributeError(
+    error,
+    (other) => other !== host && (run.failedHosts.has(other) || play.hosts.some(({ name }) => name === other)),
+  );
+  for (const [other, failure] of others) blamed.set(other, failure);
+  if (own !== undefined) throw own;
 }
 
 /** @throws the role's error, with its location */

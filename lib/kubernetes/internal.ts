@@ -35,6 +35,7 @@ export {
 } from './control-planes.ts';
 export { decideJoin, findEtcdMember, type JoinDecision, type JoinStep } from './decide-join.ts';
 export { dnsSpread, plannedDnsSpread } from './dns-spread.ts';
+export { downNodesProbe } from './down-nodes.ts';
 export { uncordonedNode } from './drain/cordon.ts';
 export { drainedNode, drainPrecondition, drainPreviewProbe } from './drain/drain.ts';
 export { isOnlyNode } from './drain/only-node.ts';
@@ -57,6 +58,7 @@ export {
   parseMembers,
   type RemovalCheck,
 } from './etcd/members.ts';
+export { assertEtcdCanRestart } from './etcd/restart-check.ts';
 export {
   assertSafeEtcdManifestChange,
   checkStackedEtcdSettings,

@@ -115,7 +115,22 @@ type Rollout = RequiredFix & {
   /** At least one workload, such as `daemonset/calico-node`. */
   readonly workloads: readonly string[];
   readonly seconds: number;
+  /** If set, the pods of Nodes that are down need not be ready. Lists the hosts that have failed in this run. */
+  readonly failedHosts?: Iterable<string>;
 };
+
+const readyCondition = '.status.conditions[?(@.type=="Ready")]';
+const readinessRows = jsonpathRows(
+  'Node',
+  `{.metadata.name}: Ready={${readyCondition}.status} {${readyCondition}.reason}`,
+);
+
+/** grep patterns for the `readinessRows` of Nodes that are down: their kubelet is silent, or their host has failed. */
+const matchDownNodes = (failedHosts: Iterable<string>): readonly string[] =>
+  [': Ready=Unknown ', ...[...failedHosts].map((name) => `^${name}: Ready=False `)].flatMap((pattern) => [
+    '-e',
+    pattern,
+  ]);
 
 /** DaemonSets and Deployments use different field names; only one of each pair is set. */
 const replicaFields = [
@@ -132,19 +147,26 @@ const replicaFields = [
  * `seconds` counts from the last progress.
  */
 export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unknown> {
-  const { namespace, workloads, seconds } = rollout;
+  const { namespace, workloads, seconds, failedHosts } = rollout;
   const qualifiedNames = workloads.map((workload) =>
     workload.replace(/^[^/]*/, (kind) => (kind === 'daemonset' ? 'DaemonSet' : 'Deployment')),
   );
   const rows = jsonpathRows('DaemonSet', replicaFields) + jsonpathRows('Deployment', replicaFields);
-  const listing = { api, namespace, kinds: ['daemonsets', 'deployments'], rows };
+  const kinds = ['daemonsets', 'deployments'];
+  const listing =
+    failedHosts === undefined
+      ? { api, namespace, kinds, rows }
+      : { api, namespace, kinds: [...kinds, 'nodes'], rows: rows + readinessRows };
   const until = sh`${readRows(listing)}
+down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c ${matchDownNodes(failedHosts)})`}
+# Each Node that is down can hold one pod, but one pod must always run.
+is_enough() { [ "$1" -gt 0 ] && [ "$1" -le "$desired" ] && [ $(($1 + down)) -ge "$desired" ]; }
 is_rolled_out() {
   while IFS=, read -r workload generation observed desired updated available; do
     [ "$workload" = "$1" ] || continue
     # The counts describe the previous generation until the new one is observed.
     [ "$generation" != "$observed" ] || steps=$((steps + \${updated:-0} + \${available:-0}))
-    [ "$generation" = "$observed" ] && [ "\${desired:-0}" -gt 0 ] && [ "$desired" = "$updated" ] && [ "$desired" = "$available" ] && return
+    [ "$generation" = "$observed" ] && [ "\${desired:-0}" -gt 0 ] && is_enough "\${updated:-0}" && is_enough "\${available:-0}" && return
     echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}"
     return 1
   done
@@ -164,15 +186,17 @@ exit $code`;
 }
 
 /**
- * Waits until every registered Node is Ready, which requires the network plugin.
+ * Waits until every registered Node is Ready, which requires the network plugin. Nodes that are down are left to `verify`.
  * `seconds` counts from the last progress.
  */
-export function waitForNodesReady(seconds: number, api: ApiServer): Resource<unknown> {
-  const ready = '.status.conditions[?(@.type=="Ready")]';
-  const rows = jsonpathRows('Node', `{.metadata.name}: Ready={${ready}.status} {${ready}.reason}`);
-  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows };
+export function waitForNodesReady(
+  seconds: number,
+  api: ApiServer,
+  failedHosts: Iterable<string> = [],
+): Resource<unknown> {
+  const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };
   const until = sh`${readRows(listing)}
-printf '%s\n' "$rows" | grep -v ': Ready=True ' || exit 0
+printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${matchDownNodes(failedHosts)} || exit 0
 progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;
   const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';

@@ -3,6 +3,7 @@ import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/in
 import { getAtPath } from '../../lib/internal.ts';
 import {
   type ApiServer,
+  assertEtcdCanRestart,
   assertSafeEtcdManifestChange,
   buildInitConfig,
   type ClusterSettings,
@@ -22,7 +23,7 @@ import {
   waitForApiServer,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
-import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
+import { isOutOfService, returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
 import { assertKubeletsVerifiable } from '../kubelet-serving/trust.ts';
 import { assertSafeEncryptionChange } from '../secrets-encryption/node-setup.ts';
 import { apiServerCertificate, missingNames } from './certificate.ts';
@@ -124,7 +125,12 @@ async function restartChangedPods(context: Context, vars: ClusterSettings, state
     const manifest = desired !== '' && podChanges(current, desired).length > 0 ? desired : undefined;
     return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
   });
-  if (changed.length === 0) return;
+  if (changed.length === 0) {
+    // The load balancers leave a backend disabled if its API server was still starting when they ran.
+    if (!context.check && (await isOutOfService(context, vars))) await returnToService(context, vars);
+    return;
+  }
+  if (changed.some(({ pod }) => pod === 'etcd')) await assertEtcdCanRestart(context, vars);
   const etcd = pods.get('etcd');
   if (etcd !== undefined) await assertSafeEtcdManifestChange(context, vars, etcd);
   await context.ensure(pkg('openssl'));

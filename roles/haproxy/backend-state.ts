@@ -1,4 +1,4 @@
-import { command, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Context, command, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 
 export const adminPaths = {
   /** haproxy's admin socket. Only root can use it. */
@@ -43,20 +43,51 @@ admin ${`set server apiservers/${server} state drain`}`,
   });
 }
 
-/** Re-enables an API server that konverge drained, and waits until haproxy reports it as up. */
-export function backendRestored(server: string, { socket, markers } = adminPaths): Resource<unknown> {
+/** Succeeds if haproxy reports this server as down. It keeps checking a drained server. */
+const isDown = (server: string | Script): Script => sh`{ read_state ${server} && [ "$up" -ne 2 ]; }`;
+
+/**
+ * Re-enables an API server that konverge drained, and waits until haproxy reports it as up. With `onlyIfUp`, one that
+ * is down stays drained.
+ */
+export function backendRestored(server: string, { socket, markers } = adminPaths, onlyIfUp = false): Resource<unknown> {
   const marker = `${markers}/${server}`;
   return command(`enable haproxy backend ${server}`, {
     changes: [{ path: 'state', from: 'drain', to: 'ready' }],
-    unless: sh`[ ! -e ${marker} ]`,
+    unless: onlyIfUp
+      ? sh`${defineHelpers(socket)}
+[ ! -e ${marker} ] || ${isDown(server)}`
+      : sh`[ ! -e ${marker} ]`,
     run: sh`${defineHelpers(socket)}
 admin ${`set server apiservers/${server} state ready`}
 n=0
-while read_state ${server} && [ "$up" -ne 2 ]; do
+while ${isDown(server)}; do
   n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo ${`haproxy still reports the API server of ${server} as down`} >&2; exit 1; }
   sleep 1
 done
 rm -f ${marker}`,
     timeout: 120,
   });
+}
+
+/** Lists the servers that konverge drained and that are down. */
+export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<readonly string[]> => ({
+  script: sh`${defineHelpers(socket)}
+for marker in ${markers}/*; do
+  if [ -e "$marker" ] && ${isDown(sh`"\${marker##*/}"`)}; then echo "down \${marker##*/}"; fi
+done`,
+  parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
+  assumed: [],
+});
+
+/** Re-enables the backends that an interrupted run left drained, and notes those that are still down. */
+export async function restoreBackends(
+  { ensure, read, note }: Context,
+  backends: readonly { readonly name: string }[],
+  paths = adminPaths,
+): Promise<void> {
+  await ensure(backends.map(({ name }) => backendRestored(name, paths, true)));
+  for (const name of await read(downBackendsProbe(paths))) {
+    note(`the haproxy backend ${name} stays disabled, because its API server is down; run site again once it is up`);
+  }
 }

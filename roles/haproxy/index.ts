@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { defineRole, fields, file, pkg, service } from '../../lib/index.ts';
 import { clusterShape } from '../../lib/kubernetes/internal.ts';
 import { problemIf } from '../preflight/diagnostics.ts';
-import { adminPaths, backendRestored } from './backend-state.ts';
+import { adminPaths, restoreBackends } from './backend-state.ts';
 import { checkLivenessPort, haproxyConfig, selinuxRules, validateConfig } from './setup.ts';
 
 const { seconds } = fields;
@@ -55,7 +55,8 @@ export const haproxy = defineRole({
     ),
     ...checkLivenessPort({ port, livenessPort }),
   ],
-  async run({ ensure, facts, template }, vars) {
+  async run(context, vars) {
+    const { ensure, facts, template } = context;
     // `transparent` lets haproxy listen on the virtual IP while another node holds it.
     const bind = vars.address === undefined ? `*:${vars.port}` : `${vars.address}:${vars.port} transparent`;
     const configFile = file(haproxyConfig, {
@@ -69,9 +70,8 @@ export const haproxy = defineRole({
       ...selinuxRules(facts),
       configFile,
       service('haproxy.service', { enabled: true, running: true, reloadOn: [configFile] }),
-      // Re-enable backends that an interrupted run left drained.
-      ...vars.backends.map(({ name }) => backendRestored(name)),
     );
+    await restoreBackends(context, vars.backends);
   },
 });
 

@@ -1,9 +1,10 @@
-import { type Context, sh } from '../../lib/index.ts';
+import { type Context, type Resource, sh } from '../../lib/index.ts';
 import {
   type ControlPlaneAccess,
   controlPlaneTarget,
   defineStackedEtcdctl,
   etcdManifest,
+  fileExistsProbe,
   ifReachable,
   listClusterNodes,
   listControlPlanes,
@@ -23,7 +24,7 @@ type Balancers = Pick<ControlPlaneAccess, 'controlPlaneGroup' | 'endpointMode'>;
 async function ensureOnBalancers(
   context: Context,
   { controlPlaneGroup, endpointMode }: Balancers,
-  state: typeof backendDrained,
+  state: (server: string, paths: typeof adminPaths) => Resource<unknown>,
 ): Promise<void> {
   // An external load balancer notices the restart by itself, because the API server delays its shutdown.
   if (endpointMode === 'external') return;
@@ -51,3 +52,9 @@ ${defineStackedEtcdctl(controlPlaneTarget(context, vars))}`;
 /** Re-enables this node's API server in every haproxy, unless an operator disabled it. A string names the control-plane group. */
 export const returnToService = (context: Context, vars: Balancers | string): Promise<void> =>
   ensureOnBalancers(context, typeof vars === 'string' ? { controlPlaneGroup: vars } : vars, backendRestored);
+
+/** Whether this control-plane node is still drained in its own haproxy, as after an interrupted restart. */
+export function isOutOfService({ host, read }: Context, { endpointMode }: Balancers): Promise<boolean> {
+  const { markers } = endpointMode === 'node-local' ? localAdminPaths : adminPaths;
+  return read(fileExistsProbe(`${markers}/${host.name}`));
+}

@@ -1,5 +1,6 @@
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
 import {
+  assertEtcdCanRestart,
   buildInitConfig,
   controlPlaneTarget,
   defineKubectl,
@@ -64,6 +65,10 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
           .map(({ path }) => path);
   const states = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
   if (duePaths.length > 0 || states.some((state) => reasonToRestart(state) !== undefined)) {
+    const [etcd] = states;
+    const restartsEtcd =
+      etcdTopology(vars) === 'stacked' && etcd?.age !== undefined && reasonToRestart(etcd) !== undefined;
+    if (restartsEtcd) await assertEtcdCanRestart(context, vars);
     await takeOutOfService(context, vars);
     for (const consumer of consumers) {
       const renewing = consumer.paths.some((path) => duePaths.includes(path));

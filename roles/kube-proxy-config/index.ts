@@ -24,7 +24,7 @@ export const kubeProxyConfig = defineRole({
     const config = kubeProxyConfigured(kubeProxy, api);
     const state = await context.read(kubeProxyProbe(api));
     const unchanged = { changed: () => false };
-    const ready = waitForRollout({ ...rollout, seconds: 300 }, api);
+    const ready = waitForRollout({ ...rollout, seconds: 300, failedHosts: context.failedHosts }, api);
     if (state === undefined || state.isUnfinished) {
       const present = kubeProxyPresent(kubeProxy, api, required);
       if (present.diff(await context.read(present.probe), unchanged).length > 0) await context.ensure(present, ready);

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Context, defineRole, sh, waitFor } from '../../lib/index.ts';
+import { type Context, defineRole, type RoleContext, sh, waitFor } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../lib/kubernetes/internal.ts';
 import { kubeProxyAbsent } from '../kube-proxy-config/presence.ts';
@@ -21,12 +21,12 @@ export const kubeProxyRemoval = defineRole({
   run: (context, vars) => (vars.step === 'delete' ? deleteObjects(context, vars) : cleanNode(context)),
 });
 
-async function deleteObjects(context: Context, vars: KubeProxyRemovalVars): Promise<void> {
+async function deleteObjects(context: RoleContext, vars: KubeProxyRemovalVars): Promise<void> {
   const { host, ensure, check } = context;
   const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
   const api = hostApiServer(host, vars);
-  // The replacement must run on every node first.
-  if (healthy === host.name) await ensure(...waitForPlugin(vars, api), kubeProxyAbsent(api));
+  // The replacement must run on every running node first.
+  if (healthy === host.name) await ensure(...waitForPlugin(vars, api, context.failedHosts), kubeProxyAbsent(api));
   if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
     await ensure(planned('kube-proxy', 'DaemonSet', [{ path: 'record that the cluster has no kube-proxy' }]));
   }

@@ -12,7 +12,7 @@ import {
   unit,
 } from '../../lib/index.ts';
 import { clusterShape } from '../../lib/kubernetes/internal.ts';
-import { backendRestored } from '../haproxy/backend-state.ts';
+import { restoreBackends } from '../haproxy/backend-state.ts';
 import { haproxyVars } from '../haproxy/index.ts';
 import { checkLivenessPort, selinuxRules, validateConfig } from '../haproxy/setup.ts';
 import { localAdminPaths, localConfig, localUnit } from './paths.ts';
@@ -32,7 +32,8 @@ export const localHaproxy = defineRole({
   dir: import.meta.dirname,
   vars: localHaproxyVars,
   refuse: checkLivenessPort,
-  async run({ ensure, facts, template }, vars) {
+  async run(context, vars) {
+    const { ensure, facts, template } = context;
     const installed = pkg('haproxy');
     const configFile = file(localConfig, {
       content: template('haproxy.cfg.ejs', { ...vars, adminSocket: localAdminPaths.socket }),
@@ -46,9 +47,8 @@ export const localHaproxy = defineRole({
       configFile,
       unitFile,
       service(localUnit, { enabled: true, running: true, restartOn: [unitFile], reloadOn: [configFile] }),
-      // Re-enable backends that an interrupted run left drained.
-      ...vars.backends.map(({ name }) => backendRestored(name, localAdminPaths)),
     );
+    await restoreBackends(context, vars.backends, localAdminPaths);
   },
 });
 

@@ -26,6 +26,11 @@ export const networkReady = defineRole({
     if (willInitialize && context.inventory.length > 1) await context.ensure(plannedDnsSpread());
     if (controlPlane?.host.name !== context.host.name) return;
     const api = hostApiServer(context.host, vars);
-    await context.ensure(waitForNodesReady(vars.timeout, api), dnsSpread(api), ...waitForPlugin(vars, api));
+    const { failedHosts } = context;
+    await context.ensure(
+      waitForNodesReady(vars.timeout, api, failedHosts),
+      dnsSpread(api),
+      ...waitForPlugin(vars, api, failedHosts),
+    );
   },
 });

@@ -13,11 +13,12 @@ export const networkReadyVars = z.strictObject({
   apiPort: clusterShape.apiPort,
 });
 
-/** Waits until the workloads of the network plugin have rolled out. */
+/** Waits until the workloads of the network plugin have rolled out, except on Nodes that are down. */
 export function waitForPlugin(
   { workloads, namespace, timeout: seconds }: z.output<typeof networkReadyVars>,
   api: ApiServer,
+  failedHosts: ReadonlySet<string>,
 ): readonly AnyResource[] {
   const fix = `run \`kubectl -n ${namespace} get pods -o wide\`, then \`describe\` and \`logs\` for the pods that are not Ready`;
-  return workloads.length === 0 ? [] : [waitForRollout({ namespace, workloads, seconds, fix }, api)];
+  return workloads.length === 0 ? [] : [waitForRollout({ namespace, workloads, seconds, fix, failedHosts }, api)];
 }

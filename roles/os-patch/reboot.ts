@@ -1,4 +1,4 @@
-import { type Change, type Resource, reboot, type Script, sh } from '../../lib/index.ts';
+import { asKonvergeError, type Change, type Resource, reboot, type Script, sh } from '../../lib/index.ts';
 import {
   globMatcher,
   listUpdateChanges,
@@ -9,6 +9,7 @@ import {
   readBootTime,
   rebootRequired,
   rpmRebootPackages,
+  slowRebootFix,
 } from '../../lib/internal.ts';
 import type { OsPatchVars } from './vars.ts';
 
@@ -37,6 +38,11 @@ export function rebooted({ rebootOnce, rebootSeconds }: OsPatchVars): Resource<R
   return {
     ...resource,
     id: 'when required',
+    apply: (host, state, prior) =>
+      resource.apply(host, state, prior).catch((thrown: unknown) => {
+        const error = asKonvergeError(thrown);
+        throw error.code === 'TimedOut' ? error.with({ fix: slowRebootFix('patch.rebootSeconds') }) : error;
+      }),
     diff(state) {
       const reason = describeRebootReason(state, rebootOnce);
       return reason === undefined ? [] : [{ path: `reboot for ${reason}` }];

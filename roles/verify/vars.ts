@@ -1,8 +1,23 @@
 import { z } from 'zod';
 import { clusterShape, externalEtcdSchema } from '../../lib/kubernetes/internal.ts';
 
+export const defaultSeconds = 300;
+/** With the time of the checks themselves, a lasting fault is reported within a minute. */
+export const defaultStandaloneSeconds = 20;
+
 export const verifySettings = z.strictObject({
-  seconds: z.int().min(0).default(300).describe('seconds to wait for all checks to pass'),
+  seconds: z
+    .int()
+    .min(0)
+    .default(defaultSeconds)
+    .describe('seconds to wait for all checks to pass at the end of site and upgrade'),
+  standaloneSeconds: z
+    .int()
+    .min(0)
+    .optional()
+    .describe(
+      `the same for npx konverge verify; default: seconds if you set it, otherwise ${defaultStandaloneSeconds}`,
+    ),
   stableSeconds: z
     .int()
     .min(0)
@@ -17,6 +32,7 @@ export const verifySettings = z.strictObject({
 });
 
 export const verifyVars = verifySettings.extend({
+  standalone: z.boolean().optional().describe('nothing is starting, so wait only for standaloneSeconds'),
   version: clusterShape.version.describe('expected Kubernetes version'),
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
@@ -36,3 +52,9 @@ export const verifyVars = verifySettings.extend({
 });
 
 export type VerifyVars = z.output<typeof verifyVars>;
+
+/** Returns how long the checks may take to pass. */
+export const getWaitSeconds = (
+  { seconds, standaloneSeconds = defaultStandaloneSeconds }: z.output<typeof verifySettings>,
+  standalone = false,
+): number => (standalone ? standaloneSeconds : seconds);

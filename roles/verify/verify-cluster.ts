@@ -6,9 +6,9 @@ import {
   type HostView,
   type Probe,
   type RoleContext,
-  refused,
   type Script,
 } from '../../lib/index.ts';
+import { formatCount, groupBy, type HostFinding, refusedForFindings } from '../../lib/internal.ts';
 import {
   awaitBoth,
   controlPlaneTarget,
@@ -23,6 +23,7 @@ import {
   hostApiServer,
   listControlPlanes,
   queryHosts,
+  tryConnect,
 } from '../../lib/kubernetes/internal.ts';
 import { certificateExpiryProbe, type Expiry, firstToExpire } from './certificates.ts';
 import {
@@ -33,6 +34,7 @@ import {
   kubeProxyFindings,
   nodeFindings,
   onHosts,
+  type PodView,
   podFindings,
   restartFindings,
   secondsUntilStable,
@@ -40,16 +42,16 @@ import {
 } from './cluster-state.ts';
 import { checkDataPlane } from './data-plane/check.ts';
 import { hasAddressProbe, hostFindings, hostHealthProbe, vipFindings } from './host-checks.ts';
-import type { VerifyVars } from './vars.ts';
+import { getWaitSeconds, type VerifyVars } from './vars.ts';
 
 const retrySeconds = 2;
 
 /**
  * Repeats all checks until they pass or time out. Each host checks itself, and the first healthy control-plane node
- * checks the cluster. Under `--check`, findings become notes. @throws Refused with all findings
+ * checks the cluster. Under `--check`, findings become notes. @throws Refused with all findings, each for its host
  */
 export async function verifyCluster(context: RoleContext, vars: VerifyVars): Promise<void> {
-  const seconds = vars.seconds * (context.host.timeoutMultiplier ?? 1);
+  const seconds = getWaitSeconds(vars, vars.standalone) * (context.host.timeoutMultiplier ?? 1);
   const deadline = Date.now() + seconds * 1000;
   const isControlPlane = context.host.groups.includes(vars.controlPlaneGroup);
   const [first, expiries] = await awaitBoth(
@@ -57,32 +59,39 @@ export async function verifyCluster(context: RoleContext, vars: VerifyVars): Pro
     isControlPlane ? context.read(certificateExpiryProbe) : Promise.resolve([]),
   );
   let result = first;
-  while (result.findings.length > 0 && Date.now() < deadline && !context.check) {
+  while (!context.check && Date.now() < deadline && (await canRecover(context, result.findings))) {
     await sleep(retrySeconds * 1000);
     // An empty ensure lets an interrupted run stop here.
     await context.ensure();
     result = await runChecks(context, vars);
   }
-  const { findings, notes, fixes = [], summary = [] } = result;
-  if (findings.length > 0 && !context.check) {
-    throw refused(findings.join('\n'), {
-      fix: [
-        ...new Set(fixes),
-        `the checks did not pass within ${seconds} s; investigate the hosts and pods named above`,
-      ].join('\n'),
-    });
+  const { findings, notes, summary = [] } = result;
+  if (findings.length === 0) {
+    noteCertificateExpiry(context, expiries, vars);
+    for (const text of notes) context.note(text);
+    for (const text of summary) context.note(text, { summary: true });
+  } else if (context.check) {
+    for (const text of new Set(findings.map(({ message }) => message))) context.note(text);
+    context.note('Not verified: the notes above list the problems', { summary: true });
+  } else {
+    const fix = `investigate the hosts and pods named above; if they are only slow to start, raise verify.${vars.standalone === true ? 'standaloneSeconds' : 'seconds'}`;
+    throw refusedForFindings(findings.map((finding) => ({ ...finding, fix: finding.fix ?? fix })));
   }
-  if (findings.length === 0) noteCertificateExpiry(context, expiries, vars);
-  for (const text of findings.length > 0 ? findings : notes) context.note(text);
-  const closing = findings.length > 0 ? ['Not verified: the notes above list the problems'] : summary;
-  for (const text of closing) context.note(text, { summary: true });
+}
+
+/** Whether waiting can help. It cannot if every finding is about a host that has failed or is unreachable. */
+async function canRecover(context: RoleContext, findings: readonly HostFinding[]): Promise<boolean> {
+  for (const host of new Set(findings.map((finding) => finding.host))) {
+    if (host === undefined) return true;
+    if (!context.failedHosts.has(host) && (await tryConnect(context, host)) !== undefined) return true;
+  }
+  return false;
 }
 
 /** The result of one round of checks. The notes are shown only if there are no findings. */
 interface CheckResult {
-  readonly findings: readonly string[];
+  readonly findings: readonly HostFinding[];
   readonly notes: readonly string[];
-  readonly fixes?: readonly string[];
   /** The verified and skipped checks, for the end of the run. */
   readonly summary?: readonly string[];
 }
@@ -103,9 +112,8 @@ async function runChecks(context: RoleContext, vars: VerifyVars): Promise<CheckR
     awaitBoth(checkVip(context, vars), testDataPlane(context, vars).catch(asFinding)),
   );
   return {
-    findings: [...host, ...cluster.findings, ...vip, ...dataPlane.findings],
+    findings: [...toFindings(host), ...cluster.findings, ...toFindings(vip), ...dataPlane.findings],
     notes: [...cluster.notes, ...dataPlane.notes],
-    fixes: dataPlane.fixes ?? [],
     summary: [hostSummary, ...clusterSummary(context, vars), ...(dataPlane.summary ?? [])],
   };
 }
@@ -128,14 +136,18 @@ async function testDataPlane(context: RoleContext, vars: VerifyVars): Promise<Ch
   };
   const { problems, verified, skipped } = await checkDataPlane(access, vars);
   return {
-    findings: problems.map(({ message }) => message),
-    fixes: problems.map(({ fix }) => fix),
+    findings: problems.flatMap(({ hosts = [], ...problem }) =>
+      hosts.length === 0 ? [problem] : hosts.map((name) => ({ ...problem, host: name })),
+    ),
     notes: skipped.map((text) => `skipped ${text}`),
     summary: [...verified.map((text) => `Verified: ${text}`), ...skipped.map((text) => `Skipped ${text}`)],
   };
 }
 
-const fromFindings = (findings: readonly string[]): CheckResult => ({ findings, notes: [] });
+const toFindings = (messages: readonly string[], host?: string): readonly HostFinding[] =>
+  messages.map((message) => ({ message, host }));
+
+const fromFindings = (messages: readonly string[]): CheckResult => ({ findings: toFindings(messages), notes: [] });
 
 /** Only one host reports that no API server is ready. */
 const noApiFindings = (context: Context, vars: VerifyVars): readonly string[] =>
@@ -155,19 +167,46 @@ async function checkClusterState(context: Context, vars: VerifyVars): Promise<Ch
   const relevant = (state: ClusterState) => onHosts(vars.network ? state : beforeNetwork(state), context.inventory);
   const [all, etcd] = await awaitBoth(readState(), context.read(etcdStateProbe(defineEtcdctl(context, vars))));
   const before = relevant(all);
-  const findings = [
-    ...nodeFindings(before.nodes, listNodes(context.inventory, vars), vars.version),
-    ...podFindings(before.pods),
-    ...versionFindings(before.pods, vars.version),
-    ...(vars.kubeProxy === false ? kubeProxyFindings(before.pods) : []),
-    ...findEtcdProblems(etcd, listEtcdMembers(context.inventory, vars)),
-  ];
+  const findings = listClusterFindings(context, vars, before, etcd);
   const notes = clusterNotes(context, vars, all, etcd);
   const seconds = findings.length > 0 || context.check ? 0 : secondsUntilStable(before, vars.stableSeconds);
   if (seconds === 0) return { findings, notes };
   await sleep(seconds * 1000);
   const after = relevant(await readState());
-  return { findings: [...podFindings(after.pods), ...restartFindings(before.pods, after.pods)], notes };
+  return {
+    findings: checkPodsByNode(after.pods, (pods) => [...podFindings(pods), ...restartFindings(before.pods, pods)]),
+    notes,
+  };
+}
+
+const checkPodsByNode = (
+  pods: readonly PodView[],
+  check: (pods: readonly PodView[]) => readonly string[],
+): readonly HostFinding[] =>
+  [...groupBy(pods, ({ node }) => node)].flatMap(([node, own]) => toFindings(check(own), node || undefined));
+
+/** A Node that is not Ready explains its pods and its etcd member, and the pods that cannot be scheduled. */
+function listClusterFindings(
+  { inventory }: Context,
+  vars: VerifyVars,
+  state: ClusterState,
+  etcd: EtcdState,
+): readonly HostFinding[] {
+  const notReady = new Set(state.nodes.filter(({ ready }) => !ready).map(({ name }) => name));
+  const pods = state.pods.filter(({ node }) => (node === '' ? notReady.size === 0 : !notReady.has(node)));
+  const members = listEtcdMembers(inventory, vars);
+  const etcdFindings = findEtcdProblems(etcd, members).map((message) => ({
+    message,
+    host: members.find(({ name }) => message.startsWith(`etcd: ${name} `))?.name,
+  }));
+  return [
+    ...listNodes(inventory, vars).flatMap((host) =>
+      toFindings(nodeFindings(state.nodes, [host], vars.version), host.name),
+    ),
+    ...checkPodsByNode(pods, (own) => [...podFindings(own), ...versionFindings(own, vars.version)]),
+    ...toFindings(vars.kubeProxy === false ? kubeProxyFindings(pods) : []),
+    ...etcdFindings.filter(({ host = '' }) => !notReady.has(host)),
+  ];
 }
 
 function clusterNotes({ inventory }: Context, vars: VerifyVars, state: ClusterState, etcd: EtcdState): string[] {
@@ -177,7 +216,7 @@ function clusterNotes({ inventory }: Context, vars: VerifyVars, state: ClusterSt
     .filter((node) => !inventory.some(({ name }) => name === node));
   const dns = findDnsOnOneNode(state);
   return [
-    `${count} Nodes are Ready at ${vars.version}; etcd has ${etcd.members.length} healthy member${etcd.members.length === 1 ? '' : 's'}, its leader is ${findLeader(etcd)}`,
+    `${formatCount(count, 'Node')} ${count === 1 ? 'is' : 'are'} Ready at ${vars.version}; etcd has ${formatCount(etcd.members.length, 'healthy member')}, its leader is ${findLeader(etcd)}`,
     ...(unknownNodes.length === 0
       ? []
       : [

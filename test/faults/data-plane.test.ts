@@ -14,7 +14,10 @@ function dnsNodes(): readonly Node[] {
   return nodes.filter((name) => names.includes(name));
 }
 
-/** Expects that verify and status both fail with this message while the iptables rules exist, and removes the rules. */
+/**
+ * Expects that verify and status both fail with this message while the iptables rules exist, and removes the rules.
+ * verify must fail exactly the nodes with a rule, within a minute, with one line each.
+ */
 function expectFailure(rules: readonly (readonly [Node, string])[], message: RegExp): void {
   const added: (readonly [Node, string])[] = [];
   try {
@@ -22,8 +25,11 @@ function expectFailure(rules: readonly (readonly [Node, string])[], message: Reg
       ssh(node, `iptables -w -I ${rule}`);
       added.push([node, rule]);
     }
-    const verify = playbook('playbooks/verify.ts', '-e', 'verify.seconds=0');
-    expect(verify.failures.map(({ error }) => error.message).join('\n')).toMatch(message);
+    const verify = playbook('playbooks/verify.ts');
+    expect(new Set(verify.failures.map(({ host }) => host))).toEqual(new Set(rules.map(([node]) => node)));
+    for (const { error } of verify.failures)
+      expect(error.message.split('\n')).toEqual([expect.stringMatching(message)]);
+    expect(verify.seconds).toBeLessThan(60);
     expect(verify.code).toBe(2);
     const { status } = runStatus();
     expect(status.dataPlane?.problems.join('\n')).toMatch(message);
@@ -40,14 +46,23 @@ describe('verify and status test the data plane', () => {
     const subnet = get(`node ${to}`, '{.spec.podCIDR}');
     expectFailure(
       [[from, `POSTROUTING -t mangle -d ${subnet} -j DROP`]],
-      new RegExp(`from ${from}: pod traffic to ${to} .* is dropped\\. Likely cause: a firewall or the network drops`),
+      new RegExp(`from ${from}: pod traffic to ${to} .*is dropped\\. Likely cause: a firewall or the network drops`),
+    );
+  });
+
+  it('name the one node whose pod traffic is dropped', () => {
+    const node = dnsNodes().includes('wn02') ? 'wn01' : 'wn02';
+    const subnets = nodes.filter((name) => name !== node).map((name) => get(`node ${name}`, '{.spec.podCIDR}'));
+    expectFailure(
+      [[node, `POSTROUTING -t mangle -d ${subnets.join(',')} -j DROP`]],
+      new RegExp(`(from|between) ${node}.* is dropped\\. Likely cause: a firewall or the network drops`),
     );
   });
 
   it('report that CoreDNS is Ready but unreachable', () => {
     expectFailure(
       dnsNodes().map((node) => [node, 'POSTROUTING -t mangle -p udp --dport 53 -j DROP']),
-      /cluster DNS .* does not resolve .* CoreDNS is Ready but unreachable/,
+      /DNS pod .* does not resolve .* CoreDNS is Ready but unreachable/,
     );
   });
 

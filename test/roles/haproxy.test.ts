@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
-import { adminPaths, backendDrained, backendRestored } from '../../roles/haproxy/backend-state.ts';
+import { adminPaths, backendDrained, backendRestored, downBackendsProbe } from '../../roles/haproxy/backend-state.ts';
 import { haproxy } from '../../roles/haproxy/index.ts';
 import { apiServer, dial, freePort, runHaproxy, selfSigned, servedBy, until } from '../support/haproxy.ts';
 import { inventory } from '../support/kubernetes-hosts.ts';
@@ -94,7 +94,7 @@ describe('the real haproxy', () => {
     expect(await status(livenessPort)).toBe(200);
   });
 
-  test('drains and re-enables a backend', { timeout: 30_000 }, async () => {
+  test('drains and re-enables a backend', { timeout: 60_000 }, async () => {
     const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
@@ -111,6 +111,19 @@ describe('the real haproxy', () => {
     expect(await converge('dash', backendRestored('one', paths))).toHaveLength(1);
     expect(await converge('dash', backendRestored('one', paths))).toEqual([]);
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
+
+    // A backend that is down stays drained, without a wait, and is enabled once it is up.
+    const listDown = async () =>
+      downBackendsProbe(paths).parse((await runOn('dash', downBackendsProbe(paths).script)).stdout);
+    await converge('dash', backendDrained('one', paths));
+    expect(await listDown()).toEqual([]);
+    one.ready = false;
+    await expect.poll(listDown).toEqual(['one']);
+    expect(await converge('dash', backendRestored('one', paths, true))).toEqual([]);
+    one.ready = true;
+    await expect.poll(listDown).toEqual([]);
+    expect(new Set(await servedBy(port, 6))).toEqual(new Set(['two']));
+    expect(await converge('dash', backendRestored('one', paths, true))).toHaveLength(1);
 
     // A backend that an operator disabled stays disabled.
     await runOn('dash', sh`echo 'set server apiservers/two state maint' | socat - ${`UNIX-CONNECT:${paths.socket}`}`);

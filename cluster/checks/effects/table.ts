@@ -233,7 +233,7 @@ export const effects: Readonly<Record<string, Effect>> = {
   'certificates.days': { scope: etcdAndControlPlanes },
   ...section('certificates', 'validityDays caValidityDays', clusterWide),
   'certificates.schedule': perControlPlane,
-  'verify.seconds': perNode,
+  ...section('verify', 'seconds standaloneSeconds', perNode),
   ...section('verify', 'stableSeconds dataPlane', clusterWide),
   'verify.certificateDays': perControlPlane,
   ...section('backup', 'directory recipients', clusterWide),

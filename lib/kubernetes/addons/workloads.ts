@@ -9,6 +9,7 @@ import {
   manifestProbe,
   timedOut,
 } from '../../internal.ts';
+import { downNodesProbe } from '../down-nodes.ts';
 import { adminConf } from '../paths.ts';
 import { kubectl } from './record.ts';
 import type { Addon } from './types.ts';
@@ -16,13 +17,17 @@ import type { Addon } from './types.ts';
 export const isWorkload = ({ apiVersion, kind }: KubeObject): boolean =>
   apiVersion === 'apps/v1' && ['Deployment', 'DaemonSet', 'StatefulSet'].includes(kind);
 
-/** Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. */
-export function isRolledOut(live: KubeObject): boolean {
+/**
+ * Whether the latest generation of a live workload is rolled out, by the rules of `kubectl rollout status`. It may lack
+ * one pod for each Node that is down, but not all.
+ */
+export function isRolledOut(live: KubeObject, downNodes = 0): boolean {
   const count = (...path: string[]): number => Number(getAtPath(live, path) ?? 0);
   const status = (field: string): number => count('status', field);
   if (status('observedGeneration') < count('metadata', 'generation')) return false;
   const isDaemonSet = live.kind === 'DaemonSet';
-  const desired = isDaemonSet ? status('desiredNumberScheduled') : count('spec', 'replicas');
+  const all = isDaemonSet ? status('desiredNumberScheduled') : count('spec', 'replicas');
+  const desired = Math.max(all - downNodes, Math.min(all, 1));
   if (status(isDaemonSet ? 'numberAvailable' : 'availableReplicas') < desired) return false;
   if (getAtPath(live, ['spec', 'updateStrategy', 'type']) === 'OnDelete') return true;
   const updated = status(isDaemonSet ? 'updatedNumberScheduled' : 'updatedReplicas');
@@ -31,10 +36,14 @@ export function isRolledOut(live: KubeObject): boolean {
 }
 
 /** Returns the workloads among `objects` that are missing or not rolled out. */
-export const listUnready = (objects: readonly KubeObject[], state: ManifestState): readonly KubeObject[] =>
+export const listUnready = (
+  objects: readonly KubeObject[],
+  state: ManifestState,
+  downNodes = 0,
+): readonly KubeObject[] =>
   objects
     .filter(isWorkload)
-    .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live)));
+    .filter((object) => !state.objects.some((live) => isSameObject(object, live) && isRolledOut(live, downNodes)));
 
 const pollSeconds = 2;
 
@@ -60,7 +69,10 @@ export function waitForWorkloads(
       const deadline = performance.now() + seconds * 1000;
       for (;;) {
         const { stdout } = await host.run(probe.script, { what: `wait until ${id}`, secret: true });
-        const unready = listUnready(workloads, probe.parse(stdout));
+        const state = probe.parse(stdout);
+        if (listUnready(workloads, state).length === 0) return;
+        const nodes = await host.run(downNodesProbe.script, { what: 'list the Nodes that are down' });
+        const unready = listUnready(workloads, state, downNodesProbe.parse(nodes.stdout).length);
         if (unready.length === 0) return;
         if (performance.now() >= deadline) {
           throw timedOut(`timed out after ${seconds} s waiting for ${unready.map(describeObject).join(', ')}`, {

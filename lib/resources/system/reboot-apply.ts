@@ -17,6 +17,9 @@ interface RebootRequest {
   readonly beforeReboot: Script;
 }
 
+export const slowRebootFix = (setting: string): string =>
+  `look at its console, or at systemctl list-jobs; for a slow host, raise \`${setting}\``;
+
 const rejectedCode = 65;
 /** The errors of a host that is shutting down or booting. */
 const transientErrors: ReadonlySet<string> = new Set(['ConnectionLost', 'TimedOut', 'BecomeFailed', 'CommandFailed']);
@@ -48,7 +51,7 @@ echo stopping`;
     await sleep(1000);
   }
   throw timedOut(`the host did not finish its reboot within ${limit} s: it is ${status}`, {
-    fix: 'look at its console, or at systemctl list-jobs; for a slow host, raise `seconds`',
+    fix: slowRebootFix('seconds'),
     touched: true,
   });
 }

@@ -46,7 +46,11 @@ export async function checkDataPlane(access: DataPlaneAccess, settings: DataPlan
     problems: [
       ...ipv4.problems,
       ...findMissingIpv6(cluster, access.nodes),
-      ...ipv6.problems.map(({ message, fix }) => ({ message: `IPv6: ${message}`, fix: forIpv6(fix) })),
+      ...ipv6.problems.map(({ message, fix, ...rest }) => ({
+        ...rest,
+        message: `IPv6: ${message}`,
+        fix: forIpv6(fix),
+      })),
     ],
     verified: [...ipv4.verified, ...ipv6.verified.map((text) => `IPv6: ${text}`)],
     skipped: [...ipv4.skipped, ...ipv6.skipped.map((text) => `${text} (IPv6)`)],

@@ -1,4 +1,6 @@
 import type { Diagnostic } from '../../../lib/index.ts';
+import { formatCount } from '../../../lib/internal.ts';
+import { type DataPlaneProblem, type FailedTest, formatList, listCauses } from './causes.ts';
 import type { NodePlan, Target } from './plan.ts';
 import { type Connection, forwardingKeys, lookupName, type NodeResults, type Results } from './probe.ts';
 import { findPolicy, ipv6DnsService, type NetworkPod, type Policy, type Topology } from './topology.ts';
@@ -9,7 +11,7 @@ interface TestedNode {
 }
 
 export interface DataPlaneReport {
-  readonly problems: readonly Diagnostic[];
+  readonly problems: readonly DataPlaneProblem[];
   /** The tests that passed on every node. */
   readonly verified: readonly string[];
   /** The tests that were skipped or inconclusive, with the reason. */
@@ -21,7 +23,6 @@ interface Source extends TestedNode, Results {
   readonly pod: NetworkPod | undefined;
 }
 
-/** One test. Failures that differ only in their source are reported together. */
 interface Check {
   readonly test: 'traffic' | 'service' | 'dns';
   readonly source: Source;
@@ -35,15 +36,9 @@ interface Check {
 }
 
 const isReached = (connection: Connection | undefined): boolean => connection !== undefined && connection !== 'failed';
-const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
 const podName = ({ namespace, name }: NetworkPod): string => `${namespace}/${name}`;
 const sourceName = ({ plan, pod }: Source): string =>
   pod === undefined ? plan.node.name : `${plan.node.name} (pod ${podName(pod)})`;
-
-function formatList(names: readonly string[]): string {
-  const unique = [...new Set(names)];
-  return unique.length > 6 ? `${unique.slice(0, 5).join(', ')} and ${unique.length - 5} more` : unique.join(', ');
-}
 
 /** Turns the results of all nodes into problems with their likely causes. */
 export function diagnose(topology: Topology, tested: readonly TestedNode[]): DataPlaneReport {
@@ -58,15 +53,18 @@ export function diagnose(topology: Topology, tested: readonly TestedNode[]): Dat
   const findBlockingPolicy = ({ pods }: Check): Policy | undefined =>
     pods.map((pod) => findPolicy(topology.policies, pod)).find(Boolean);
   const failed = checks.filter(({ failure }) => failure !== undefined);
+  const notForwarding = new Set(tested.filter(({ results }) => !results.forwards).map(({ plan }) => plan.node.name));
+  const needsForwarding = ({ pods }: Check): boolean => pods.some((pod) => notForwarding.has(pod?.node ?? ''));
+  const unexplained = failed.filter((check) => findBlockingPolicy(check) === undefined && !needsForwarding(check));
   const noResolver = sources.filter(({ lookups }) => [...lookups.values()].includes('unavailable'));
   const tunnels = tested.filter(({ plan }) => unusable.has(plan.node.tunnelAddress ?? ''));
   const skip = (names: readonly string[], text: (list: string) => string): readonly string[] =>
     names.length === 0 ? [] : [text(formatList(names))];
   return {
     problems: [
-      ...forwardingProblems(tested, topology),
+      ...forwardingProblems([...notForwarding], topology),
       ...nameServerProblems(topology),
-      ...groupFailures(failed.filter((check) => findBlockingPolicy(check) === undefined)),
+      ...listCauses(unexplained.flatMap((check) => toFailedTest(check, topology))),
     ],
     verified: listVerified(checks, topology),
     skipped: [
@@ -218,11 +216,10 @@ function dnsCause(source: Source, pod: NetworkPod | undefined, topology: Topolog
   };
 }
 
-function forwardingProblems(tested: readonly TestedNode[], { family }: Topology): readonly Diagnostic[] {
-  const names = tested.filter(({ results }) => !results.forwards).map(({ plan }) => plan.node.name);
+function forwardingProblems(names: readonly string[], { family }: Topology): readonly DataPlaneProblem[] {
   if (names.length === 0) return [];
   const message = `pod traffic is not forwarded on ${formatList(names)}: ${forwardingKeys[family]} is 0`;
-  return [{ message, fix: 'npx konverge site' }];
+  return [{ message, fix: 'npx konverge site', hosts: names }];
 }
 
 function nameServerProblems({ family, dnsService, pods }: Topology): readonly Diagnostic[] {
@@ -236,28 +233,20 @@ function nameServerProblems({ family, dnsService, pods }: Topology): readonly Di
   return [{ message: `the cluster has no name server: ${reason}`, fix }];
 }
 
-const maxGroups = 15;
-
-function groupFailures(failed: readonly Check[]): readonly Diagnostic[] {
-  const key = ({ failure }: Check): string => `${failure?.symptom} ${failure?.cause}`;
-  const order = ['service', 'traffic', 'dns'];
-  const groups = new Map<string, Check[]>();
-  for (const check of failed.toSorted((a, b) => order.indexOf(a.test) - order.indexOf(b.test))) {
-    groups.set(key(check), [...(groups.get(key(check)) ?? []), check]);
-  }
-  const problems = [...groups.values()].flatMap((checks) => {
-    const failure = checks[0]?.failure;
-    if (failure === undefined) return [];
-    // A pod fails whenever its node does, so it is named only if its node passed.
-    const nodes = new Set(checks.filter(({ source }) => source.pod === undefined).map(({ source }) => source.plan));
-    const names = checks.map(({ source }) => (nodes.has(source.plan) ? source.plan.node.name : sourceName(source)));
-    return [
-      { message: `from ${formatList(names)}: ${failure.symptom}. Likely cause: ${failure.cause}`, fix: failure.fix },
-    ];
-  });
-  if (problems.length <= maxGroups) return problems;
-  const message = `${count(problems.length - maxGroups, 'more data plane failure')} not listed`;
-  return [...problems.slice(0, maxGroups), { message, fix: 'fix the listed failures, then test again' }];
+function toFailedTest({ test, source, target, server, failure }: Check, topology: Topology): readonly FailedTest[] {
+  if (failure === undefined) return [];
+  const { plan, pod, connections, results } = source;
+  return [
+    {
+      ...failure,
+      test,
+      from: plan.node.name,
+      fromPod: pod && podName(pod),
+      to: target?.node ?? plan.dnsPods.find(({ address }) => address === server)?.node,
+      isDropped: target !== undefined && connections.get(target.address) === 'failed',
+      isPodOnly: test === 'service' && reachesService(results.fromNode, topology),
+    },
+  ];
 }
 
 const testNames = { traffic: 'pod traffic', service: 'the Service kubernetes', dns: 'cluster DNS' } as const;
@@ -285,7 +274,7 @@ function listVerified(checks: readonly Check[], topology: Topology): readonly st
   const from = (subset: readonly Check[]): string => {
     const sources = [...new Set(subset.map(({ source }) => source))];
     const pods = sources.filter(({ pod }) => pod !== undefined).length;
-    return `from ${count(sources.length - pods, 'node')} and ${count(pods, 'pod')}`;
+    return `from ${formatCount(sources.length - pods, 'node')} and ${formatCount(pods, 'pod')}`;
   };
   const across = passed('traffic').filter(({ source, target }) => target?.node !== source.plan.node.name);
   const pairs = new Set(
@@ -297,7 +286,9 @@ function listVerified(checks: readonly Check[], topology: Topology): readonly st
       ? [topology.apiService, passed('service')]
       : [topology.dnsService, dns.filter(({ server }) => server === topology.dnsService)];
   return [
-    ...(across.length === 0 ? [] : [`pod traffic passes between ${count(pairs.size, 'node pair')}, ${from(across)}`]),
+    ...(across.length === 0
+      ? []
+      : [`pod traffic passes between ${formatCount(pairs.size, 'node pair')}, ${from(across)}`]),
     ...(service.length === 0 ? [] : [`the cluster IP ${clusterIp} answers ${from(service)}`]),
     ...(dns.length === 0 ? [] : [`cluster DNS resolves ${lookupName(topology)} ${from(dns)}`]),
   ];

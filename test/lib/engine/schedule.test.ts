@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { refused } from '../../../lib/core/errors.ts';
+import { refused, refusedForFindings } from '../../../lib/core/errors.ts';
 import { createProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
 import { runPlays } from '../../../lib/engine/schedule.ts';
@@ -107,4 +107,23 @@ describe('oneByOne hosts', () => {
     expect(withoutWorkers(await runAndLog(['w1', 'w2']))).toBe('turns +m1 -m1 +m2 -m2 +m3 -m3 next');
     expect(withoutWorkers(await runAndLog(['w1', 'w2'], { anyErrorsFatal: true }))).toBe('turns +m1 -m1');
   });
+});
+
+it.each([
+  ['another host fails in its place', ['w1', 'w1'], [], ['!w1'], true],
+  ['both fail if both have findings', ['w1', undefined], [], ['!m1', '!w1'], false],
+  ['a host outside the play fails the reporter', ['other'], [], ['!m1'], false],
+  ['a host that fails by itself fails once', ['w1'], ['w1'], ['!w1'], true],
+])('findings about other hosts: %s', async (_, blamed, failing: readonly string[], expected, continues) => {
+  const log: string[] = [];
+  const step = (name: string, act: (host: string) => void) =>
+    defineRole({ name, vars: z.object({}), run: async ({ host, check }) => (check ? undefined : act(host.name)) })({});
+  const find = step('find', (name) => {
+    if (name === 'm1') throw refusedForFindings(blamed.map((host) => ({ host, message: 'broken' })));
+    if (failing.includes(name)) throw refused('no');
+  });
+  const next = step('next', (name) => log.push(`next-${name}`));
+  await run(await preparePlays([play('check', hostSet(hosts), [find, next])], hosts), log);
+  expect(log.filter((line) => line.startsWith('!'))).toEqual(expected);
+  expect(log.includes('next-m1')).toBe(continues);
 });

@@ -44,3 +44,24 @@ test.each([
     details: { said: expect.stringMatching(output) },
   });
 });
+
+const tolerant = (...failedHosts: readonly string[]) =>
+  waitForRollout({ namespace: 'kube-system', workloads: ['daemonset/a'], seconds: 0, fix: '', failedHosts }, api);
+const withNode = (state: string, ready: string) => [`${daemonSet(state).join('')}\\nn1: Ready=${ready} r`];
+
+test.each([
+  ['a silent Node', waitForNodesReady(0, api), ['n0: Ready=True r\\nn1: Ready=Unknown r']],
+  ['the Node of a failed host', waitForNodesReady(0, api, ['n1']), nodes('yn')],
+  ['the pod of a silent Node', tolerant(), withNode('2,8,8', 'Unknown')],
+  ['the pod of a failed host', tolerant('n1'), withNode('2,9,8', 'False')],
+])('does not wait for %s', async (_, resource, states) => {
+  await expect(wait(resource, states)).resolves.toBeUndefined();
+});
+
+test.each([
+  ['a second pod', tolerant(), withNode('2,9,7', 'Unknown')],
+  ['a pod on a Node that is starting', tolerant('n2'), withNode('2,9,8', 'False')],
+  ['a pod although the failed host is Ready', tolerant('n1'), withNode('2,9,8', 'True')],
+])('still waits for %s', async (_, resource, states) => {
+  await expect(wait(resource, states)).rejects.toMatchObject({ code: 'TimedOut' });
+});

@@ -65,3 +65,12 @@ test('clients get a ready API server, or any that answers if none is ready', { t
   for (let i = 0; i < 6; i++) names.push(...(await servedBy(port, 1)));
   expect(new Set(names)).toEqual(new Set(['one', 'two']));
 });
+
+test.each([localHaproxy({ address, backends }), haproxy({ backends })])(
+  '$role notes a drained backend that is down',
+  async (step) => {
+    const answer = (_: string, script: string) => (script.includes('for marker in') ? 'down mn01\n' : undefined);
+    const { notes } = await fakeHosts({ hosts: inventory, state: {}, answer }).run(step, 'mn02');
+    expect(notes).toEqual([expect.stringContaining('backend mn01 stays disabled')]);
+  },
+);

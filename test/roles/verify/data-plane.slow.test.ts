@@ -74,17 +74,18 @@ test.each(shells)('a healthy network passes, and resolv.conf is untouched: %s', 
 test('VXLAN dropped between two nodes names both, even if one has no pod', async () => {
   rule('n3', 'INPUT -s 192.0.2.2 -p udp --dport 4789 -j DROP');
   const cause = 'is dropped. Likely cause: a firewall or the network drops VXLAN (UDP port 4789) between the nodes';
-  expect(await problems()).toEqual([
-    `from n2: pod traffic to n3 (tunnel address 10.244.3.1) ${cause}`,
-    `from n3: pod traffic to n2 (pod default/web, 10.244.2.2) ${cause}`,
-  ]);
+  expect(await problems()).toEqual([`pod traffic between n2 and n3 ${cause}`]);
+});
+
+test.each(['n1', 'n2'])('all pod traffic of %s dropped is one problem of that node', async (name) => {
+  rule(name, 'INPUT -p udp --dport 4789 -j DROP');
+  expect((await check()).problems).toMatchObject([{ message: expect.stringContaining('drops VXLAN'), hosts: [name] }]);
 });
 
 test('a filter that affects only pods is detected from the pod', async () => {
   rule('n2', 'FORWARD -s 10.244.2.2 -d 10.244.1.2 -m conntrack --ctstate NEW -j DROP');
   expect(await problems()).toEqual([
     expect.stringMatching(/^from n2 \(pod default\/web\): pod traffic to n1 .* a packet filter/),
-    expect.stringMatching(/^from n2 \(pod default\/web\): cluster DNS .* its pods' packets are filtered/),
   ]);
 });
 
@@ -101,10 +102,7 @@ test('lost large packets suggest the MTU', async () => {
 
 test('a DNS pod that is Ready but unreachable is reported', async () => {
   rule('p1', 'INPUT -p udp --dport 53 -j DROP');
-  expect(await problems()).toEqual([
-    expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/),
-    expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/),
-  ]);
+  expect(await problems()).toEqual([expect.stringMatching(/^from n1, n2, n3: .* CoreDNS is Ready but unreachable/)]);
 });
 
 test('a DNS pod that does not serve the cluster domain is reported', async () => {
@@ -117,7 +115,6 @@ test('a node without Service rules is reported', async () => {
   rule('n3', 'SERVICES -t nat -j RETURN');
   expect(await problems()).toEqual([
     'from n3: the Service kubernetes (10.96.0.1:443) is unreachable. Likely cause: the node has no Service rules from kube-proxy',
-    expect.stringMatching(/^from n3: cluster DNS .* no Service rules/),
   ]);
 });
 

@@ -81,6 +81,30 @@ test('an outage of 500 nodes is grouped into a few lines', () => {
   );
 });
 
+test.each([
+  [
+    'to and from a node',
+    (from: string, to: string) => from === 'n3' || to === 'tunnel-3',
+    /^from n3: pod traffic to n0, n1, n2 is dropped/,
+    'n3',
+  ],
+  [
+    'to a node',
+    (from: string, to: string) => from !== 'n0' && to === '10.244.0.2',
+    /^from n1, n2, n3: pod traffic to n0 /,
+    'n0',
+  ],
+  [
+    'to and from the node of a pod',
+    (from: string, to: string) => (from === 'n0') !== (to === '10.244.0.2'),
+    /^pod traffic between n0 and n1, n2, n3 is dropped/,
+    'n0',
+  ],
+])('dropped traffic %s is one problem of that node', (_, fails, message, host) => {
+  const { problems } = diagnosis(cluster(4), (from, to) => to !== '10.96.0.1' && fails(from, to), 'x dev tunl0');
+  expect(problems).toMatchObject([{ message: expect.stringMatching(message), hosts: [host] }]);
+});
+
 test('a tunnel address that is closed to all nodes is skipped', () => {
   expect(diagnosis(cluster(3), (_, to) => to === 'tunnel-2')).toMatchObject({
     problems: [],

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
+import { verify as verifySchema } from '../../../cluster/schema/verify.ts';
 import { host as etcdHost, fakeHosts } from '../../../lib/testing/index.ts';
 import { certificateExpiryProbe, firstToExpire } from '../../../roles/verify/certificates.ts';
 import {
@@ -234,6 +235,7 @@ interface Scenario {
   readonly hosts?: Readonly<Record<string, string>>;
   readonly vip?: readonly string[];
   readonly check?: boolean;
+  readonly failedHosts?: readonly string[];
 }
 const up = {
   mn01: kubeadmStateOutput.controlPlane,
@@ -250,6 +252,7 @@ async function run(
     hosts = up,
     vip = ['mn02'],
     check = false,
+    failedHosts = [],
   }: Scenario,
   { on: all = inventory, ...more }: { readonly on?: typeof inventory } & Partial<Parameters<typeof verify>[0]> = {},
 ) {
@@ -267,7 +270,7 @@ async function run(
       return script.includes('conf=') ? host : hosts[name];
     },
   });
-  return { ...(await fake.run(verify({ ...inputVars, ...more }), on, { check })), etcdScripts };
+  return { ...(await fake.run(verify({ ...inputVars, ...more }), on, { check, failedHosts })), etcdScripts };
 }
 
 describe('role verify', () => {
@@ -309,6 +312,34 @@ describe('role verify', () => {
     );
     expect((await run('mn01', { ...bad, check: true })).notes).toHaveLength(4);
     await expect(run('wn01', bad)).rejects.toThrow(/^wn01: the API is unreachable at 10\.0\.0\.240:8443: refused$/);
+  });
+
+  const down = formatOutput(
+    nodes.map((line) => line.replace('wn01|True', 'wn01|Unknown')),
+    ['a|wn01|Running|false|0', 'b|wn01|Running|false|0', 'c||Pending||'],
+  );
+
+  test('a Node that is not Ready is one finding, for its own host', async () => {
+    await expect(run('mn01', { cluster: down })).rejects.toMatchObject({
+      details: { findings: [{ host: 'wn01', message: 'Node wn01 is not Ready' }] },
+    });
+  });
+
+  test('neither waits nor fails for a host that has already failed', async () => {
+    await expect(run('mn01', { cluster: down, failedHosts: ['wn01'] }, { seconds: 300 })).resolves.toBeDefined();
+  });
+
+  test('waits only for standaloneSeconds on its own', async () => {
+    const standalone = { seconds: 300, standalone: true, standaloneSeconds: 0 };
+    await expect(run('mn01', { cluster: down }, standalone)).rejects.toThrow('Node wn01 is not Ready');
+  });
+
+  test.each([
+    [undefined, 300, 20],
+    [{ seconds: 300 }, 300, 300],
+    [{ seconds: 600, standaloneSeconds: 5 }, 600, 5],
+  ])('the vars %j wait %i s after site and %i s on their own', (input, seconds, standaloneSeconds) => {
+    expect(verifySchema.parse(input)).toMatchObject({ seconds, standaloneSeconds });
   });
 
   test("queries an external etcd with the API server's client certificate, and expects no Nodes for its hosts", async () => {

@@ -1,0 +1,22 @@
+import type { z } from 'zod';
+import { verifySettings } from '../../roles/verify/index.ts';
+import { defaultSeconds, defaultStandaloneSeconds } from '../../roles/verify/vars.ts';
+
+const { seconds } = verifySettings.shape;
+
+/** A `seconds` that the user sets also applies to `npx konverge verify`; its default does not. */
+export const verify = verifySettings
+  .extend({
+    seconds: seconds
+      .unwrap()
+      .optional()
+      .meta({ ...seconds.meta(), default: defaultSeconds }),
+  })
+  .transform(
+    (input): z.output<typeof verifySettings> => ({
+      ...input,
+      seconds: input.seconds ?? defaultSeconds,
+      standaloneSeconds: input.standaloneSeconds ?? input.seconds ?? defaultStandaloneSeconds,
+    }),
+  )
+  .prefault({});

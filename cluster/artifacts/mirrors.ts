@@ -69,7 +69,13 @@ const isNamed = (mirror: string): mirror is keyof typeof namedMirrors => Object.
 export function resolveMirror({ mirror }: Pick<MirrorVars, 'mirror'>): Mirror {
   if (typeof mirror === 'string') return isNamed(mirror) ? namedMirrors[mirror] : bundleMirror(mirror);
   const releases = typeof mirror.releases === 'string' ? [mirror.releases] : mirror.releases;
-  return { ...mirror, releases, packageMirror: mirror.packageMirror ?? {} };
+  return {
+    ...mirror,
+    calicoImages: mirror.calicoImages || upstream.calicoImages,
+    calicoManifests: mirror.calicoManifests || upstream.calicoManifests,
+    releases,
+    packageMirror: mirror.packageMirror ?? {},
+  };
 }
 
 /** Returns the mirror from which the controller downloads. A bundle is made from upstream, so it is not such a source. */

@@ -1,5 +1,6 @@
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { HostView, Problem } from '../../lib/index.ts';
+import { formatCount } from '../../lib/internal.ts';
 import { servesBundle } from '../artifacts/bundle-host.ts';
 import { getBalancer } from '../endpoint/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
@@ -34,7 +35,7 @@ const rules: readonly Advice[] = [
     hint: ({ haproxy: { maxConnections } }, hosts) =>
       when(
         maxConnections < recommendedConnections(hosts),
-        `${maxConnections} connections are too few for ${hosts} hosts`,
+        `${maxConnections} connections are too few for ${formatCount(hosts, 'host')}`,
       ),
     fix: (hosts) => `set it to ${recommendedConnections(hosts)} or more`,
   },
@@ -60,7 +61,7 @@ const rules: readonly Advice[] = [
         pluginName({ network, calico }) === 'calico' &&
           calico.variant === 'typha' &&
           calico.typhaReplicas < recommendedTyphaReplicas(hosts),
-        `${calico.typhaReplicas} Typha replicas for ${hosts} hosts are overloaded when one fails`,
+        `${calico.typhaReplicas} Typha replicas for ${formatCount(hosts, 'host')} are overloaded when one fails`,
       ),
     fix: 'use at least 3 replicas, and one per 200 hosts',
   },

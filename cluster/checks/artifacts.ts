@@ -8,6 +8,7 @@ import {
   checkEtcdVersion,
   checkKubernetesVersion,
 } from '../../releases/index.ts';
+import { namedMirrors } from '../artifacts/mirrors.ts';
 import { lockFix } from '../artifacts/pins.ts';
 import { listReleaseProblems } from '../artifacts/release-problems.ts';
 import {
@@ -29,6 +30,21 @@ export const checkChecksums: ClusterCheck = (hosts) =>
     const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
     const calico = pluginName(vars) === 'calico' ? [checkChecksum('calico', manifest, vars)] : [];
     return [...files, ...calico].flatMap((problem) => (problem === undefined ? [] : [{ ...problem, host }]));
+  });
+
+/** Checks that a custom mirror covers Calico if that is the network plugin. */
+export const checkCalicoMirror: ClusterCheck = (hosts) =>
+  hosts.flatMap(({ name: host, vars }) => {
+    const { mirror } = vars;
+    if (typeof mirror === 'string' || pluginName(vars) !== 'calico') return [];
+    return (['calicoImages', 'calicoManifests'] as const)
+      .filter((key) => mirror[key] === '')
+      .map((key) => ({
+        path: ['mirror', key],
+        host,
+        message: 'is missing, but the network plugin is Calico',
+        fix: `set it to your mirror of ${namedMirrors.upstream[key]}`,
+      }));
   });
 
 /** Checks that the tag of the pause image is known, because containerd must use the same image as kubeadm. */

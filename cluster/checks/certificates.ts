@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { isAtLeast } from '../../lib/internal.ts';
+import { formatCount, isAtLeast } from '../../lib/internal.ts';
 import { defaultCaDays, defaultCertificateDays } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { at, error, note } from './findings.ts';
@@ -22,7 +22,7 @@ export function checkCertificates({ certificates, versions, status, cluster }: C
       ['certificates', 'days'],
       days >= validityDays &&
         error(
-          `must be less than the lifetime of ${validityDays} days`,
+          `must be less than the lifetime of ${formatCount(validityDays, 'day')}`,
           'lower it or remove it; to renew now, run `npx konverge renew --force`',
         ),
     ),
@@ -30,7 +30,7 @@ export function checkCertificates({ certificates, versions, status, cluster }: C
       ['certificates', certificates.validityDays === undefined ? 'caValidityDays' : 'validityDays'],
       validityDays > caValidityDays &&
         error(
-          `certificates of ${validityDays} days would outlast their CA of ${caValidityDays} days`,
+          `certificates of ${formatCount(validityDays, 'day')} would outlast their CA of ${formatCount(caValidityDays, 'day')}`,
           'lower certificates.validityDays, or raise certificates.caValidityDays, which takes effect only in a new cluster',
         ),
     ),

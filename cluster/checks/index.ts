@@ -5,7 +5,7 @@ import { checkSecurity } from '../security/check.ts';
 import { isClusterHost } from '../topology.ts';
 import { checkBatchLabel } from '../worker-batches.ts';
 import { checkAdvice } from './advice.ts';
-import { checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
+import { checkCalicoMirror, checkChecksums, checkPauseImage, checkVersions } from './artifacts.ts';
 import { checkPodCapacity } from './capacity.ts';
 import { checkClusterSettings } from './cluster-settings.ts';
 import { checkComponents } from './components/index.ts';
@@ -36,6 +36,7 @@ const checks: readonly ClusterCheck[] = [
   checkNodePorts,
   checkReservedFlags,
   checkFailover,
+  checkCalicoMirror,
   checkChecksums,
   checkPauseImage,
   checkVersions,

@@ -2,6 +2,7 @@ import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
 import {
   familyOf,
+  formatCount,
   type IpFamily,
   isDualStack,
   networksOverlap,
@@ -97,7 +98,7 @@ function checkPodSubnetSize(subnet: string, { cluster, kubeadm }: ClusterVars, h
   const prefix = parseNetwork(subnet)?.prefix ?? 16;
   const nodes = prefix > mask ? 0 : 2 ** (mask - prefix);
   if (nodes < hosts && flags['allocate-node-cidrs'] !== 'false') {
-    const message = `${subnet} has room for ${nodes} nodes with a /${mask} each, but there are ${hosts}`;
+    const message = `${subnet} has room for ${formatCount(nodes, 'node')} with a /${mask} each, but there are ${hosts}`;
     return [{ path, message, fix: `use a /${mask - Math.ceil(Math.log2(hosts))} or larger` }];
   }
   const largest = mask - maxNodeBits;
@@ -127,7 +128,7 @@ export const checkCalico: ClusterCheck = (all) => {
   if (variant === 'typha' && typhaReplicas > Math.max(hosts.length, defaultTyphaReplicas)) {
     problems.push({
       path: ['calico', 'typhaReplicas'],
-      message: `${typhaReplicas} replicas need one node each (host port 5473), but there are only ${hosts.length} nodes`,
+      message: `${typhaReplicas} replicas need one node each (host port 5473), but there ${hosts.length === 1 ? 'is' : 'are'} only ${formatCount(hosts.length, 'node')}`,
       fix: `use at most ${hosts.length}, or set calico.variant: plain`,
     });
   }

@@ -1,5 +1,5 @@
 import type { Paint } from '../../lib/index.ts';
-import { abbreviateNames, collapseHostRanges, groupBy, oneLine } from '../../lib/internal.ts';
+import { abbreviateNames, collapseHostRanges, formatCount, groupBy, oneLine } from '../../lib/internal.ts';
 import { classifyControl, classifyResult } from './report.ts';
 import type { CisReport, ControlReport, ControlResult } from './schema.ts';
 
@@ -75,7 +75,7 @@ function limit<T>(groups: readonly T[], all: boolean, toLines: (group: T) => rea
   return [...groups.slice(0, maxGroups).flatMap(toLines), `and ${groups.length - maxGroups} more; --all lists them`];
 }
 
-const countHosts = (count: number): string => `${count} ${count === 1 ? 'host' : 'hosts'}`;
+const countHosts = (count: number): string => formatCount(count, 'host');
 
 function formatHosts(names: readonly string[], all: boolean): string {
   const ranges = collapseHostRanges(names);

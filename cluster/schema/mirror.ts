@@ -23,13 +23,17 @@ export const customMirror = z.strictObject({
     'replaces https://pkgs.k8s.io/core:/stable: and contains v1.29/deb/ and v1.29/rpm/',
   ),
   imageRepository: imagePrefix.describe('replaces registry.k8s.io'),
-  calicoImages: imagePrefix.describe('replaces docker.io/calico and contains cni, node, kube-controllers and typha'),
+  calicoImages: imagePrefix
+    .default('')
+    .describe('required with Calico; replaces docker.io/calico and contains cni, node, kube-controllers and typha'),
   releases: z
     .union([baseUrl, z.array(baseUrl).min(1)])
     .describe('replaces https://github.com and contains OWNER/REPO/releases/download/…; a list is tried in order'),
-  calicoManifests: baseUrl.describe(
-    'replaces https://raw.githubusercontent.com/projectcalico/calico and contains v3.28.0/manifests/',
-  ),
+  calicoManifests: baseUrl
+    .default('')
+    .describe(
+      'required with Calico; replaces https://raw.githubusercontent.com/projectcalico/calico and contains v3.28.0/manifests/',
+    ),
   packageMirror: packageMirror
     .extend({
       rocky: packagesUrl('rocky'),

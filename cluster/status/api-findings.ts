@@ -1,3 +1,4 @@
+import { formatCount } from '../../lib/internal.ts';
 import { findDnsOnOneNode, podFindings, readinessFindings, versionMismatch } from '../../roles/verify/cluster-state.ts';
 import { canRunDns } from '../node-metadata.ts';
 import type { ClusterVars } from '../schema/index.ts';
@@ -68,7 +69,11 @@ function systemPodFindings(state: ApiState, hosts: readonly ClusterHost[], resta
     ...state.pods
       .filter(({ restarts, since }) => restarts > 0 && since !== undefined && since.getTime() > cutoff)
       .map(({ name, node, restarts }) =>
-        createFinding('note', 'pod', `pod ${name} on ${node} restarted recently (${restarts} restarts in total)`),
+        createFinding(
+          'note',
+          'pod',
+          `pod ${name} on ${node} restarted recently (${formatCount(restarts, 'restart')} in total)`,
+        ),
       ),
   ];
 }

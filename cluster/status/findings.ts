@@ -1,3 +1,4 @@
+import { formatCount } from '../../lib/internal.ts';
 import { describeMember, findEtcdProblems, raftLag } from '../../lib/kubernetes/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isEtcdMember } from '../topology.ts';
@@ -78,7 +79,8 @@ function etcdFindings({ hosts, etcd }: ClusterSnapshot, maxLag: number): readonl
 function backupFindings({ backup, at }: ClusterSnapshot, hours: number): readonly Finding[] {
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.at.getTime()) / 3_600_000;
   if (hours === 0 || age <= hours) return [];
-  const message = backup === undefined ? 'there is no backup' : `the last backup is ${Math.floor(age)} hours old`;
+  const message =
+    backup === undefined ? 'there is no backup' : `the last backup is ${formatCount(Math.floor(age), 'hour')} old`;
   return [createFinding('warning', 'backup', message, { fix: 'npx konverge backup' })];
 }
 
@@ -86,7 +88,7 @@ function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {
   if (drift === undefined) return [];
   const { changes, hosts, failed } = drift;
   const fix = 'npx konverge site --check --diff';
-  const message = `npx konverge site would make ${changes} changes on ${hosts.join(', ')}`;
+  const message = `npx konverge site would make ${formatCount(changes, 'change')} on ${hosts.join(', ')}`;
   return [
     ...(changes === 0 ? [] : [createFinding('warning', 'drift', message, { fix })]),
     ...failed.map((host) => createFinding('error', 'drift', `npx konverge site --check failed: ${host}`, { fix })),

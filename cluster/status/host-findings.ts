@@ -1,3 +1,4 @@
+import { formatCount } from '../../lib/internal.ts';
 import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/host-checks.ts';
 import { getEndpoint } from '../endpoint/index.ts';
 import { type ClusterHost, isEtcdMember, isNode } from '../topology.ts';
@@ -65,7 +66,7 @@ function certificateFindings(snapshot: ClusterSnapshot, { name, vars }: ClusterH
   const first = findFirstExpiry(snapshot, name);
   if (first === undefined || first.days >= vars.status.certificateDays) return [];
   const severity = first.days < criticalCertificateDays ? 'error' : 'warning';
-  return [createFinding(severity, 'certificate', `${first.path} expires in ${first.days} days`)];
+  return [createFinding(severity, 'certificate', `${first.path} expires in ${formatCount(first.days, 'day')}`)];
 }
 
 /** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
@@ -80,7 +81,9 @@ function backupFindings(
   const age = backup === undefined ? Number.POSITIVE_INFINITY : (at.getTime() - backup.getTime()) / 3_600_000;
   if (vars.status.backupHours === 0 || age <= vars.status.backupHours) return [];
   const message =
-    backup === undefined ? 'there is no scheduled backup' : `the last scheduled backup is ${Math.floor(age)} hours old`;
+    backup === undefined
+      ? 'there is no scheduled backup'
+      : `the last scheduled backup is ${formatCount(Math.floor(age), 'hour')} old`;
   return [createFinding('warning', 'backup', message, { fix })];
 }
 

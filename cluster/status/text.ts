@@ -1,5 +1,5 @@
 import type { Paint } from '../../lib/index.ts';
-import { table } from '../../lib/internal.ts';
+import { formatCount, table } from '../../lib/internal.ts';
 import type { Finding, Status } from './schema.ts';
 
 const marks = { error: ['✖', 'red'], warning: ['!', 'yellow'], note: ['·', 'dim'] } as const;
@@ -24,7 +24,7 @@ export function formatStatus(status: Status, paint: Paint): string {
 function formatSummary(findings: readonly Finding[]): string {
   const count = (severity: Finding['severity'], word: string): readonly string[] => {
     const { length } = findings.filter((finding) => finding.severity === severity);
-    return length === 0 ? [] : [`${length} ${word}${length === 1 ? '' : 's'}`];
+    return length === 0 ? [] : [formatCount(length, word)];
   };
   return [...count('error', 'error'), ...count('warning', 'warning')].join(', ') || 'healthy';
 }
@@ -51,7 +51,7 @@ function hostCells(status: Status, host: Status['hosts'][number]): readonly stri
     member === undefined ? '–' : memberCell(member, status.etcd?.leader === name),
     endpointMs === undefined ? (host.kubelet === undefined ? '–' : 'no response') : `${endpointMs} ms`,
     clockMs === undefined ? '?' : `${clockMs < 1 ? '<1' : Math.round(clockMs)} ms`,
-    certificate === undefined ? '–' : `${certificate.days} days${renewal}`,
+    certificate === undefined ? '–' : `${formatCount(certificate.days, 'day')}${renewal}`,
   ];
 }
 
@@ -95,11 +95,11 @@ function clusterLines({
     endpoint === undefined || endpoint.mode === 'virtual-ip'
       ? `VIP     ${vip.address} on ${vip.holders.join(', ') || 'no host'}`
       : `API     ${endpoint.host}:${endpoint.port}, ${balancers[endpoint.mode]}`,
-    `etcd    ${etcd === undefined ? 'not queried' : `${etcd.topology}, ${etcd.members.length} members, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
+    `etcd    ${etcd === undefined ? 'not queried' : `${etcd.topology}, ${formatCount(etcd.members.length, 'member')}, ${versions}, leader ${etcd.leader ?? 'unknown'}`}`,
     ...(dataPlane?.verified ?? []).map((text, i) => `${i === 0 ? 'network' : '       '} ${text}`),
     ...(addons === undefined ? [] : [`add-ons ${addons.map(describeAddon).join(', ') || 'none'}`]),
     ...(encryption === undefined ? [] : [`Secrets ${describeEncryption(encryption)}`]),
     `backup  ${backup === undefined ? 'none' : `${backup.at}, ${formatMebibytes(backup.bytes)}, ${backup.file}`}`,
-    ...(drift === undefined ? [] : [`drift   ${drift.changes} changes`]),
+    ...(drift === undefined ? [] : [`drift   ${formatCount(drift.changes, 'change')}`]),
   ];
 }

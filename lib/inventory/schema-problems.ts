@@ -73,10 +73,17 @@ function flattenUnion(issue: Issue): readonly Issue[] {
 const isTypeMismatch = ({ code, path }: Issue): boolean =>
   path.length === 0 && (code === 'invalid_type' || code === 'invalid_value');
 
+const maxListedKeys = 12;
+
+const describeValidKeys = (keys: readonly string[]): string =>
+  keys.length <= maxListedKeys
+    ? `use one of ${keys.join(', ')}`
+    : 'remove it, or look up its name in node_modules/konverge/docs/reference/variables.md or in your own schema';
+
 function describeUnknownKey(key: string, path: VarPath, schema: unknown): Diagnostic {
   const validKeys = keysAt(schema, path) ?? [];
   const elsewhere = findKeyPaths(schema, key).map((keyPath) => keyPath.join('.'));
   const fallback =
-    elsewhere.length === 0 ? `use one of ${validKeys.join(', ')}` : `move it to ${elsewhere.slice(0, 3).join(' or ')}`;
+    elsewhere.length === 0 ? describeValidKeys(validKeys) : `move it to ${elsewhere.slice(0, 3).join(' or ')}`;
   return { message: 'no such var', fix: didYouMean(key, validKeys) ?? fallback };
 }

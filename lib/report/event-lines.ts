@@ -68,8 +68,10 @@ function formatResource(event: EventOfType<'resource'>, options: LineFormatterOp
   if (status === 'ok') return verbose ? [paint('green', `✔ ${label}: up to date (${formatDuration(ms)})`)] : [];
   if (!isChange(event)) return [];
   const { summary, details } = summarizeChanges(changes, verbose || diff);
-  const prediction = findDependency(changes) === undefined ? 'would change' : 'may change';
-  const text = status === 'changed' ? `${summary} (${formatDuration(ms)})` : `${prediction}: ${summary}`;
+  // A command without a description has only its id, which the label shows.
+  const isBare = summary === 'run command';
+  const prediction = `${findDependency(changes) === undefined ? 'would' : 'may'} ${isBare ? 'run' : `change: ${summary}`}`;
+  const text = status === 'changed' ? `${isBare ? 'ran' : summary} (${formatDuration(ms)})` : prediction;
   return [paint('yellow', `± ${label}: ${text}`), ...details.map((line) => `    ${line}`)];
 }
 

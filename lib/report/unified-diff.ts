@@ -1,5 +1,7 @@
 // Importing the package root would load twenty more files in every run.
+
 import { structuredPatch } from 'diff/lib/patch/create.js';
+import { formatCount } from './format.ts';
 
 /** Two versions of a file. A side is undefined if the file does not exist. */
 export interface FileVersions {
@@ -43,7 +45,7 @@ function formatHunks(before: string, after: string): readonly string[] {
   ]);
   return hunkLines.length <= maxLines
     ? hunkLines
-    : [...hunkLines.slice(0, maxLines), `(… ${hunkLines.length - maxLines} more lines)`];
+    : [...hunkLines.slice(0, maxLines), `(… ${formatCount(hunkLines.length - maxLines, 'more line')})`];
 }
 
 /** A one-line range omits its length. An empty range names the preceding line. */

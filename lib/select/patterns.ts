@@ -2,6 +2,7 @@ import { isIPv6 } from 'node:net';
 import { errorMessage } from '../core/errors.ts';
 import { globMatcher } from '../core/glob.ts';
 import { didYouMean } from '../core/suggest.ts';
+import { formatCount } from '../report/format.ts';
 
 export interface PatternContext {
   /** All host names, in inventory order. */
@@ -139,7 +140,9 @@ function resolveSlice(name: string, [, first, colon, last]: RegExpExecArray, mem
   const hosts = start < 0 ? [] : members.slice(start, Math.max(0, end + 1));
   if (hosts.length > 0) return { hosts };
   return {
-    problem: { message: `'${name}' is out of range: the group has ${members.length} hosts, and indexes start at 0` },
+    problem: {
+      message: `'${name}' is out of range: the group has ${formatCount(members.length, 'host')}, and indexes start at 0`,
+    },
   };
 }
 

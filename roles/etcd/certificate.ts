@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type Change, type Context, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { formatCount } from '../../lib/internal.ts';
 import {
   type CertificateFiles,
   createRequestScript,
@@ -124,7 +125,7 @@ function reasonToIssue(
     return `currently valid for ${names.join(', ') || 'no name'}`;
   if (pem === replace) return 'forced';
   const days = Math.floor((new Date(certificate.validTo).getTime() - now.getTime()) / msPerDay);
-  return days < renewBelow ? `${days} days left` : undefined;
+  return days < renewBelow ? `${formatCount(days, 'day')} left` : undefined;
 }
 
 function isIssuedBy(certificate: X509Certificate, authority: string): boolean {

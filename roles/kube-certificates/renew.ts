@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type Change, type Probe, type Resource, sh } from '../../lib/index.ts';
+import { formatCount } from '../../lib/internal.ts';
 import { writeTempConfig } from '../../lib/kubernetes/internal.ts';
 import type { Certificate } from './catalog.ts';
 import { defaultRenewalDays, type KubeCertificatesVars } from './vars.ts';
@@ -104,7 +105,7 @@ export function certificatesRenewed(
       findDue(state).map(({ path, expires, keyFits }) => ({
         path,
         from: keyFits && expires !== undefined ? `expires ${expires.toISOString().slice(0, 10)}` : 'key mismatch',
-        to: `renewed for ${lifetime === undefined ? 'one year' : `${lifetime.days} days`}`,
+        to: `renewed for ${lifetime === undefined ? 'one year' : `${formatCount(lifetime.days, 'day')}`}`,
       })),
     async apply(host, state) {
       const names = findDue(state).map(({ name }) => name);

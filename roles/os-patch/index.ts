@@ -1,5 +1,6 @@
 import { type Context, defineRole, type HostHandle, refused } from '../../lib/index.ts';
 import {
+  formatCount,
   listUpdateChanges,
   type PendingUpdates,
   pendingUpdatesProbe,
@@ -84,7 +85,7 @@ async function prepare(context: Context, vars: OsPatchVars, state: HostState, wo
   await ensure(updatesDownloaded(work.updates, listExcluded(vars)));
   const count = work.updates.plan?.packages.length ?? 0;
   if (work.updates.plan?.failed === true) note('the pending updates cannot be listed');
-  else note(`${count} ${count === 1 ? 'update' : 'updates'} pending${work.reboots ? '; needs a reboot' : ''}`);
+  else note(`${formatCount(count, 'update')} pending${work.reboots ? '; needs a reboot' : ''}`);
   const via = await findDrainHost(context, vars, state);
   await via?.ensure(drainPrecondition(host.name, hostApiServer(via.host, vars), vars));
 }

@@ -1,5 +1,5 @@
 import type { Diagnostic, Facts } from '../../lib/index.ts';
-import { oldestSupportedRelease } from '../../lib/internal.ts';
+import { formatCount, oldestSupportedRelease } from '../../lib/internal.ts';
 import { problemIf } from './diagnostics.ts';
 import type { PreflightState } from './probe.ts';
 import { listDirectories } from './storage.ts';
@@ -23,7 +23,10 @@ function checkResources(facts: Facts, state: PreflightState, vars: PreflightVars
   // A joined node has already used this space for images, and the kubelet manages what remains.
   const lowOnSpace = state.joined ? [] : state.free.filter(({ path, mib }) => mib < needed(path));
   return [
-    ...problemIf(facts.cpus < cpus, { message: `the host has ${facts.cpus} CPUs, but needs ${cpus}`, fix }),
+    ...problemIf(facts.cpus < cpus, {
+      message: `the host has ${formatCount(facts.cpus, 'CPU')}, but needs ${cpus}`,
+      fix,
+    }),
     ...problemIf(facts.memory < memory, {
       message: `the host has ${facts.memory} MiB of memory, but needs ${memory}`,
       fix,

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { type Probe, sh } from '../../lib/index.ts';
 import { memoize } from '../../lib/internal.ts';
+import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 
 export interface Expiry {
   readonly path: string;
@@ -9,7 +10,7 @@ export interface Expiry {
 
 const validTo = memoize((pem: string) => new X509Certificate(pem).validTo);
 
-/** Reads the expiry dates of the certificates on a control-plane node. It does not read private keys. */
+/** Reads the expiry dates of the certificates on a node, and on a worker that of its kubelet. It prints no private key. */
 export const certificateExpiryProbe: Probe<readonly Expiry[]> = {
   script: sh`cd /etc/kubernetes 2>/dev/null || exit 0
 for f in pki/*.crt pki/etcd/*.crt etcd-client/client.crt; do
@@ -18,6 +19,9 @@ done
 for f in admin.conf super-admin.conf controller-manager.conf scheduler.conf; do
   [ ! -f "$f" ] || { echo "@@ $f"; sed -n 's/^ *client-certificate-data: *//p' "$f" | base64 -d; }
 done
+if [ ! -f admin.conf ] && [ -f ${kubeletClientFile} ]; then
+  echo ${`@@ ${kubeletClientFile}`}; sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile}
+fi
 exit 0`,
   parse: (out) =>
     out

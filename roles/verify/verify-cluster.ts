@@ -253,7 +253,7 @@ function noteCertificateExpiry(context: Context, expiries: readonly Expiry[], { 
   const first = firstToExpire(expiries, new Date());
   if (first === undefined) return;
   const advice = first.days < certificateDays ? `: renew it (${getRenewCommand(first.path)})` : '';
-  context.note(`the first certificate to expire is ${first.path}, in ${first.days} days${advice}`);
+  context.note(`the first certificate to expire is ${first.path}, in ${formatCount(first.days, 'day')}${advice}`);
 }
 
 const getRenewCommand = (path: string): string =>

@@ -1,6 +1,7 @@
 import { groupBy } from '../../core/objects.ts';
 import { abbreviateNames } from '../../inventory/problems.ts';
 import { formatOrigin } from '../../inventory/tree.ts';
+import { formatCount } from '../../report/format.ts';
 import { listUnknownVars } from '../ignored-vars.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
 import { isHarmless } from './harmless-vars.ts';
@@ -27,7 +28,7 @@ export function formatImportReport(inventory: AnsibleInventory, byHost: Readonly
     .map(({ origin, path, message }) => `${[...path, message].join(': ')}  # ${formatOrigin(origin)}`);
   const { review, harmless } = classifyRest(translations);
   return [
-    `${file}: ${Object.keys(hosts).length} hosts`,
+    `${file}: ${formatCount(Object.keys(hosts).length, 'host')}`,
     ...formatSection('Converted settings', formatColumns(converted)),
     ...formatSection('Settings that cannot be converted', [...new Set(manual)]),
     ...formatSection('Other vars that are not converted; check whether they affect the cluster', review),

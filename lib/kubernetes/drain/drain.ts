@@ -90,7 +90,7 @@ const guardUnmanagedPods = (
     const unmanaged = deleteUnmanagedPods ? [] : (state?.pods.filter(isUnmanaged) ?? []);
     if (unmanaged.length === 0) return undefined;
     return refused(`${node} has pods without a controller: ${unmanaged.map(qualifiedName).join(', ')}`, {
-      fix: 'delete the pods, move them to a Deployment, or allow the drain to delete unmanaged pods',
+      fix: 'delete the pods, move them to a Deployment, or set drain.deleteUnmanagedPods: true (for remove: --delete-unmanaged-pods)',
     });
   },
 });

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { formatCount } from '../../internal.ts';
 
 /** An entry of etcd's member list, with its result from `endpoint health`. */
 export interface EtcdMember {
@@ -72,7 +73,7 @@ export function checkMemberRemoval(members: readonly EtcdMember[], member: EtcdM
   const after = quorumSize(others.length);
   const votes = healthy + (member.healthy && !member.learner ? 1 : 0);
   const summary =
-    `${voters} voting ${voters === 1 ? 'member' : 'members'}, ${healthy} healthy without ${describeMember(member)}; ` +
+    `${formatCount(voters, 'voting member')}, ${healthy} healthy without ${describeMember(member)}; ` +
     `quorum is ${before} now and ${after} of ${others.length} after the removal`;
   return { allowed: others.length > 0 && votes >= before && healthy >= after, left: others.length, sum: summary };
 }

@@ -1,4 +1,5 @@
 import { type Change, type Probe, precondition, type Resource, removal, type Script, sh } from '../../index.ts';
+import { formatCount } from '../../internal.ts';
 import { hasOnlyCaFiles, type KubeadmState, kubeadmStateProbe } from '../kubeadm-state.ts';
 import type { ApiServer } from '../kubectl.ts';
 import {
@@ -76,7 +77,7 @@ ${stateProbe.script}`,
 function listLeftovers(state: KubeadmState, { etcd: { dataDir } }: ClusterSettings): readonly Change[] {
   const { files, etcdData, initUnfinished, resetUnfinished } = state;
   return [
-    ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: `${files.size} files` }]),
+    ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: `${formatCount(files.size, 'file')}` }]),
     ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}` }]),
     ...(initUnfinished || resetUnfinished ? [{ path: 'marker file', from: 'interrupted init or reset' }] : []),
   ];

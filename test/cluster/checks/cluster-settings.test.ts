@@ -5,6 +5,8 @@ const old = 'versions: { kubernetes: 1.30.14 }';
 const nftables = 'kubeadm: { kubeProxy: { mode: nftables } }';
 const noRanges = 'kubeadm: { controllerManagerExtraArgs: { allocate-node-cidrs: "false" } }';
 
+const mirror = 'mirror: { kubernetesPackages: "http://m/k8s", imageRepository: m/k8s, releases: "http://m" }';
+
 test.each<[Layers, ...string[]]>([
   [{ all: 'coredns: { upstreams: [9.9.9.9], stubDomains: { consul: ["172.16.0.99:8600"] } }' }],
   [{ all: 'coredns: { upstreams: [127.0.0.53] }' }, 'error coredns.upstreams'],
@@ -24,6 +26,9 @@ test.each<[Layers, ...string[]]>([
   [{ all: 'certificates: { validityDays: 30 }' }, 'note certificates.validityDays'],
   [{ all: 'certificates: { schedule: sometimes }' }, 'error certificates.schedule'],
   [{ all: 'cluster: { etcd: external }, certificates: { schedule: weekly }', etcd: '' }, 'note certificates.schedule'],
+
+  [{ all: `network: { plugin: flannel }, ${mirror}` }],
+  [{ all: mirror }, 'error mirror.calicoImages', 'error mirror.calicoManifests'],
 
   [{ all: 'network: { kubeProxy: false }' }, 'error network.kubeProxy'],
   [{ all: 'network: { plugin: flannel, kubeProxy: false }' }, 'error network.kubeProxy'],

@@ -152,6 +152,12 @@ export const varsCases: readonly InvalidCase[] = [
     'fix: move it to haproxy.maxConnections',
   ],
   [
+    'an unknown var that resembles none',
+    appendVars('zzzzzz: 1\n'),
+    `group_vars/all.yaml:${appendedLine}:1  zzzzzz: no such var`,
+    'fix: remove it, or look up its name in node_modules/konverge/docs/reference/variables.md or in your own schema',
+  ],
+  [
     'a mirror that is misspelt',
     appendVars('mirror: aliyum\n'),
     `group_vars/all.yaml:${appendedLine}:1  mirror: 'aliyum' is not one of upstream, aliyun; or 'aliyum' is not one of http://ADDRESS:5080; or expected a map, got a string`,

@@ -267,3 +267,10 @@ test('a long list of changes is counted; --diff, --verbose and JSON have every c
   expect(await render(events, { verbose: true })).toContain(listed);
   expect(await render(events, { json: true })).toContain(JSON.stringify(changes));
 });
+
+test('a command without a description is shown by its id alone', async () => {
+  const event = { type: 'resource', at: 0, host: 'a', role: 'r', kind: 'command', id: 'x', ms: 1 } as const;
+  const changes = [{ path: 'run command' }];
+  expect(await render([{ ...event, changes, status: 'changed' }])).toContain('command x: ran (1 ms)');
+  expect(await render([{ ...event, changes, status: 'would-change' }])).toContain('command x: would run\n');
+});

@@ -32,6 +32,8 @@ import {
   runsProbe,
   runsStateProbe,
 } from '../../support/kubernetes-hosts.ts';
+import { localWriter, noPriorChanges } from '../../support/resource-harness.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 
 type Vars = Partial<z.input<typeof osPatchVars>>;
 
@@ -371,4 +373,15 @@ test.each<[Scenario, object]>([
 
 test.each(['a b', '-x', '/re/', 'a\nPin: x', ''])('exclude rejects %j', (name) => {
   expect(osPatchVars.safeParse({ endpoint: 'api.example', exclude: [name] }).success).toBe(false);
+});
+
+test('a reboot that times out names the var that sets its limit', async () => {
+  const resource = rebooted(osPatchVars.parse({ endpoint: 'api.example', step: 'patch' }));
+  const state = { isController: false, boot: 'a', limit: 0, isRequired: true, once: 'unseen', on: [] } as const;
+  await expect(
+    resource.apply(localWriter('dash', { path: [await stubCommands({ systemctl: 'exit 1' })] }), state, noPriorChanges),
+  ).rejects.toMatchObject({
+    code: 'TimedOut',
+    details: { fix: expect.stringContaining('`patch.rebootSeconds`') },
+  });
 });

@@ -176,6 +176,19 @@ describe.each(shells)('%s', (shell) => {
     expect(failed.code).toBe(1);
   });
 
+  test("certificateExpiryProbe reads a worker's kubelet certificate, but not the key in that file", async () => {
+    const root = await createFileTree({
+      'etc/kubernetes/pki/ca.crt': caPem,
+      'var/lib/kubelet/pki/kubelet-client-current.pem': `${caPem}\n-----BEGIN EC PRIVATE KEY-----\nsecret\n`,
+    });
+    const { stdout } = await runOn(shell, rebaseScript(root, certificateExpiryProbe.script));
+    expect(stdout.toString()).not.toContain('secret');
+    expect(certificateExpiryProbe.parse(stdout).map(({ path }) => path)).toEqual([
+      'pki/ca.crt',
+      expect.stringContaining('kubelet-client-current.pem'),
+    ]);
+  });
+
   test('certificateExpiryProbe reads certificates but no keys', async () => {
     const root = await createFileTree({
       'etc/kubernetes/pki/ca.crt': caPem,

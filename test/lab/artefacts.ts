@@ -19,7 +19,7 @@ const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 const stubs: Artefact = {
   name: 'stubs',
   recipe: 'stubs.sh',
-  reads: ['main.go', 'tools.go', 'calico.go', 'routes.go', 'nodes.go', 'pause.c', 'crictl.sh'].map(
+  reads: ['main.go', 'tools.go', 'entrypoints.go', 'calico.go', 'routes.go', 'nodes.go', 'pause.c', 'crictl.sh'].map(
     (file) => `stubs/${file}`,
   ),
 };
@@ -80,7 +80,7 @@ const imageBase: Artefact = { name: 'image-base', recipe: 'image-base.sh' };
 export const images: Artefact = {
   name: 'images',
   recipe: 'images.sh',
-  reads: ['registry-storage.ts', 'entrypoints/coredns.sh', 'entrypoints/etcd.sh'],
+  reads: ['registry-storage.ts', 'etcdctl-3.6.sh'],
   inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, BASE: imageBase, COREDNS: coredns },
 };
 

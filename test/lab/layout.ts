@@ -154,6 +154,7 @@ export const bundle = {
 export const kubernetes = {
   older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'],
   previousPatch: '1.34.0',
+  previousMinor: '1.33.4',
   default: '1.34.3',
 } as const;
 

@@ -19,27 +19,42 @@ image() { # NAME TAG USER ENTRYPOINT LAYER…
   printf '%s\n' "$name|$tag|$user|$entrypoint|$*" >> "$WORK/images"
 }
 
-cp -a "$IN_BASE/root" "$WORK/base.root"
-pack base "$WORK/base.root"
+pack base "$IN_BASE/root"
+
+# Upstream's images of Kubernetes, etcd and CoreDNS have no shell. These whiteouts hide those of the base layer.
+mkdir -p "$WORK/no-shell.tree/usr/bin"
+touch "$WORK"/no-shell.tree/usr/bin/.wh.{sh,dash,bash,rbash}
+layer no-shell
+
+# Unlike upstream's builds, Debian's and conda-forge's need the C library.
+mkdir "$WORK/libc.tree"
+(cd "$IN_BASE/root" && cp -L --parents etc/{passwd,group,nsswitch.conf} lib64/ld-linux-x86-64.so.2 \
+  lib/x86_64-linux-gnu/lib{c.so.6,dl.so.2,pthread.so.0,resolv.so.2} "$WORK/libc.tree/")
+layer libc
 
 # usage: kubernetes VERSION PROGRAMS
 kubernetes() {
   local name
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
     layer "$name-$1" "$2/$name" "usr/local/bin/$name"
-    # Since 1.33 they need a C library.
-    image "$name" "v$1" '' "/usr/local/bin/$name" base "$name-$1"
+    image "$name" "v$1" '' "/usr/local/bin/$name" libc "$name-$1"
   done
   layer "kube-proxy-$1" "$2/kube-proxy" usr/local/bin/kube-proxy
-  image kube-proxy "v$1" '' /usr/local/bin/kube-proxy base "kube-proxy-$1"
+  image kube-proxy "v$1" '' /usr/local/bin/kube-proxy base no-shell "kube-proxy-$1"
 }
 for programs in "$IN_KUBERNETES"/*; do kubernetes "${programs##*/}" "$programs"; done
 
 layer etcd "$IN_PARTS/usr/bin/etcd" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcdctl" usr/local/bin/etcdctl \
   "$IN_PARTS/usr/bin/etcdutl" usr/local/bin/etcdutl
 layer pause "$IN_STUBS/bin/pause" pause
-layer etcd-flags "$RECIPES/entrypoints/etcd.sh" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcd" usr/local/libexec/etcd
-layer coredns "$RECIPES/entrypoints/coredns.sh" coredns "$IN_COREDNS/coredns" usr/bin/coredns
+layer coredns "$stub" coredns "$IN_COREDNS/coredns" usr/bin/coredns
+
+source "$IN_PARTS/versions"
+if [[ $etcd_server_version == 3.5.* ]]; then
+  bash "$RECIPES/etcdctl-3.6.sh" "$IN_PARTS/usr/bin/etcdctl" "$WORK/etcdctl"
+  layer etcd-3.6-stub "$stub" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcd" usr/local/libexec/etcd \
+    "$WORK/etcdctl" usr/local/bin/etcdctl
+fi
 
 busybox=$WORK/busybox.tree/bin/busybox
 install -D -m 0755 "$(find "$IN_PARTS" -type f -path '*bin/busybox')" "$busybox"
@@ -47,7 +62,6 @@ for applet in $("$busybox" --list); do [ "$applet" = busybox ] || ln -s busybox 
 layer busybox
 image busybox stable '' /bin/sh busybox
 
-source "$IN_PARTS/versions"
 # Tag etcd, pause and CoreDNS as each kubeadm version expects. All tags of an image have the same binary.
 for programs in "$IN_KUBERNETES"/*; do
   "$programs/kubeadm" config images list --kubernetes-version "v${programs##*/}"
@@ -57,12 +71,12 @@ echo 'etcd 3.5.32-0' >> "$WORK/asked"
 while read -r name tag; do
   case $name in
     etcd)
-      layers=(base etcd)
-      [[ $tag == 3.5.* || $etcd_server_version != 3.5.* ]] || layers+=(etcd-flags)
+      layers=(libc etcd)
+      [[ $tag == 3.5.* || $etcd_server_version != 3.5.* ]] || layers+=(etcd-3.6-stub)
       image etcd "$tag" '' /usr/local/bin/etcd "${layers[@]}"
       ;;
     pause) image pause "$tag" 65535 /pause pause ;;
-    coredns) image coredns "$tag" '' /coredns busybox coredns ;;
+    coredns) image coredns "$tag" '' /coredns libc coredns ;;
   esac
 done < "$WORK/asked"
 

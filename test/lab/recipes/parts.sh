@@ -23,8 +23,9 @@ unpack() {
 }
 
 # runc of the newer suites needs a newer glibc than Debian 12 has.
-unpack bookworm "$OUT" runc busybox-static
-unpack forky "$OUT" containerd containernetworking-plugins etcd-server etcd-client
+unpack bookworm "$OUT" runc
+# busybox of Debian 12 crashes on `wget -T`.
+unpack forky "$OUT" containerd containernetworking-plugins etcd-server etcd-client busybox-static
 unpack trixie "$OUT/older" containerd
 
 # Fail here, and not on a host, if a newer build no longer runs on Debian 12.

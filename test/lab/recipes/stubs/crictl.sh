@@ -1,30 +1,28 @@
 #!/bin/sh
 # Stub of crictl 1.32.0. Implements the commands that kubeadm and konverge use with containerd's ctr.
 set -u
-socket=/run/containerd/containerd.sock
-config=/etc/crictl.yaml
-quiet=''
+die() { echo "crictl (konverge lab stub): $*" >&2; exit 1; }
+endpoint='' config=/etc/crictl.yaml
 
 while :; do
   case ${1-} in
-    -r | --runtime-endpoint | -i | --image-endpoint) socket=${2#unix://}; shift 2 ;;
-    --runtime-endpoint=* | --image-endpoint=* | -r=* | -i=*) socket=${1#*=}; socket=${socket#unix://}; shift ;;
+    -r | --runtime-endpoint | -i | --image-endpoint) endpoint=$2; shift 2 ;;
+    --runtime-endpoint=* | --image-endpoint=* | -r=* | -i=*) endpoint=${1#*=}; shift ;;
     -c | --config) config=$2; shift 2 ;;
     --config=*) config=${1#*=}; shift ;;
     -t | --timeout) shift 2 ;;
-    -D | --debug | --timeout=*) shift ;;
+    -D | -D=* | --debug | --timeout=*) shift ;;
     --version | -v) echo 'crictl version 1.32.0'; exit 0 ;;
+    -*) die "flag provided but not defined: $1" ;;
     *) break ;;
   esac
 done
-if [ -r "$config" ]; then
-  configured=$(sed -n 's/^runtime-endpoint: *"\{0,1\}\(unix:\/\/\)\{0,1\}\([^"]*\)"\{0,1\} *$/\2/p' "$config")
-  [ -z "$configured" ] || socket=$configured
-fi
+[ -n "$endpoint" ] || [ ! -r "$config" ] || endpoint=$(sed -n 's/^runtime-endpoint: *//p' "$config" | tr -d '" ')
+socket=${endpoint:-/run/containerd/containerd.sock}
+socket=${socket#unix://}
 
 ctr=$(command -v ctr || echo /usr/local/bin/ctr)
 call() { "$ctr" --address "$socket" --namespace k8s.io "$@"; }
-die() { echo "crictl (konverge lab stub): $*" >&2; exit 1; }
 # Expands a short image name, because containerd requires fully qualified names.
 full() {
   case $1 in
@@ -35,23 +33,57 @@ full() {
   case ${name##*/} in *:* | *@*) ;; *) name=$name:latest ;; esac
   printf '%s\n' "$name"
 }
-containers() { call containers list 2>/dev/null | awk 'NR > 1 { print $1, $2 }'; }
-is_sandbox() { call containers info "$1" 2>/dev/null | grep -q '"io.cri-containerd.kind": "sandbox"'; }
+label() { printf 'labels."%s"' "$1"; }
+# Prints the value of a label of a container.
+label_of() { call containers info "$1" 2>/dev/null | sed -n "s|.*\"$2\": \"\([^\"]*\)\".*|\1|p" | head -n 1; }
+running() { call tasks list | awk '$3 == "RUNNING" { print $1 }'; }
+# usage: list KIND   prints the ids of the sandboxes or containers that match $filter and $state
+list() {
+  ids=$(call containers list -q "$(label io.cri-containerd.kind)==$1$filter") || die "cannot list the ${1}s at $socket"
+  live=$(running)
+  for id in $ids; do
+    case $live in *"$id"*) actual=running ;; *) actual=exited ;; esac
+    [ "${state:-$actual}" != "$actual" ] || echo "$id"
+  done
+}
 # Lists a sandbox and the containers of its pod.
 same_pod() {
-  uid=$(call containers info "$1" 2>/dev/null | sed -n 's/.*"io.kubernetes.pod.uid": "\([^"]*\)".*/\1/p' | head -n 1)
-  [ -z "$uid" ] || call containers list -q "labels.\"io.kubernetes.pod.uid\"==$uid"
+  uid=$(label_of "$1" io.kubernetes.pod.uid)
+  [ -z "$uid" ] || call containers list -q "$(label io.kubernetes.pod.uid)==$uid"
 }
 # Avoid --all: runc would look for processes in the devices cgroup, which is empty on these hosts.
 end() { call tasks kill --signal SIGKILL "$1" >/dev/null 2>&1; sleep 1; call tasks delete "$1" >/dev/null 2>&1; }
 forget() { call containers delete "$1" >/dev/null 2>&1; }
-sandboxes() { containers | while read -r id _; do ! is_sandbox "$id" || echo "$id"; done; }
 
 command=${1-}
 [ $# -eq 0 ] || shift
-for word in "$@"; do case $word in -q | --quiet | -aq | -qa) quiet=1 ;; esac; done
-target=''
-for word in "$@"; do case $word in -*) ;; *) target=$word ;; esac; done
+# As in crictl, flags precede the arguments. A flag that the stub does not implement is refused, never ignored.
+quiet='' all='' force='' state='' filter=''
+while [ $# -gt 0 ]; do
+  case $1 in --*=*) flag=${1%%=*} value=${1#*=}; shift; set -- "$flag" "$value" "$@" ;; esac
+  case $command:$1 in
+    ps:-q | ps:--quiet | pods:-q | pods:--quiet | images:-q | images:--quiet) quiet=1 ;;
+    ps:-a | ps:--all | rmp:-a | rmp:--all) all=1 ;;
+    ps:-aq | ps:-qa) all=1 quiet=1 ;;
+    rm:-f | rm:--force | rmp:-f | rmp:--force) force=1 ;;
+    ps:--name) filter="$filter,$(label io.kubernetes.container.name)~=\"$2\""; shift ;;
+    pods:--name) filter="$filter,$(label io.kubernetes.pod.name)~=\"$2\""; shift ;;
+    ps:--namespace | pods:--namespace) filter="$filter,$(label io.kubernetes.pod.namespace)~=\"$2\""; shift ;;
+    ps:--label | pods:--label) filter="$filter,$(label "${2%%=*}")==\"${2#*=}\""; shift ;;
+    ps:-p | ps:--pod) filter="$filter,$(label io.kubernetes.pod.uid)==\"$(label_of "$2" io.kubernetes.pod.uid)\""; shift ;;
+    ps:-s | ps:--state | pods:-s | pods:--state)
+      case $command:$(echo "$2" | tr '[:upper:]' '[:lower:]') in
+        ps:running | pods:ready) state=running ;;
+        ps:exited | pods:notready) state=exited ;;
+        *) die "$command: the state $2 is not defined or not answered" ;;
+      esac
+      shift ;;
+    *:-*) die "$command: the flag $1 is not defined or not answered" ;;
+    *) break ;;
+  esac
+  shift
+done
+target=${1-}
 
 case $command in
   version)
@@ -87,16 +119,26 @@ JSON
       name = $1; sub(/:[^:\/]*$/, "", name); tag = substr($1, length(name) + 2)
       if (quiet) print $3; else print name, tag, $3, $4 $5 }' ;;
   rmi) call images remove "$(full "$target")" ;;
-  pods) sandboxes ;;
+  pods)
+    [ -n "$quiet" ] || echo 'POD ID'
+    list sandbox ;;
   ps)
-    [ -n "$quiet" ] || echo 'CONTAINER IMAGE'
-    containers | while read -r id image; do
-      if is_sandbox "$id"; then continue; fi
-      if [ -n "$quiet" ]; then echo "$id"; else echo "$id $image"; fi
+    [ -n "$all$state" ] || state=running
+    [ -n "$quiet" ] || echo CONTAINER
+    list container ;;
+  stop | rm | stopp | rmp)
+    targets=$*
+    [ -z "$all" ] || targets=$(list sandbox) || exit 1
+    for target in $targets; do
+      case $command in
+        rm*) [ -n "$force" ] || ! running | grep -qxF "$target" || die "$target is running, please stop it first" ;;
+      esac
+      case $command in stopp | rmp) members=$(same_pod "$target") ;; *) members=$target ;; esac
+      for id in $members; do
+        end "$id"
+        case $command in rm*) forget "$id" ;; esac
+      done
+      echo "$command $target"
     done ;;
-  stop | rm) end "$target"; [ "$command" = stop ] || forget "$target"; echo "$command $target" ;;
-  stopp | rmp)
-    for id in $(same_pod "$target"); do end "$id"; [ "$command" = stopp ] || forget "$id"; done
-    echo "$command $target" ;;
   *) die "command '$command' is not answered" ;;
 esac

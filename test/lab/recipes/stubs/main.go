@@ -21,6 +21,8 @@ var acts = map[string]func(args []string) error{
 	"calico-typha":     typha,
 	"kube-controllers": kubeControllers,
 	"check-status":     checkStatus,
+	"etcd":             etcd,
+	"coredns":          coredns,
 }
 
 func main() {

@@ -15,10 +15,18 @@ export interface Artefact {
   /** Other files in recipes/ that the recipe reads. */
   readonly reads?: readonly string[];
   readonly inputs?: Readonly<Record<string, Artefact>>;
+  /** Files from outside the repository, passed as $SUPPLIED_FOLDER and $SUPPLIED_FILES. Their content is part of the key. */
+  readonly supplied?: SuppliedFiles;
   /** The Debian suite of LAB_APT, passed as $SUITE and $RELEASE. Defaults to Debian 12. */
   readonly suite?: Suite;
   /** The architecture of LAB_APT, passed as $ARCH. Defaults to amd64; other binaries run under emulation. */
   readonly arch?: Arch;
+}
+
+interface SuppliedFiles {
+  readonly folder: string;
+  /** Relative to `folder`, without spaces. */
+  readonly files: readonly string[];
 }
 
 export type Arch = 'amd64' | 'arm64';
@@ -39,6 +47,19 @@ const scratchDir = join(cacheDir, 'scratch');
 const aptDirectory = ({ SUITE, ARCH }: Debian): string =>
   join(cacheDir, ['apt', SUITE, ARCH].filter((word) => word !== 'bookworm' && word !== 'amd64').join('-'));
 
+const digests = new WeakMap<SuppliedFiles, string>();
+
+/** Reads the files once per process, because they can be a gigabyte. */
+function suppliedDigest(supplied: SuppliedFiles): string {
+  const known = digests.get(supplied);
+  if (known !== undefined) return known;
+  const hash = createHash('sha256');
+  for (const file of supplied.files) hash.update(`${file}\0`).update(readFileSync(join(supplied.folder, file)));
+  const digest = hash.digest('hex');
+  digests.set(supplied, digest);
+  return digest;
+}
+
 export function artefactKey(artefact: Artefact): string {
   const hash = createHash('sha256');
   for (const file of [artefact.recipe, ...(artefact.reads ?? [])]) {
@@ -50,6 +71,7 @@ export function artefactKey(artefact: Artefact): string {
     hash.update(`${file}\0`).update(text);
   }
   for (const [name, input] of Object.entries(artefact.inputs ?? {})) hash.update(`${name}=${artefactKey(input)}\0`);
+  if (artefact.supplied !== undefined) hash.update(suppliedDigest(artefact.supplied));
   return hash.digest('hex').slice(0, 16);
 }
 
@@ -112,6 +134,8 @@ async function runRecipe(artefact: Artefact, variables: Record<string, string>):
     LAB_APT: aptDir,
     APT_CONFIG: join(aptDir, 'apt.conf'),
     RECIPES: recipesDir,
+    SUPPLIED_FOLDER: artefact.supplied?.folder,
+    SUPPLIED_FILES: artefact.supplied?.files.join(' '),
     LC_ALL: 'C.UTF-8',
     TZ: 'UTC',
     DEBIAN_FRONTEND: 'noninteractive',

@@ -1,5 +1,6 @@
 import type { Artefact } from './artefact.ts';
 import type { SystemName, VmExtra } from './layout.ts';
+import { programs, suppliedVersions } from './programs.ts';
 
 /** Every build artefact of the lab, with its recipe and inputs. */
 
@@ -11,8 +12,17 @@ export const rootfs: Artefact = {
 
 export const signingKey: Artefact = { name: 'signing-key', recipe: 'signing-key.sh' };
 
+/** The input with the release binaries of KONVERGE_LAB_PROGRAMS, if that is set. */
+const supplied: Artefact['inputs'] =
+  programs === undefined ? {} : { PROGRAMS: { name: 'programs', recipe: 'programs.sh', supplied: programs } };
+
+const condaKubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
+
 /** Contains `VERSION/BINARY`, such as `1.34.3/kubeadm`. */
-export const kubernetes: Artefact = { name: 'kubernetes', recipe: 'kubernetes.sh' };
+export const kubernetes: Artefact =
+  suppliedVersions('kubernetes').length === 0
+    ? condaKubernetes
+    : { name: 'kubernetes-with', recipe: 'kubernetes-with.sh', inputs: { KUBERNETES: condaKubernetes, ...supplied } };
 
 const parts: Artefact = { name: 'parts', recipe: 'parts.sh' };
 
@@ -48,8 +58,14 @@ const debian13: Artefact = { name: 'debian13', recipe: 'debian13.sh', inputs: { 
 const kubernetesPackages: Artefact = {
   name: 'kubernetes-packages',
   recipe: 'kubernetes-packages.sh',
-  reads: ['sign-release.sh', 'packages/kubelet.service', 'packages/10-kubeadm.conf', 'packages/kubelet.postinst'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, SIGNING: signingKey },
+  reads: [
+    'sign-release.sh',
+    'supplied.sh',
+    'packages/kubelet.service',
+    'packages/10-kubeadm.conf',
+    'packages/kubelet.postinst',
+  ],
+  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, SIGNING: signingKey, ...supplied },
 };
 
 const kubernetesRpms: Artefact = {
@@ -62,8 +78,8 @@ const kubernetesRpms: Artefact = {
 const archives: Artefact = {
   name: 'archives',
   recipe: 'archives.sh',
-  reads: ['calico-typha.yaml'],
-  inputs: { PARTS: parts, STUBS: stubs },
+  reads: ['calico-typha.yaml', 'supplied.sh'],
+  inputs: { PARTS: parts, STUBS: stubs, ...supplied },
 };
 
 const olderEtcd: Artefact = { name: 'older-etcd', recipe: 'older-etcd.sh' };
@@ -80,8 +96,8 @@ const imageBase: Artefact = { name: 'image-base', recipe: 'image-base.sh' };
 export const images: Artefact = {
   name: 'images',
   recipe: 'images.sh',
-  reads: ['registry-storage.ts', 'etcdctl-3.6.sh'],
-  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, BASE: imageBase, COREDNS: coredns },
+  reads: ['registry-storage.ts', 'supplied.sh', 'etcdctl-3.6.sh', 'stubs/install-conf.sh'],
+  inputs: { KUBERNETES: kubernetes, PARTS: parts, STUBS: stubs, BASE: imageBase, COREDNS: coredns, ...supplied },
 };
 
 export const mirrorRootfs: Artefact = {

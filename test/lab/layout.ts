@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { byVersion, suppliedVersions } from './programs.ts';
 
 /** The lab's names, addresses, ports, users and paths. */
 
@@ -150,12 +151,20 @@ export const bundle = {
   from: () => process.env['KONVERGE_LAB_BUNDLE'],
 } as const;
 
-/** The Kubernetes versions on the mirror (recipes/kubernetes.sh), oldest first. */
+/** conda-forge's Kubernetes versions (recipes/kubernetes.sh), oldest first. */
+const conda = { older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'], previousPatch: '1.34.0', newest: '1.34.3' } as const;
+
+const versions = [...conda.older, conda.newest, ...suppliedVersions('kubernetes')].toSorted(byVersion);
+const newest = versions.at(-1) ?? conda.newest;
+const minorOf = (version: string): string => version.replace(/\.\d+$/, '');
+
+/** The Kubernetes versions on the mirror. Only the last two follow KONVERGE_LAB_PROGRAMS. */
 export const kubernetes = {
-  older: ['1.30.3', '1.31.4', '1.32.3', '1.33.4'],
-  previousPatch: '1.34.0',
-  previousMinor: '1.33.4',
-  default: '1.34.3',
+  older: conda.older,
+  previousPatch: conda.previousPatch,
+  /** The newest version of an earlier minor version than `default`. */
+  previousMinor: versions.findLast((version) => minorOf(version) !== minorOf(newest)) ?? conda.older[3],
+  default: newest,
 } as const;
 
 /** The manifest of the Calico stub, at the mirror's published port. */

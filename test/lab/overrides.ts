@@ -1,5 +1,9 @@
 import { kubernetes, mirror, network } from './layout.ts';
+import { byVersion, suppliedVersions } from './programs.ts';
 import { checksums, helmChecksums, newestVersions } from './releases.ts';
+
+const flannelVersion = suppliedVersions('flannel').at(-1);
+const flannelRewrite = { 'https://raw.githubusercontent.com/flannel-io': `${mirror.url}/flannel-io` };
 
 /** Everything that a project must set to run in the lab, apart from its addresses. Real hosts need none of it. */
 export const overrides = {
@@ -10,7 +14,12 @@ export const overrides = {
     calicoImages: `${mirror.registry}/calico`,
     releases: `${mirror.url}/github`,
     calicoManifests: `${mirror.url}/calico`,
+    ...(flannelVersion !== undefined && { rewrite: flannelRewrite }),
   },
+  // Calico is a stub, so a real flannel takes its place.
+  ...(flannelVersion !== undefined && {
+    network: { plugin: 'flannel', flannel: { version: flannelVersion, imageRegistry: mirror.registry } },
+  }),
   chrony: { servers: [network.mirror], pools: [] },
   // The mirror has Debian's and conda-forge's builds, which have their own versions and checksums.
   versions: { kubernetes: kubernetes.default, ...newestVersions() },
@@ -28,12 +37,17 @@ export const overrides = {
     ignorePreflightErrors: ['SystemVerification'],
     // A container may not set nf_conntrack_max.
     kubeProxy: { conntrack: { maxPerCore: 0 } },
+    // The machine may have cgroup v1, which the kubelet rejects by default from 1.35.
+    ...(byVersion(kubernetes.default, '1.35') >= 0 && { kubelet: { failCgroupV1: false } }),
   },
 };
 
 /** `overrides` for a project that installs charts. These are separate because earlier releases, which hosts.ts serves too, reject them. */
 export const overridesWithHelm = {
   ...overrides,
-  mirror: { ...overrides.mirror, rewrite: { 'https://get.helm.sh': `${mirror.url}/helm` } },
+  mirror: {
+    ...overrides.mirror,
+    rewrite: { ...overrides.mirror.rewrite, 'https://get.helm.sh': `${mirror.url}/helm` },
+  },
   checksums: { ...overrides.checksums, ...helmChecksums() },
 };

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { z } from 'konverge';
 import { armLockPath, lockPath } from './layout.ts';
+import { byVersion } from './programs.ts';
 
 /** The releases that the lab built on this machine, read from the mirror's lock file. Empty before the first `lab up`. */
 
@@ -37,7 +38,7 @@ export const mirroredVersions = (name: string): readonly string[] =>
   releases()
     .filter((release) => release.name === name && release.arch !== 'arm64')
     .map(({ version }) => version)
-    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+    .toSorted(byVersion);
 
 /** The newest version of each component, as the var `versions`. */
 export function newestVersions(): Record<string, string> {

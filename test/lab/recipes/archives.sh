@@ -1,6 +1,7 @@
 #!/bin/bash
 # Builds the release archives, with upstream's paths and file names.
 set -euo pipefail
+source "$RECIPES/supplied.sh"
 parts=$IN_PARTS stubs=$IN_STUBS/bin
 
 # usage: archive PATH DIRECTORY MEMBER…   prefix members with ./ only where upstream does
@@ -33,10 +34,15 @@ cni=v$containernetworking_plugins_version
 tree=$(part cni) && cp "$parts"/usr/lib/cni/* "$tree/"
 archive "$(releases containernetworking/plugins "$cni")/cni-plugins-linux-$ARCH-$cni.tgz" "$tree" .
 
-etcd=etcd-v$etcd_server_version-linux-$ARCH
-tree=$(part etcd) && mkdir "$tree/$etcd"
-cp "$parts"/usr/bin/etcd{,ctl,utl} "$tree/$etcd/"
-archive "$(releases etcd-io/etcd "v$etcd_server_version")/$etcd.tar.gz" "$tree" "$etcd"
+# usage: etcd VERSION PROGRAMS
+etcd() {
+  local name=etcd-v$1-linux-$ARCH
+  tree=$(part "etcd-$1") && mkdir -p "$tree/$name"
+  cp "$2"/etcd{,ctl,utl} "$tree/$name/"
+  archive "$(releases etcd-io/etcd "v$1")/$name.tar.gz" "$tree" "$name"
+}
+etcd "$etcd_server_version" "$parts/usr/bin"
+supplied etcd | while read -r release; do etcd "${release##*/}" "$release"; done
 
 tree=$(part nerdctl) && cp "$stubs/stub" "$tree/nerdctl"
 archive "$(releases containerd/nerdctl v1.4.0)/nerdctl-1.4.0-linux-$ARCH.tar.gz" "$tree" nerdctl
@@ -46,7 +52,13 @@ cp "$stubs/stub" "$tree/bin/buildkitd"
 cp "$stubs/stub" "$tree/bin/buildctl"
 archive "$(releases moby/buildkit v0.12.5)/buildkit-v0.12.5.linux-$ARCH.tar.gz" "$tree" bin
 
-tree=$(part crictl) && cp "$stubs/crictl" "$tree/crictl"
-archive "$(releases kubernetes-sigs/cri-tools v1.32.0)/crictl-v1.32.0-linux-$ARCH.tar.gz" "$tree" crictl
+# usage: crictl VERSION PROGRAMS
+crictl() { archive "$(releases kubernetes-sigs/cri-tools "v$1")/crictl-v$1-linux-$ARCH.tar.gz" "$2" crictl; }
+[ -n "$(supplied crictl)" ] || crictl 1.32.0 "$stubs"
+supplied crictl | while read -r release; do crictl "${release##*/}" "$release"; done
+
+supplied flannel | while read -r release; do
+  install -D -m 0644 "$release/kube-flannel.yml" "$OUT/flannel-io/flannel/v${release##*/}/Documentation/kube-flannel.yml"
+done
 
 install -D -m 0644 "$RECIPES/calico-typha.yaml" "$OUT/calico/v3.31.7/manifests/calico-typha.yaml"

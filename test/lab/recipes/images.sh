@@ -1,6 +1,7 @@
 #!/bin/bash
 # Builds a docker-registry storage directory with all cluster images. $WORK/images has one line per image.
 set -euo pipefail
+source "$RECIPES/supplied.sh"
 stub=$IN_STUBS/bin/stub
 
 pack() { # NAME DIRECTORY
@@ -44,10 +45,17 @@ kubernetes() {
 }
 for programs in "$IN_KUBERNETES"/*; do kubernetes "${programs##*/}" "$programs"; done
 
-layer etcd "$IN_PARTS/usr/bin/etcd" usr/local/bin/etcd "$IN_PARTS/usr/bin/etcdctl" usr/local/bin/etcdctl \
-  "$IN_PARTS/usr/bin/etcdutl" usr/local/bin/etcdutl
+# usage: etcd_layer NAME PROGRAMS
+etcd_layer() { layer "$1" "$2/etcd" usr/local/bin/etcd "$2/etcdctl" usr/local/bin/etcdctl "$2/etcdutl" usr/local/bin/etcdutl; }
+etcd_layer etcd "$IN_PARTS/usr/bin"
+supplied etcd | while read -r release; do etcd_layer "etcd-${release##*/}" "$release"; done
 layer pause "$IN_STUBS/bin/pause" pause
-layer coredns "$stub" coredns "$IN_COREDNS/coredns" usr/bin/coredns
+real=$(newest coredns)
+if [ -n "$real" ]; then
+  layer coredns "$real/coredns" coredns
+else
+  layer coredns "$stub" coredns "$IN_COREDNS/coredns" usr/bin/coredns
+fi
 
 source "$IN_PARTS/versions"
 if [[ $etcd_server_version == 3.5.* ]]; then
@@ -62,7 +70,7 @@ for applet in $("$busybox" --list); do [ "$applet" = busybox ] || ln -s busybox 
 layer busybox
 image busybox stable '' /bin/sh busybox
 
-# Tag etcd, pause and CoreDNS as each kubeadm version expects. All tags of an image have the same binary.
+# Tag etcd, pause and CoreDNS as each kubeadm version expects. A tag need not be the version of its binary.
 for programs in "$IN_KUBERNETES"/*; do
   "$programs/kubeadm" config images list --kubernetes-version "v${programs##*/}"
 done | sed -nE 's,.*/(etcd|pause|coredns):,\1 ,p' | sort -u > "$WORK/asked"
@@ -73,6 +81,8 @@ while read -r name tag; do
     etcd)
       layers=(libc etcd)
       [[ $tag == 3.5.* || $etcd_server_version != 3.5.* ]] || layers+=(etcd-3.6-stub)
+      real=$(newest etcd "${tag%.*}.")
+      [ -z "$real" ] || layers=(libc "etcd-${real##*/}")
       image etcd "$tag" '' /usr/local/bin/etcd "${layers[@]}"
       ;;
     pause) image pause "$tag" 65535 /pause pause ;;
@@ -88,5 +98,21 @@ layer calico-controllers "$stub" usr/bin/kube-controllers "$stub" usr/bin/check-
 image calico/kube-controllers v3.31.7 999 /usr/bin/kube-controllers calico-controllers
 layer calico-typha "$stub" usr/bin/calico-typha
 image calico/typha v3.31.7 999 /usr/bin/calico-typha calico-typha
+
+# The tags are those in flannel's manifest. Upstream's images have a shell, and the manifest runs cp.
+supplied flannel | while read -r release; do
+  name=flannel-${release##*/}
+  layer "$name" "$release/flanneld" opt/bin/flanneld "$RECIPES/stubs/install-conf.sh" opt/bin/install-conf
+  image flannel "v${release##*/}" '' /opt/bin/flanneld base "$name"
+  layer "$name-cni" "$release/flannel" flannel
+  tag=$(sed -n 's|.*image: .*/flannel-cni-plugin:||p' "$release/kube-flannel.yml")
+  [ -n "$tag" ] || { echo "KONVERGE_LAB_PROGRAMS: kube-flannel.yml of $name has no flannel-cni-plugin image" >&2; exit 1; }
+  image flannel-cni-plugin "$tag" '' /flannel busybox "$name-cni"
+done
+
+supplied metrics-server | while read -r release; do
+  layer "metrics-server-${release##*/}" "$release/metrics-server" metrics-server
+  image metrics-server "v${release##*/}" 65534 /metrics-server libc "metrics-server-${release##*/}"
+done
 
 node --import tsx "$RECIPES/registry-storage.ts" "$WORK/images" "$WORK" "$OUT" >&2

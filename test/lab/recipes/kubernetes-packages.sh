@@ -2,6 +2,7 @@
 # Builds one flat repository per minor version, with the package names and file paths of pkgs.k8s.io.
 set -euo pipefail
 source "$IN_PARTS/versions"
+source "$RECIPES/supplied.sh"
 
 # usage: package TREE VERSION DEPENDS DESCRIPTION   builds a package named after TREE into $repository
 package() {
@@ -46,8 +47,14 @@ kubernetes() {
 
 # usage: tools   builds cri-tools and kubernetes-cni, which every repository contains
 tools() {
-  install -D -m 0755 "$IN_STUBS/bin/crictl" "$WORK/cri-tools/usr/bin/crictl"
-  package "$WORK/cri-tools" 1.32.0-1.1 '' 'STUB for crictl: a script over ctr'
+  local real
+  real=$(newest crictl)
+  install -D -m 0755 "${real:-$IN_STUBS/bin}/crictl" "$WORK/cri-tools/usr/bin/crictl"
+  if [ -n "$real" ]; then
+    package "$WORK/cri-tools" "${real##*/}-1.1" '' 'Command-line utility for interacting with a container runtime'
+  else
+    package "$WORK/cri-tools" 1.32.0-1.1 '' 'STUB for crictl: a script over ctr'
+  fi
 
   mkdir -p "$WORK/kubernetes-cni/opt/cni/bin"
   cp "$IN_PARTS"/usr/lib/cni/* "$WORK/kubernetes-cni/opt/cni/bin/"

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { z } from 'zod';
 import { sshArguments } from '../test/lab/identity.ts';
-import { type HostName, hostNames } from '../test/lab/layout.ts';
+import { type HostName, hostNames, spareNames } from '../test/lab/layout.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
 import { affects, installTest, runTests, selectTests } from './evidence/plan.ts';
 import { readResults, recordResult, resultsFile } from './evidence/results.ts';
@@ -21,6 +21,10 @@ const otherHosts = ['KONVERGE_LAB_HOSTS', 'KONVERGE_LAB_MACHINE', 'KONVERGE_LAB_
 
 const git = (...args: readonly string[]): readonly string[] =>
   execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);
+
+function lab(...args: readonly string[]): void {
+  execFileSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', ...args], { stdio: 'inherit' });
+}
 
 /** Returns whether the working tree equals the commit in every file that affects the test. */
 function hasCodeOf(commit: string, { path }: DeclaredTest): boolean {
@@ -52,7 +56,9 @@ function runVitest(path: string, args: readonly string[]): { ok: boolean; report
   const reporters = ['--reporter=verbose', '--reporter=json', `--outputFile.json=${file}`];
   try {
     const argv = ['vitest', 'run', '--config', `${config}.config.ts`, path, ...args, ...reporters];
-    const ok = spawnSync('npx', argv, { stdio: 'inherit' }).status === 0;
+    // The default cluster has five hosts, and the end-to-end tests would otherwise select three.
+    const env = { KONVERGE_LAB_HOSTS: hostNames.join(','), ...process.env };
+    const ok = spawnSync('npx', argv, { stdio: 'inherit', env }).status === 0;
     return existsSync(file) ? { ok, report: vitestReport.parse(JSON.parse(readFileSync(file, 'utf8'))) } : { ok };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -81,6 +87,8 @@ function runAndRecord(test: DeclaredTest): boolean {
     });
     console.log(`recorded in ${resultsFile}; npm run generate updates docs/evidence.md`);
   }
+  // An idle cluster takes a quarter of a core for each control-plane node.
+  if (ok && test.needs === 'own hosts') lab('stop', ...spareNames);
   return ok && passed > 0;
 }
 
@@ -117,9 +125,7 @@ function main(): boolean {
   const install = all.find(({ path }) => path === installTest);
   if (install === undefined) throw new Error(`${installTest} has no declaration`);
   const tests = names.length > 0 ? selected : selected.filter((test) => whyOutstanding(test) !== undefined);
-  if (tests.some(({ needs }) => needs !== 'no lab')) {
-    execFileSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', 'up'], { stdio: 'inherit' });
-  }
+  if (tests.some(({ needs }) => needs !== 'no lab')) lab('up');
   const notPassed = runTests(tests, install, { hasDefaultCluster, setDefaultCluster, run: runAndRecord });
   console.log(notPassed.length > 0 ? `\nfailed or could not run: ${notPassed.map(nameOf).join(' ')}` : '');
   printOutstanding(selected);

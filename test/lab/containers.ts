@@ -147,7 +147,7 @@ async function startHost(name: ContainerName): Promise<void> {
 }
 
 export async function stopHost(name: ContainerName): Promise<void> {
-  await podman`podman stop ${containerName(name)}`;
+  await podman`podman stop --ignore ${containerName(name)}`;
 }
 
 /** Cuts the power: the host's link goes down first, so that its peers see no connection close. */

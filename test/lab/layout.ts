@@ -50,6 +50,8 @@ const spareHosts = {
   xn06: { name: 'xn06', address: '10.77.0.46', port: 22046 },
 } as const satisfies Record<string, LabHost>;
 
+export const spareNames: readonly string[] = Object.keys(spareHosts);
+
 export const containerHosts = { ...hosts, ...spareHosts } as const;
 export type ContainerName = keyof typeof containerHosts;
 export const isContainerName = (name: string): name is ContainerName => Object.hasOwn(containerHosts, name);

@@ -51,8 +51,8 @@ export function callWorkload(kubectl: Kubectl, placement: Placement): string {
   kubectl(['apply', '-f', '-'], objects);
   try {
     kubectl(['wait', '--for=condition=Ready', '--timeout=180s', 'pod/web', 'pod/client']);
-    // kube-proxy learns of the endpoint a moment after the pod is Ready. Debian's busybox crashes on `wget -T`.
-    const request = 'for _ in $(seq 30); do timeout 3 wget -q -O - http://web 2>/tmp/error && exit; sleep 1; done';
+    // kube-proxy learns of the endpoint a moment after the pod is Ready.
+    const request = 'for _ in $(seq 30); do wget -T 3 -q -O - http://web 2>/tmp/error && exit; sleep 1; done';
     return kubectl(['exec', 'client', '--', 'sh', '-c', `${request}; cat /tmp/error >&2; exit 1`]);
   } finally {
     kubectl(['delete', '-f', '-'], objects);

@@ -17,6 +17,7 @@ import { rmSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Status, statusSchema } from '../../cluster/status/index.ts';
+import { parseVersion } from '../../lib/internal.ts';
 import { withApiClient } from '../faults/api-client.ts';
 import { destroyEtcdData } from '../faults/destroy-etcd.ts';
 import { atChange, atMoment, killAt } from '../faults/kill-playbook.ts';
@@ -43,8 +44,18 @@ const machines = hostsOf(shape);
 /** For the time in which cp1, the server of the fetched kubeconfig, is down. */
 const kubectlOnCp2 = 'kubectl --kubeconfig /etc/kubernetes/admin.conf';
 
-const setVersion = (version: string): void =>
-  setVars(project, { versions: { ...overrides.versions, kubernetes: version } });
+/** KONVERGE_LAB_PROGRAMS can have a version without its predecessor. */
+const canUpgrade = parseVersion(kubernetes.default).minor - parseVersion(kubernetes.previousMinor).minor === 1;
+const firstVersion = canUpgrade ? kubernetes.previousMinor : kubernetes.default;
+
+function setVersion(version: string): void {
+  // Starting with etcd's intermediate release saves three restarts. test/faults/upgrade-minor.test.ts has them.
+  const etcd = version.startsWith('1.33.') ? { etcdImage: { imageTag: '3.5.32-0' } } : {};
+  setVars(project, {
+    versions: { ...overrides.versions, kubernetes: version },
+    kubeadm: { ...overrides.kubeadm, ...etcd },
+  });
+}
 
 function etcdctl(args: string): string {
   const pki = '/etc/kubernetes/pki/etcd';
@@ -92,12 +103,12 @@ describe('install', () => {
     resetHosts(shape);
     rmSync(dirname(project), { recursive: true, force: true });
     createProject(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)), shape);
-    setVersion(kubernetes.previousMinor);
+    setVersion(firstVersion);
     expect(machines.map((name) => ssh(name, 'cat /proc/sys/net/ipv4/ip_forward'))).toEqual(machines.map(() => '0'));
     expect(ssh(cp1, `ping -c 1 ${addressIn(shape, worker1)}`)).toContain('ttl=63');
   });
 
-  it('site builds the previous minor version as a sudo user, and prints the kubeconfig command', () => {
+  it('site builds the cluster as a sudo user, and prints the kubeconfig command', () => {
     const { stdout, stderr } = konverge('site');
     expect(stdout + stderr).toContain('npx konverge kubeconfig');
     expect(ssh(worker1, 'journalctl --no-pager -q -t sudo')).toMatch(/ops : .*USER=root/);
@@ -108,7 +119,7 @@ describe('install', () => {
     konverge('kubeconfig');
     expect(statSync(`${project}/kubeconfig`).mode & 0o777).toBe(0o600);
     expect(spawnSync('sh', ['-c', 'git init -q && git check-ignore kubeconfig'], { cwd: project }).status).toBe(0);
-    expectWorkingCluster(kubernetes.previousMinor);
+    expectWorkingCluster(firstVersion);
   });
 
   it('every host reaches the API through its own haproxy', () => {
@@ -123,20 +134,24 @@ describe('install', () => {
 });
 
 describe('operate', () => {
-  it('upgrade moves to the next minor version, although it is killed once', { timeout: 40 * 60_000 }, async () => {
-    setVersion(kubernetes.default);
-    await withoutFailedRequest('upgrade', async () => {
-      const moment = 'kubelet-upgrade cp2';
-      const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
-      expect(killed).toEqual({ killedAt: moment, failures: [] });
-      konverge('upgrade', '--json');
-    });
-    expectWorkingCluster();
-    for (const name of shape.controlPlane) {
-      const server = `https://${addressIn(shape, name)}:6443`;
-      expect(kubectl(`--server ${server} get --raw /version`)).toContain(`"v${kubernetes.default}"`);
-    }
-  });
+  it.runIf(canUpgrade)(
+    'upgrade moves to the next minor version, although it is killed once',
+    { timeout: 40 * 60_000 },
+    async () => {
+      setVersion(kubernetes.default);
+      await withoutFailedRequest('upgrade', async () => {
+        const moment = 'kubelet-upgrade cp2';
+        const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
+        expect(killed).toEqual({ killedAt: moment, failures: [] });
+        konverge('upgrade', '--json');
+      });
+      expectWorkingCluster();
+      for (const name of shape.controlPlane) {
+        const server = `https://${addressIn(shape, name)}:6443`;
+        expect(kubectl(`--server ${server} get --raw /version`)).toContain(`"v${kubernetes.default}"`);
+      }
+    },
+  );
 
   it('renew replaces the certificates that every API server and etcd member serves', async () => {
     const readSerial = (name: ContainerName, port: number): string =>

@@ -18,6 +18,8 @@ export interface FailedTest {
   readonly to: string | undefined;
   /** Whether a connection for pod traffic did not open. */
   readonly isDropped: boolean;
+  readonly isUnrouted?: boolean;
+  readonly isToDnsPod: boolean;
   /** Whether only the packets of pods fail, while those of their node pass. */
   readonly isPodOnly: boolean;
   readonly symptom: string;
@@ -59,11 +61,18 @@ function explains(cause: FailedTest, effect: FailedTest): boolean {
   if (effect.test === 'service') return effect.isPodOnly && cause.isDropped;
   if (effect.test !== 'dns') return false;
   if (effect.to !== undefined) return cause.isDropped && cause.to === effect.to;
-  return cause.isDropped || cause.test === 'service' || (cause.test === 'dns' && cause.to !== undefined);
+  return (
+    (cause.isDropped && cause.isToDnsPod) ||
+    cause.test === 'service' ||
+    (cause.test === 'dns' && cause.to !== undefined)
+  );
 }
 
 /** Dropped traffic is one problem if a node, or a pair of nodes, takes part in every failed test. */
-function describeDropped(tests: readonly FailedTest[]): readonly DataPlaneProblem[] {
+function describeDropped(all: readonly FailedTest[]): readonly DataPlaneProblem[] {
+  // A node without a route to another one cannot answer it either.
+  const unrouted = new Set(all.filter(({ isUnrouted }) => isUnrouted).map(({ from, to }) => `${from} ${to}`));
+  const tests = all.filter(({ from, to, isUnrouted }) => isUnrouted === true || !unrouted.has(`${to} ${from}`));
   const separate = groupBySymptom(tests);
   const first = tests.find(({ from, to, fromPod }) => from !== to && fromPod === undefined) ?? tests[0];
   if (first === undefined || separate.length === 1) return separate;

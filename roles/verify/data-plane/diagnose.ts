@@ -23,6 +23,8 @@ interface Source extends TestedNode, Results {
   readonly pod: NetworkPod | undefined;
 }
 
+type Failure = Pick<FailedTest, 'symptom' | 'cause' | 'fix' | 'isUnrouted'>;
+
 interface Check {
   readonly test: 'traffic' | 'service' | 'dns';
   readonly source: Source;
@@ -30,7 +32,7 @@ interface Check {
   /** The name server that was queried. */
   readonly server?: string;
   /** Unset if the test passed. */
-  readonly failure?: { readonly symptom: string; readonly cause: string; readonly fix: string };
+  readonly failure?: Failure;
   /** The pods whose network policies could explain a failure. */
   readonly pods: readonly (NetworkPod | undefined)[];
 }
@@ -135,7 +137,7 @@ const tunnelKinds = [
   { device: /dev (flannel(-v6)?\.|cilium_)/, traffic: 'VXLAN (UDP port 8472)' },
 ];
 
-function dropCause({ plan, results, pod }: Source, target: Target): { readonly cause: string; readonly fix: string } {
+function dropCause({ plan, results, pod }: Source, target: Target): Omit<Failure, 'symptom'> {
   const route = results.routes.get(target.address) ?? '';
   if (target.node === plan.node.name || (pod && isReached(results.fromNode.connections.get(target.address)))) {
     return {
@@ -145,6 +147,7 @@ function dropCause({ plan, results, pod }: Source, target: Target): { readonly c
   }
   if (route === '' || /^(blackhole|unreachable|prohibit) /.test(route)) {
     return {
+      isUnrouted: true,
       cause: 'the source has no route to that pod address',
       fix: "read the log of the network plugin's pod on both nodes; Calico without VXLAN needs BGP (TCP port 179) between them",
     };
@@ -244,6 +247,7 @@ function toFailedTest({ test, source, target, server, failure }: Check, topology
       fromPod: pod && podName(pod),
       to: target?.node ?? plan.dnsPods.find(({ address }) => address === server)?.node,
       isDropped: target !== undefined && connections.get(target.address) === 'failed',
+      isToDnsPod: target?.pod?.isDns === true,
       isPodOnly: test === 'service' && reachesService(results.fromNode, topology),
     },
   ];

@@ -13,10 +13,10 @@ export const verify = verifySettings
       .meta({ ...seconds.meta(), default: defaultSeconds }),
   })
   .transform(
-    (input): z.output<typeof verifySettings> => ({
-      ...input,
-      seconds: input.seconds ?? defaultSeconds,
-      standaloneSeconds: input.standaloneSeconds ?? input.seconds ?? defaultStandaloneSeconds,
+    ({ seconds: given, standaloneSeconds, ...rest }): z.output<typeof verifySettings> => ({
+      seconds: given ?? defaultSeconds,
+      ...rest,
+      standaloneSeconds: standaloneSeconds ?? given ?? defaultStandaloneSeconds,
     }),
   )
   .prefault({});

@@ -33,9 +33,11 @@ interface Scenario {
   readonly desired?: string;
   /** Whether the restarted pod fails. */
   readonly broken?: boolean;
+  /** Whether an interrupted run left the node drained in haproxy. */
+  readonly drained?: boolean;
 }
 
-function fakeCluster({ desired = '', broken = false }: Scenario): TestHosts {
+function fakeCluster({ desired = '', broken = false, drained = false }: Scenario): TestHosts {
   const appliedFlags = new Map<string, string>();
   return fakeHosts({
     hosts: inventory,
@@ -51,6 +53,7 @@ function fakeCluster({ desired = '', broken = false }: Scenario): TestHosts {
           `@@ stored\n${stored}`,
         ].join('\n');
       }
+      if (script.includes('out-of-service') && script.endsWith('|| echo yes')) return drained ? 'yes' : '';
       // etcd reports no leader.
       if (runsEtcdProbe(name, script)) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
@@ -111,4 +114,8 @@ describe('control-plane-config', () => {
 test('control-plane-config skips a host that has not joined', async () => {
   const hosts = fakeHosts({ hosts: inventory, answer: () => '' });
   expect((await hosts.run(controlPlaneConfig(clusterInput()), 'mn02')).said()).toEqual([]);
+});
+
+test('enables a backend that is still drained after an interrupted restart', async () => {
+  expect((await runRole({ drained: true })).said()).toContainEqual(expect.stringContaining('enable haproxy backend'));
 });

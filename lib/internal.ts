@@ -95,6 +95,7 @@ export {
   updatesInstalled,
 } from './resources/packages/updates.ts';
 export { planned } from './resources/planned.ts';
+export { withQuery } from './resources/query.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export { type RebootState, readBootTime, rebootRequired, rpmRebootPackages } from './resources/system/reboot.ts';
 export { readBoot, slowRebootFix } from './resources/system/reboot-apply.ts';

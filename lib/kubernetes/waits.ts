@@ -186,17 +186,14 @@ exit $code`;
 }
 
 /**
- * Waits until every registered Node is Ready, which requires the network plugin. Nodes that are down are left to `verify`.
+ * Waits until every registered Node is Ready, which requires the network plugin. With `failedHosts`, it skips
+ * the Nodes that are down.
  * `seconds` counts from the last progress.
  */
-export function waitForNodesReady(
-  seconds: number,
-  api: ApiServer,
-  failedHosts: Iterable<string> = [],
-): Resource<unknown> {
+export function waitForNodesReady(seconds: number, api: ApiServer, failedHosts?: Iterable<string>): Resource<unknown> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes'], rows: readinessRows };
   const until = sh`${readRows(listing)}
-printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${matchDownNodes(failedHosts)} || exit 0
+printf '%s\n' "$rows" | grep -v -e ': Ready=True ' ${failedHosts === undefined ? [] : matchDownNodes(failedHosts)} || exit 0
 progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;
   const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';

@@ -1,4 +1,5 @@
 import { type Context, command, type Probe, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { withQuery } from '../../lib/internal.ts';
 
 export const adminPaths = {
   /** haproxy's admin socket. Only root can use it. */
@@ -71,14 +72,18 @@ rm -f ${marker}`,
 }
 
 /** Lists the servers that konverge drained and that are down. */
-export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<readonly string[]> => ({
-  script: sh`${defineHelpers(socket)}
+export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<readonly string[]> =>
+  withQuery(
+    { kind: 'fixed', output: '' },
+    {
+      script: sh`${defineHelpers(socket)}
 for marker in ${markers}/*; do
   if [ -e "$marker" ] && ${isDown(sh`"\${marker##*/}"`)}; then echo "down \${marker##*/}"; fi
 done`,
-  parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
-  assumed: [],
-});
+      parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
+      assumed: [],
+    },
+  );
 
 /** Re-enables the backends that an interrupted run left drained, and notes those that are still down. */
 export async function restoreBackends(

@@ -50,7 +50,7 @@ const tolerant = (...failedHosts: readonly string[]) =>
 const withNode = (state: string, ready: string) => [`${daemonSet(state).join('')}\\nn1: Ready=${ready} r`];
 
 test.each([
-  ['a silent Node', waitForNodesReady(0, api), ['n0: Ready=True r\\nn1: Ready=Unknown r']],
+  ['a silent Node', waitForNodesReady(0, api, []), ['n0: Ready=True r\\nn1: Ready=Unknown r']],
   ['the Node of a failed host', waitForNodesReady(0, api, ['n1']), nodes('yn')],
   ['the pod of a silent Node', tolerant(), withNode('2,8,8', 'Unknown')],
   ['the pod of a failed host', tolerant('n1'), withNode('2,9,8', 'False')],

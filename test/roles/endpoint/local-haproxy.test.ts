@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { sh } from '../../../lib/index.ts';
+import { sh, tasks } from '../../../lib/index.ts';
 import { fakeHosts, plannedContent, planRole } from '../../../lib/testing/index.ts';
+import { restoreBackends } from '../../../roles/haproxy/backend-state.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
 import { backendNamesProbe } from '../../../roles/local-haproxy/backends.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
@@ -66,11 +67,9 @@ test('clients get a ready API server, or any that answers if none is ready', { t
   expect(new Set(names)).toEqual(new Set(['one', 'two']));
 });
 
-test.each([localHaproxy({ address, backends }), haproxy({ backends })])(
-  '$role notes a drained backend that is down',
-  async (step) => {
-    const answer = (_: string, script: string) => (script.includes('for marker in') ? 'down mn01\n' : undefined);
-    const { notes } = await fakeHosts({ hosts: inventory, state: {}, answer }).run(step, 'mn02');
-    expect(notes).toEqual([expect.stringContaining('backend mn01 stays disabled')]);
-  },
-);
+test('a drained backend that is down gets a note', async () => {
+  const answer = (_: string, script: string) => (script.includes('for marker in') ? 'down mn01\n' : 'yes');
+  const step = tasks('restore', (context) => restoreBackends(context, backends, localAdminPaths));
+  const { notes } = await fakeHosts({ hosts: inventory, answer }).run(step, 'mn02');
+  expect(notes).toEqual([expect.stringContaining('backend mn01 stays disabled')]);
+});

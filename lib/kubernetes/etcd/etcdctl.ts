@@ -35,7 +35,7 @@ etcd=$(pidof etcd 2>/dev/null) && etcd=/proc/\${etcd%% *} &&
   tr '\0' '\n' <"$etcd/cmdline" | grep -qxF -e ${`--name=${via.name}`} || etcd=/nowhere
 e() {
   if [ -x "$etcd/root/usr/local/bin/etcdctl" ]; then
-    ${lessGarbageCollection} ETCDCTL_API=3 timeout "\${seconds:-30}" "$etcd/root/usr/local/bin/etcdctl" ${flags} "$@"
+    ${lessGarbageCollection} timeout "\${seconds:-30}" "$etcd/root/usr/local/bin/etcdctl" ${flags} "$@"
     etcd_status=$?
     [ $etcd_status -eq 126 ] || [ $etcd_status -eq 127 ] || return $etcd_status
   fi
@@ -67,7 +67,7 @@ ${defineEtcdTools(external)}`;
 
 /** Defines the shell functions `ctl` (etcdctl) and `utl` (etcdutl, or etcdctl before 3.6). */
 export const defineEtcdTools = (external: boolean): Script => sh`programs=${external ? dirname(etcdctlPath) : toolsDir}
-ctl() { ETCDCTL_API=3 "$programs/etcdctl" "$@"; }
+ctl() { "$programs/etcdctl" "$@"; }
 utl() {
   if [ -x "$programs/etcdutl" ]; then "$programs/etcdutl" "$@"; return; fi
   case $(ctl version) in

@@ -15,6 +15,7 @@ import { subcommandHelp } from '../../lib/cli/secrets/help.ts';
 import { cisCommand } from '../../playbooks/cis.ts';
 import { kubeconfig } from '../../playbooks/kubeconfig.ts';
 import { removeCommand } from '../../playbooks/remove.ts';
+import { renewCommand } from '../../playbooks/renew.ts';
 import { resetCommand } from '../../playbooks/reset.ts';
 import { restoreCommand } from '../../playbooks/restore.ts';
 import { statusCommand } from '../../playbooks/status.ts';
@@ -25,6 +26,7 @@ const playbookFlags = {
   ...restoreCommand.specs,
   ...removeCommand.specs,
   ...resetCommand.specs,
+  ...renewCommand.specs,
   ...toFlagSpecs(statusCommand.flags),
   ...toFlagSpecs(cisCommand.flags),
   ...toFlagSpecs(kubeconfig.flags),

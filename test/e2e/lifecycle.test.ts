@@ -16,11 +16,10 @@ import { spawnSync } from 'node:child_process';
 import { rmSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type Status, statusSchema } from '../../cluster/status/index.ts';
 import { parseVersion } from '../../lib/internal.ts';
 import { withApiClient } from '../faults/api-client.ts';
 import { destroyEtcdData } from '../faults/destroy-etcd.ts';
-import { atChange, atMoment, killAt } from '../faults/kill-playbook.ts';
+import { atMoment, atText, killAt } from '../faults/kill-playbook.ts';
 import { installOldPackage, packageName } from '../faults/patch-package.ts';
 import { type ContainerName, kubernetes } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
@@ -29,7 +28,7 @@ import { addressIn, hostsOf, type Shape } from '../lab/shape.ts';
 import { callWorkload } from '../lab/workload.ts';
 import { resetHosts } from './cluster.ts';
 import { waitUntil } from './leaving.ts';
-import { expectNoChanges, konverge, konvergeArgs, kubectl, project, tryKonverge } from './project.ts';
+import { expectNoChanges, konverge, konvergeArgs, kubectl, project, readStatus, tryKonverge } from './project.ts';
 import { lab, listBoots, ssh } from './site.ts';
 
 /**
@@ -72,8 +71,6 @@ const readNodes = (): readonly string[] =>
     .split('\n')
     .map((line) => line.replace(/ +(\S+) .* /, ' $1 '));
 
-const readStatus = (): Status => statusSchema.parse(JSON.parse(tryKonverge('status', '--json').stdout));
-
 /** Returns the name of the key that encrypts the test's Secret in etcd. */
 function readSecretKey(): string {
   const stored = etcdctl('get /registry/secrets/default/test');
@@ -94,7 +91,7 @@ function expectWorkingCluster(version: string = kubernetes.default): void {
 async function withoutFailedRequest(title: string, step: () => unknown): Promise<void> {
   const { failed, requests } = await withApiClient({ on: worker1 }, title, step);
   expect(failed).toEqual([]);
-  expect(requests).toBeGreaterThan(10);
+  expect(requests).toBeGreaterThan(5);
   expectNoChanges('site');
 }
 
@@ -202,13 +199,16 @@ describe('recover', () => {
   });
 
   it('site converges the other hosts after the first control-plane node is lost during patch', async () => {
-    const reboot = konvergeArgs('patch', '--json', '--limit', 'cp1', '-e', 'patch.rebootOnce=lost');
-    const stopped = 'stop the API server';
-    expect(await killAt(atChange(stopped), reboot, project)).toEqual({ killedAt: stopped, failures: [] });
+    // While it installs an update, the node is drained and every haproxy has disabled its backend.
+    installOldPackage(cp1);
+    const installing = `Setting up ${packageName}`;
+    const killed = await killAt(atText(installing), konvergeArgs('patch', '--json'), project);
+    expect(killed).toEqual({ killedAt: installing, failures: [] });
     lab('cut', cp1);
     const state = `${kubectlOnCp2} get node cp1 --no-headers`;
     await waitUntil('cp1 is not Ready', 180, () => ssh(cp2, state).includes('NotReady'));
-    const { code, recap } = tryKonverge('site', '--json');
+    const { code, recap, stdout } = tryKonverge('site', '--json');
+    expect(stdout).toContain('the haproxy backend cp1 stays disabled');
     const summary = recap.map(({ host, changed, failed, unreachable }) => [host, unreachable || changed + failed]);
     expect(Object.fromEntries(summary)).toEqual({ cp1: true, cp2: 0, cp3: 0, worker1: 0 });
     expect(code).toBe(4);

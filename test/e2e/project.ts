@@ -1,5 +1,7 @@
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { type Status, statusSchema } from '../../cluster/status/index.ts';
 import { cacheDir } from '../lab/layout.ts';
 import { kubectl as kubectlIn } from '../lab/quick-start.ts';
 import { changed, runNode, type SiteRun } from './site.ts';
@@ -22,6 +24,11 @@ export function konverge(...args: readonly string[]): SiteRun {
     throw new Error(`konverge ${args.join(' ')} exited with ${code}:\n${output}\n${stderr}`);
   }
   return result;
+}
+
+export function readStatus(): Status {
+  const { stdout } = spawnSync(process.execPath, konvergeArgs('status', '--json'), { cwd: project, encoding: 'utf8' });
+  return statusSchema.parse(JSON.parse(stdout));
 }
 
 export const kubectl = (args: string): string => kubectlIn(project, args.split(' '));

@@ -119,13 +119,11 @@ export const atMoment =
     return [...moments].find((moment) => isActive && [role, `${role} ${host}`].includes(moment));
   };
 
-/** Matches the change of the resource with this id. */
-export const atChange =
-  (id: string): Matcher =>
-  (event) => {
-    const resource = resourceEvent.safeParse(event).data;
-    return resource?.status === 'changed' && resource.id === id ? id : undefined;
-  };
+/** Matches an event that contains this text. */
+export const atText =
+  (text: string): Matcher =>
+  (event) =>
+    JSON.stringify(event).includes(text) ? text : undefined;
 
 /** Runs a playbook against the lab, and kills it at one of the moments. */
 export const killAtEvent = (moments: Iterable<string>, file: string, ...args: readonly string[]): Promise<Killed> =>

@@ -105,7 +105,7 @@ export function certificatesRenewed(
       findDue(state).map(({ path, expires, keyFits }) => ({
         path,
         from: keyFits && expires !== undefined ? `expires ${expires.toISOString().slice(0, 10)}` : 'key mismatch',
-        to: `renewed for ${lifetime === undefined ? 'one year' : `${formatCount(lifetime.days, 'day')}`}`,
+        to: `renewed for ${lifetime === undefined ? 'one year' : formatCount(lifetime.days, 'day')}`,
       })),
     async apply(host, state) {
       const names = findDue(state).map(({ name }) => name);

@@ -77,7 +77,7 @@ ${stateProbe.script}`,
 function listLeftovers(state: KubeadmState, { etcd: { dataDir } }: ClusterSettings): readonly Change[] {
   const { files, etcdData, initUnfinished, resetUnfinished } = state;
   return [
-    ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: `${formatCount(files.size, 'file')}` }]),
+    ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: formatCount(files.size, 'file') }]),
     ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}` }]),
     ...(initUnfinished || resetUnfinished ? [{ path: 'marker file', from: 'interrupted init or reset' }] : []),
   ];

@@ -104,7 +104,7 @@ const holdsVip: Partial<Facts> = {
 };
 
 test.each<[string, string, Partial<Facts>, string]>([
-  ['too few CPUs', cleanOutput, { cpus: 1 }, 'the host has 1 CPUs, but needs 2'],
+  ['too few CPUs', cleanOutput, { cpus: 1 }, 'the host has 1 CPU, but needs 2'],
   ['too little memory', cleanOutput, { memory: 1024 }, 'the host has 1024 MiB of memory, but needs 1700'],
   ['too little disk space', `${cleanOutput}free /x y 1 1 1048576 1% /`, {}, '/x has 1024 MiB free, but needs 8192'],
   [
@@ -288,7 +288,7 @@ describe('duplicate identifiers', () => {
 test('reports all problems at once, each with its fix', async () => {
   const { error } = await runPreflight(cleanOutput, { facts: { cpus: 1, systemd: undefined } });
   expect(error?.message).toBe('2 preflight checks failed');
-  expect(error?.details.said).toMatch(/1 CPUs.*\n {2}→ .*preflight\.minimum\nsystemd is not running\n {2}→ boot/);
+  expect(error?.details.said).toMatch(/1 CPU.*\n {2}→ .*preflight\.minimum\nsystemd is not running\n {2}→ boot/);
 });
 
 test('workers need fewer resources and ports, and do not ping the VIP', async () => {

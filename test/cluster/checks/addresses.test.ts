@@ -89,7 +89,7 @@ test.each<[Setup, string]>([
   [{ cluster: subnets('fd00:10::g/56') }, 'not a valid IPv6 network'],
   [{ cluster: subnets('fd00:10::/56', 'fd00:11::/64') }, '/108 to /124'],
   [{ cluster: subnets('fd00:10::/56', 'fd00:10::/112') }, 'overlaps with serviceSubnet fd00:10::/112'],
-  [{ cluster: subnets('fd00:10::/120') }, 'has room for 1 nodes'],
+  [{ cluster: subnets('fd00:10::/120') }, 'has room for 1 node with'],
   [{ cluster: subnets('fe80::/56') }, 'reserved range fe80::/10'],
   [{ cluster: subnets('fd00:2::/56') }, 'contains the address of a host: wn1 fd00:2::21'],
   [{ cluster: dualStack, hosts: worker('10.0.0.1') }, 'these nodes have no IPv6 address: wn1'],

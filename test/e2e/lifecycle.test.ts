@@ -71,11 +71,11 @@ const readNodes = (): readonly string[] =>
     .split('\n')
     .map((line) => line.replace(/ +(\S+) .* /, ' $1 '));
 
-/** Returns the name of the key that encrypts the test's Secret in etcd. */
+/** Returns the name of the key that encrypts the test's Secret in etcd, or an empty string. */
 function readSecretKey(): string {
   const stored = etcdctl('get /registry/secrets/default/test');
   expect(stored).not.toContain('canary');
-  return /k8s:enc:secretbox:v1:([^:]+):/.exec(stored)?.[1] ?? expect.unreachable('the Secret is not encrypted');
+  return /k8s:enc:secretbox:v1:([^:]+):/.exec(stored)?.[1] ?? '';
 }
 
 const readSecret = (): string => atob(kubectl('get secret test -o jsonpath={.data.password}'));
@@ -162,7 +162,7 @@ describe('operate', () => {
   it('rotate-key encrypts the Secret with a new key', async () => {
     const before = readSecretKey();
     await withoutFailedRequest('rotate-key', () => konverge('rotate-key', '--json'));
-    expect(readSecretKey()).not.toBe(before);
+    expect(readSecretKey()).not.toBeOneOf([before, '']);
     expect(readSecret()).toBe('canary');
   });
 

@@ -6,14 +6,12 @@ import { inventory } from '../../support/kubernetes-hosts.ts';
 
 /** Checks mn02 while mn01 is unreachable, and its member is or is not healthy. */
 function check(isHealthy: boolean) {
-  const members = inventory
-    .slice(0, 3)
-    .map(({ name, address }, i) => ({
-      ID: i + 1,
-      name,
-      peerURLs: [`https://${address}:2380`],
-      clientURLs: [`https://${address}:2379`],
-    }));
+  const members = inventory.slice(0, 3).map(({ name, address }, i) => ({
+    ID: i + 1,
+    name,
+    peerURLs: [`https://${address}:2380`],
+    clientURLs: [`https://${address}:2379`],
+  }));
   const health = members.map(({ name, clientURLs }) => ({
     endpoint: clientURLs[0],
     health: isHealthy || name !== 'mn01',

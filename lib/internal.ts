@@ -4,6 +4,7 @@ export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
+export { formatCount } from './core/count.ts';
 export {
   errorMessage,
   type HostFinding,
@@ -60,7 +61,6 @@ export { abbreviateNames } from './inventory/problems.ts';
 export { localFile } from './local/sources.ts';
 export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';
-export { formatCount } from './report/format.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';

@@ -10,12 +10,12 @@ import {
   systemNames,
   verifyBundle,
 } from '../bundle/index.ts';
+import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
 import { collectNeeds } from '../engine/needs.ts';
 import { createCluster, type HostView, withoutLeavingHosts } from '../inventory/index.ts';
 import { recordPins } from '../lock/index.ts';
 import type { Playbook } from '../play/play.ts';
-import { formatCount } from '../report/format.ts';
 import { printToStderr } from '../report/index.ts';
 import { commonFlags, type FlagSpecs, parseArguments, singleArgument } from './arguments.ts';
 import { formatHelp } from './help.ts';

@@ -1,11 +1,11 @@
 import { listConnectionSettings } from '../connection/index.ts';
+import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { LoadedInventory, ShownVar } from '../inventory/index.ts';
 import type { Host, HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
-import { formatCount } from '../report/format.ts';
 import { collapseHostRanges } from '../report/host-names.ts';
 
 /** Formats `--list-tasks`, `--list-hosts` or `--list-tags` for the plays that a run with the same flags would execute. */

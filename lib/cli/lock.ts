@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { formatCount } from '../core/count.ts';
 import { badInput, commandFailed, errorMessage, refused } from '../core/errors.ts';
 import type { PinRequest } from '../core/pins.ts';
 import { didYouMean } from '../core/suggest.ts';
@@ -17,7 +18,6 @@ import {
   withPlaceholders,
 } from '../lock/index.ts';
 import type { Playbook } from '../play/play.ts';
-import { formatCount } from '../report/format.ts';
 import { printToStderr } from '../report/index.ts';
 import { quote } from '../script/sh.ts';
 import { writeFileAtomically } from '../secrets/write-file.ts';

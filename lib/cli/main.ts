@@ -1,5 +1,6 @@
 import { parse } from 'node:path';
 import { withCurrentRoleNames } from '../compat/role-names.ts';
+import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
 import { closest } from '../core/suggest.ts';
 import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
@@ -8,7 +9,6 @@ import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inv
 import { withPlaceholders } from '../lock/recorder.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
-import { formatCount } from '../report/format.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
 import { assertPlanVarsMatch, assertPlanWritable, readPlan } from '../state/plan-file.ts';

@@ -1,3 +1,4 @@
+import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { groupBy, isSameData } from '../core/objects.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
@@ -6,7 +7,6 @@ import type { HostView } from '../inventory/types.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { formatFailure } from '../report/failure.ts';
-import { formatCount } from '../report/format.ts';
 import { withSourceLocation } from './caller.ts';
 import { validateOffline } from './offline.ts';
 import { stepsFor } from './select-plays.ts';

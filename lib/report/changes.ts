@@ -1,5 +1,5 @@
+import { formatCount } from '../core/count.ts';
 import type { Change } from '../resources/contract.ts';
-import { formatCount } from './format.ts';
 import { oneLine } from './printable.ts';
 import { truncateToWidth } from './width.ts';
 

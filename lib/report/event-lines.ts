@@ -1,8 +1,9 @@
+import { formatCount } from '../core/count.ts';
 import { findDependency, summarizeChanges } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
 import { formatFailureLine } from './failure.ts';
-import { formatCount, formatDuration } from './format.ts';
+import { formatDuration } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
 

@@ -1,8 +1,9 @@
+import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { ExecEvent, ExecView } from './exec-events.ts';
 import { formatFailure } from './failure.ts';
-import { formatCount, formatDuration } from './format.ts';
+import { formatDuration } from './format.ts';
 import { serializeEvent } from './json.ts';
 import { createOutputWriter, type OutputStream } from './output.ts';
 import { createPainter, type Paint } from './paint.ts';

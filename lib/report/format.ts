@@ -16,8 +16,5 @@ export function formatElapsed(ms: number): string {
 
 const twoDigits = (value: number): string => String(value).padStart(2, '0');
 
-/** Returns, for example, `1 host` or `5 hosts`. */
-export const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
 export const sumBy = <T>(items: readonly T[], getValue: (item: T) => number): number =>
   items.reduce((sum, item) => sum + getValue(item), 0);

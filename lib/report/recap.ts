@@ -1,8 +1,9 @@
+import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { Recap, RunEvent } from './events.ts';
 import { formatFailure } from './failure.ts';
-import { formatCount, formatDuration, sumBy } from './format.ts';
+import { formatDuration, sumBy } from './format.ts';
 import { collapseHostRanges } from './host-names.ts';
 import type { Paint, Style } from './paint.ts';
 import { oneLine } from './printable.ts';

@@ -1,4 +1,4 @@
-import { formatCount } from './format.ts';
+import { formatCount } from '../core/count.ts';
 
 // Selects the lines of a failed command's output that explain the failure. Callers must redact secrets first, because a
 // truncated secret would no longer match.

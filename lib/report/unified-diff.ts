@@ -1,7 +1,6 @@
 // Importing the package root would load twenty more files in every run.
-
 import { structuredPatch } from 'diff/lib/patch/create.js';
-import { formatCount } from './format.ts';
+import { formatCount } from '../core/count.ts';
 
 /** Two versions of a file. A side is undefined if the file does not exist. */
 export interface FileVersions {

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
+import { formatCount } from '../core/count.ts';
 import { errorMessage } from '../core/errors.ts';
 import { globMatcher } from '../core/glob.ts';
 import { didYouMean } from '../core/suggest.ts';
-import { formatCount } from '../report/format.ts';
 
 export interface PatternContext {
   /** All host names, in inventory order. */

@@ -1,8 +1,8 @@
+import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
 import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
-import { formatCount } from '../report/format.ts';
 import { createStepFingerprinter, type SharedInputs } from './fingerprint.ts';
 import type { CompletedRole, PastRun } from './journal.ts';
 

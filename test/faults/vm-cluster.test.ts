@@ -60,7 +60,7 @@ it(
     const template = `jsonpath='{.status.nodeInfo.bootID} {.status.conditions[?(@.type=="Ready")].status}'`;
     const booted = run('cat /proc/sys/kernel/random/boot_id');
     await waitUntil('Ready', 3600, () => kubectl(`get node ${vm.name} -o ${template}`) === `${booted} True`);
-    expect(playbook('playbooks/verify.ts', ...args)).toMatchObject(succeeded);
+    expect(playbook('playbooks/verify.ts', ...args, '-e', 'verify.seconds=300')).toMatchObject(succeeded);
   },
   2 * hour,
 );

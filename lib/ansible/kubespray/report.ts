@@ -1,7 +1,7 @@
+import { formatCount } from '../../core/count.ts';
 import { groupBy } from '../../core/objects.ts';
 import { abbreviateNames } from '../../inventory/problems.ts';
 import { formatOrigin } from '../../inventory/tree.ts';
-import { formatCount } from '../../report/format.ts';
 import { listUnknownVars } from '../ignored-vars.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
 import { isHarmless } from './harmless-vars.ts';

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { formatCount } from '../../core/count.ts';
 import { asKonvergeError, badInput, interrupted } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret } from '../../core/secret.ts';
-import { formatCount } from '../../report/format.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
 import { createDecryptor } from '../../secrets/decryptor.ts';
 import { hasSharedMemory, withPrivateDirectory } from '../../secrets/private-directory.ts';

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { formatCount } from '../../core/count.ts';
 import { badInput } from '../../core/errors.ts';
 import { composedSecret, reveal, type Secret } from '../../core/secret.ts';
-import { formatCount } from '../../report/format.ts';
 import { encrypt, isAgeFile } from '../../secrets/age.ts';
 import { createDecryptor, type Decryptor, type DecryptResult } from '../../secrets/decryptor.ts';
 import { findRecipients } from '../../secrets/recipients.ts';

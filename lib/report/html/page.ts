@@ -1,5 +1,6 @@
+import { formatCount } from '../../core/count.ts';
 import type { ReportDocument } from '../events.ts';
-import { formatCount, formatDuration } from '../format.ts';
+import { formatDuration } from '../format.ts';
 import { sumRecaps } from '../recap.ts';
 import { html, type Markup } from './markup.ts';
 import { type Bar, createModelBuilder, type Model } from './model.ts';

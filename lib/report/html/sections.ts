@@ -1,6 +1,7 @@
+import { formatCount } from '../../core/count.ts';
 import { groupBy } from '../../core/objects.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
-import { formatCount, formatDuration, sumBy } from '../format.ts';
+import { formatDuration, sumBy } from '../format.ts';
 import { printable } from '../printable.ts';
 import { recapColumns } from '../recap.ts';
 import { html, type Markup } from './markup.ts';

@@ -1,4 +1,5 @@
-import { formatCount, formatDuration, formatElapsed } from '../format.ts';
+import { formatCount } from '../../core/count.ts';
+import { formatDuration, formatElapsed } from '../format.ts';
 import { html, type Markup } from './markup.ts';
 import type { Bar, Lane, Model } from './model.ts';
 

@@ -1,4 +1,5 @@
-import { formatCount, formatElapsed } from '../format.ts';
+import { formatCount } from '../../core/count.ts';
+import { formatElapsed } from '../format.ts';
 import type { Paint, Style } from '../paint.ts';
 import { displayWidth, fitSegments, padEnd, padStart, type Segment } from '../width.ts';
 import type { ScreenSize } from './screen.ts';

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { formatCount } from '../../../lib/core/count.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { formatChanges } from '../../../lib/report/changes.ts';
-import { formatCount, formatDuration, formatElapsed } from '../../../lib/report/format.ts';
+import { formatDuration, formatElapsed } from '../../../lib/report/format.ts';
 import { createPainter, noPaint } from '../../../lib/report/paint.ts';
 import { oneLine, printable } from '../../../lib/report/printable.ts';
 import { displayWidth, fitSegments, padEnd, padStart, truncateToWidth } from '../../../lib/report/width.ts';

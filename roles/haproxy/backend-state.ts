@@ -71,14 +71,14 @@ rm -f ${marker}`,
   });
 }
 
-/** Lists the servers that konverge drained and that are down. */
+/** Lists the servers that are drained by konverge and down. A marker can outlast its drain, if the node was replaced. */
 export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<readonly string[]> =>
   withQuery(
     { kind: 'fixed', output: '' },
     {
       script: sh`${defineHelpers(socket)}
 for marker in ${markers}/*; do
-  if [ -e "$marker" ] && ${isDown(sh`"\${marker##*/}"`)}; then echo "down \${marker##*/}"; fi
+  if [ -e "$marker" ] && ${isDown(sh`"\${marker##*/}"`)} && [ "$out" -ne 0 ]; then echo "down \${marker##*/}"; fi
 done`,
       parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
       assumed: [],

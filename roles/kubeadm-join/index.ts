@@ -24,6 +24,7 @@ import {
   waitForNodeRegistered,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
+import { returnToService } from '../haproxy/out-of-service.ts';
 import { removeKubeletFiles } from '../kubelet-config/local-config.ts';
 import { type ClusterAccess, type JoinContext, runStep } from './steps.ts';
 
@@ -75,8 +76,11 @@ async function applyDecision(join: JoinContext, decision: JoinDecision, local: K
       waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
       waitForNodeRegistered(context.host),
     );
-    if (etcdTopology(vars) === 'external') return;
-    await cluster.via.ensure(waitForStackedEtcd(context.host, controlPlaneTarget(cluster.via, vars)));
+    if (etcdTopology(vars) === 'stacked') {
+      await cluster.via.ensure(waitForStackedEtcd(context.host, controlPlaneTarget(cluster.via, vars)));
+    }
+    // The node, or an earlier one of this name, may have been lost while it was drained.
+    await returnToService(context, vars);
   }
 }
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { defineRole, refused } from '../../lib/index.ts';
+import { defineRole, type Probe, refused, sh } from '../../lib/index.ts';
 import { clusterShape, readKubeadmState } from '../../lib/kubernetes/internal.ts';
 import { resetNode } from './reset-node.ts';
 
@@ -9,6 +9,12 @@ export const kubeadmResetVars = z.strictObject({
     .boolean()
     .default(false)
     .describe('destroy the whole cluster; otherwise a member of a running cluster is refused'),
+});
+
+const previousEtcdDataProbe = (dataDir: string): Probe<readonly string[]> => ({
+  script: sh`for path in ${dataDir}/member.before-*; do [ ! -d "$path" ] || echo "kept $path"; done`,
+  parse: (out) => [...out.toString('utf8').matchAll(/^kept (.+)$/gm)].map(([, path = '']) => path),
+  assumed: [],
 });
 
 /** Removes Kubernetes from the host. Refuses a member of a running cluster unless `givenUp` is set. */
@@ -26,6 +32,9 @@ export const kubeadmReset = defineRole({
       }
     }
     await resetNode(context, settings);
+    for (const path of await context.read(previousEtcdDataProbe(settings.etcd.dataDir))) {
+      context.note(`${path} is kept: it has the etcd data from before a restore, including Secrets; delete it by hand`);
+    }
   },
 });
 

@@ -231,8 +231,9 @@ describe('recover', () => {
 
 it('reset removes Kubernetes from every host, and a second run changes nothing', () => {
   const reset = ['--whole-cluster', '--yes', 'kubernetes'];
-  konverge('reset', '--json', ...reset);
-  const listLeftovers = `ss -Hltn sport = :6443; pgrep -l 'kube|etcd'; ls /etc/kubernetes/*.conf /var/lib/etcd/* 2>/dev/null; :`;
-  expect(machines.map((name) => ssh(name, listLeftovers))).toEqual(machines.map(() => ''));
+  const { stdout } = konverge('reset', '--json', ...reset);
+  const listLeftovers = `ss -Hltn sport = :6443; pgrep -l 'kube|etcd'; ls -d /etc/kubernetes/*.conf /var/lib/etcd/* 2>/dev/null; :`;
+  const setAside = /\/var\/lib\/etcd\/member\.before-[\w-]+(?= is kept)/.exec(stdout)?.[0];
+  expect(machines.map((name) => ssh(name, listLeftovers))).toEqual(['', setAside, setAside, '']);
   expectNoChanges('reset', ...reset);
 });

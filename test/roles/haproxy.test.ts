@@ -125,6 +125,14 @@ describe('the real haproxy', () => {
     expect(new Set(await servedBy(port, 6))).toEqual(new Set(['two']));
     expect(await converge('dash', backendRestored('one', paths, true))).toHaveLength(1);
 
+    // The marker of a node that was removed while it was drained says nothing about its successor.
+    await runOn('dash', sh`: >${`${paths.markers}/one`}`);
+    one.ready = false;
+    await until(async () => (await servedBy(port, 6)).every((name) => name === 'two'));
+    expect(await listDown()).toEqual([]);
+    one.ready = true;
+    await converge('dash', backendRestored('one', paths));
+
     // A backend that an operator disabled stays disabled.
     await runOn('dash', sh`echo 'set server apiservers/two state maint' | socat - ${`UNIX-CONNECT:${paths.socket}`}`);
     expect(await converge('dash', backendDrained('two', paths))).toEqual([]);

@@ -64,6 +64,7 @@ const waits = [
   'mn02: gate the API server of mn02 is ready',
   'mn02: gate Node mn02 is registered as 10.0.0.22',
   'mn01: gate etcd is healthy with member mn02',
+  ...['mn02', 'mn01', 'mn03'].map((name) => `${name}: command enable haproxy backend mn02`),
 ];
 
 test('a clean control-plane node joins through another one', async () => {
@@ -86,7 +87,7 @@ test.each(['mn01', 'mn03'])('another node is used if etcd on %s cannot be querie
   });
   const result = await fake.run(kubeadmJoin(clusterInput()), 'mn02');
   const fallback = broken === 'mn01' ? 'mn03' : 'mn01';
-  expect(result.said()).toEqual([...joinSteps, ...waits].map((line) => line.replace(/^mn01/, fallback)));
+  expect(result.said()).toEqual([...joinSteps, ...waits].map((line) => line.replace(/^mn01(?!.*haproxy)/, fallback)));
 });
 
 test('a node waits for the endpoint before it gets a token', async () => {
@@ -239,7 +240,7 @@ test('--check lists the same steps as a real run, except for waits', async () =>
     hosts: { ...others, mn02: kubeadmStateOutput.some },
     cluster: membershipOutput({ members: [...members, dead] }),
   };
-  const real = (await run('mn02', scenario)).said().filter((item) => !item.includes(': gate '));
+  const real = (await run('mn02', scenario)).said().filter((item) => !/: gate |haproxy backend/.test(item));
   expect(await plan(scenario)).toEqual(real);
 });
 

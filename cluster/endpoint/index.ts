@@ -39,12 +39,14 @@ export function getBalancer(host: ClusterHost): Exclude<EndpointMode, 'external'
 export const sharesApiPort = ({ endpoint, apiPort }: Pick<ClusterVars['cluster'], 'endpoint' | 'apiPort'>): boolean =>
   endpoint.port === apiPort;
 
-/** Together these stay below the 30 s after which the kubelet kills the API server. */
-export const shutdownDelayFlags = { 'shutdown-delay-duration': '20s', 'shutdown-watch-termination-grace-period': '5s' };
+/** With the grace period of the watches, this stays below the 30 s after which the kubelet kills the API server. */
+export const shutdownDelayFlags = { 'shutdown-delay-duration': '20s' };
 
 /** Returns the flags that the endpoint needs on every API server. */
 export function getApiServerFlags(cluster: ClusterVars['cluster']): Readonly<Record<string, string>> {
   return {
+    // Otherwise a stopping API server waits for its watches until it is killed, and never flushes its audit log.
+    'shutdown-watch-termination-grace-period': '5s',
     // Also behind an external load balancer, so that haproxy can start when the mode changes.
     ...(sharesApiPort(cluster) && { 'permit-port-sharing': 'true' }),
     // konverge cannot drain a backend of another load balancer, so the API server fails /readyz while it still serves.

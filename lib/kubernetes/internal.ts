@@ -205,8 +205,8 @@ export {
   replaceStaticPod,
   replaceStaticPods,
   stagedManifestPath,
+  stageManifest,
   staticPodHealthCheck,
-  withShortApiServerShutdown,
 } from './static-pod-replace.ts';
 export { checkVersionSkew } from './upgrade/skew.ts';
 export {

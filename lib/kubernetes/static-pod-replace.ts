@@ -1,4 +1,5 @@
 import { lines, type Script, scaledTimeout, sh } from '../index.ts';
+import { etcdClientOptions } from './etcd/etcdctl.ts';
 import { type ApiServer, defineKubectl } from './kubectl.ts';
 import { printStaticPodPid, type StaticPod, tailLog } from './static-pod.ts';
 
@@ -10,34 +11,21 @@ export const previousManifestPath = (pod: StaticPod): string => `/etc/kubernetes
 
 /** Returns a script that exits 0 if the pod on the host of `api` is healthy. */
 export function staticPodHealthCheck(pod: StaticPod, api: ApiServer): Script {
-  if (pod === 'etcd') {
-    return sh`openssl s_client -connect ${`${api.address}:2379`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;
-  }
   if (pod === 'kube-apiserver') {
     return sh`${defineKubectl(api)}
 k get --raw /readyz`;
   }
-  const url = `https://127.0.0.1:${pod === 'kube-scheduler' ? 10259 : 10257}/healthz`;
-  return sh`[ "$(curl -ks --noproxy '*' --max-time ${scaledTimeout(3)} ${url})" = ok ]`;
+  const curl = sh`curl -fs --noproxy '*' --max-time ${scaledTimeout(3)}`;
+  if (pod === 'etcd') {
+    // A serializable read needs only this member. A restart with a larger quota is the remedy for NOSPACE.
+    const { endpoints, flags } = etcdClientOptions(undefined);
+    const login = flags.flatMap((flag) => flag.split('='));
+    return sh`${curl} ${login} ${`${endpoints[0]}/health?serializable=true&exclude=NOSPACE`}`;
+  }
+  // The flag bind-address selects one of the two.
+  const port = pod === 'kube-scheduler' ? 10259 : 10257;
+  return sh`${curl} -k ${`https://127.0.0.1:${port}/healthz`} || ${curl} -k ${`https://${api.address}:${port}/healthz`}`;
 }
-
-/**
- * Runs `script`, and meanwhile shortens the shutdown of the running API server. After its shutdown delay the server
- * closes its port and waits for open connections. Watches never end, so the kubelet would kill it after 30 s. This kills
- * it once the port has been closed for 4 s, in which other requests finish.
- */
-export const withShortApiServerShutdown = (script: Script): Script => sh`shutdown_job=
-has_closed_port() { sockets=$(ss -Hltnp) && case $sockets in *"pid=$1,"*) false ;; esac; }
-if api_pid=$(${printStaticPodPid('kube-apiserver')}) && ss -Hltnp 2>/dev/null | grep -q "pid=$api_pid,"; then
-  (
-    until has_closed_port "$api_pid"; do sleep 1; kill -0 $$ || exit; done
-    sleep ${scaledTimeout(4)}
-    [ "$(${printStaticPodPid('kube-apiserver')})" = "$api_pid" ] && has_closed_port "$api_pid" && kill -KILL "$api_pid"
-  ) >/dev/null 2>&1 </dev/null &
-  shutdown_job=$!
-fi
-${script}
-[ -z "$shutdown_job" ] || kill "$shutdown_job" 2>/dev/null || :`;
 
 /**
  * Defines `stop_pods POD...` and `await_cleanup POD...`. If a pod's predecessor still exists, the kubelet tries to start
@@ -74,6 +62,8 @@ await_cleanup() {
 export interface CheckedPod {
   readonly pod: StaticPod;
   readonly healthCheck: Script;
+  /** Once healthy, the pod keeps its new manifest even if a later pod fails. */
+  readonly isIrreversible?: boolean;
 }
 
 /**
@@ -109,6 +99,8 @@ await_restart() {
   done
 }`;
 
+const keepUnlessFailed = (pod: StaticPod): Script => sh`[ "$failed" = ${pod} ] || rm -f ${previousManifestPath(pod)}`;
+
 /**
  * Replaces the manifests of `pods` with their staged ones, restarts the pods together and waits until all are healthy.
  * Otherwise it restores every old manifest, even if the connection is lost, and fails with the pod's log. A manifest is
@@ -129,7 +121,7 @@ install_staged() { for pod; do mv -f "$dir/$pod.yaml.konverge" "$dir/manifests/$
 set -- ${names}
 for pod; do [ -s "$dir/$pod.yaml.konverge" ] && cp -p "$dir/manifests/$pod.yaml" "$dir/$pod.yaml.before" || exit 1; done
 old=$(list_pids "$@")
-${names.includes('kube-apiserver') ? withShortApiServerShutdown(sh`stop_pods kube-apiserver`) : sh``}
+${names.includes('kube-apiserver') ? sh`stop_pods kube-apiserver` : sh``}
 stop_pods "$@"
 await_cleanup "$@"
 old=$(list_pids "$@")
@@ -141,7 +133,9 @@ fi
 failed=$pod
 last_lines=$(logs "$failed" | xargs -r ls -1t | head -n 1 | xargs -r cat | ${tailLog})
 old=
+${lines(...pods.filter(({ isIrreversible }) => isIrreversible).map(({ pod }) => keepUnlessFailed(pod)))}
 for pod; do
+  [ -f "$dir/$pod.yaml.before" ] || continue
   [ "$(cat "$dir/$pod.yaml.before")" = "$(cat "$dir/manifests/$pod.yaml")" ] || old=$old$(list_pids "$pod")
   mv -f "$dir/$pod.yaml.before" "$dir/manifests/$pod.yaml" && touch "$dir/manifests/$pod.yaml"
 done
@@ -150,7 +144,10 @@ printf '%s\n' "$failed did not become healthy: $result. Its last log lines:" "$l
 exit 1`;
 }
 
+/** Stages the manifest on stdin for `replaceStaticPods`. */
+export const stageManifest = (pod: StaticPod): Script => sh`umask 077
+cat >${stagedManifestPath(pod)} || exit 1`;
+
 /** `replaceStaticPods` for one pod, whose new manifest is on stdin. */
-export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script => sh`umask 077
-cat >${stagedManifestPath(pod)} || exit 1
+export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script => sh`${stageManifest(pod)}
 ${replaceStaticPods([{ pod, healthCheck }])}`;

@@ -6,6 +6,7 @@ import {
   defineStackedEtcdctl,
   printStaticPodPid,
   replaceStaticPod,
+  staticPodHealthCheck,
   staticPodManifestPath,
 } from '../../lib/kubernetes/internal.ts';
 import {
@@ -14,7 +15,7 @@ import {
   listCertificates,
   listConsumers,
 } from '../kube-certificates/catalog.ts';
-import { acceptsConnections, annotation } from '../kube-certificates/restart.ts';
+import { annotation } from '../kube-certificates/restart.ts';
 import { copyAdminConf, hasAdminConf } from '../kubeconfig/user-kubeconfig.ts';
 
 interface RenewalInput extends CertificateLayout {
@@ -99,11 +100,10 @@ in_metadata && (has_section ? /^  annotations:$/ : /^metadata:/) {
 
 function restartIfOutdated(consumer: Consumer, { api }: RenewalInput): Script {
   const path = staticPodManifestPath(consumer.name);
-  const isUp = consumer.name === 'kube-apiserver' ? sh`k get --raw /readyz` : acceptsConnections(consumer, api.address);
   return sh`if ${isOutdated(consumer)}; then
   echo restarting ${consumer.name}
   manifest=$(awk -v key=${annotation} -v value="$(date -u +%FT%TZ)" ${annotateProgram.text} ${path} ${path}) || return 1
-  printf '%s\n' "$manifest" | ( ${replaceStaticPod(consumer.name, isUp)}
+  printf '%s\n' "$manifest" | ( ${replaceStaticPod(consumer.name, staticPodHealthCheck(consumer.name, api))}
   ) && await_health || return 1
 fi`;
 }

@@ -1,9 +1,8 @@
-import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
+import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import {
   assertEtcdCanRestart,
   buildInitConfig,
   controlPlaneTarget,
-  defineKubectl,
   defineStackedEtcdctl,
   etcdTopology,
   hostApiServer,
@@ -11,16 +10,16 @@ import {
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
 import { returnToService, takeOutOfService } from '../haproxy/out-of-service.ts';
-import { type Consumer, listCertificates, listConsumers } from './catalog.ts';
+import { listCertificates, listConsumers } from './catalog.ts';
 import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
-import { certificatesInUse, consumerProbe, reasonToRestart } from './restart.ts';
+import { certificatesInUse, restartsProbe } from './restart.ts';
 import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from './vars.ts';
 
 export { certificatesSettings, kubeCertificatesVars };
 
 /**
  * Renews the kubeadm certificates of a control-plane node in two steps, one play each. `renew` reissues them.
- * `take-up` restarts the components that use them, one at a time, and verifies the serial number that each
+ * `take-up` restarts the components that use them, together, and verifies the serial number that each
  * serves. Run `take-up` on one node at a time (`serial: 1`).
  */
 export const kubeCertificates = defineRole({
@@ -42,7 +41,7 @@ async function renew(context: Context, vars: KubeCertificatesVars): Promise<void
   // restart at once.
   const [etcd] = listConsumers(vars);
   if (etcd === undefined || (await read(quorumProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars)))))) return;
-  await ensure(certificatesInUse(etcd, host.address));
+  await ensure(certificatesInUse([etcd], hostApiServer(host, vars)));
 }
 
 function getLifetime({ host }: Context, settings: KubeCertificatesVars): Lifetime | undefined {
@@ -63,36 +62,19 @@ async function restartConsumers(context: Context, vars: KubeCertificatesVars): P
       : certificatesRenewed(certificates, current, vars, getLifetime(context, vars))
           .diff(current, { changed: () => false })
           .map(({ path }) => path);
-  const states = await Promise.all(consumers.map((consumer) => read(consumerProbe(consumer, host.address))));
-  if (duePaths.length > 0 || states.some((state) => reasonToRestart(state) !== undefined)) {
-    const [etcd] = states;
-    const restartsEtcd =
-      etcdTopology(vars) === 'stacked' && etcd?.age !== undefined && reasonToRestart(etcd) !== undefined;
-    if (restartsEtcd) await assertEtcdCanRestart(context, vars);
+  const planned = consumers.map((consumer) => ({
+    ...consumer,
+    isRenewing: consumer.paths.some((path) => duePaths.includes(path)),
+  }));
+  const restarts = await read(restartsProbe(consumers, host.address));
+  if (duePaths.length > 0 || restarts.length > 0) {
+    if (restarts.some(({ pod, isRunning }) => pod === 'etcd' && isRunning)) await assertEtcdCanRestart(context, vars);
+    const api = hostApiServer(host, vars);
     await takeOutOfService(context, vars);
-    for (const consumer of consumers) {
-      const renewing = consumer.paths.some((path) => duePaths.includes(path));
-      await ensure(certificatesInUse(consumer, host.address, renewing));
-      await ensure(waitForConsumer(context, vars, consumer));
-    }
+    await ensure(certificatesInUse(planned, api), waitForApiServer(host.name, api));
+    if (etcdTopology(vars) === 'stacked') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
   await returnToService(context, vars);
-}
-
-/** Waits for a restarted component. The etcd check bypasses the API server, which may still need its own restart. */
-function waitForConsumer(context: Context, vars: KubeCertificatesVars, { name }: Consumer) {
-  const { host } = context;
-  const api = hostApiServer(host, vars);
-  if (name === 'etcd') return waitForStackedEtcd(host, controlPlaneTarget(context, vars));
-  if (name === 'kube-apiserver') return waitForApiServer(host.name, api);
-  const pod = `${name}-${host.name}`;
-  const template = 'jsonpath={.status.conditions[?(@.type=="Ready")].status}';
-  return waitFor(`${pod} is Ready`, {
-    until: sh`${defineKubectl(api)}
-[ "$(k -n kube-system get pod ${pod} -o ${template})" = True ]`,
-    seconds: 120,
-    fix: `see \`kubectl -n kube-system describe pod ${pod}\``,
-  });
 }
 
 /**

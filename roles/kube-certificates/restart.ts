@@ -1,6 +1,14 @@
 import { isMap, parseDocument } from 'yaml';
-import { type Change, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
-import { printStaticPodPid, replaceStaticPod, staticPodManifestPath } from '../../lib/kubernetes/internal.ts';
+import { lines, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
+import {
+  type ApiServer,
+  printStaticPodPid,
+  replaceStaticPods,
+  type StaticPod,
+  stageManifest,
+  staticPodHealthCheck,
+  staticPodManifestPath,
+} from '../../lib/kubernetes/internal.ts';
 import type { Consumer } from './catalog.ts';
 
 /** The certificates that a component is running with. */
@@ -16,7 +24,7 @@ interface ConsumerState {
 }
 
 /** `address` is the host address on which the components listen. */
-export function consumerProbe(consumer: Consumer, address: string): Probe<ConsumerState> {
+function consumerProbe(consumer: Consumer, address: string): Probe<ConsumerState> {
   const { paths, port } = consumer;
   const [first = ''] = paths;
   const age = sh`pid=$(${printStaticPodPid(consumer.name)}) && ps -o etimes= -p "$pid"`;
@@ -74,32 +82,54 @@ export function withAnnotation(manifest: string, value: string): string {
   return document.toString({ lineWidth: 0 });
 }
 
-/**
- * Restarts the component if it does not use the certificates on disk. The manifest is replaced atomically, so an
- * interruption never leaves it missing. `renewing` is true in a dry run if the certificates would have been renewed.
- */
-export function certificatesInUse(consumer: Consumer, address: string, renewing = false): Resource<ConsumerState> {
+/** A component, and whether a dry run would have renewed its certificates. */
+export interface PlannedConsumer extends Consumer {
+  readonly isRenewing?: boolean;
+}
+
+interface Restart {
+  readonly pod: StaticPod;
+  readonly isRunning: boolean;
+  readonly reason: string;
+  readonly manifest: string;
+}
+
+const separator = '@@ end of component';
+
+/** Lists the components that do not use the certificates on disk. */
+export const restartsProbe = (consumers: readonly PlannedConsumer[], address: string): Probe<readonly Restart[]> => ({
+  script: lines(
+    ...consumers.map((consumer) => sh`${consumerProbe(consumer, address).script} || exit 1; echo; echo ${separator}`),
+  ),
+  parse(out) {
+    const sections = out.toString('utf8').split(`\n${separator}\n`);
+    return consumers.flatMap((consumer, index) => {
+      const state = consumerProbe(consumer, address).parse(Buffer.from(sections[index] ?? ''));
+      const reason = reasonToRestart(state) ?? (consumer.isRenewing ? 'its certificates will be renewed' : undefined);
+      return reason === undefined
+        ? []
+        : { pod: consumer.name, isRunning: state.age !== undefined, reason, manifest: state.manifest };
+    });
+  },
+});
+
+/** Restarts the components that do not use the certificates on disk, all together. */
+export function certificatesInUse(consumers: readonly PlannedConsumer[], api: ApiServer): Resource<readonly Restart[]> {
   return {
     kind: 'certificates-in-use',
-    id: consumer.name,
-    probe: consumerProbe(consumer, address),
-    diff(state): readonly Change[] {
-      const reason = reasonToRestart(state) ?? (renewing ? 'its certificates will be renewed' : undefined);
-      return reason === undefined ? [] : [{ path: `restart (${reason})` }];
-    },
-    async apply(host, state) {
-      const stdin = withAnnotation(state.manifest, new Date().toISOString());
-      await host.run(replaceStaticPod(consumer.name, acceptsConnections(consumer, address)), {
-        stdin,
-        what: `restart ${consumer.name}`,
-        timeout: 400,
+    id: 'control plane',
+    probe: restartsProbe(consumers, api.address),
+    diff: (restarts) => restarts.map(({ pod, reason }) => ({ path: `restart ${pod} (${reason})` })),
+    async apply(host, restarts) {
+      const stamp = new Date().toISOString();
+      for (const { pod, manifest } of restarts) {
+        await host.run(stageManifest(pod), { stdin: withAnnotation(manifest, stamp), what: `prepare ${pod}` });
+      }
+      const pods = restarts.map(({ pod }) => ({ pod, healthCheck: staticPodHealthCheck(pod, api) }));
+      await host.run(replaceStaticPods(pods), {
+        what: `restart ${pods.map(({ pod }) => pod).join(', ')}`,
+        timeout: 600,
       });
     },
   };
 }
-
-/** Exits 0 if the component accepts TLS connections. */
-export const acceptsConnections = ({ port }: Consumer, address: string) =>
-  port === undefined
-    ? sh`true`
-    : sh`openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | grep -q 'BEGIN CERTIFICATE'`;

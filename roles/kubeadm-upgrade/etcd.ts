@@ -4,11 +4,11 @@ import { z } from 'zod';
 import { type Context, image, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { minorVersion, parseVersion } from '../../lib/internal.ts';
 import {
+  type ApiServer,
   type ClusterSettings,
   checkEtcdPrerequisite,
   configMapEntry,
   controlPlaneTarget,
-  defineStackedEtcdctl,
   etcdManifest,
   etcdPrerequisite,
   etcdTopology,
@@ -18,8 +18,12 @@ import {
   needsIntermediateEtcd,
   parseEtcdManifestVersion,
   readStackedEtcdVersions,
-  replaceStaticPod,
+  replaceStaticPods,
   stackedEtcdVersion,
+  stagedManifestPath,
+  stageManifest,
+  staticPodHealthCheck,
+  staticPodManifestPath,
   waitForApiServer,
   waitForStackedEtcd,
 } from '../../lib/kubernetes/internal.ts';
@@ -60,16 +64,24 @@ export async function runIntermediateEtcd(context: Context, settings: ClusterSet
   // After an interrupted run, the previous member may still be starting.
   await ensure(image(ref), ...healthy());
   await takeOutOfService(context, settings);
-  await ensure(etcdImage(context, settings, ref), ...healthy());
+  await ensure(etcdImage(hostApiServer(host, settings), settings, ref), ...healthy());
   await returnToService(context, settings);
 }
 
 const imageLine = /^([ -]*image: *)(\S+)/m;
 
-/** Changes only the image: the flags in the vars may be those of the target version. Rolls back if etcd does not start. */
-function etcdImage(context: Context, settings: ClusterSettings, ref: string): Resource<string> {
-  const healthCheck = sh`${defineStackedEtcdctl(controlPlaneTarget(context, settings))}
-seconds=5 e endpoint status`;
+/**
+ * Changes only the image: the flags in the vars may be those of the target version. Rolls back if etcd does not start.
+ * The API server restarts too, which is faster: see `replaceStaticPods`.
+ */
+function etcdImage(api: ApiServer, settings: ClusterSettings, ref: string): Resource<string> {
+  const pods = (['etcd', 'kube-apiserver'] as const).map((pod) => ({
+    pod,
+    healthCheck: staticPodHealthCheck(pod, api),
+  }));
+  const restart = sh`${stageManifest('etcd')}
+cp ${staticPodManifestPath('kube-apiserver')} ${stagedManifestPath('kube-apiserver')} || exit 1
+${replaceStaticPods(pods)}`;
   return {
     kind: 'static-pod',
     id: 'etcd',
@@ -79,7 +91,7 @@ seconds=5 e endpoint status`;
       return from === ref ? [] : [{ path: 'image', from, to: ref }];
     },
     async apply(host, manifest) {
-      await host.run(replaceStaticPod('etcd', sh`( ${healthCheck} )`), {
+      await host.run(restart, {
         stdin: manifest.replace(imageLine, (_, key: string) => `${key}${ref}`),
         what: `restart etcd on the way to ${minorVersion(stackedEtcdVersion(settings))}`,
         timeout: 400,

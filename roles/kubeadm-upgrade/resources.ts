@@ -20,10 +20,9 @@ import {
   stagedManifestPath,
   type UpgradeStep,
   upgradeMarker,
-  withShortApiServerShutdown,
   writeKubeletPatch,
 } from '../../lib/kubernetes/internal.ts';
-import { restartAtPatchRelease } from './patch-release.ts';
+import { restartTogether } from './joint-restart.ts';
 
 /** kubeadm's waits for etcd and four pods add up to 20 minutes. A shorter timeout could interrupt its rollback. */
 const upgradeTimeout = 1800;
@@ -45,10 +44,11 @@ export function upgradedControlPlane(
         : [{ path: 'control plane', from: describeCurrentVersion(name, running), to: version }],
     async apply(host, running) {
       const step = decideUpgradeStep(name, version, running);
-      const isRestarted = await restartAtPatchRelease(host, { name, settings, api }, running, writeMarker(version));
+      const beforeRestart = lines(runKubeadm(step, settings, { phase: 'preflight' }), writeMarker(version));
+      const isRestarted = await restartTogether(host, { name, settings, api }, running, beforeRestart);
       // kubeadm reads from the mirror pods whether this is the last node, with which it upgrades the add-ons.
       const prepare = isRestarted ? lines(awaitMirrorPods(name, version), skipEtcd) : beginAttempt(version);
-      await host.run(upgradeScript({ step, prepare }, name, settings, api), {
+      await host.run(upgradeScript({ step, prepare, isChecked: isRestarted }, name, settings, api), {
         what: `kubeadm upgrade ${step}`,
         timeout: upgradeTimeout,
       });
@@ -88,44 +88,52 @@ interface Attempt {
   readonly step: UpgradeStep;
   /** Runs first, and sets `$with_etcd`. */
   readonly prepare: Script;
+  /** Whether kubeadm's preflight checks have run. */
+  readonly isChecked?: boolean;
 }
 
 const skipEtcd: Script = sh`with_etcd=false`;
 
-/** What remains if the host crashes during `restartAtPatchRelease`, whose work kubeadm then finishes. */
+/** What remains if the host crashes during `restartTogether`, whose work kubeadm then finishes. */
 const restartLeftovers = (['etcd', ...controlPlaneComponents] as const).flatMap((pod) => [
   stagedManifestPath(pod),
   previousManifestPath(pod),
 ]);
 
 /**
- * kubeadm's output goes to a file so that a lost connection cannot kill it with SIGPIPE. Its CreateJob preflight check
- * allows 15 s, which slow image pulls can exceed in a healthy cluster, so that check is retried and finally ignored.
+ * Runs `kubeadm upgrade`, or one of its phases, and exits if that fails. The output goes to the file `$log`, so that a
+ * lost connection cannot kill kubeadm with SIGPIPE. The preflight check CreateJob allows 15 s, which slow image pulls can
+ * exceed in a healthy cluster, so it is retried and finally ignored.
  */
-function upgradeScript({ step, prepare }: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
-  const { version, ignorePreflightErrors } = settings;
-  const args = step === 'node' ? ['node'] : ['apply', `v${version}`, '--yes'];
-  const runKubeadm = sh`n=0
-until upgrade "$ignored"; do
+function runKubeadm(
+  step: UpgradeStep,
+  { version, ignorePreflightErrors }: ClusterSettings,
+  { phase, flags = sh`` }: { readonly phase?: string; readonly flags?: Script },
+): Script {
+  const words = [step === 'node' ? 'node' : 'apply', ...(phase === undefined ? [] : ['phase', phase])];
+  const args = step === 'node' ? words : [...words, `v${version}`, '--yes'];
+  return sh`log=/run/konverge-upgrade.log ignored=${ignorePreflightErrors.join(',')} n=0
+until kubeadm upgrade ${args} --ignore-preflight-errors "$ignored" ${flags} >"$log" 2>&1 </dev/null; do
   code=$?
   n=$((n + 1))
-  if ! grep -q 'ERROR CreateJob' "$log" || [ $n -gt 3 ]; then failure=$code; break; fi
+  if ! grep -q 'ERROR CreateJob' "$log" || [ $n -gt 3 ]; then tail -n 60 "$log" >&2; exit "$code"; fi
   [ $n -lt 3 ] || ignored=\${ignored:+$ignored,}CreateJob
   sleep 5
 done`;
+}
+
+function upgradeScript(attempt: Attempt, name: string, settings: ClusterSettings, api: ApiServer): Script {
+  const flags = sh`--etcd-upgrade="$with_etcd" --patches ${patchesDir} \${skip:+--skip-phases="$skip"}`;
   return sh`${pruneBackups}
 ${defineKubectl(api)}
-${prepare}
+${attempt.prepare}
 ${writeKubeletPatch(settings)}
-${skipMissingKubeProxy(version)}
-log=/run/konverge-upgrade.log
-upgrade() { kubeadm upgrade ${args} --ignore-preflight-errors "$1" --etcd-upgrade="$with_etcd" --patches ${patchesDir} $skip >"$log" 2>&1 </dev/null; }
-ignored=${ignorePreflightErrors.join(',')} failure=
-${withShortApiServerShutdown(runKubeadm)}
-[ -z "$failure" ] || { tail -n 60 "$log" >&2; exit "$failure"; }
+skip=${attempt.isChecked === true ? 'preflight' : ''}
+${skipMissingKubeProxy(settings.version)}
+${runKubeadm(attempt.step, settings, { flags })}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"
-${awaitMirrorPods(name, version)}`;
+${awaitMirrorPods(name, settings.version)}`;
 }
 
 /**
@@ -142,13 +150,12 @@ until [ "$(pods 2>/dev/null | grep -c ${`:v${version}$`})" -ge 3 ] && k get --ra
   sleep 1
 done`;
 
-/** Sets `$skip`. Since 1.32, kubeadm would install kube-proxy in a cluster that has none (kubeadm issue 3137). */
+/** Adds to `$skip`. Since 1.32, kubeadm would install kube-proxy in a cluster that has none (kubeadm issue 3137). */
 const skipMissingKubeProxy = (version: string): Script =>
   isAtLeast(version, '1.32')
-    ? sh`skip=
-proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o name) || exit 1
-[ -n "$proxy" ] || skip=--skip-phases=addon/kube-proxy`
-    : sh`skip=`;
+    ? sh`proxy=$(k -n kube-system get daemonset kube-proxy --ignore-not-found -o name) || exit 1
+[ -n "$proxy" ] || skip=\${skip:+$skip,}addon/kube-proxy`
+    : sh``;
 
 const imagesTemplate = 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\\n"}{end}';
 

@@ -39,7 +39,7 @@ const hasReplacement = (context: Context, vars: OsPatchVars, state: HostState): 
 /**
  * A shutdown would stop the API server and its etcd member at once, and fail the requests in progress. On SIGTERM the API
  * server leaves the Service `kubernetes`, fails /readyz for its shutdown delay, closes its port and finishes its
- * requests. It would then keep watches open for a minute. The kubelet stops first, because it would restart it.
+ * requests. It is killed after 30 s, as the kubelet would do. The kubelet stops first, because it would restart it.
  */
 const apiServerStopped = ({ address, port }: ApiServer): AnyResource =>
   temporary('stop the API server', {
@@ -51,7 +51,7 @@ has_exited() { ! ${printStaticPodPid('kube-apiserver')} >/dev/null; }
 await() { n=0; until "$1"; do n=$((n + 1)); [ $n -le "$2" ] || return 1; sleep 1; done; }
 kill -TERM "$pid"
 await is_closed ${scaledTimeout(120)}
-await has_exited 5 || kill -KILL "$pid"
+await has_exited ${scaledTimeout(30)} || kill -KILL "$pid"
 await has_exited ${scaledTimeout(30)}`,
   });
 

@@ -19,12 +19,9 @@ import {
 
 /**
  * kubeadm restarts the four static pods one after the other, and waits for each through an API server that the restart
- * has just disrupted. Within a minor version no stored data changes its format, so restoring the manifests is a full
- * rollback, and the pods can restart together. `kubeadm upgrade` then finds them up to date, and does everything else.
+ * has just disrupted. konverge restarts them together, with kubeadm's manifests, after kubeadm's preflight checks, and
+ * with kubeadm's rules for a rollback. `kubeadm upgrade` then finds them up to date, and does everything else.
  */
-
-export const isPatchUpgrade = (from: string, to: string): boolean =>
-  from !== to && minorVersion(from) === minorVersion(to);
 
 /** Returns the input from which kubeadm generates the same manifests as `kubeadm upgrade`: `stored`, at the new version. */
 export function buildUpgradeConfig(stored: string, name: string, settings: ClusterSettings, api: ApiServer): string {
@@ -50,10 +47,11 @@ ${lines(...pods.map((pod) => sh`find "$d" -name ${`${pod}.yaml`} -exec cat {} + 
 ${isStacked ? sh`cat ${etcdManifest} && echo @@ && cat ${stagedManifestPath('etcd')}` : sh``}`;
 }
 
-/** Whether etcd keeps its minor version and is not downgraded. Only kubeadm handles the other cases. */
-export function keepsEtcdFormat(currentManifest: string, newManifest: string): boolean {
+/** Returns how the version of etcd changes, or undefined if it is unknown or goes down. kubeadm handles those cases. */
+function classifyEtcdChange(currentManifest: string, newManifest: string): 'patch' | 'minor' | undefined {
   const [from, to] = [currentManifest, newManifest].map(parseEtcdManifestVersion);
-  return from !== undefined && to !== undefined && minorVersion(from) === minorVersion(to) && isAtLeast(to, from);
+  if (from === undefined || to === undefined || !isAtLeast(to, from)) return undefined;
+  return minorVersion(from) === minorVersion(to) ? 'patch' : 'minor';
 }
 
 interface Target {
@@ -63,32 +61,38 @@ interface Target {
 }
 
 /**
- * Renews the certificates and restarts the static pods together, if this is a patch upgrade. `prepare` runs before the
- * first change. Returns false if the pods are left to kubeadm.
+ * Renews the certificates and restarts the static pods together. `prepare` runs before the first change. Returns false
+ * if the pods are left to kubeadm.
  */
-export async function restartAtPatchRelease(
+export async function restartTogether(
   host: Writer,
   { name, settings, api }: Target,
   running: ClusterVersions,
   prepare: Script,
 ): Promise<boolean> {
-  if (!isPatchUpgrade(running.api, settings.version)) return false;
+  // Before 1.32, kubeadm cannot run its preflight checks on their own.
+  if (running.api === settings.version || !isAtLeast(settings.version, '1.32')) return false;
   const isStacked = etcdTopology(settings) === 'stacked';
   const pods: readonly StaticPod[] = isStacked ? ['etcd', ...controlPlaneComponents] : controlPlaneComponents;
   const stdin = buildUpgradeConfig(running.configuration, name, settings, api);
   const { stdout } = await host.run(stageManifests(pods), { stdin, what: 'generate the static pod manifests' });
   const [currentEtcd = '', newEtcd = ''] = stdout.toString('utf8').split(/^@@\n/m);
-  if (isStacked && !keepsEtcdFormat(currentEtcd, newEtcd)) {
+  const etcdChange = classifyEtcdChange(currentEtcd, newEtcd);
+  if (isStacked && etcdChange === undefined) {
     await host.run(sh`rm -f ${pods.map(stagedManifestPath)}`, { what: 'remove the generated manifests' });
     return false;
   }
-  // The API server is ready only if its etcd member is, so that needs no check of its own.
-  const checked = pods.map((pod) => ({ pod, healthCheck: pod === 'etcd' ? sh`:` : staticPodHealthCheck(pod, api) }));
+  const checked = pods.map((pod) => ({
+    pod,
+    healthCheck: staticPodHealthCheck(pod, api),
+    // When its last member has the next minor version, etcd converts its data.
+    isIrreversible: pod === 'etcd' && etcdChange === 'minor',
+  }));
   const script = sh`${writeTempConfig('upgrade')}
 trap '' HUP PIPE
 ${prepare}
 kubeadm certs renew all --config "$d/config.yaml" >/dev/null </dev/null || exit 1
 ${replaceStaticPods(checked)}`;
-  await host.run(script, { stdin, what: `restart the control plane at ${settings.version}`, timeout: 600 });
+  await host.run(script, { stdin, what: `restart the control plane at ${settings.version}`, timeout: 900 });
   return true;
 }

@@ -101,7 +101,7 @@ it('renew replaces the etcd member and client certificates without a failed requ
   expect([...all(), ...clients()].filter((serial) => before.includes(serial))).toEqual([]);
   // The API server reads its etcd client certificate only at startup.
   for (const name of topology.controlPlane) {
-    expect(changed(renewed)).toContain(`${name} kube-certificates certificates-in-use kube-apiserver`);
+    expect(changed(renewed)).toContain(`${name} kube-certificates certificates-in-use control plane`);
   }
   expect(changed(run('renew'))).toEqual([]);
   expect(changed(run('site'))).toEqual([]);

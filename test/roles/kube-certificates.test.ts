@@ -114,7 +114,7 @@ const interruptedCluster = (hasQuorum: boolean) =>
       // The etcd probes get no response either.
       if (script === '' || script.includes('alarm list')) return '';
       if (script.includes('dpkg-query')) return 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n';
-      if (script.includes('etimes')) return `100\n50\nserial=1\nserial=1\n${manifest}`;
+      if (script.includes('etimes')) return `100\n50\nserial=1\nserial=1\n${manifest}\n@@ end of component\n`.repeat(4);
       if (script.includes('client-key-data')) return 'now 1766480000';
       if (script.includes('until e endpoint health')) return hasQuorum ? 'yes' : '';
       return 'no';
@@ -126,22 +126,28 @@ const runStep = async (step: 'renew' | 'take-up', hasQuorum = true): Promise<rea
   return result.said().filter((line) => !/haproxy/.test(line));
 };
 
-test('after an interruption between renewal and restart, restarts each component and waits for it', async () => {
+test('after an interruption between renewal and restart, restarts the components and waits for them', async () => {
   expect(await runStep('renew')).toEqual([]);
   expect(await runStep('take-up')).toEqual([
-    'mn02: certificates-in-use etcd',
-    'mn02: gate etcd is healthy with member mn02',
-    'mn02: certificates-in-use kube-apiserver',
+    'mn02: certificates-in-use control plane',
     'mn02: gate the API server of mn02 is ready',
-    'mn02: certificates-in-use kube-controller-manager',
-    'mn02: gate kube-controller-manager-mn02 is Ready',
-    'mn02: certificates-in-use kube-scheduler',
-    'mn02: gate kube-scheduler-mn02 is Ready',
+    'mn02: gate etcd is healthy with member mn02',
   ]);
 });
 
-test('restarts etcd during the renew step if it has no quorum', async () => {
-  expect(await runStep('renew', false)).toEqual(['mn02: certificates-in-use etcd']);
+test.each([
+  ['take-up', true, ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']],
+  ['renew', false, ['etcd']],
+] as const)('step %s with quorum: %s restarts %j', async (step, hasQuorum, pods) => {
+  const { appliedChanges } = await interruptedCluster(hasQuorum).run(
+    kubeCertificates({ ...clusterInput(), step }),
+    'mn02',
+  );
+  const { changes, ran = [] } = appliedChanges.find(({ name }) => name.startsWith('certificates-in-use')) ?? {};
+  expect(changes).toEqual(
+    pods.map((pod) => ({ path: `restart ${pod} (started before its certificates were renewed)` })),
+  );
+  expect(ran.at(-1)?.text).toContain(`set -- ${pods.join(' ')}\n`);
 });
 
 test('withAnnotation changes only the annotation', () => {

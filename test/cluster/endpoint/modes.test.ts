@@ -124,13 +124,14 @@ describe('playbooks', () => {
 });
 
 describe('role vars', () => {
-  const sharing = { 'permit-port-sharing': 'true' };
-  const delay = { 'shutdown-delay-duration': '20s', 'shutdown-watch-termination-grace-period': '5s' };
+  const always = { 'shutdown-watch-termination-grace-period': '5s' };
+  const sharing = { ...always, 'permit-port-sharing': 'true' };
+  const delay = { ...always, 'shutdown-delay-duration': '20s' };
 
   test.each<[object, object, readonly string[], readonly string[]]>([
     [{}, sharing, ['Port-6443'], []],
-    [{ port: 8443 }, {}, [], []],
-    [{ vip }, {}, [], []],
+    [{ port: 8443 }, always, [], []],
+    [{ vip }, always, [], []],
     [{ vip, port: 6443 }, sharing, ['Port-6443'], []],
     [{ host: 'lb.test', port: 443 }, delay, [], []],
     [{ host: '10.9.0.1', name }, { ...sharing, ...delay }, [], ['10.9.0.1']],

@@ -48,6 +48,7 @@ test('security.audit sets the flags, the policy, the volume and the space that p
   );
   expect(kubeadm.apiServer).toEqual({
     extraArgs: {
+      'shutdown-watch-termination-grace-period': '5s',
       'audit-policy-file': '/etc/kubernetes/files/kube-apiserver/audit-policy.yaml',
       'audit-log-path': '/data/audit/audit.log',
       'audit-log-maxsize': '20',
@@ -75,7 +76,10 @@ test('each file reaches its component, and a secret one is masked', async () => 
   apiServer: { tokens.csv: { content: 'token-31ab77,alice,1', flag: token-auth-file, secret: true } }
   etcd: { crl.pem: { content: crl, flag: client-crl-file } }
   kubelet: { resolv.conf: { content: nameserver, flag: resolv-conf } }`);
-  expect(kubeadm.apiServer.extraArgs).toEqual({ 'token-auth-file': '/etc/kubernetes/files/kube-apiserver/tokens.csv' });
+  expect(kubeadm.apiServer.extraArgs).toEqual({
+    'shutdown-watch-termination-grace-period': '5s',
+    'token-auth-file': '/etc/kubernetes/files/kube-apiserver/tokens.csv',
+  });
   expect(isSecret(kubeadm.files?.apiServer?.['tokens.csv'])).toBe(true);
   expect(JSON.stringify(loaded.showVars('mn01'))).not.toContain('31ab77');
   expect(kubeadm.etcd).toMatchObject({

@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { sh } from '../../../lib/index.ts';
-import { replaceStaticPods, withShortApiServerShutdown } from '../../../lib/kubernetes/internal.ts';
+import { replaceStaticPods } from '../../../lib/kubernetes/internal.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
@@ -12,7 +10,7 @@ const pods = ['etcd', 'kube-apiserver', 'kube-scheduler'] as const;
 const manifest = (pod: string, image: string): string => `metadata:\n  name: ${pod}\nspec:\n  image: ${image}\n`;
 
 /** The stub of pgrep plays the kubelet: an interim manifest stops the pod, and every other one has its own pid. */
-async function replace(images: Readonly<Record<string, string>>) {
+async function replace(images: Readonly<Record<string, string>>, irreversible = '') {
   const files = pods.flatMap((pod) => [
     [`etc/kubernetes/manifests/${pod}.yaml`, manifest(pod, 'old')],
     [`etc/kubernetes/${pod}.yaml.konverge`, manifest(pod, images[pod] ?? 'new')],
@@ -24,10 +22,13 @@ async function replace(images: Readonly<Record<string, string>>) {
 if grep -q interim $file; then { echo ---; cat $file; } >>${root}/stopped; exit 1; fi
 cksum <$file | cut -d ' ' -f 1`,
     find: `! grep -q broken "$5" || printf '%s\\n' /dev/null /dev/null /dev/null /dev/null`,
-    ss: '',
     sleep: '',
   });
-  const checked = pods.map((pod) => ({ pod, healthCheck: sh`! grep -q broken ${`${dir}/manifests/${pod}.yaml`}` }));
+  const checked = pods.map((pod) => ({
+    pod,
+    isIrreversible: pod === irreversible,
+    healthCheck: sh`! grep -q broken ${`${dir}/manifests/${pod}.yaml`}`,
+  }));
   const { code, stderr } = await runOn('dash', rebaseScript(root, replaceStaticPods(checked)), { path: [stubs] });
   const interim = (await readFile(`${root}/stopped`, 'utf8')).split('---\n').slice(1);
   return {
@@ -64,24 +65,13 @@ test.each([
   });
 });
 
-/** A stub of the API server that closes its port on SIGTERM, but does not exit. */
-const serverStub = `const server = require('node:net').createServer().listen(0, '127.0.0.1', () => console.log('up'));
-process.on('SIGTERM', () => server.close());
-setTimeout(() => {}, 60_000);`;
-
 test.each([
-  ['that has closed its port is killed', 'TERM', 'SIGKILL'],
-  ['that still listens, as during its shutdown delay, is left alone', 'CONT', 'SIGINT'],
-])('an API server %s', async (_, sent, endedBy) => {
-  const server = spawn(process.execPath, ['-e', serverStub]);
-  onTestFinished(() => void server.kill('SIGKILL'));
-  const exited = once(server, 'exit');
-  await once(server.stdout, 'data');
-  const root = await createFileTree({ sleeps: '' });
-  const stubs = await stubCommands({ pgrep: `echo ${server.pid}`, sleep: `echo >>${root}/sleeps; /bin/sleep 0.05` });
-  const script = sh`kill -s ${sent} "$api_pid"
-while kill -0 "$api_pid" && [ "$(wc -l <${`${root}/sleeps`})" -lt 6 ]; do /bin/sleep 0.05; done`;
-  expect(await runOn('dash', withShortApiServerShutdown(script), { path: [stubs] })).toMatchObject({ code: 0 });
-  server.kill('SIGINT');
-  expect(await exited).toEqual([null, endedBy]);
+  ['keeps its new manifest if a later pod fails', { 'kube-apiserver': 'broken' }, 'new'],
+  ['is restored if it fails itself', { etcd: 'broken' }, 'old'],
+])('an irreversible pod %s', async (_, images, etcdImage) => {
+  expect(await replace(images, 'etcd')).toMatchObject({
+    code: 1,
+    manifests: [manifest('etcd', etcdImage), manifest('kube-apiserver', 'old'), manifest('kube-scheduler', 'old')],
+    files: ['manifests'],
+  });
 });

@@ -36,7 +36,7 @@ async function createNode(stored = '') {
   await box.stub('kubectl', `echo '{"data":{"ClusterConfiguration":"${stored}"}}'`);
   await box.stub('kubeadm', '');
   await box.stub('sleep', '');
-  await box.stub('curl', `grep -q broken ${scheduler} || echo ok`);
+  await box.stub('curl', `! grep -q broken ${scheduler}`);
   await box.stub('pgrep', `! grep -q 'interim\\|broken' ${scheduler} && cksum <${scheduler} | cut -d ' ' -f 1`);
   await node.run((context) => writeFileSets(context, [set]));
   await box.put(`${manifests}/kube-apiserver.yaml`, '');

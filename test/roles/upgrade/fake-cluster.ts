@@ -95,7 +95,7 @@ const packages = ['kubeadm', 'kubelet', 'kubectl'];
 const healthyHost = ['free 9000', 'etcd 100', 'cgroup cgroup2fs'];
 
 /** Creates a fake cluster in which `kubeadm upgrade` updates the versions. */
-export function fakeCluster(start: Versions, outputs: Outputs = {}): TestHosts {
+export function fakeCluster(start: Versions, outputs: Outputs = {}, target = next): TestHosts {
   let versions = start;
   const key = (line: string): string => line.slice(0, line.indexOf(' '));
   const { host = [], drain = '\t\n@@\n\n@@\n', metrics = '' } = outputs;
@@ -123,8 +123,8 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}): TestHosts {
     reply(name, script) {
       const { etcdTag = '3.5.33-0', nextEtcdTag = etcdTag } = outputs;
       if (script.includes('--dry-run')) return [etcdTag, nextEtcdTag].map(etcdManifestWith).join('@@\n');
-      if (script.includes('kubeadm upgrade'))
-        versions = { ...versions, configured: next, controlPlanes: { ...versions.controlPlanes, [name]: next } };
+      if (script.includes('--etcd-upgrade'))
+        versions = { ...versions, configured: target, controlPlanes: { ...versions.controlPlanes, [name]: target } };
       return '';
     },
   });

@@ -11,7 +11,7 @@ import { affects, installTest, runTests, selectTests } from './evidence/plan.ts'
 import { readResults, recordResult, resultsFile } from './evidence/results.ts';
 import { outcomeOf, vitestReport } from './vitest-report.ts';
 
-// `npm run test:faults -- [--list] [-t PATTERN] [NAME...]`. See test/lab/README.md.
+// `npm run test:faults -- [--list] [--keep-hosts] [-t PATTERN] [NAME...]`. See test/lab/README.md.
 
 const programs = process.env['KONVERGE_LAB_PROGRAMS'] ?? '';
 const usesRealPrograms = ({ needs }: DeclaredTest): boolean => programs !== '' && needs !== 'no lab' && needs !== 'VM';
@@ -87,8 +87,6 @@ function runAndRecord(test: DeclaredTest): boolean {
     });
     console.log(`recorded in ${resultsFile}; npm run generate updates docs/evidence.md`);
   }
-  // An idle cluster takes a quarter of a core for each control-plane node.
-  if (ok && test.needs === 'own hosts') lab('stop', ...spareNames);
   return ok && passed > 0;
 }
 
@@ -106,7 +104,11 @@ function setDefaultCluster(usable: boolean): void {
 function main(): boolean {
   const { values, positionals: names } = parseArgs({
     allowPositionals: true,
-    options: { list: { type: 'boolean' }, testNamePattern: { type: 'string', short: 't' } },
+    options: {
+      list: { type: 'boolean' },
+      'keep-hosts': { type: 'boolean' },
+      testNamePattern: { type: 'string', short: 't' },
+    },
   });
   const all = declaredTests();
   const selected = selectTests(all, names);
@@ -126,7 +128,13 @@ function main(): boolean {
   if (install === undefined) throw new Error(`${installTest} has no declaration`);
   const tests = names.length > 0 ? selected : selected.filter((test) => whyOutstanding(test) !== undefined);
   if (tests.some(({ needs }) => needs !== 'no lab')) lab('up');
-  const notPassed = runTests(tests, install, { hasDefaultCluster, setDefaultCluster, run: runAndRecord });
+  const run = (test: DeclaredTest): boolean => {
+    const passed = runAndRecord(test);
+    // An idle cluster takes a quarter of a core for each control-plane node.
+    if (passed && test.needs === 'own hosts' && !values['keep-hosts']) lab('stop', ...spareNames);
+    return passed;
+  };
+  const notPassed = runTests(tests, install, { hasDefaultCluster, setDefaultCluster, run });
   console.log(notPassed.length > 0 ? `\nfailed or could not run: ${notPassed.map(nameOf).join(' ')}` : '');
   printOutstanding(selected);
   return notPassed.length === 0;

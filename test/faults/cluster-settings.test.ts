@@ -4,6 +4,7 @@ keepsDefaultCluster: true
 proves:
   Certificate lifetimes and the renewal timer: cluster with stubs
   CoreDNS settings: cluster with stubs
+  kube-proxy in nftables mode: cluster with stubs
   Cluster without kube-proxy: cluster with stubs
 */
 
@@ -14,7 +15,6 @@ import { overrides } from '../lab/overrides.ts';
 import { addressIn, type Shape } from '../lab/shape.ts';
 
 // The life of one machine: without kube-proxy and with it, with own name servers and with the renewal timer.
-// kube-proxy's nftables mode cannot run, because the lab's image has no nft.
 
 const host = 'xn06';
 const machine: Shape = { controlPlane: [host] };
@@ -97,6 +97,22 @@ test("a stub domain comes and goes, and the operator's edit stays", async () => 
   run(latest({}), 'site', '--tags', 'coredns');
   expect(corefile()).toBe(edited.replace(`${nameServer} ${nameServer}`, '/etc/resolv.conf'));
   expect(kubectl('get', 'configmaps', '-o', 'name')).not.toContain('konverge-coredns');
+});
+
+test('kube-proxy changes to nftables mode, and Services keep working', async () => {
+  const kubeProxy = { ...overrides.kubeadm.kubeProxy, mode: 'nftables' };
+  const cluster = latest({ kubeadm: { ...overrides.kubeadm, kubeProxy } });
+  run(cluster, 'site', '--tags', 'kube-proxy-config');
+  await expect.poll(listRules).not.toContain('KUBE-SERVICES');
+  await expectAddress('kubernetes.default.svc.cluster.local', '10.96.0.1');
+  expectConverged(cluster);
+  run(
+    latest({ kubeadm: { ...overrides.kubeadm, kubeProxy: { ...kubeProxy, mode: 'iptables' } } }),
+    'site',
+    '--tags',
+    'kube-proxy-config',
+  );
+  await expect.poll(listRules).toContain('KUBE-SERVICES');
 });
 
 test('another network plugin is refused before anything changes', () => {

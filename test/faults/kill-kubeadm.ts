@@ -1,5 +1,5 @@
 import { ssh } from '../e2e/site.ts';
-import type { HostName } from '../lab/layout.ts';
+import type { ContainerName } from '../lab/layout.ts';
 
 /** Precedes the real kubeadm in PATH. */
 const wrapperPath = '/usr/local/sbin/kubeadm';
@@ -8,7 +8,7 @@ const renames = 'rename,renameat,renameat2';
 
 // strace(1) delays the first rename by two seconds (delay_exit), so that the kill can land right after it.
 const wrapper = `#!/bin/sh
-[ "$1" = upgrade ] && read -r when <${pendingFile} || exec /usr/bin/kubeadm "$@"
+[ "$1" = upgrade ] && [ "$3" != phase ] && read -r when <${pendingFile} || exec /usr/bin/kubeadm "$@"
 case $when in
   [0-9]*) timeout --foreground -s KILL "$when" /usr/bin/kubeadm "$@"; code=$? ;;
   late)
@@ -32,13 +32,14 @@ exit $code
 /**
  * Kills the next runs of `kubeadm upgrade` on this host, one for each trigger. A number is a delay in seconds. The name of
  * a static pod means between the two renames that replace its manifest. `late` means after the last manifest is replaced.
+ * kubeadm replaces manifests only in an upgrade to a version before 1.32.
  */
-export function killKubeadm(host: HostName, triggers: readonly (string | number)[]): void {
+export function killKubeadm(host: ContainerName, triggers: readonly (string | number)[]): void {
   ssh(host, 'command -v strace || { apt-get update && apt-get install -y strace; }');
   ssh(host, `cat >${pendingFile}; : >${doneFile}`, `${triggers.join('\n')}\n`);
   ssh(host, `cat >${wrapperPath}; chmod 755 ${wrapperPath}`, wrapper);
 }
 
 /** Removes the wrapper, and returns the triggers at which kubeadm was killed. */
-export const collectKubeadmKills = (host: HostName): readonly string[] =>
+export const collectKubeadmKills = (host: ContainerName): readonly string[] =>
   ssh(host, `rm -f ${wrapperPath}; cat ${doneFile}`).split('\n').filter(Boolean);

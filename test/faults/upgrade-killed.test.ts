@@ -18,25 +18,26 @@ import { installOlderVersions } from './older-versions.ts';
 const toNext = versionArgs(kubernetes.default);
 
 beforeAll(installOlderVersions);
-const pods = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 /** kubeadm rewrites these files after the last manifest, so an older file indicates an incomplete upgrade. */
 const findStaleFiles =
   'find /etc/kubernetes/admin.conf /var/lib/kubelet/config.yaml ! -newer /etc/kubernetes/manifests/kube-scheduler.yaml';
-const atRandom = (): readonly number[] => Array.from({ length: 8 }, () => (5 + Math.round(Math.random() * 75)) / 10);
+const atRandom = (): readonly number[] => Array.from({ length: 8 }, () => (1 + Math.round(Math.random() * 14)) / 10);
 
 it('upgrade completes after konverge and kubeadm are killed at least fifty times', {
   timeout: 60 * 60_000,
 }, async () => {
-  killKubeadm('mn01', pods);
-  killKubeadm('mn02', ['late', ...atRandom()]);
-  killKubeadm('mn03', atRandom());
+  for (const name of groups.controlPlane)
+    killKubeadm(
+      name,
+      atRandom().toSorted((a, b) => a - b),
+    );
   const expectedFailure = /kubeadm upgrade \w+ failed \(exit 137/;
   const steps = await killAtEachChange({ expectedFailure }, 'playbooks/upgrade.ts', ...toNext);
-  const triggers = [...collectKubeadmKills('mn02'), ...collectKubeadmKills('mn03')];
+  const triggers = groups.controlPlane.flatMap(collectKubeadmKills);
   process.stdout.write(`konverge was killed ${steps.length} times, kubeadm at ${triggers.join(', ')}\n`);
-  expect(collectKubeadmKills('mn01')).toEqual(pods);
+  expect(triggers).not.toEqual([]);
   expect(readVersions()).toEqual(expectedVersions(kubernetes.default));
   expect(groups.controlPlane.map((name) => ssh(name, findStaleFiles))).toEqual(['', '', '']);
   expect(changed(playbook('playbooks/upgrade.ts', ...toNext))).toEqual([]);
-  expect(steps.length + pods.length + triggers.length).toBeGreaterThanOrEqual(50);
+  expect(steps.length + triggers.length).toBeGreaterThanOrEqual(50);
 });

@@ -9,7 +9,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { listEtcdMembers, remove, whileLeaving } from '../e2e/leaving.ts';
 import { lab, playbook, site } from '../e2e/site.ts';
 import { kubernetes, versionArgs } from '../lab/layout.ts';
-import { killKubeadmDuringUpgrade, powerOffDuringUpgrade } from './interrupt-upgrade.ts';
+import { powerOffDuringUpgrade } from './interrupt-upgrade.ts';
+import { killKubeadm } from './kill-kubeadm.ts';
 import { expectedVersions, readVersions } from './observers.ts';
 import { installOlderVersions } from './older-versions.ts';
 
@@ -33,7 +34,7 @@ it('the upgrade is refused until the node is removed, then completes even if kub
   expect(JSON.stringify(early.failures.map(({ error }) => error))).toContain('mn02 is ');
   expect(remove(['mn02'], ...toNext)).toMatchObject(succeeded);
   expect(listEtcdMembers('mn01')).toEqual(['mn01', 'mn03']);
-  killKubeadmDuringUpgrade('mn03');
+  killKubeadm('mn03', [0.2]);
   const broken = whileLeaving(['mn02'], 'upgrade', ...toNext);
   expect(broken.failures.map(({ host }) => host)).toEqual(['mn03']);
   expect(whileLeaving(['mn02'], 'upgrade', ...toNext)).toMatchObject(succeeded);

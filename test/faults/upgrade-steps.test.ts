@@ -7,9 +7,10 @@ proves:
 
 import { expect, it } from 'vitest';
 import { expectConverged, expectVersion, expectWorkingCluster, resetHosts, run, useShape } from '../e2e/cluster.ts';
-import { changed, ssh } from '../e2e/site.ts';
+import { changed, playbook, ssh } from '../e2e/site.ts';
 import { kubernetes, versionArgs } from '../lab/layout.ts';
 import type { Shape } from '../lab/shape.ts';
+import { collectKubeadmKills, killKubeadm } from './kill-kubeadm.ts';
 import { killAtEvent } from './kill-playbook.ts';
 
 /** Upgrades two nodes from the oldest Kubernetes on the mirror to the newest, in one command that is killed during the first step. */
@@ -23,6 +24,16 @@ it(`site builds a ${start} cluster`, () => {
   resetHosts(shape);
   run(shape, 'site', ...versionArgs(start));
   expectVersion(shape, start);
+});
+
+it('kubeadm is killed while it replaces each manifest, and after the last one', { timeout: 30 * 60_000 }, () => {
+  const triggers = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'late'];
+  killKubeadm(machine, triggers);
+  for (const _ of triggers) {
+    const { failures } = playbook('playbooks/upgrade.ts', ...useShape(shape), ...path);
+    expect(failures.map(({ error }) => error.message)).toEqual([expect.stringContaining('failed (exit 137')]);
+  }
+  expect(collectKubeadmKills(machine)).toEqual(triggers);
 });
 
 it('the next run completes the interrupted step, and takes the others', { timeout: 60 * 60_000 }, async () => {

@@ -13,6 +13,7 @@ export { checkCluster } from './checks/index.ts';
 export { type CisReport, cisPlays, cisReportSchema, formatCisReport, getCisReport } from './cis/index.ts';
 export { firewallSteps, hostnameStep } from './endpoint/change.ts';
 export { endpointPlays, haproxyPlay, keepalivedStep } from './endpoint/plays.ts';
+export { clusterGuard, ownershipGuard } from './guard/index.ts';
 export { initOptions } from './init-options.ts';
 export { kubeconfigCommand, kubeconfigHint } from './kubeconfig/index.ts';
 export { limitSteps } from './limit.ts';

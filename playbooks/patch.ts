@@ -2,6 +2,7 @@
 import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   type ClusterVars,
+  clusterGuard,
   haproxyPlay,
   isClusterHost,
   isControlPlane,
@@ -47,6 +48,7 @@ export const patch = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
+    guard: clusterGuard,
     description: 'Install operating system updates and reboot, draining nodes.',
   },
 );

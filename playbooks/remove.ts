@@ -1,6 +1,7 @@
 #!/usr/bin/env -S node --import tsx
 import { main, play, playbook, withFlags, z } from 'konverge';
 import {
+  clusterGuard,
   clusterPreflightSteps,
   firewallListsHosts,
   firewallSteps,
@@ -66,7 +67,7 @@ export const remove = (options: z.output<typeof flags>) =>
         ),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: clusterGuard },
   );
 
 export const removeCommand = withFlags({

@@ -3,6 +3,7 @@ import { type HostView, hostSet, main, play, playbook, withFlags, z } from 'konv
 import {
   type ClusterVars,
   cisPlays,
+  clusterGuard,
   haproxyPlay,
   isClusterHost,
   isWorker,
@@ -61,7 +62,7 @@ const buildRenew = ({ force }: z.output<typeof flags>) =>
         ...cisPlays(group),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost, description },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: clusterGuard, description },
   );
 
 /** Renews the certificates that are due and restarts the components that use them. See docs/operations/certificates.md. */

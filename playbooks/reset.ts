@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { isClusterHost, roleVars } from 'konverge/cluster';
+import { isClusterHost, ownershipGuard, roleVars } from 'konverge/cluster';
 import { kubeadmReset } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -21,7 +21,7 @@ export const reset = (options: z.output<typeof flags>) =>
         ]),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: ownershipGuard },
   );
 
 export const resetCommand = withFlags({

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
-import { cisPlays, isClusterHost, isEtcdMember, roleVars } from 'konverge/cluster';
+import { cisPlays, isClusterHost, isEtcdMember, ownershipGuard, roleVars } from 'konverge/cluster';
 import { resolveBackupFile, restore, verify } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
@@ -32,7 +32,7 @@ export const restorePlaybook = (file: string, id: string) =>
         play('Rewrite the restored Secrets', controlPlanes, [step('secrets')], fatal),
       ];
     },
-    { optional: ['etcd', 'workers'], scope: isClusterHost },
+    { optional: ['etcd', 'workers'], scope: isClusterHost, guard: ownershipGuard },
   );
 
 export const restoreCommand = withFlags({

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import { main, playbook } from 'konverge';
-import { encryptionPlay, isClusterHost } from 'konverge/cluster';
+import { clusterGuard, encryptionPlay, isClusterHost } from 'konverge/cluster';
 import type { inventory } from '../hosts.ts';
 
 /** Replaces the key that encrypts Secrets in etcd. See docs/operations/encryption.md. */
@@ -10,6 +10,7 @@ export const rotateKey = playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
+    guard: clusterGuard,
     description: 'Encrypt all Secrets in etcd with a new key.',
   },
 );

@@ -4,6 +4,7 @@ import {
   addonSteps,
   type ClusterVars,
   cisPlays,
+  clusterGuard,
   clusterPreflightSteps,
   encryptionPlay,
   endpointPlays,
@@ -185,6 +186,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
+    guard: clusterGuard,
     description: 'Build the cluster, or bring it to the desired state.',
     epilogue: kubeconfigHint,
   },

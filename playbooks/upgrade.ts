@@ -4,6 +4,7 @@ import {
   addonSteps,
   type ClusterVars,
   cisPlays,
+  clusterGuard,
   clusterPreflightSteps,
   etcdIntermediateStep,
   haproxyPlay,
@@ -143,6 +144,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   {
     optional: ['etcd', 'workers'],
     scope: isClusterHost,
+    guard: clusterGuard,
     stages: upgradeStages,
     description: 'Upgrade the cluster to the versions in the vars, draining nodes.',
   },

@@ -128,7 +128,17 @@ function toRun<G extends string, V>(
   const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
   const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
   const plays = remaining?.plays ?? prepared;
-  return { playbook: book.name, flags, selection, ...fingerprint, inventoryFile, plan, resumed, plays };
+  return {
+    playbook: book.name,
+    flags,
+    selection,
+    ...fingerprint,
+    inventoryFile,
+    plan,
+    resumed,
+    plays,
+    guard: book.guard,
+  };
 }
 
 async function prepareStage<G extends string, V>(first: Invocation<G, V>, stage: Stage | undefined, isFirst: boolean) {

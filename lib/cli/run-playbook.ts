@@ -4,9 +4,11 @@ import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../e
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
-import { type Run, runPlays } from '../engine/schedule.ts';
+import { runGuard } from '../engine/run-guard.ts';
+import { type Run, runPlays, skipPlays } from '../engine/schedule.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
+import type { Guard } from '../play/guard.ts';
 import type { Recap, RunEvent } from '../report/events.ts';
 import { combineViews, createView, printToStderr, type View } from '../report/index.ts';
 import { applyPlan } from '../state/apply-plan.ts';
@@ -15,7 +17,7 @@ import { collectPlannedChanges, type Plan, writePlan } from '../state/plan-file.
 import { formatHostProgress } from '../state/progress.ts';
 import { buildResumeNotes, type ResumedRun } from '../state/resume.ts';
 import type { SelectionFlags } from '../state/selection.ts';
-import { collectCredentials, type Prompter } from './credentials.ts';
+import { collectCredentials, type HostCredentials, type Prompter } from './credentials.ts';
 import type { Flags } from './flags.ts';
 import { createStepPrompt } from './prompts.ts';
 
@@ -29,6 +31,7 @@ export interface PreparedRun {
   /** The result of `fingerprintCode`. */
   readonly code: string;
   readonly plays: readonly PreparedPlay[];
+  readonly guard?: Guard<unknown> | undefined;
   /** Set with `--plan`. */
   readonly plan?: Plan | undefined;
   /** Set with `--resume`. */
@@ -65,21 +68,40 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     isStopRequested: (): boolean => interrupts.isRequested(),
   });
   const interrupts = handleInterrupts(pool, (text) => emit({ type: 'stopping', text }));
+  let refused: readonly string[] = [];
   try {
     const run = createRun(prepared, { pool, emit, interrupts, counts, journal });
     reportResumedRun(prepared.resumed, emit, counts);
-    await (prepared.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, prepared.plan));
+    refused = await findRefusedHosts(run, prepared, credentials);
+    if (refused.length > 0) skipPlays(run, plays);
+    else await (prepared.plan === undefined ? runPlays(run, plays) : applyPlan(run, plays, prepared.plan));
   } finally {
     interrupts.dispose();
     await pool.close();
   }
   const roundTrips = new Map(pool.sessions().map((session) => [session.host, session.trips]));
-  const recap = counts.recap(names, roundTrips);
+  const recap = counts.recap([...new Set([...names, ...refused])], roundTrips);
   const exitCode = computeExitCode(recap, flags, interrupts.isRequested());
   emit({ type: 'run-end', recap, exitCode, ms: performance.now() - startedAt });
   await view.close();
   finishRun(prepared, exitCode, journal, events);
   return exitCode;
+}
+
+/** Runs the playbook's guard. It does not lock the hosts that no play runs on, so other runs can use them. */
+async function findRefusedHosts(
+  run: Run,
+  prepared: PreparedRun,
+  { hosts, options }: HostCredentials<Host>,
+): Promise<readonly string[]> {
+  if (prepared.guard === undefined) return [];
+  const targets = new Set(listTargets(prepared));
+  const others = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
+  try {
+    return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
+  } finally {
+    await others.close();
+  }
 }
 
 /** Closes the journal, prints how to resume and writes the `--out` plan. @throws BadInput if the plan cannot be written */

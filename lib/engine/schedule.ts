@@ -186,7 +186,7 @@ async function tryRoleFromCache(run: RunState, connected: ConnectedHost, step: H
   return isComplete;
 }
 
-function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
+export function skipPlays(run: Run, plays: readonly PreparedPlay[]): void {
   for (const play of plays) {
     for (const host of play.hosts) run.skip(host.name, play.stepsOn(host).length);
   }

@@ -13,6 +13,8 @@ export interface JoinState {
   readonly etcdData: boolean;
   /** Whether a reset or init by konverge was interrupted on the host. */
   readonly abandoned: boolean;
+  /** Whether a join by konverge has begun on the host, and has not succeeded. Undefined if that is unknown. */
+  readonly joinUnfinished?: boolean;
   /** Whether its CA matches the cluster's, or undefined if it has no CA. */
   readonly sameCluster: boolean | undefined;
   readonly kubelet: 'healthy' | 'unhealthy' | 'stopped';
@@ -74,14 +76,24 @@ function findRefusal(state: JoinState, member: EtcdMember | undefined): JoinDeci
       fix: 'restore the files with `kubeadm init phase control-plane|etcd|kubeconfig`, or run `kubeadm reset` on the host',
     };
   }
-  if (state.role === 'control-plane' && state.files === 'none' && state.etcdData && member === undefined) {
+  if (mayRunPods(state) && state.joinUnfinished === false) {
+    return {
+      refuse: `${state.name} has joined the cluster, but lacks files that kubeadm writes for a ${state.role} node`,
+      fix: "if its groups have changed, restore them; to reset and rejoin it, mark it with state: 'leaving', run `npx konverge remove`, then delete the mark and run site",
+    };
+  }
+  if (state.files === 'none' && state.etcdData && member === undefined) {
     return {
       refuse: `${state.name} has etcd data but is not a member of this cluster`,
-      fix: 'move the contents of its etcd data directory elsewhere, then run again',
+      fix: 'use another host if an etcd still needs that data; if none runs there, back up and remove the data, then run again',
     };
   }
   return undefined;
 }
+
+/** Whether the host is incomplete for its role, but has a Node, whose pods a reset would delete. */
+const mayRunPods = ({ node, files, kubelet }: JoinState): boolean =>
+  node !== undefined && (files === 'kubelet' || (files === 'some' && kubelet === 'healthy'));
 
 /** Plans for a host that is clean, partly joined or partly reset. */
 function planJoin(state: JoinState, member: EtcdMember | undefined): JoinDecision {

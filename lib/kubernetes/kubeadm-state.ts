@@ -11,6 +11,7 @@ import {
   controlPlaneManifests,
   etcdManifest,
   initMarker,
+  joinMarker,
   kubeletConf,
   kubeletConfig,
   resetMarker,
@@ -35,6 +36,8 @@ export interface KubeadmState {
   readonly node: NodeSummary | undefined;
   readonly initUnfinished: boolean;
   readonly resetUnfinished: boolean;
+  /** Set if a `kubeadm join` by konverge has not succeeded. */
+  readonly joinUnfinished?: true;
   /** Set if the host has files that konverge wrote for the kubelet. */
   readonly hasKubeletFiles?: true;
 }
@@ -65,6 +68,7 @@ server=
 [ ! -f ${kubeletConf} ] || server=$(sed -n 's/^ *server: *//p' ${kubeletConf})
 [ -z "$server" ] || echo "server $server"
 [ ! -e ${initMarker} ] || echo unfinished init
+[ ! -e ${joinMarker} ] || echo unfinished join
 [ ! -e ${resetMarker} ] || echo unfinished reset
 ${defineCurlAsKubelet}
 if [ "$(systemctl is-active kubelet 2>/dev/null)" = active ]; then
@@ -139,6 +143,7 @@ function parseState(out: Buffer): KubeadmState {
     node: parseNode(lookup('node') ?? ''),
     initUnfinished: values('unfinished').includes('init'),
     resetUnfinished: values('unfinished').includes('reset'),
+    ...(values('unfinished').includes('join') && { joinUnfinished: true }),
     ...(entries.some(({ key }) => key.startsWith(componentFilesRoot)) && { hasKubeletFiles: true }),
   };
 }

@@ -10,6 +10,10 @@ export const kubeletConfig = '/var/lib/kubelet/config.yaml';
 export const markerDir = '/etc/kubernetes/konverge';
 /** Exists from the start of `kubeadm init` until it succeeds. */
 export const initMarker = `${markerDir}/init.unfinished`;
+/** Exists from the start of `kubeadm join` until the host has joined. */
+export const joinMarker = `${markerDir}/join.unfinished`;
+/** The operator's statement that konverge built this node, for one that it does not recognize. */
+export const managedMarker = `${markerDir}/managed`;
 /** Exists from the start of a reset until it succeeds. */
 export const resetMarker = `${markerDir}/reset.unfinished`;
 /** Holds the target version from the first `kubeadm upgrade` attempt on a node until one succeeds. */

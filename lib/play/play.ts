@@ -2,6 +2,7 @@ import { completeStep, type UnconditionalStep } from '../compat/step.ts';
 import { withGroupTypes } from '../inventory/cluster.ts';
 import type { Cluster, HostSet, HostView, InventoryDefinition, TypedCluster } from '../inventory/types.ts';
 import type { BatchSize } from '../select/batches.ts';
+import type { Guard } from './guard.ts';
 import type { Step } from './role.ts';
 import { applyScope, type Scope } from './scope.ts';
 import type { Stages } from './stages.ts';
@@ -38,11 +39,13 @@ export interface Playbook<G extends string = string, V = unknown> {
   readonly epilogue?: (run: FinishedRun) => string;
   /** Runs of this playbook that may have to come first. */
   readonly stages?: Stages<V>;
+  /** Can refuse the whole run before its first change. */
+  readonly guard?: Guard<V>;
   build(cluster: Cluster<G, V>): readonly Play<V>[];
 }
 
 export interface PlaybookOptions<Optional extends string, V>
-  extends Pick<Playbook<Optional, V>, 'optional' | 'description' | 'epilogue' | 'stages'> {
+  extends Pick<Playbook<Optional, V>, 'optional' | 'description' | 'epilogue' | 'stages' | 'guard'> {
   /** Selects the hosts that the playbook and its roles see. Default: all. */
   readonly scope?: Scope<V>;
 }

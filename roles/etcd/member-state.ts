@@ -78,7 +78,7 @@ fi`,
       }
       if (conflict !== 'data') return undefined;
       return refused(`${dataDir} contains etcd data that konverge did not create`, {
-        fix: `move ${dataDir}/member away and run again; if you restored it there for this member, run: touch ${memberMarker}`,
+        fix: 'konverge does not take over another etcd: use another host, or see node_modules/konverge/roles/etcd/README.md to start from a restored snapshot',
       });
     },
   });

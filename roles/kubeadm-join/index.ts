@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
+import { absent, type Context, defineRole, KonvergeError, refused } from '../../lib/index.ts';
 import {
   type ClusterSettings,
   classifyKubeadmFiles,
@@ -14,6 +14,7 @@ import {
   healthyControlPlanes,
   hostApiServer,
   type JoinDecision,
+  joinMarker,
   type KubeadmState,
   listControlPlanes,
   membershipProbe,
@@ -55,6 +56,7 @@ async function joinCluster(context: Context, vars: ClusterSettings): Promise<voi
     files: classifyKubeadmFiles(local.files, role, etcdTopology(vars)),
     etcdData: local.etcdData !== undefined,
     abandoned: local.resetUnfinished || local.initUnfinished,
+    joinUnfinished: local.joinUnfinished === true,
     sameCluster:
       local.ca === undefined || cluster.membership === undefined ? undefined : local.ca === cluster.membership.ca,
     kubelet: local.kubelet,
@@ -69,6 +71,7 @@ async function applyDecision(join: JoinContext, decision: JoinDecision, local: K
   if (decision.refuse !== undefined) throw refused(decision.refuse, { fix: decision.fix });
   if (decision.steps.length > 0) context.note(decision.why);
   for (const step of decision.steps) await runStep(step, join);
+  if (local.joinUnfinished && !decision.steps.includes('join')) await context.ensure(absent(joinMarker));
   if (role === 'worker') {
     await context.ensure(waitForNodeRegistered(context.host));
   } else if (decision.steps.length > 0 || local.api !== 'ready') {
@@ -90,6 +93,7 @@ function isJoinedWorker(local: KubeadmState, vars: ClusterSettings): boolean {
     classifyKubeadmFiles(local.files, 'worker') === 'all' && !local.resetUnfinished && !local.initUnfinished;
   return (
     hasJoined &&
+    !local.joinUnfinished &&
     local.kubelet !== 'stopped' &&
     local.node !== undefined &&
     local.node.lease === undefined &&

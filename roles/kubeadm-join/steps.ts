@@ -35,12 +35,14 @@ import {
   type HostRole,
   hostApiServer,
   type JoinStep,
+  joinMarker,
   type KubeadmState,
   kubeadmStateProbe,
   kubectlAsKubelet,
   listControlPlanes,
   listFileSets,
   type Machine,
+  markerDir,
   promoteEtcdMember,
   removeEtcdMember,
   resetHost,
@@ -206,7 +208,9 @@ const joinScript = (settings: ClusterSettings): Script => sh`${writeTempConfig('
 ${validateKubeadmConfig}
 ${writeKubeletPatch(settings)}
 ${allowLostAndFound(settings)}
-kubeadm join --config "$d/config.yaml" "$@" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }`;
+mkdir -p ${markerDir} && : >${joinMarker} && sync ${markerDir} || exit 1
+kubeadm join --config "$d/config.yaml" "$@" >"$d/log" 2>&1 </dev/null || { code=$?; tail -n 60 "$d/log" >&2; exit $code; }
+rm -f ${joinMarker}`;
 
 /** Restarts the kubelet if it is stopped or its Node is missing. A kubelet registers its Node at startup. */
 function registeredKubelet(name: string): Resource<unknown> {

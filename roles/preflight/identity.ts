@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
+import { type Diagnostic, type Facts, type HostView, type Script, sh } from '../../lib/index.ts';
+import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
 import { problemIf } from './diagnostics.ts';
 import type { PreflightState } from './probe.ts';
 
@@ -65,18 +66,32 @@ const isPlaceholderUuid = (uuid: string): boolean =>
 export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[]): readonly string[] =>
   others.filter((other) => other.facts.hostname === facts.hostname).map(({ name }) => name);
 
+/** Prints the kubelet's client certificate, without its key, as `cert` lines. It starts no process. */
+export const printKubeletCertificate: Script = sh`inside=
+while IFS= read -r line; do
+  case $line in '-----BEGIN CERT'*) inside=1 ;; esac
+  [ -z "$inside" ] || printf 'cert %s\n' "$line"
+  case $line in '-----END '*) inside= ;; esac
+done 2>/dev/null <${kubeletClientFile}`;
+
+/** Returns the name in the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"), if it can be read. */
+export function readNodeName(pem: string): string | undefined {
+  try {
+    return /^CN=system:node:(.+)$/m.exec(new X509Certificate(pem).subject)?.[1];
+  } catch {
+    return undefined;
+  }
+}
+
 /** Checks that a joined node keeps its name. After a rename, its kubelet (`system:node:OLD`) would no longer be authorized. */
-export function checkNodeName({ name }: HostView, { certificate }: PreflightState): readonly Diagnostic[] {
-  const node = certificate?.includes('-----END') === true ? parseNodeName(certificate) : undefined;
-  return problemIf(node !== undefined && node !== name, {
+export const checkRegisteredName = (name: string, node: string | undefined): readonly Diagnostic[] =>
+  problemIf(node !== undefined && node !== name, {
     message: `the host is registered as Node ${node}, but is named ${name} in the inventory`,
     fix: `rename it to ${node} in the inventory, or first remove it from that cluster (kubectl drain, kubectl delete node, kubeadm reset)`,
   });
-}
 
-/** Returns the node name from the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"). */
-const parseNodeName = (pem: string): string | undefined =>
-  /^CN=system:node:(.+)$/m.exec(new X509Certificate(pem).subject)?.[1];
+export const checkNodeName = ({ name }: HostView, { certificate = '' }: PreflightState): readonly Diagnostic[] =>
+  checkRegisteredName(name, readNodeName(certificate));
 
 /** Checks that a joined node runs the configured version. Installing another would upgrade nodes out of order, without a drain. */
 export function checkNodeVersion({ kubelet }: PreflightState, version: string | undefined): readonly Diagnostic[] {

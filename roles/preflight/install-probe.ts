@@ -4,7 +4,7 @@ import { memberMarker } from '../etcd/paths.ts';
 import { ufwIsActive } from '../firewalld/ufw.ts';
 import { localConfig } from '../local-haproxy/paths.ts';
 import { kernelOptions } from './kernel.ts';
-import { conflictCheck } from './leftovers.ts';
+import { conflictCheck, distributionUnits } from './leftovers.ts';
 import { mtuScript } from './mtu.ts';
 import { platformProbe } from './platform.ts';
 import type { Requirements } from './vars.ts';
@@ -106,15 +106,7 @@ getent hosts localhost >/dev/null || [ $? != 2 ] || echo 'localhost unknown'`;
 const leftoverPaths = [
   ...['bin/kubeadm', 'bin/kubelet', 'sbin/kubeadm', 'sbin/kubelet'].map((path) => `/usr/local/${path}`),
   '/etc/systemd/system/kubelet.service',
-  ...[
-    'k3s',
-    'k3s-agent',
-    'rke2-server',
-    'rke2-agent',
-    'k0scontroller',
-    'k0sworker',
-    'snap.microk8s.daemon-kubelite',
-  ].map((unit) => `/etc/systemd/system/multi-user.target.wants/${unit}.service`),
+  ...distributionUnits.keys(),
 ];
 
 const leftovers = sh`

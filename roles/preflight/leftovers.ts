@@ -6,6 +6,19 @@ import type { PreflightVars } from './vars.ts';
 export const conflictCheck = (names: readonly string[]) =>
   noConflictingPackages(names, 'konverge installs its own containerd and runc');
 
+/** The links that enable the services of Kubernetes distributions, and the name of each. */
+export const distributionUnits: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    k3s: 'k3s',
+    'k3s-agent': 'k3s',
+    'rke2-server': 'RKE2',
+    'rke2-agent': 'RKE2',
+    k0scontroller: 'k0s',
+    k0sworker: 'k0s',
+    'snap.microk8s.daemon-kubelite': 'MicroK8s',
+  }).map(([unit, name]) => [`/etc/systemd/system/multi-user.target.wants/${unit}.service`, name]),
+);
+
 /** Finds the files of another Kubernetes installer. */
 export function checkLeftovers(report: Report): readonly Diagnostic[] {
   const files = report('leftover');

@@ -1,9 +1,10 @@
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
+import { kubeletConf } from '../../lib/kubernetes/internal.ts';
 import { memberMarker } from '../etcd/paths.ts';
 import { auditLogScript } from './audit-log.ts';
 import { isClusterDevice } from './devices.ts';
 import { joinedEndpoint } from './endpoint.ts';
+import { printKubeletCertificate } from './identity.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
 import { type PlatformState, platformProbe } from './platform.ts';
 import { parseReport, type Report } from './report.ts';
@@ -91,12 +92,7 @@ if [ -e ${kubeletConf} ]; then
   echo 'joined yes'
   ${kubeletVersion}
   ${subnetsScript}
-  inside=
-  while IFS= read -r line; do
-    case $line in '-----BEGIN CERT'*) inside=1 ;; esac
-    [ -z "$inside" ] || printf 'cert %s\n' "$line"
-    case $line in '-----END '*) inside= ;; esac
-  done 2>/dev/null <${kubeletClientFile}
+  ${printKubeletCertificate}
 fi`;
 
 /** Runs only on a host that is not a member yet. A host that is neither a Node nor an etcd member only reports its space. */

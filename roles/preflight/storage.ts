@@ -88,6 +88,6 @@ export function checkEtcdDirectory(report: Report, vars: PreflightVars): readonl
   const isIgnored = kubeadmIgnores(vars, `DirAvailable-${etcdDataDir.replaceAll('/', '-')}`);
   return problemIf(stackedEtcd && foreign.length > 0 && !isIgnored, {
     message: `kubeadm needs ${etcdDataDir} to be empty, but it contains ${foreign.slice(0, 5).join(', ')}`,
-    fix: 'move these files elsewhere, or set etcd.dataDir to an empty directory',
+    fix: 'set etcd.dataDir to an empty directory, or move these files elsewhere if no program uses them',
   });
 }

@@ -124,6 +124,26 @@ describe('install', () => {
     expect(machines.map((name) => ssh(name, request))).toEqual(machines.map(() => 'ok from 127.0.0.10'));
   });
 
+  it.each([
+    [
+      'a worker in controlPlane',
+      "controlPlane: ['cp1', 'cp2', 'cp3']",
+      "controlPlane: ['cp1', 'cp2', 'worker1']",
+      ['cp3', 'worker1'],
+    ],
+    [
+      'a new address',
+      `'${addressIn(shape, worker1)}', ssh }`,
+      `'10.78.0.45', ssh: { ...ssh, host: '${addressIn(shape, worker1)}' } }`,
+      ['worker1'],
+    ],
+  ])('site refuses %s before any role runs', (_, from, to, hosts) => {
+    editHosts(project, (text) => text.replace(from, to));
+    const { code, failures, resources } = tryKonverge('site', '--json');
+    editHosts(project, (text) => text.replace(to, from));
+    expect([code, failures.map(({ host }) => host), resources]).toEqual([2, hosts, []]);
+  });
+
   it('a Secret is encrypted in etcd', () => {
     kubectl('create secret generic test --from-literal=password=canary');
     expect(readSecretKey()).not.toBe('');

@@ -7,6 +7,7 @@ import {
   controlPlaneManifests,
   criSocket,
   initMarker,
+  joinMarker,
   kubeletConf,
   markerDir,
   resetMarker,
@@ -131,7 +132,7 @@ rm -f /etc/cni/net.d/10-calico.conflist /etc/cni/net.d/calico-kubeconfig
 ${dataDir === undefined ? sh`` : sh`remove_tree ${dataDir}/member`}
 mkdir -p ${manifests}
 find ${savedManifests} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
-rm -f ${initMarker} ${upgradeMarker} ${resetMarker}
+rm -f ${initMarker} ${joinMarker} ${upgradeMarker} ${resetMarker}
 remove_tree ${savedPki}
 rmdir ${savedManifests} && rmdir ${markerDir} 2>/dev/null || :`;
 }

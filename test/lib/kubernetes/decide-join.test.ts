@@ -173,3 +173,17 @@ describe('decideJoin for a worker', () => {
     expect(steps({ ...joinedWorker, node: undefined, sameCluster: false })).toMatch(/another cluster/);
   });
 });
+
+test.each<[string, Partial<JoinState>]>([
+  ['a worker that is now in the control-plane group', { files: 'kubelet', members: [other] }],
+  ['a worker that lost its configuration', { role: 'worker', files: 'kubelet', kubelet: 'stopped', members: [] }],
+  ['a running worker that lost kubelet.conf', { role: 'worker', files: 'some', members: [] }],
+])('%s is reset only after an unfinished join', (_, changes) => {
+  const state = { ...joined, etcdData: false, ...changes };
+  expect(steps({ ...state, joinUnfinished: false })).toContain('has joined the cluster, but lacks files');
+  expect(steps({ ...state, joinUnfinished: true })).toEqual(['reset-host', 'delete-node', 'join']);
+});
+
+test('etcd data on a new worker is not deleted', () => {
+  expect(steps({ ...clean, role: 'worker', etcdData: true })).toContain('has etcd data');
+});

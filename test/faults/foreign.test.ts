@@ -1,0 +1,66 @@
+/* evidence
+needs: own hosts
+keepsDefaultCluster: true
+proves:
+  Refusal of a cluster that kubeadm built: cluster with stubs
+*/
+
+import { beforeAll, expect, it } from 'vitest';
+import { resetHosts, run, useShape } from '../e2e/cluster.ts';
+import { playbook, ssh } from '../e2e/site.ts';
+import { kubernetes, mirror } from '../lab/layout.ts';
+import { addressIn, type Shape } from '../lab/shape.ts';
+import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
+
+/** A cluster from a plain `kubeadm init`, on konverge's own runtime and packages, next to a host that is still bare. */
+
+const [machine, bare] = ['xn05', 'xn06'] as const;
+const shape: Shape = { controlPlane: [machine], workers: [bare] };
+
+const configuration = `apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: v${kubernetes.default}
+imageRepository: ${mirror.registry}
+controlPlaneEndpoint: ${addressIn(shape, machine)}:6443
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+failCgroupV1: false
+`;
+
+beforeAll(() => {
+  resetHosts(shape);
+  run(shape, 'site', '--limit', machine, '--tags', 'swap,sysctl,runc,containerd,crictl,kube-packages');
+  const init =
+    'kubeadm init --config /root/kubeadm.yaml --ignore-preflight-errors SystemVerification --skip-phases addon';
+  ssh(machine, `cat >/root/kubeadm.yaml && ${init}`, configuration);
+});
+
+it('every command that changes hosts is refused, and no host changes', async () => {
+  const snapshots = () => Promise.all([machine, bare].map(takeSnapshot));
+  const before = await snapshots();
+  const commands = ['site', `site --limit ${bare} --tags chrony`, 'upgrade', 'patch', 'renew', 'rotate-key', 'defrag'];
+  for (const command of [...commands, 'reset --whole-cluster --yes kubernetes']) {
+    const [name, ...args] = command.split(' ');
+    const { code, failures, resources } = playbook(`playbooks/${name}.ts`, ...useShape(shape), ...args);
+    expect({ command, code, failures, resources }).toMatchObject({
+      command,
+      code: 2,
+      failures: [{ host: machine, error: { message: expect.stringContaining('set up by kubeadm') } }],
+      resources: [],
+    });
+  }
+  expect((await snapshots()).flatMap((after, i) => compareSnapshots(before[i] ?? {}, after))).toEqual([]);
+});
+
+it.each(['status', 'verify', 'cis', 'backup'])('%s works, or says why not', (name) => {
+  const { code, stdout, stderr } = playbook(`playbooks/${name}.ts`, ...useShape({ controlPlane: [machine] }));
+  process.stdout.write(
+    `${name} ${code} ${stderr} ${stdout
+      .split('\n')
+      .filter((l) => !/"type":"(resource|role-|play-)/.test(l))
+      .join('\n')
+      .slice(0, 2500)}\n`,
+  );
+  expect(stdout + stderr).not.toContain('Unexpected');
+});

@@ -1,5 +1,5 @@
 import { pluginName } from '../lib/compat/calico-enabled.ts';
-import { badInput, type Probe, type Stage, type StageContext, type Stages, sh } from '../lib/index.ts';
+import { badInput, type Diagnostic, type Probe, type Stage, type StageContext, type Stages, sh } from '../lib/index.ts';
 import { compareVersions, minorVersion, parseVersion } from '../lib/internal.ts';
 import {
   type ClusterVersions,
@@ -10,10 +10,14 @@ import {
   upgradeMarker,
 } from '../lib/kubernetes/internal.ts';
 import { knownMinor } from '../releases/index.ts';
+import { assertNoProblems } from '../roles/preflight/diagnostics.ts';
+import { checkRemovedApis, deprecatedApisProbe } from '../roles/upgrade-preflight/cluster-checks.ts';
+import { checkKubelet, hostUpgradeProbe } from '../roles/upgrade-preflight/host-checks.ts';
+import { checkStoredConfig, storedConfigProbe } from '../roles/upgrade-preflight/stored-config.ts';
 import { getBundleUrl } from './artifacts/mirrors.ts';
 import type { ClusterVars } from './schema/index.ts';
 import { toVersions } from './schema/upgrade-path.ts';
-import { type ClusterHost, isControlPlane } from './topology.ts';
+import { type ClusterHost, isControlPlane, isWorker } from './topology.ts';
 
 /** The Kubernetes versions that a cluster has. */
 interface Progress {
@@ -38,17 +42,21 @@ const markerProbe: Probe<string> = {
   parse: (out) => out.toString('utf8').trim(),
 };
 
+/** The run itself reports hosts that fail. */
+const tryRead = <State>(
+  { read }: StageContext<ClusterVars>,
+  { name }: ClusterHost,
+  probe: Probe<State>,
+): Promise<State | undefined> => read(name, probe).catch(() => undefined);
+
 /** Asks the first API server that responds. If an interrupted upgrade has left none, its marker tells the version. */
 async function readProgress(context: StageContext<ClusterVars>): Promise<Progress> {
   const controlPlanes = context.hosts.filter(isControlPlane);
-  // The run itself reports hosts that fail.
-  const tryRead = <State>({ name }: ClusterHost, probe: Probe<State>) =>
-    context.read(name, probe).catch(() => undefined);
   for (const host of controlPlanes) {
-    const running = await tryRead(host, clusterVersionsProbe(hostApiServer(host, host.vars.cluster)));
+    const running = await tryRead(context, host, clusterVersionsProbe(hostApiServer(host, host.vars.cluster)));
     if (running !== undefined) return toProgress(running);
   }
-  const markers = await Promise.all(controlPlanes.map((host) => tryRead(host, markerProbe)));
+  const markers = await Promise.all(controlPlanes.map((host) => tryRead(context, host, markerProbe)));
   return { controlPlane: markers.flatMap((marker) => marker || []), isInterrupted: true, isUniform: false };
 }
 
@@ -71,6 +79,29 @@ function selectRelease(vars: ClusterVars, minor: string): string {
   });
 }
 
+/**
+ * Each step checks only its own version. So this finds before the first step what would stop a later one, while the API
+ * servers still remember which deprecated APIs were requested.
+ */
+async function checkFinalVersion(context: StageContext<ClusterVars>, current: string): Promise<readonly Diagnostic[]> {
+  const nodes = context.hosts.filter((host) => isControlPlane(host) || isWorker(host));
+  const checks = nodes.map(async (host) => {
+    const { cluster, etcd, kubeadm, versions } = host.vars;
+    const version = versions.kubernetes;
+    const state = await tryRead(context, host, hostUpgradeProbe(etcd.dataDir));
+    const own = state === undefined ? [] : checkKubelet(state, { ...kubeadm, version });
+    const named = own.map(({ message, fix }) => ({ message: `${host.name}: ${message}`, fix }));
+    if (!isControlPlane(host)) return named;
+    const api = hostApiServer(host, cluster);
+    const requested = (await tryRead(context, host, deprecatedApisProbe(api))) ?? [];
+    const stored = (await tryRead(context, host, storedConfigProbe(api))) ?? new Map();
+    const running = { api: current, configuration: '' };
+    return [...named, ...checkRemovedApis(requested, running, version), ...checkStoredConfig(stored, version)];
+  });
+  const problems = (await Promise.all(checks)).flat();
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
 async function findStages(context: StageContext<ClusterVars>): Promise<readonly Stage[]> {
   const vars = context.hosts.find(isControlPlane)?.vars;
   // A bundle contains one Kubernetes release.
@@ -86,6 +117,7 @@ async function findStages(context: StageContext<ClusterVars>): Promise<readonly 
   const between = Array.from({ length: to.minor - current.minor - 1 }, (_, i) =>
     selectRelease(vars, `${to.major}.${current.minor + 1 + i}`),
   );
+  if (between.length > 0) assertNoProblems(await checkFinalVersion(context, newest));
   return [...(mustFinish ? [newest] : []), ...between].map((release) => toStage(vars, release));
 }
 

@@ -102,7 +102,7 @@ export {
   type MountingComponent,
   mountsFiles,
 } from './kubeadm/component-files.ts';
-export { type Component, componentFlags, findRemovedFlags } from './kubeadm/component-flags.ts';
+export { type Component, componentFlags, findRejectedGates, findRemovedFlags } from './kubeadm/component-flags.ts';
 export {
   buildInitConfig,
   buildJoinConfig,
@@ -112,6 +112,7 @@ export {
   validateKubeadmConfig,
   writeTempConfig,
 } from './kubeadm/config.ts';
+export { featureGates, lockedGates } from './kubeadm/feature-gate-names.ts';
 export {
   type FileSet,
   fileSetLink,

@@ -1,4 +1,5 @@
 import { command, type Resource, scaledTimeout, sh, waitFor } from '../../lib/index.ts';
+import { isAtLeast } from '../../lib/internal.ts';
 import {
   type ApiServer,
   type ClusterSettings,
@@ -20,6 +21,9 @@ const checkRunningVersion = (version: string) => sh`pid=$(systemctl show --value
 output=$("/proc/$pid/exe" --version 2>&1)
 [ "$output" = ${`Kubernetes v${version}`} ] || { echo "running version: $output"; exit 1; }`;
 
+/** kubeadm writes this flag up to 1.34, and only its version 1.35 removes it. A kubelet can skip that version. */
+const removeSandboxFlag = sh`sed -i 's/ *--pod-infra-container-image=[^ "]*//' /var/lib/kubelet/kubeadm-flags.env`;
+
 /**
  * Writes the kubelet configuration that the cluster stores for this version, with the host's own fields. Run it before
  * the package upgrade, so that flags and fields that the new kubelet rejects are gone when it starts.
@@ -36,7 +40,8 @@ export function upgradedKubeletConfig(name: string, settings: Settings): Resourc
     async apply(host) {
       const ignored = ignorePreflightErrors.join(',');
       const script = sh`${writeKubeletPatch(settings)}
-kubeadm upgrade node --patches ${patchesDir} --ignore-preflight-errors ${ignored} </dev/null`;
+kubeadm upgrade node --patches ${patchesDir} --ignore-preflight-errors ${ignored} </dev/null || exit
+${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
       await host.run(script, { what: 'kubeadm upgrade node' });
     },
   };

@@ -67,7 +67,7 @@ export function checkCluster(
 /** Reports requested APIs that the target version removes. */
 export function checkRemovedApis(
   requested: readonly DeprecatedApi[],
-  running: ClusterVersions,
+  running: Pick<ClusterVersions, 'configuration' | 'api'>,
   version: string,
 ): readonly Diagnostic[] {
   // Ignore APIs that the current version has already removed.

@@ -1,6 +1,7 @@
 import { type Diagnostic, type Probe, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
-import { findRemovedFlags, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
+import { findRejectedGates, findRemovedFlags, kubeletClientFile } from '../../lib/kubernetes/internal.ts';
+import { problemIf } from '../preflight/diagnostics.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 interface HostUpgradeState {
@@ -11,6 +12,8 @@ interface HostUpgradeState {
   readonly cgroup2: boolean;
   /** The kubelet flags set in files on the host. */
   readonly kubeletFlags: readonly string[];
+  /** The value of its --feature-gates. */
+  readonly kubeletGates?: string;
   /** Paths of expired certificates. */
   readonly expired: readonly string[];
 }
@@ -21,10 +24,10 @@ export function hostUpgradeProbe(dataDir: string): Probe<HostUpgradeState> {
 echo "etcd $(du -sm ${dataDir}/member 2>/dev/null | cut -f 1)"
 echo "cgroup $(stat -fc %T /sys/fs/cgroup)"
 {
-  # kubeadm removes these two flags from its own file when they become obsolete.
+  # The upgrade removes these two flags from kubeadm's file when they become obsolete.
   sed 's/--container-runtime=[^ ]*//; s/--pod-infra-container-image=[^ ]*//' /var/lib/kubelet/kubeadm-flags.env
   cat /etc/default/kubelet /etc/sysconfig/kubelet
-} 2>/dev/null | grep -o -e '--[a-z][a-z-]*' | sed 's/^--/flag /'
+} 2>/dev/null | grep -v '^ *#' | grep -oE -e '--feature-gates=[^ ]*|--[a-z][a-z-]*' | sed 's/^--feature-gates=/gates /; s/^--/flag /'
 command -v openssl >/dev/null || exit 0
 for f in /etc/kubernetes/pki/*.crt /etc/kubernetes/pki/etcd/*.crt ${kubeletClientFile}; do
   [ ! -f "$f" ] || openssl x509 -in "$f" -noout -checkend 0 >/dev/null 2>&1 || echo "expired $f"
@@ -42,6 +45,7 @@ exit 0`,
         etcd: Number(values('etcd')[0]),
         cgroup2: values('cgroup')[0] === 'cgroup2fs',
         kubeletFlags: values('flag'),
+        kubeletGates: values('gates').join(','),
         expired: values('expired'),
       };
     },
@@ -50,6 +54,27 @@ exit 0`,
 
 /** MiB that must remain free after the etcd backup, because images and logs keep growing. */
 const reservedMiB = 1024;
+
+/** Checks what the kubelet of `version` needs in order to start. */
+export function checkKubelet(
+  state: HostUpgradeState,
+  { version, kubelet, kubeletExtraArgs }: Pick<UpgradePreflightVars, 'version' | 'kubelet' | 'kubeletExtraArgs'>,
+): readonly Diagnostic[] {
+  const rejected = [
+    ...findRemovedFlags('kubelet', [...state.kubeletFlags, ...Object.keys(kubeletExtraArgs)], version),
+    ...findRejectedGates(state.kubeletGates ?? '', version),
+  ];
+  return [
+    ...problemIf(rejected.length > 0, {
+      message: `kubelet ${version} would not start with ${rejected.join(', ')}`,
+      fix: 'remove the flags from kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
+    }),
+    ...problemIf(!state.cgroup2 && isAtLeast(version, '1.35') && kubelet['failCgroupV1'] !== false, {
+      message: `kubelet ${version} does not start on hosts with cgroup v1`,
+      fix: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
+    }),
+  ];
+}
 
 export function checkHost(state: HostUpgradeState, vars: UpgradePreflightVars): readonly Diagnostic[] {
   const { version, containerd } = vars;
@@ -61,19 +86,7 @@ export function checkHost(state: HostUpgradeState, vars: UpgradePreflightVars): 
       fix: `free ${state.etcd + reservedMiB - state.free} MiB; backups from earlier upgrades are in /etc/kubernetes/tmp`,
     });
   }
-  const flags = findRemovedFlags('kubelet', [...state.kubeletFlags, ...Object.keys(vars.kubeletExtraArgs)], version);
-  if (flags.length > 0) {
-    problems.push({
-      message: `kubelet ${version} would not start with ${flags.join(', ')}`,
-      fix: 'remove the flags from kubeadm.kubeletExtraArgs, /var/lib/kubelet/kubeadm-flags.env and /etc/default/kubelet or /etc/sysconfig/kubelet',
-    });
-  }
-  if (!state.cgroup2 && isAtLeast(version, '1.35') && vars.kubelet['failCgroupV1'] !== false) {
-    problems.push({
-      message: `kubelet ${version} does not start on hosts with cgroup v1`,
-      fix: 'boot with systemd.unified_cgroup_hierarchy=1, or stay below 1.35',
-    });
-  }
+  problems.push(...checkKubelet(state, vars));
   // KEP-4033: the kubelet then requires the RuntimeConfig call of CRI, which containerd has since 2.0.
   if (containerd.startsWith('1.') && isAtLeast(version, '1.38')) {
     problems.push({

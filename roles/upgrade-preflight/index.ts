@@ -18,6 +18,7 @@ import { checkPlatform, platformProbe } from '../preflight/platform.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
 import { checkEtcd } from './etcd-checks.ts';
 import { checkHost, hostUpgradeProbe } from './host-checks.ts';
+import { checkStoredConfig, storedConfigProbe } from './stored-config.ts';
 import { type UpgradePreflightVars, upgradePreflightVars } from './vars.ts';
 
 /** Refuses an upgrade that is unsupported or would fail partway, and reports all problems at once. Changes nothing. */
@@ -44,6 +45,7 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
   return [
     ...drainProblems,
     ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
+    ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),
     ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
   ];

@@ -12,6 +12,8 @@ interface Cluster {
   /** The hosts whose API server responds. */
   readonly up?: readonly string[];
   readonly interrupted?: string;
+  /** The output of every probe of the final version's checks. */
+  readonly state?: string;
 }
 
 const fixture = (target: string, vars = '') => ({
@@ -29,6 +31,9 @@ async function findStages(cluster: Cluster, target: string, vars?: string) {
   const { hosts } = await loadFixture(fixture(target, vars));
   const read = <State>(name: string, probe: Probe<State>): Promise<State> => {
     const address = hosts.find((host) => host.name === name)?.address ?? '';
+    if (/api_get|cgroup|metrics/.test(probe.script.text)) {
+      return Promise.resolve(probe.parse(Buffer.from(`${cluster.state ?? ''}\ncgroup cgroup2fs`)));
+    }
     if (probe.script.text !== clusterVersionsProbe({ address, port: 6443 }).script.text) {
       return Promise.resolve(probe.parse(Buffer.from(name === 'mn02' ? (cluster.marker ?? '') : '')));
     }
@@ -54,6 +59,36 @@ test.each<[string, Cluster, string, readonly string[]]>([
   ['a cluster that is down', { servers: [], up: [] }, '1.34.3', []],
 ])('the stages of %s', async (_, cluster, target, expected) => {
   expect((await findStages(cluster, target)).map(({ name }) => name)).toEqual(expected);
+});
+
+const stored = (name: string, key: string, text: string): string =>
+  JSON.stringify({ metadata: { name }, data: { [key]: text } });
+const storedFlags = (text: string): string => stored('kubeadm-config', 'ClusterConfiguration', text);
+
+test.each([
+  [
+    'flowcontrol/v1beta3 flowschemas',
+    'apiserver_requested_deprecated_apis{group="flowcontrol",removed_release="1.34",resource="flowschemas",version="v1beta3"} 1',
+  ],
+  ['--cloud-provider (removed in 1.33)', storedFlags('apiServer: { extraArgs: { cloud-provider: external } }')],
+  [
+    'MemoryManager (removed in 1.36)',
+    storedFlags('scheduler: { extraArgs: [{ name: feature-gates, value: "kube:MemoryManager=true" }] }'),
+  ],
+  [
+    'NodeSwap (locked to true), from the ConfigMap kubelet-config',
+    stored('kubelet-config', 'kubelet', 'featureGates: { NodeSwap: no }'),
+  ],
+  [
+    'LoadBalancerIPMode (removed in 1.35)',
+    stored('kube-proxy', 'config.conf', 'featureGates: { LoadBalancerIPMode: true }'),
+  ],
+  ['wn01: kubelet 1.36.3 would not start with the feature gate AppArmor', 'gates NodeSwap=true,AppArmor=true"'],
+  ['does not start on hosts with cgroup v1', 'cgroup tmpfs'],
+])('an upgrade through several versions is refused before its first step: %s', async (problem, state) => {
+  const error = await findStages({ servers: ['1.32.3'], state }, '1.36.3').catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject({ code: 'Refused' });
+  expect(`${String(error)} ${JSON.stringify(error)}`).toContain(problem);
 });
 
 const path = "upgradePath: ['1.29.6', { kubernetes: '1.32.3', calico: '3.30.7' }, '1.31.4', '1.35.8']";

@@ -1,8 +1,7 @@
 import type { Problem } from '../../../lib/index.ts';
-import { existsIn } from '../../../lib/kubernetes/internal.ts';
+import { existsIn, featureGates, lockedGates } from '../../../lib/kubernetes/internal.ts';
 import { at, error, type Finding, note, type Path } from '../findings.ts';
 import { isMap, parseBoolean, parsePairs, toList, toText } from '../rules.ts';
-import { featureGates, lockedGates } from './feature-gate-names.ts';
 import type { Fields } from './fields.ts';
 import type { FlagSet } from './flags.ts';
 import { checkName, newestInspected } from './names.ts';

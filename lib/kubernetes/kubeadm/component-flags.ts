@@ -1,4 +1,5 @@
 import { parseVersion } from '../../internal.ts';
+import { featureGates, lockedGates } from './feature-gate-names.ts';
 import {
   apiServerFlags,
   commonFlags,
@@ -8,7 +9,7 @@ import {
   kubeletFlags,
   schedulerFlags,
 } from './flag-names.ts';
-import { nameTable, type ValueType } from './name-table.ts';
+import { existsIn, nameTable, type ValueType } from './name-table.ts';
 
 /** The flags of each component. A component exits at startup if it is given one that its version does not have. */
 export const componentFlags = {
@@ -30,5 +31,25 @@ export function findRemovedFlags(component: Component, flags: readonly string[],
   return [...new Set(flags)].flatMap((flag) => {
     const removed = componentFlags[component]().get(flag)?.removed ?? Infinity;
     return parseVersion(version).minor >= removed ? [`--${flag} (removed in 1.${removed})`] : [];
+  });
+}
+
+/** Describes the gates that `version` no longer has, or has locked to the other value. A string is the value of --feature-gates. */
+export function findRejectedGates(
+  gates: string | Readonly<Record<string, unknown>>,
+  version: string,
+): readonly string[] {
+  const entries =
+    typeof gates === 'string'
+      ? [...gates.matchAll(/(\w+)\s*=\s*(\w+)/g)].map(
+          ([, name = '', value = '']) => [name, /^[1tT]/.test(value)] as const,
+        )
+      : Object.entries(gates);
+  return entries.flatMap(([name, value]) => {
+    const removed = featureGates().get(name)?.removed ?? Infinity;
+    if (parseVersion(version).minor >= removed) return `the feature gate ${name} (removed in 1.${removed})`;
+    const lock = lockedGates().get(name);
+    const isLocked = lock !== undefined && existsIn(lock, version) && String(value) !== lock.type;
+    return isLocked ? `the feature gate ${name} (locked to ${lock.type})` : [];
   });
 }

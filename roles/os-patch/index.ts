@@ -17,6 +17,7 @@ import {
   requireControlPlane,
 } from '../../lib/kubernetes/internal.ts';
 import { checkAvailability } from './availability.ts';
+import { assertBootSpace, bootSpaceProbe, installsKernel } from './boot-space.ts';
 import { kubeletRunning, leaveService, prepareReboot, resumeService } from './control-plane.ts';
 import {
   cordonReason,
@@ -82,6 +83,7 @@ async function prepare(context: Context, vars: OsPatchVars, state: HostState, wo
     throw refused(`the upgrade of ${host.name} is unfinished`, { fix: 'run `npx konverge upgrade` first' });
   }
   if (!work.hasUpdates && !work.reboots) return;
+  if (installsKernel(work.updates)) assertBootSpace(await context.read(bootSpaceProbe));
   await ensure(updatesDownloaded(work.updates, listExcluded(vars)));
   const count = work.updates.plan?.packages.length ?? 0;
   if (work.updates.plan?.failed === true) note('the pending updates cannot be listed');

@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-/** Binaries that the tests run, and their Debian packages. */
+/** Files of the programs that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
+  '/etc/dnf/plugins/versionlock.conf': 'dnf-plugins-core',
   '/usr/bin/busybox': 'busybox',
   '/usr/bin/bzip2': 'bzip2',
   '/usr/bin/createrepo_c': 'createrepo-c',

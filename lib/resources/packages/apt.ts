@@ -7,10 +7,13 @@ import { printAptPreferences } from './package-plan.ts';
 import { runTools } from './package-tools.ts';
 import { meetsPin, parseVersions } from './package-version.ts';
 
+/** Has a file for each running unit that a maintainer script has stopped. */
+const stoppedUnits = '/run/konverge/stopped-units';
+
 /**
  * Makes apt and dpkg non-interactive, keeps the operator's configuration files, and prevents packages from starting
  * stopped services. Maintainer scripts (deb-systemd-invoke, invoke-rc.d) find systemctl on PATH, so a wrapper
- * intercepts `start` while daemon-reload and enable still work. Unlike a policy-rc.d, the wrapper is only on the PATH
+ * intercepts `start`, unless a script has stopped that unit for its upgrade. Unlike a policy-rc.d, the wrapper is only on the PATH
  * of this transaction and cannot outlive the run.
  */
 const aptEnvironment: Script = sh`
@@ -20,12 +23,25 @@ mkdir -p "$shim_dir" && cat >"$shim_dir/systemctl" <<'END' && chmod 755 "$shim_d
 #!/bin/sh
 # Used by konverge while it installs packages: what did not run before is not started.
 PATH=\${PATH#*no-start:}
+verb= resumed=
 for word; do
-  case $word in
-    start) exit 0;;
-    restart) verb=restart;;
+  case $word in -*) continue;; esac
+  case $verb:$word in
+    :start | :restart | :stop) verb=$word; continue;;
+    :*) continue;;
   esac
+  case $word in *.*) unit=$word;; *) unit=$word.service;; esac
+  if [ "$verb" = stop ]; then
+    ! systemctl -q is-active "$unit" 2>/dev/null || { mkdir -p ${stoppedUnits} && : >${stoppedUnits}/"$unit"; }
+  elif [ -e ${stoppedUnits}/"$unit" ]; then
+    resumed="$resumed $unit"
+  fi
 done
+if [ -n "$resumed" ]; then
+  systemctl start $resumed || exit
+  for unit in $resumed; do rm -f ${stoppedUnits}/"$unit"; done
+fi
+[ "$verb" != start ] || exit 0
 if [ "\${verb-}" = restart ]; then
   for word; do
     shift
@@ -121,6 +137,11 @@ tool ${what} apt_except upgrade --with-new-pkgs --download-only || fail`;
 export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||
   dpkg-query -W -f ${'${db:Status-Status}\\n'} | grep -qvx -e installed -e config-files -e not-installed; }`;
 
+/** A maintainer script does not start a disabled unit again. One that its package no longer has cannot start. */
+const resumeStoppedUnits: Script = sh`for marker in ${stoppedUnits}/*; do
+  [ ! -e "$marker" ] || { systemctl start "\${marker##*/}" >&2; rm -f "$marker"; }
+done`;
+
 /**
  * Finishes an interrupted transaction, even if some of its packages were never unpacked, and upgrades all packages but
  * the excluded ones. It uses the current package lists, and removes no package.
@@ -129,7 +150,8 @@ export async function aptUpgradeExcept(host: Writer, exclude: readonly string[])
   const what = 'apt-get upgrade';
   const upgrade = sh`tool 'dpkg --configure -a' finish
 if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except install --fix-broken --no-remove || fail; fi
-tool ${what} apt_except upgrade --with-new-pkgs || fail`;
+tool ${what} apt_except upgrade --with-new-pkgs || fail
+${resumeStoppedUnits}`;
   await runTools(host, lines(aptEnvironment, defineAptExcept(exclude), upgrade), { what });
 }
 

@@ -75,8 +75,14 @@ elif [ "$manager" = apt ]; then (
   apt-get -c "$d/conf" -q -o APT::Update::Error-Mode=any update >/dev/null &&
     ${simulateApt} -c "$d/conf" ${isAll ? sh`upgrade --with-new-pkgs` : sh`install -- $installed`}
 )
-else
-  dnf -q --refresh --setopt=skip_if_unavailable=False repoquery --upgrades --latest-limit 1 --qf 'Inst %{name} (%{evr})\n' ${dnfScope}
+else (
+  rows=$(dnf -q --refresh --setopt=skip_if_unavailable=False repoquery --upgrades --latest-limit 1 --qf 'Inst %{name} (%{evr})\n' ${dnfScope}) || exit
+  [ -n "$rows" ] || exit 0
+  # The plugin versionlock does not apply to repoquery.
+  allowed=$(dnf -q check-update ${dnfScope}) || [ $? = 100 ] || exit
+  printf '%s\n' "$allowed" @@ "$rows" |
+    awk '$1 == "@@" { listed = 1 } !listed && sub(/[.][^.]*$/, "", $1) { names[$1] } listed && $2 in names'
+)
 fi 2>/dev/null || echo failed`;
 }
 

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Probe, type Script, sh } from '../../../lib/index.ts';
 import { listUpdateChanges, pendingUpdatesProbe, updatesDownloaded, updatesInstalled } from '../../../lib/internal.ts';
 import { patchMarker } from '../../../lib/kubernetes/paths.ts';
+import { assertBootSpace, bootSpaceProbe } from '../../../roles/os-patch/boot-space.ts';
 import { patchStarted, waitForNode } from '../../../roles/os-patch/node.ts';
 import { needsReboot } from '../../../roles/os-patch/reboot.ts';
 import { listExcluded } from '../../../roles/os-patch/vars.ts';
@@ -75,6 +76,22 @@ dpkg -i ${[...names, 'pinned'].map((name) => `${debs}/${name}_1.0-1_all.deb`)}`)
     expect(await installed(box)).toMatch(/^app=1.0 kubelet=1.0 library=1.0 .* tool=2.0$/);
   });
 
+  test('apt starts the units that it has stopped, and no others', async () => {
+    const box = await aptHost();
+    const systemctlStub = `#!/bin/sh
+case $* in *is-active*) [ "$3" != idle.service ] ;; *) echo "$*" >>/var/log/units ;; esac`;
+    const hooks = `DPkg::Pre-Invoke { "systemctl --quiet stop one two.socket disabled idle"; };
+DPkg::Post-Invoke { "systemctl start one.service idle new"; "systemctl restart two.socket"; };`;
+    await box.inside(sh`echo ${systemctlStub} >/usr/local/sbin/systemctl && chmod +x /usr/local/sbin/systemctl`);
+    const pending = await read(pendingUpdatesProbe(exclude), box);
+    await converge('dash', updatesDownloaded(pending, exclude), box);
+    await box.inside(sh`echo ${hooks} >/etc/apt/apt.conf.d/99test`);
+    await converge('dash', updatesInstalled(pending, exclude), box);
+    expect(await box.inside(sh`grep '^start' /var/log/units`)).toBe(
+      'start one.service\nstart two.socket\nstart disabled.service\n',
+    );
+  });
+
   test('an unreadable repository fails the download', async () => {
     const box = await aptHost();
     await box.inside(sh`echo 'deb [trusted=yes] file:/var/missing ./' >>/etc/apt/sources.list`);
@@ -112,16 +129,21 @@ timeout 20 flock /var/lib/konverge/transaction/lock true`);
     expect(await installed(box)).toContain('tool=2.0');
   });
 
-  test('dnf keeps Kubernetes packages without a hold, and excluded ones', async () => {
-    const rpms = await rpmRepository(dir, packages);
+  test('dnf keeps Kubernetes packages without a hold, and excluded and locked ones', async () => {
+    const rpms = await rpmRepository(dir, [
+      ...packages,
+      ...['1.0-1', '2.0-1'].map((version) => ({ name: 'locked', version })),
+    ]);
     const box = await packageSandbox();
     await box.inside(sh`
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf && echo '[main]' >/etc/dnf/dnf.conf
 printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${rpms} >/etc/yum.repos.d/ours.repo
-rpm -i --force-debian ${names.map((name) => `${rpms}/noarch/${name}-1.0-1.noarch.rpm`)}`);
+rpm -i --force-debian ${[...names, 'locked'].map((name) => `${rpms}/noarch/${name}-1.0-1.noarch.rpm`)}
+echo 'locked-0:1.0-1.*' >/etc/dnf/plugins/versionlock.list`);
     expect(await update(box)).toEqual(['upgrade tool']);
     expect(await box.inside(sh`rpm -q --qf '%{VERSION} ' ${names}`)).toBe('2.0 1.0 1.0 ');
+    expect(listUpdateChanges(await read(pendingUpdatesProbe(exclude), box))).toEqual([]);
   });
 });
 
@@ -165,4 +187,16 @@ printf '#!/bin/sh\ncat "/run/$5"\n' >/usr/bin/kubectl && chmod 755 /usr/bin/kube
   expect(await isRecovered(['kube-system/proxy|DaemonSet|False|c://3'])).toBe(false);
   expect(await isRecovered(restarted, 'False')).toBe(false);
   expect(await isRecovered(restarted)).toBe(true);
+});
+
+test.each([
+  ['5m', false],
+  ['4m', true],
+])('whether a new kernel is refused with a /boot of %s and a kernel of 2 MiB', async (size, isRefused) => {
+  const script = sh`mount -t tmpfs -o ${`size=${size}`} none /boot || exit 1
+for name in vmlinuz initrd.img; do head -c 1048576 /dev/zero >"/boot/$name-$(uname -r)"; done
+${bootSpaceProbe.script}`;
+  const space = await read({ ...bootSpaceProbe, script }, await packageSandbox());
+  const refusal = await Promise.resolve(space).then(assertBootSpace).catch(String);
+  expect(refusal).toEqual(isRefused ? expect.stringContaining('3 MiB in /boot, but 2 MiB are free') : undefined);
 });

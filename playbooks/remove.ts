@@ -27,6 +27,7 @@ const flags = z.strictObject({
     .describe('seconds to wait for a node to drain (default 300)')
     .meta({ examples: [600] }),
   'delete-unmanaged-pods': z.boolean().optional().describe('also delete pods that have no controller'),
+  'abandon-local-volumes': z.boolean().optional().describe('also remove nodes that have the only copy of a volume'),
   /** @deprecated Use `delete-unmanaged-pods`. */
   'delete-alone': z.boolean().optional().describe('deprecated alias of --delete-unmanaged-pods'),
 });
@@ -40,7 +41,13 @@ export const remove = (options: z.output<typeof flags>) =>
       const hasFewNodes = group('controlPlane', 'workers').hosts.length < 3;
       const vars = roleVars(group);
       const deleteUnmanagedPods = options['delete-unmanaged-pods'] === true || options['delete-alone'] === true;
-      const removal = { leaving: leavingHosts(leaving), drainSeconds: options.wait, deleteUnmanagedPods };
+      const abandonLocalVolumes = options['abandon-local-volumes'] === true;
+      const removal = {
+        leaving: leavingHosts(leaving),
+        drainSeconds: options.wait,
+        deleteUnmanagedPods,
+        abandonLocalVolumes,
+      };
       return [
         ...lastWorkerPlays(cluster),
         // A replica that needs a node of its own would stay Pending, and its disruption budget would block the next drain.

@@ -40,6 +40,7 @@ import {
 import { resetNode } from '../kubeadm-reset/reset-node.ts';
 import { checkBackends } from '../local-haproxy/backends.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
+import { localClaimsProbe } from './local-volumes.ts';
 
 export const kubeadmLeaveVars = z.strictObject({
   ...clusterShape,
@@ -51,6 +52,10 @@ export const kubeadmLeaveVars = z.strictObject({
     .boolean()
     .default(false)
     .describe('also delete pods that have no controller; otherwise they block the removal'),
+  abandonLocalVolumes: z
+    .boolean()
+    .default(false)
+    .describe('also remove hosts that have the volumes of bound claims; otherwise those block the removal'),
   deleteAlone: renamedVar(z.boolean(), 'deleteAlone', 'deleteUnmanagedPods').default(false),
 });
 
@@ -88,6 +93,7 @@ async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<v
   const fix = 'repair the cluster with npx konverge site first, or destroy it with npx konverge reset';
   const via = await requireControlPlane(context, vars, fix);
   if (via.host.name !== context.host.name) return;
+  await checkLocalVolumes(context, vars);
   const controlPlanes = vars.leaving.filter(({ groups }) => groups.includes(vars.controlPlaneGroup));
   if (controlPlanes.length > 0 && vars.endpointMode === 'node-local')
     await checkBackends(context, vars.controlPlaneGroup);
@@ -109,6 +115,16 @@ async function leaveCluster(context: Context, vars: KubeadmLeaveVars): Promise<v
     const member = findEtcdMember({ ...host, members: etcd?.members });
     if (member !== undefined) removed.push(member);
   }
+}
+
+/** A pod whose claim is bound to a volume of a removed Node stays Pending. @throws Refused */
+async function checkLocalVolumes({ host, read, note }: Context, vars: KubeadmLeaveVars): Promise<void> {
+  const names = vars.leaving.map(({ name }) => name);
+  const claims = await read(localClaimsProbe(names, hostApiServer(host, vars)));
+  if (claims.length === 0) return;
+  const message = `the data of these claims is only on ${names.join(', ')}: ${claims.join(', ')}`;
+  if (vars.abandonLocalVolumes) return note(message);
+  throw refused(message, { fix: 'move the data and delete the claims, or add --abandon-local-volumes' });
 }
 
 const readEtcd = async (via: HostHandle, vars: KubeadmLeaveVars): Promise<EtcdState | undefined> =>

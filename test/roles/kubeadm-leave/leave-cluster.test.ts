@@ -37,24 +37,32 @@ interface LeavingNode {
   readonly node?: string;
   /** Whether a kubelet sends heartbeats for that Node. */
   readonly hasHeartbeat?: boolean;
+  readonly volumes?: readonly object[];
+  readonly abandonLocalVolumes?: boolean;
 }
 const ready = 'mn03|True|10.0.0.33|v1.29.6|{}|';
 
 /** Runs the role on one control-plane node while mn03 is powered off. */
 async function run(on: string, healthy: readonly string[], leavingNode: LeavingNode = {}): Promise<RunResult> {
-  const { node = 'mn03|Unknown|10.0.0.33|v1.29.6|{}|', hasHeartbeat = false } = leavingNode;
+  const {
+    node = 'mn03|Unknown|10.0.0.33|v1.29.6|{}|',
+    hasHeartbeat = false,
+    volumes = [],
+    abandonLocalVolumes = false,
+  } = leavingNode;
   const cluster = fakeHosts({
     // The engine removes leaving hosts from their groups.
     hosts: inventory.map((host) => (host.name === 'mn03' ? { ...host, groups: [] } : host)),
     answer(name, script) {
       if (name === 'mn03') return undefined;
+      if (script.includes('persistentvolumes')) return JSON.stringify({ items: volumes });
       if (runsEtcdProbe(name, script)) return etcdOutput(healthy);
       if (runsProbe(script, kubeletHeartbeatProbe('mn03', apiServerOn(name)))) return hasHeartbeat ? 'yes' : '';
       if (runsMembershipProbe(name, script)) return membershipOutput({ node });
       return runsStateProbe(name, script) || script === '' ? kubeadmStateOutput.controlPlane : 'no';
     },
   });
-  return cluster.run(kubeadmLeave({ ...clusterInput(), leaving: [mn03] }), on);
+  return cluster.run(kubeadmLeave({ ...clusterInput(), leaving: [mn03], abandonLocalVolumes }), on);
 }
 
 test('a powered-off control-plane node has its member and then its Node removed', async () => {
@@ -124,4 +132,31 @@ test.each([
   if (host === undefined) throw new Error('no host');
   const others = inventory.filter(({ groups }) => !groups.includes('workers'));
   expect(() => kubeadmLeave({ ...clusterInput(), ...overrides }).prepare(host, others)).toThrow(message);
+});
+
+describe('local volumes', () => {
+  const all = ['mn01', 'mn02'];
+  const on = (...values: readonly string[]) => [{ key: 'topology.topolvm.io/node', operator: 'In', values }];
+  const volume = (nodeSelectorTerms: readonly object[], phase = 'Bound') => ({
+    metadata: { name: 'pv1' },
+    spec: { claimRef: { namespace: 'db', name: 'data' }, nodeAffinity: { required: { nodeSelectorTerms } } },
+    status: { phase },
+  });
+
+  test.each([{ matchExpressions: on('mn03') }, { matchFields: on('mn03') }])('%j needs a flag', async (term) => {
+    const volumes = [volume([term])];
+    await expect(run('mn01', all, { volumes })).rejects.toThrow('only on mn03: db/data (volume pv1)');
+    const { notes } = await run('mn01', all, { volumes, abandonLocalVolumes: true });
+    expect(notes.join()).toContain('db/data');
+  });
+
+  test('a volume that another Node can mount, or that has no claim, needs none', async () => {
+    const volumes = [
+      volume([{ matchExpressions: on('mn03', 'wn01') }]),
+      volume([{ matchExpressions: on('mn03') }, { matchExpressions: on('wn01') }]),
+      volume([{ matchExpressions: on('mn03') }], 'Released'),
+      { metadata: { name: 'nfs' }, spec: {} },
+    ];
+    expect((await run('mn01', all, { volumes })).said().join()).toContain('delete Node mn03');
+  });
 });

@@ -1,0 +1,43 @@
+import { z } from 'zod';
+import { type Probe, sh } from '../../lib/index.ts';
+import { type ApiServer, defineApiGet, parseApiObjects } from '../../lib/kubernetes/internal.ts';
+
+const requirements = z.array(z.object({ operator: z.string(), values: z.array(z.string()).default([]) })).default([]);
+const term = z.object({ matchExpressions: requirements, matchFields: requirements });
+
+const volume = z.object({
+  metadata: z.object({ name: z.string() }),
+  spec: z.object({
+    claimRef: z.object({ namespace: z.string(), name: z.string() }).optional(),
+    nodeAffinity: z.object({ required: z.object({ nodeSelectorTerms: z.array(term) }).optional() }).optional(),
+  }),
+  status: z.object({ phase: z.string().optional() }).optional(),
+});
+
+const page = z.object({ items: z.array(volume) });
+
+/**
+ * Lists the claims whose volume only these Nodes can mount, as `NAMESPACE/NAME (volume NAME)`. Each provisioner has its
+ * own label for the Node's name, so any key counts.
+ */
+export function listLocalClaims(pages: readonly unknown[], nodes: readonly string[]): readonly string[] {
+  const selectsOnlyNodes = ({ matchExpressions, matchFields }: z.output<typeof term>): boolean =>
+    [...matchExpressions, ...matchFields].some(
+      ({ operator, values }) => operator === 'In' && values.length > 0 && values.every((name) => nodes.includes(name)),
+    );
+  return pages
+    .flatMap((each) => page.parse(each).items)
+    .flatMap(({ metadata, spec: { claimRef, nodeAffinity }, status }) => {
+      const terms = nodeAffinity?.required?.nodeSelectorTerms ?? [];
+      const isLocal = status?.phase === 'Bound' && terms.length > 0 && terms.every(selectsOnlyNodes);
+      return isLocal && claimRef !== undefined
+        ? `${claimRef.namespace}/${claimRef.name} (volume ${metadata.name})`
+        : [];
+    });
+}
+
+export const localClaimsProbe = (nodes: readonly string[], api: ApiServer): Probe<readonly string[]> => ({
+  script: sh`${defineApiGet(api)}
+api_get /api/v1/persistentvolumes`,
+  parse: (out) => listLocalClaims(parseApiObjects(out.toString('utf8')), nodes),
+});

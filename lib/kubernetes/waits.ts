@@ -140,6 +140,7 @@ const replicaFields = [
   '{.spec.replicas}{.status.desiredNumberScheduled}',
   '{.status.updatedReplicas}{.status.updatedNumberScheduled}',
   '{.status.availableReplicas}{.status.numberAvailable}',
+  '{.status.replicas}',
 ].join(',');
 
 /**
@@ -160,14 +161,19 @@ export function waitForRollout(rollout: Rollout, api: ApiServer): Resource<unkno
   const until = sh`${readRows(listing)}
 down=${failedHosts === undefined ? sh`0` : sh`$(printf '%s\n' "$rows" | grep -c ${matchDownNodes(failedHosts)})`}
 # Each Node that is down can hold one pod, but one pod must always run.
-is_enough() { [ "$1" -gt 0 ] && [ "$1" -le "$desired" ] && [ $(($1 + down)) -ge "$desired" ]; }
+is_enough() { [ "$1" -gt 0 ] && [ "$1" -le "\${desired:-0}" ] && [ $(($1 + down)) -ge "$desired" ]; }
 is_rolled_out() {
-  while IFS=, read -r workload generation observed desired updated available; do
+  while IFS=, read -r workload generation observed desired updated available replicas; do
     [ "$workload" = "$1" ] || continue
     # The counts describe the previous generation until the new one is observed.
     [ "$generation" != "$observed" ] || steps=$((steps + \${updated:-0} + \${available:-0}))
-    [ "$generation" = "$observed" ] && [ "\${desired:-0}" -gt 0 ] && is_enough "\${updated:-0}" && is_enough "\${available:-0}" && return
-    echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}"
+    # The available pods of a Deployment include its old ones.
+    old=$((\${replicas:-\${updated:-0}} - \${updated:-0}))
+    if [ "$generation" = "$observed" ] && [ $old -eq 0 ]; then
+      [ "\${workload%%/*} $desired" != 'Deployment 0' ] || return 0
+      is_enough "\${updated:-0}" && is_enough "\${available:-0}" && return
+    fi
+    echo "$workload: generation $generation, observed $observed; desired \${desired:-0}, updated \${updated:-0}, available \${available:-0}, old $old"
     return 1
   done
   echo "$1 not found in namespace" ${namespace}

@@ -63,6 +63,16 @@ describe.each(shells)('%s', (shell) => {
     ]);
   });
 
+  test.each([
+    ['yes', 'every pod is new and available', '1,1,1,1,1,1'],
+    ['no', 'only its old pod is available', '2,2,1,1,1,2'],
+    ['yes', 'it has no replicas', '2,2,0,,,'],
+    ['no', 'it is still scaling to zero', '2,2,0,,1,1'],
+  ])('a Deployment is rolled out (%s) if %s', async (expected, _, row) => {
+    const { probe } = waitForRollout({ namespace: 'one', workloads: ['deployment/a'], seconds: 1, fix: '' }, api);
+    expect((await runScripts(`echo Deployment/a,${row}`, [probe.script])).outputs).toEqual([`0 ${expected}`]);
+  });
+
   test('a missing workload is not rolled out', async () => {
     const { probe } = waitForRollout({ namespace: 'one', workloads: ['daemonset/a'], seconds: 1, fix: '' }, api);
     expect((await runScripts('echo Deployment/a,1,1,1,1,1', [probe.script])).outputs).toEqual(['0 no']);

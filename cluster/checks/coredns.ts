@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { networkContains, networkOfFamily, nthAddress } from '../../lib/internal.ts';
+import { familyOf, networkContains, networkOfFamily, nthAddress } from '../../lib/internal.ts';
 import { nameServerAddress } from '../../roles/coredns/vars.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { at, error, type Path } from './findings.ts';
@@ -15,7 +15,10 @@ export function checkCoredns({ coredns, cluster }: ClusterVars): readonly Proble
       const fix = 'use a name server that pods reach over the network';
       return at(
         path,
-        (isLocal || address === ownAddress) && error(`${server} is CoreDNS itself, seen from its pod`, fix),
+        isLocal || address === ownAddress
+          ? error(`${server} is CoreDNS itself, seen from its pod`, fix)
+          : networkOfFamily(cluster.podSubnet, familyOf(address)) === undefined &&
+              error(`${server} is an IPv6 address, but pods have only IPv4`, 'use the IPv4 address of the name server'),
       );
     });
   return [

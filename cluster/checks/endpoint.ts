@@ -42,16 +42,14 @@ function checkEndpointPort(vars: ClusterVars, hosts: readonly ClusterHost[]): re
   const { port } = getEndpoint(vars.cluster);
   const owner = findPortOwner(port, hosts);
   if (owner === undefined) return [];
-  const free = [8443, 9443, 7443].find((candidate) => findPortOwner(candidate, hosts) === undefined) ?? 10443;
-  return atEndpoint(
-    'port',
-    owner === 'NodePorts'
-      ? error(
-          `${port} is in the NodePort range ${getNodePortRange(vars)}`,
-          `use a port outside the range, such as ${free}`,
-        )
-      : error(`${port} is used by ${owner}`, `use a free port, such as ${free}`),
-  );
+  const free = [8443, 9443, 7443].find((candidate) => findPortOwner(candidate, hosts) === undefined);
+  if (owner !== 'NodePorts')
+    return atEndpoint('port', error(`${port} is used by ${owner}`, `use a free port, such as ${free ?? 10443}`));
+  const fix =
+    free === undefined
+      ? 'use a range without the ports of the cluster, such as 30000-32767; for ports 80 and 443, use hostPort or a LoadBalancer Service'
+      : `use a port outside the range, such as ${free}`;
+  return atEndpoint('port', error(`${port} is in the NodePort range ${getNodePortRange(vars)}`, fix));
 }
 
 /** Checks that every node can reach the address, and reports an endpoint that is just one of several API servers. */

@@ -13,7 +13,7 @@ export interface Processes {
   readonly flags: ReadonlyMap<Program, CommandLine>;
   readonly authorizationConfig: string | undefined;
   readonly kubeProxyConfig: string | undefined;
-  /** The provider with which the API server writes the first resources of its encryption configuration. */
+  /** The provider with which the API server writes Secrets, if it has an encryption configuration. */
   readonly encryptionProvider: string | undefined;
 }
 
@@ -22,7 +22,7 @@ const etcdVariables = '^ETCD_((PEER_)?(CERT_FILE|KEY_FILE|CLIENT_CERT_AUTH|AUTO_
 
 /**
  * Prints `KEY BASE64` lines. Files are read as the process sees them, inside its container. Of the encryption
- * configuration, only the name of a provider leaves the host.
+ * configuration, only the names of resources and providers leave the host.
  */
 export const processProbe = (): Probe<Processes> => ({
   script: sh`${defineProcessLookup}
@@ -34,7 +34,8 @@ for program in ${programs}; do
   case $program in
     kube-apiserver)
       file_of authorization-config | emit authorization
-      file_of encryption-provider-config | sed 's/#.*//' | tr -d ' \t\r\n"' | grep -o 'providers:[-[{]*[a-z]*' | emit providers ;;
+      file_of encryption-provider-config | sed 's/#.*//' | tr -d ' \t\r\n"' |
+        sed -E 's/resources:|providers:/\n&/g' | grep -oE '^providers:[-[{]*[a-z]*|^resources:[^:]*' | emit providers ;;
     kube-proxy) file_of config | emit proxy ;;
     etcd) [ -r "/proc/$pid/environ" ] || exit 1
       tr '\000' '\n' <"/proc/$pid/environ" | grep -E ${etcdVariables} | emit environment ;;
@@ -61,8 +62,16 @@ function parseProcesses(text: string): Processes {
     flags: new Map(running),
     authorizationConfig: get('authorization'),
     kubeProxyConfig: get('proxy'),
-    encryptionProvider: /([a-z]+)$/m.exec(get('providers') ?? '')?.[1],
+    encryptionProvider: findSecretsProvider(get('providers') ?? ''),
   };
+}
+
+/** `text` has a line for the resources and one for the first provider of each entry. The first entry for Secrets counts. */
+function findSecretsProvider(text: string): string | undefined {
+  const providers = [...text.matchAll(/^providers:\W*(\w+)/gm)].map(([, name]) => name);
+  const resources = text.match(/^resources:.*[\w*].*$/gm) ?? [];
+  const index = resources.findIndex((list) => /[-,[']\s*(secrets(?!\.\w)|\*\.(?![a-z]))/.test(list));
+  return providers.length === 0 ? undefined : (providers[index] ?? 'identity');
 }
 
 /** Converts `ETCD_AUTO_TLS=true` to `--auto_tls=true`. etcd ignores an empty variable. */

@@ -1,5 +1,5 @@
 import { badInput, sh } from '../../lib/index.ts';
-import { reservedPrefixes } from '../security/reserved-names.ts';
+import { kubeadmUsers, reservedPrefixes } from '../security/reserved-names.ts';
 import type { Identity, Login } from './identity.ts';
 import type { ClientCertificate } from './merge.ts';
 import { createSigningRequest, type Subject } from './signing-request.ts';
@@ -24,9 +24,6 @@ function parseLifetime(text: string): number {
     fix: 'write a whole number with the unit m, h or d, such as 8h',
   });
 }
-
-/** The names in the certificates that kubeadm creates. */
-const kubeadmUsers = ['kubernetes-admin', 'kubernetes-super-admin', 'kube-apiserver-kubelet-client'];
 
 const maxGroups = 100;
 

@@ -38,6 +38,12 @@ const defaultRules = [
     verbs: writes,
     resources: [{ group: 'rbac.authorization.k8s.io' }, { group: 'admissionregistration.k8s.io' }],
   },
+  // Only the body names the user of a certificate, which outlives its request.
+  {
+    level: 'Request',
+    verbs: ['create'],
+    resources: [{ group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }],
+  },
   { level: 'Metadata' },
 ];
 

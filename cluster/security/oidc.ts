@@ -5,7 +5,7 @@ import type { AddonVars } from '../addons/preset.ts';
 import { at, error } from '../checks/findings.ts';
 import type { Feature } from './feature.ts';
 import type { OidcSetting } from './oidc-setting.ts';
-import { reservedPrefixes } from './reserved-names.ts';
+import { kubeadmUsers, reservedPrefixes } from './reserved-names.ts';
 
 export { oidcSetting } from './oidc-setting.ts';
 
@@ -42,7 +42,10 @@ const isUnreserved = (name: string): string =>
 
 /** Without a prefix, whoever can name a group at the issuer could otherwise join system:masters. */
 const userValidationRules = [
-  { expression: isUnreserved('user.username'), message: 'the user name is reserved for Kubernetes' },
+  {
+    expression: `${isUnreserved('user.username')} && !(user.username in ${JSON.stringify(kubeadmUsers)})`,
+    message: 'the user name is reserved for Kubernetes',
+  },
   { expression: `user.groups.all(group, ${isUnreserved('group')})`, message: 'a group is reserved for Kubernetes' },
 ];
 

@@ -75,6 +75,7 @@ async function validateOutput(file: string): Promise<number> {
         '',
         `Wrote ${displayPath} and group_vars/ next to it.`,
         ...notes,
+        'The hosts must be bare: konverge refuses the nodes of a cluster that Kubespray built.',
         'Next:',
         `  ${lock}`,
         `  ${next} --check`,

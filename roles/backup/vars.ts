@@ -7,6 +7,10 @@ export const backupSettings = z.strictObject({
   directory: z
     .string()
     .min(1)
+    .refine((path) => !/^[a-z][a-z\d+]*:\/\//i.test(path), {
+      message: 'is a URL, but backups are written to a directory on the controller',
+      params: { fix: 'name a directory, and copy the files from there to remote storage' },
+    })
     .default('backups')
     .describe('directory on the controller, relative to the inventory directory'),
   recipients: z

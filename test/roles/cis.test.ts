@@ -37,6 +37,21 @@ async function read<T>(shell: Shell, probe: Probe<T>, stubs: Readonly<Record<str
   return { state: probe.parse(stdout), stdout: stdout.toString() };
 }
 
+test.each([
+  [
+    'identity',
+    '- resources:\n  - configmaps\n  providers:\n  - aescbc: {}\n- resources:\n  - secrets\n  providers:\n  - identity: {}',
+  ],
+  ['identity', '- resources: [sealedsecrets.bitnami.com, "*.apps"]\n  providers: [{ aescbc: {} }]'],
+  ['kms', "- providers: [{ identity: {} }]\n  resources: [events]\n- providers: [{ kms: {} }]\n  resources: ['*.*']"],
+  ['aescbc', '- resources:\n  - pods\n  - secrets\n  providers:\n  - aescbc: {}\n  - identity: {}'],
+])('the provider for Secrets is %s in %j', async (expected, entries) => {
+  const root = await createFileTree({ 'keys.yaml': `resources:\n${entries}\nkind: EncryptionConfiguration\n` });
+  const server = await startStub('stub', [`--encryption-provider-config=${root}/keys.yaml`]);
+  const { state } = await read('dash', processProbe(), { pgrep: stubPgrep({ 'kube-apiserver': server }) });
+  expect(state.encryptionProvider).toBe(expected);
+});
+
 describe.each(shells)('%s', (shell) => {
   test('reads command lines and the files that they name, but no key or password', async () => {
     const root = await createFileTree({

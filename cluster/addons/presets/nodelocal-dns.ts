@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { fields } from '../../../lib/index.ts';
 import { networkContains, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
 import { definePort } from '../../../lib/kubernetes/internal.ts';
+import { nameServerAddress } from '../../../roles/coredns/vars.ts';
 import { kubeProxyMode } from '../../network/kube-proxy.ts';
 import { mirroredImage } from '../images.ts';
 import type { AddonPreset, AddonVars, ConfigFields, PresetInput } from '../preset.ts';
@@ -73,6 +74,11 @@ export const nodelocalDns: AddonPreset = {
     const user =
       hosts.find((host) => host.address === address)?.name ??
       networks.find((network) => networkContains(network, address));
+    const { upstreams = [], stubDomains = {} } = input.vars.coredns ?? {};
+    if ([...upstreams, ...Object.values(stubDomains).flat()].some((server) => nameServerAddress(server) === address)) {
+      const message = `${address} is a name server in coredns, so the cache and CoreDNS would forward to each other`;
+      return [{ path: ['address'], message, fix: 'give coredns a name server outside the cluster' }];
+    }
     const fix = 'use an address in 169.254.0.0/16';
     return user === undefined ? [] : [{ path: ['address'], message: `${address} belongs to ${user}`, fix }];
   },

@@ -36,7 +36,7 @@ const hasStrongProvider: FlagTest = (flags, { encryptionProvider }) => {
   if (encryptionProvider === undefined) return unverified(`cannot read the providers in ${path}`);
   return passIf(
     ['aescbc', 'kms', 'secretbox'].includes(encryptionProvider),
-    `the first provider is ${encryptionProvider}`,
+    `the first provider for Secrets is ${encryptionProvider}`,
   );
 };
 

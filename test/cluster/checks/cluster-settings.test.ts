@@ -15,7 +15,6 @@ test.each<[Layers, ...string[]]>([
     { all: 'coredns: { upstreams: [169.254.20.10] }, addons: { nodelocal-dns: true }' },
     'error addons.nodelocal-dns.address',
   ],
-  [{ all: 'backup: { directory: "s3://bucket/k8s" }' }, 'error backup.directory'],
   [{ all: 'coredns: { upstreams: [127.0.0.53] }' }, 'error coredns.upstreams'],
   [{ all: 'coredns: { upstreams: ["[::1]:53"] }' }, 'error coredns.upstreams'],
   [{ all: 'coredns: { stubDomains: { corp: [172.16.0.10] } }' }, 'error coredns.stubDomains.corp'],

@@ -41,3 +41,11 @@ test.each(['/usr/local/etcd', '/usr/local/etcd/data', '/home/etcd'])(
     expect(notes).toEqual([expect.stringContaining(`etcd.dataDir: ${directory} must be used only by etcd`)]);
   },
 );
+
+test.each([
+  ['s3://bucket/k8s', false],
+  ['SFTP://host/backups', false],
+  ['backups/s3:old', true],
+])('whether backup.directory accepts %s', (directory, isAccepted) => {
+  expect(clusterVars.shape.backup.safeParse({ directory }).success).toBe(isAccepted);
+});

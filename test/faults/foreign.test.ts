@@ -30,6 +30,7 @@ failCgroupV1: false
 
 beforeAll(() => {
   resetHosts(shape);
+  ssh(machine, 'apt-get update -qq && apt-get install -qqy curl');
   run(shape, 'site', '--limit', machine, '--tags', 'swap,sysctl,runc,containerd,crictl,kube-packages');
   const init =
     'kubeadm init --config /root/kubeadm.yaml --ignore-preflight-errors SystemVerification --skip-phases addon';

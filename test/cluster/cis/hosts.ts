@@ -56,7 +56,12 @@ function printProcesses({ vars }: ClusterHost, { args = {}, output }: Damage): s
     return args[name] === null ? [] : [[name, `${words.join('\0')}\0`] as const];
   });
   const proxy = 'kind: KubeProxyConfiguration\nmetricsBindAddress: ""\n';
-  return Object.entries({ ...Object.fromEntries(commands), proxy, providers: 'resources:-secrets\nproviders:-secretbox\n', ...output })
+  return Object.entries({
+    ...Object.fromEntries(commands),
+    proxy,
+    providers: 'resources:-secrets\nproviders:-secretbox\n',
+    ...output,
+  })
     .map(([key, text]) => `${key} ${Buffer.from(text).toString('base64')}\n`)
     .join('');
 }

@@ -70,7 +70,10 @@ test.each<[Damage, string]>([
   [authorization('authorizers: [{ type: Node }, { type: AlwaysAllow }]'), '1.2.6 1.2.8'],
   [authorization(''), '1.2.6? 1.2.7? 1.2.8?'],
   [authorization('authorizers: ['), '1.2.6? 1.2.7? 1.2.8?'],
-  [{ output: { providers: 'resources:[secrets],\nproviders:[{identity\nresources:[pods],\nproviders:[{secretbox\n' } }, '1.2.28'],
+  [
+    { output: { providers: 'resources:[secrets],\nproviders:[{identity\nresources:[pods],\nproviders:[{secretbox\n' } },
+    '1.2.28',
+  ],
   [{ output: { providers: '' } }, '1.2.28?'],
   [manager('--bind-address=0.0.0.0 --use-service-account-credentials=false'), '1.3.3 1.3.7'],
   [manager('--bind-address='), '1.3.7'],

@@ -5,9 +5,11 @@ proves:
   Refusal of a cluster that kubeadm built: cluster with stubs
 */
 
+import { spawnSync } from 'node:child_process';
+import { tmpdir } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
-import { resetHosts, run, useShape } from '../e2e/cluster.ts';
-import { playbook, ssh } from '../e2e/site.ts';
+import { resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
+import { env, playbook, playbookArgs, ssh } from '../e2e/site.ts';
 import { kubernetes, mirror } from '../lab/layout.ts';
 import { addressIn, type Shape } from '../lab/shape.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
@@ -15,7 +17,7 @@ import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 /** A cluster from a plain `kubeadm init`, on konverge's own runtime and packages, next to a host that is still bare. */
 
 const [machine, bare] = ['xn05', 'xn06'] as const;
-const shape: Shape = { controlPlane: [machine], workers: [bare] };
+const shape: Shape = { controlPlane: [machine], workers: [bare], vars: { security: { encryption: true } } };
 
 const configuration = `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
@@ -54,14 +56,17 @@ it('every command that changes hosts is refused, and no host changes', async () 
   expect((await snapshots()).flatMap((after, i) => compareSnapshots(before[i] ?? {}, after))).toEqual([]);
 });
 
-it.each(['status', 'verify', 'cis', 'backup'])('%s works, or says why not', (name) => {
-  const { code, stdout, stderr } = playbook(`playbooks/${name}.ts`, ...useShape({ controlPlane: [machine] }));
-  process.stdout.write(
-    `${name} ${code} ${stderr} ${stdout
-      .split('\n')
-      .filter((l) => !/"type":"(resource|role-|play-)/.test(l))
-      .join('\n')
-      .slice(0, 2500)}\n`,
+it('status, verify, cis and backup read the cluster', () => {
+  const cluster: Shape = { controlPlane: [machine] };
+  expect(statusOf(cluster).findings.join('\n')).toContain('not Ready');
+  const { failures } = playbook('playbooks/verify.ts', ...useShape(cluster));
+  expect(failures[0]?.error.message).toContain('kube-system has no Service kube-dns');
+  const cis = spawnSync(process.execPath, playbookArgs('playbooks/cis.ts', useShape(cluster)), {
+    encoding: 'utf8',
+    env: env(),
+  });
+  expect(cis.stdout).toContain('"1.2.15"');
+  expect(run(cluster, 'backup', '-e', `backup.directory=${tmpdir()}/konverge-foreign`).stdout).toContain(
+    'etcd revision',
   );
-  expect(stdout + stderr).not.toContain('Unexpected');
 });

@@ -44,10 +44,10 @@ const markerProbe: Probe<string> = {
 
 /** The run itself reports hosts that fail. */
 const tryRead = <State>(
-  { read }: StageContext<ClusterVars>,
+  context: StageContext<ClusterVars>,
   { name }: ClusterHost,
   probe: Probe<State>,
-): Promise<State | undefined> => read(name, probe).catch(() => undefined);
+): Promise<State | undefined> => context.read(name, probe).catch(() => undefined);
 
 /** Asks the first API server that responds. If an interrupted upgrade has left none, its marker tells the version. */
 async function readProgress(context: StageContext<ClusterVars>): Promise<Progress> {

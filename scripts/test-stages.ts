@@ -68,7 +68,8 @@ const processFiles = [
 const packageTests = vitest('package tests', ['--config', 'vitest.config.ts', ...processFiles]);
 const coverage: Phase = [
   vitest('unit and integration tests', [
-    ...['--config', 'vitest.config.ts', '--coverage'],
+    '--config=vitest.config.ts',
+    '--coverage',
     ...processFiles.map((file) => `--exclude=${file}`),
   ]),
 ];

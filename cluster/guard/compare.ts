@@ -36,9 +36,8 @@ const rejoin = "mark it with state: 'leaving', run `npx konverge remove`, then d
 
 function checkNode(host: ClusterHost, node: JoinedNode): readonly Diagnostic[] {
   const [role, group] = node.isControlPlane ? ['a control-plane node', 'controlPlane'] : ['a worker', 'workers'];
-  const desired = isControlPlane(host)
-    ? 'in controlPlane'
-    : `${isWorker(host) ? 'not in controlPlane' : 'in no group of nodes'}`;
+  const otherwise = isWorker(host) ? 'not in controlPlane' : 'in no group of nodes';
+  const desired = isControlPlane(host) ? 'in controlPlane' : otherwise;
   const { etcd } = host.vars.cluster;
   return [
     ...checkRegisteredName(host.name, node.name),

@@ -6,7 +6,7 @@ export interface GuardContext<V> {
   /** Every inventory host, including leaving ones, regardless of `--limit`. */
   readonly hosts: readonly HostView<V>[];
   /** Runs a probe. Returns undefined if the host is unreachable, rejects the login or is locked by another run. */
-  read<State>(host: string, probe: Probe<State>): Promise<State | undefined>;
+  readonly read: <State>(host: string, probe: Probe<State>) => Promise<State | undefined>;
 }
 
 /** A reason to refuse a run, found on one host. */

@@ -44,11 +44,12 @@ const asMember = { groups: ['etcd'], vars: vars('external') };
 async function check(files: Files, entry: Partial<ClusterHost>, guard = clusterGuard): Promise<readonly string[]> {
   const root = await createFileTree(files);
   const host = { name: 'n1', address: '10.0.0.5', groups: [], vars: vars(), ...entry };
-  async function read<State>(_: string, { script, parse }: Probe<State>): Promise<State> {
+  async function read<State>(_: string, probe: Probe<State>): Promise<State> {
+    const { script } = probe;
     const text = script.text.replaceAll(/(?<![\w.])\/(etc|var\/lib)\//g, `${root}/$1/`);
     const { stdout } = await runOn('dash', { ...script, text });
     expect(stdout.toString()).not.toContain('PRIVATE');
-    return parse(Buffer.from(stdout.toString().replaceAll(root, '')));
+    return probe.parse(Buffer.from(stdout.toString().replaceAll(root, '')));
   }
   return (await guard.check({ hosts: [host], read })).map(({ message }) => message);
 }

@@ -58,7 +58,7 @@ it('every command that changes hosts is refused, and no host changes', async () 
 
 it('status, verify, cis and backup read the cluster', () => {
   const cluster: Shape = { controlPlane: [machine] };
-  expect(statusOf(cluster).findings.join('\n')).toContain('not Ready');
+  expect(statusOf(cluster).status.hosts).toMatchObject([{ name: machine, node: { ready: false } }]);
   const { failures } = playbook('playbooks/verify.ts', ...useShape(cluster));
   expect(failures[0]?.error.message).toContain('kube-system has no Service kube-dns');
   const cis = spawnSync(process.execPath, playbookArgs('playbooks/cis.ts', useShape(cluster)), {

@@ -190,13 +190,13 @@ printf '#!/bin/sh\ncat "/run/$5"\n' >/usr/bin/kubectl && chmod 755 /usr/bin/kube
 });
 
 test.each([
-  ['5m', false],
-  ['4m', true],
-])('whether a new kernel is refused with a /boot of %s and a kernel of 2 MiB', async (size, isRefused) => {
+  ['5m', undefined],
+  ['4m', expect.stringContaining('3 MiB in /boot, but 2 MiB are free')],
+])('whether a new kernel is refused with a /boot of %s and a kernel of 2 MiB', async (size, expected) => {
   const script = sh`mount -t tmpfs -o ${`size=${size}`} none /boot || exit 1
 for name in vmlinuz initrd.img; do head -c 1048576 /dev/zero >"/boot/$name-$(uname -r)"; done
 ${bootSpaceProbe.script}`;
   const space = await read({ ...bootSpaceProbe, script }, await packageSandbox());
   const refusal = await Promise.resolve(space).then(assertBootSpace).catch(String);
-  expect(refusal).toEqual(isRefused ? expect.stringContaining('3 MiB in /boot, but 2 MiB are free') : undefined);
+  expect(refusal).toEqual(expected);
 });

@@ -11,8 +11,9 @@ import {
   staticPodManifestPath,
 } from '../../lib/kubernetes/internal.ts';
 import { memberMarker } from '../../roles/etcd/paths.ts';
-import { printKubeletCertificate, readNodeName } from '../../roles/preflight/identity.ts';
+import { readNodeName } from '../../roles/preflight/identity.ts';
 import { distributionUnits } from '../../roles/preflight/leftovers.ts';
+import { printKubeletCertificate } from '../../roles/preflight/probe.ts';
 import { parseReport } from '../../roles/preflight/report.ts';
 
 /** A node that konverge has joined to a cluster. */

@@ -1,6 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { type Diagnostic, type Facts, type HostView, type Script, sh } from '../../lib/index.ts';
-import { kubeletClientFile } from '../../lib/kubernetes/internal.ts';
+import type { Diagnostic, Facts, HostView } from '../../lib/index.ts';
 import { problemIf } from './diagnostics.ts';
 import type { PreflightState } from './probe.ts';
 
@@ -65,14 +64,6 @@ const isPlaceholderUuid = (uuid: string): boolean =>
 /** Lists the other hosts that currently have the same hostname. */
 export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[]): readonly string[] =>
   others.filter((other) => other.facts.hostname === facts.hostname).map(({ name }) => name);
-
-/** Prints the kubelet's client certificate, without its key, as `cert` lines. It starts no process. */
-export const printKubeletCertificate: Script = sh`inside=
-while IFS= read -r line; do
-  case $line in '-----BEGIN CERT'*) inside=1 ;; esac
-  [ -z "$inside" ] || printf 'cert %s\n' "$line"
-  case $line in '-----END '*) inside= ;; esac
-done 2>/dev/null <${kubeletClientFile}`;
 
 /** Returns the name in the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"), if it can be read. */
 export function readNodeName(pem: string): string | undefined {

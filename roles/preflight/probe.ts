@@ -1,10 +1,9 @@
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
-import { kubeletConf } from '../../lib/kubernetes/internal.ts';
+import { kubeletClientFile, kubeletConf } from '../../lib/kubernetes/internal.ts';
 import { memberMarker } from '../etcd/paths.ts';
 import { auditLogScript } from './audit-log.ts';
 import { isClusterDevice } from './devices.ts';
 import { joinedEndpoint } from './endpoint.ts';
-import { printKubeletCertificate } from './identity.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
 import { type PlatformState, platformProbe } from './platform.ts';
 import { parseReport, type Report } from './report.ts';
@@ -77,6 +76,14 @@ case $(command -v kubelet):$package in
   '/usr/bin/kubelet:installed '*) echo "kubelet \${package#* }" ;;
   *) kubelet --version 2>/dev/null | sed 's/^Kubernetes v/kubelet /' ;;
 esac`;
+
+/** Prints the kubelet's client certificate, without its key, as `cert` lines. It starts no process. */
+export const printKubeletCertificate: Script = sh`inside=
+while IFS= read -r line; do
+  case $line in '-----BEGIN CERT'*) inside=1 ;; esac
+  [ -z "$inside" ] || printf 'cert %s\n' "$line"
+  case $line in '-----END '*) inside= ;; esac
+done 2>/dev/null <${kubeletClientFile}`;
 
 /** Runs on every host in every run, so it starts as few processes as it can. */
 const common = sh`

@@ -22,7 +22,8 @@ output=$("/proc/$pid/exe" --version 2>&1)
 [ "$output" = ${`Kubernetes v${version}`} ] || { echo "running version: $output"; exit 1; }`;
 
 /** kubeadm writes this flag up to 1.34, and only its version 1.35 removes it. A kubelet can skip that version. */
-const removeSandboxFlag = sh`sed -i 's/ *--pod-infra-container-image=[^ "]*//' /var/lib/kubelet/kubeadm-flags.env`;
+const removeSandboxFlag = sh`file=/var/lib/kubelet/kubeadm-flags.env
+cp -p "$file" "$file.konverge" && sed 's/ *--pod-infra-container-image=[^ "]*//' "$file" >"$file.konverge" && mv -f "$file.konverge" "$file"`;
 
 /**
  * Writes the kubelet configuration that the cluster stores for this version, with the host's own fields. Run it before

@@ -1,9 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-/** Files of the programs that the tests run, and their Debian packages. */
+/** Binaries that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
-  '/etc/dnf/plugins/versionlock.conf': 'dnf-plugins-core',
   '/usr/bin/busybox': 'busybox',
   '/usr/bin/bzip2': 'bzip2',
   '/usr/bin/createrepo_c': 'createrepo-c',

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -134,8 +135,11 @@ timeout 20 flock /var/lib/konverge/transaction/lock true`);
       ...packages,
       ...['1.0-1', '2.0-1'].map((version) => ({ name: 'locked', version })),
     ]);
+    // Only versionlock is unpacked, because Debian's package also enables plugins that change what dnf installs.
+    execFileSync('apt-get', ['download', 'dnf-plugins-core'], { cwd: dir, stdio: 'ignore' });
     const box = await packageSandbox();
     await box.inside(sh`
+dpkg --fsys-tarfile ${dir}/dnf-plugins-core_*.deb | tar -x -C / --no-overwrite-dir --wildcards '*/versionlock.*' '*/dnfpluginscore/*' || exit 1
 : >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d /etc/dnf && echo '[main]' >/etc/dnf/dnf.conf
 printf '[ours]\nname=ours\nbaseurl=file://%s\ngpgcheck=0\n' ${rpms} >/etc/yum.repos.d/ours.repo

@@ -1,15 +1,18 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { sh, tasks } from '../../../lib/index.ts';
 import { fakeHosts, type RunResult } from '../../../lib/testing/index.ts';
 import { backup } from '../../../roles/backup/index.ts';
 import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
+import { upgradedKubeletConfig } from '../../../roles/kubelet-upgrade/kubelet.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { listDrainReasons, nodeVersionsProbe } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
-import { recordCalls, stubCommands } from '../../support/stub-commands.ts';
+import { createFileTree, rebaseScript, recordCalls, stubCommands } from '../../support/stub-commands.ts';
 import { allAt, controlPlaneNames, fakeCluster, next, old, type Versions } from './fake-cluster.ts';
 
 const runUpgrade = (on: string, start: Versions, check = false): Promise<RunResult> =>
@@ -143,4 +146,20 @@ test('node-drained needs no control-plane node if the versions are current', asy
   const cluster = fakeHosts({ hosts: inventory, answer: (name) => (name === 'wn01' ? output : undefined) });
   const result = await cluster.run(nodeDrained({ version: next, containerd: '1.7.2', runc: '1.1.5' }), 'wn01');
   expect(result.said()).toEqual([]);
+});
+
+test.each([
+  ['1.34.3', '--node-ip=10.0.0.5 --pod-infra-container-image=r/pause:3.10'],
+  ['1.36.3', '--node-ip=10.0.0.5'],
+])('a worker that moves to %s keeps the flags %s', async (version, expected) => {
+  const flags = 'var/lib/kubelet/kubeadm-flags.env';
+  const root = await createFileTree({ [flags]: 'A="--node-ip=10.0.0.5 --pod-infra-container-image=r/pause:3.10"\n' });
+  const resource = upgradedKubeletConfig('wn01', { version, ignorePreflightErrors: [], kubelet: {} });
+  const { appliedChanges } = await fakeHosts({ hosts: inventory, answer: () => '' }).run(
+    tasks('configure', async ({ ensure }) => void (await ensure(resource))),
+    'wn01',
+  );
+  const script = rebaseScript(root, sh`eval ${appliedChanges[0]?.ran[0]?.text ?? 'false'}`);
+  expect(await runOn('dash', script, { path: [await stubCommands({ kubeadm: '' })] })).toMatchObject({ code: 0 });
+  expect(readFileSync(`${root}/${flags}`, 'utf8')).toBe(`A="${expected}"\n`);
 });

@@ -11,8 +11,6 @@ type PrintLine = (line: string) => void;
 export interface Stage {
   readonly title: string;
   run(print: PrintLine): Promise<Outcome>;
-  /** Starts when this stage ends, while the other stages of the phase may still run. */
-  readonly next?: Stage;
 }
 
 /** Stages that do not depend on each other, and run side by side. */
@@ -57,36 +55,23 @@ const vitest = (title: string, args: readonly string[]): Stage => ({
 
 const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map(script);
 const unit: Phase = [vitest('unit tests', ['--config', 'vitest.unit.config.ts'])];
-
-/** These run konverge only in child processes, so they add no coverage. */
-const processFiles = [
-  'test/package/package.slow.test.ts',
-  'test/lib/secrets/canary.slow.test.ts',
-  'test/compat/projects.slow.test.ts',
-  'test/compat/api.test.ts',
-];
-const packageTests = vitest('package tests', ['--config', 'vitest.config.ts', ...processFiles]);
-const coverage: Phase = [
-  vitest('unit and integration tests', [
-    '--config=vitest.config.ts',
-    '--coverage',
-    ...processFiles.map((file) => `--exclude=${file}`),
-  ]),
-];
+const coverage: Phase = [vitest('unit and integration tests', ['--config', 'vitest.config.ts', '--coverage'])];
 
 /** The lifecycle test has hosts of its own, and spends most of its time waiting for restarts. */
 const lifecycleFile = 'test/e2e/lifecycle.test.ts';
-const lifecycle = vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile]);
-const otherLabTests = vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile]);
+const lab: Phase = [
+  vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile]),
+  vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile]),
+];
 
-/** What each npm script runs. `npm test` has the stages of `npm run check` and of the lab. */
+/** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  ['all', [staticChecks, coverage, [lifecycle, { ...otherLabTests, next: packageTests }]]],
-  ['check', [staticChecks, coverage, [packageTests]]],
+  ['all', [staticChecks, coverage, lab]],
+  ['check', [staticChecks, coverage]],
   ['quick', [staticChecks, unit]],
   ['unit', [unit]],
   ['coverage', [coverage]],
-  ['lab', [[lifecycle, otherLabTests]]],
+  ['lab', [lab]],
 ]);
 
 interface Result extends Outcome {
@@ -97,15 +82,15 @@ interface Result extends Outcome {
 const timeLine = (startedAt: number, title: string): string =>
   `${((performance.now() - startedAt) / 1000).toFixed(0).padStart(4)} s  ${title}`;
 
-async function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
+function runPhase(phase: Phase, print: PrintLine): Promise<readonly Result[]> {
   print(`\n── ${phase.map(({ title }) => title).join(' | ')}`);
-  async function runStage(stage: Stage): Promise<readonly Result[]> {
-    const startedAt = performance.now();
-    const outcome = await stage.run(phase.length === 1 ? print : (line) => print(`[${stage.title}] ${line}`));
-    const result = { ...outcome, time: timeLine(startedAt, stage.title) };
-    return [result, ...(stage.next === undefined ? [] : await runStage(stage.next))];
-  }
-  return (await Promise.all(phase.map(runStage))).flat();
+  const startedAt = performance.now();
+  return Promise.all(
+    phase.map(async (stage) => {
+      const outcome = await stage.run(phase.length === 1 ? print : (line) => print(`[${stage.title}] ${line}`));
+      return { ...outcome, time: timeLine(startedAt, stage.title) };
+    }),
+  );
 }
 
 /** Runs every phase, also after a failure, and prints a summary. Returns whether all stages passed. */

@@ -10,22 +10,8 @@ async function outputOf(...phases: Parameters<typeof runPhases>[0]) {
   return { ok, text: lines.join('\n').replaceAll(/ +\d+ s {2}/g, 'N s ') };
 }
 
-test('`npm test` has the stages of `npm run check` and of the lab', () => {
-  const titles = (...names: readonly string[]) =>
-    new Set(
-      names.flatMap((name) =>
-        selections
-          .get(name)
-          ?.flat()
-          .flatMap(({ title, next }) => [title, next?.title ?? title]),
-      ),
-    );
-  expect(titles('all')).toEqual(titles('check', 'lab'));
-});
-
-test('the next stage runs after a failure too, and has its own time', async () => {
-  const first = { ...stage('a', { failed: 1 }), next: stage('b', { passed: 2 }) };
-  expect((await outputOf([first, stage('c')])).text).toMatch(/N s a\nN s b\nN s c\nN s total\n\n2 passed, 1 failed$/);
+test('`npm test` is `npm run check` followed by the lab', () => {
+  expect(selections.get('all')).toEqual(['check', 'lab'].flatMap((name) => selections.get(name)));
 });
 
 test('the time of each stage and skipped tests are listed, and the run passes', async () => {

@@ -45,15 +45,15 @@ function groupByPatch(plans: ReadonlyMap<string, NodePlan>): NodesByPatch {
   return groups;
 }
 
-/** Returns what kubectl reported for the patches that failed. */
+/** Returns what kubectl reported for the patches that failed. It is one command, because the Nodes are listed after each. */
 async function sendPatches(host: Writer, groups: NodesByPatch, api: ApiServer): Promise<string> {
-  const scripts = [...groups].map(([patch, names]) => patchInBackground(patch, names));
-  let errors = '';
-  while (scripts.length > 0) {
-    const script = lines(defineKubectl(api, patchSeconds), ...scripts.splice(0, parallelPatches), sh`wait`);
-    errors += (await host.run(script, { what: 'patch Nodes' })).stdout.toString('utf8');
-  }
-  return errors;
+  const scripts = [...groups].flatMap(([patch, names], i) => [
+    patchInBackground(patch, names),
+    ...((i + 1) % parallelPatches === 0 ? [sh`wait`] : []),
+  ]);
+  const timeout = (Math.ceil(groups.size / parallelPatches) + 1) * patchSeconds;
+  const script = lines(defineKubectl(api, patchSeconds), ...scripts, sh`wait`);
+  return (await host.run(script, { what: 'patch Nodes', timeout })).stdout.toString('utf8');
 }
 
 /**

@@ -43,7 +43,7 @@ it('every command that changes hosts is refused, and no host changes', async () 
   const snapshots = () => Promise.all([machine, bare].map(takeSnapshot));
   const before = await snapshots();
   const commands = ['site', `site --limit ${bare} --tags chrony`, 'upgrade', 'patch', 'renew', 'rotate-key', 'defrag'];
-  for (const command of [...commands, 'reset --whole-cluster --yes kubernetes']) {
+  for (const command of [...commands, 'reset --whole-cluster --yes lab']) {
     const [name, ...args] = command.split(' ');
     const { code, failures, resources } = playbook(`playbooks/${name}.ts`, ...useShape(shape), ...args);
     expect({ command, code, failures, resources }).toMatchObject({
@@ -58,7 +58,7 @@ it('every command that changes hosts is refused, and no host changes', async () 
 
 it('status, verify, cis and backup read the cluster', () => {
   const cluster: Shape = { controlPlane: [machine] };
-  expect(statusOf(cluster).status.hosts).toMatchObject([{ name: machine, node: { ready: false } }]);
+  expect(statusOf(cluster).status.nodes).toMatchObject([{ name: machine, ready: false }]);
   const { failures } = playbook('playbooks/verify.ts', ...useShape(cluster));
   expect(failures[0]?.error.message).toContain('kube-system has no Service kube-dns');
   const cis = spawnSync(process.execPath, playbookArgs('playbooks/cis.ts', useShape(cluster)), {

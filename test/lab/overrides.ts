@@ -18,7 +18,7 @@ export const overrides = {
   },
   // Calico is a stub, so a real flannel takes its place.
   ...(flannelVersion !== undefined && {
-    network: { plugin: 'flannel', flannel: { version: flannelVersion, imageRegistry: mirror.registry } },
+    network: { plugin: 'flannel' as const, flannel: { version: flannelVersion, imageRegistry: mirror.registry } },
   }),
   chrony: { servers: [network.mirror], pools: [] },
   // The mirror has Debian's and conda-forge's builds, which have their own versions and checksums.

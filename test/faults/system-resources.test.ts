@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { changed, env, labInventory, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
+import { changed, env, lab, labInventory, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 
 // Accounts, keys, jobs, mounts, checkouts and reboots on two hosts, as a sudo user. Set KONVERGE_LAB_SYSTEMS=mn03=el9

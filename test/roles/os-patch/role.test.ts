@@ -377,7 +377,7 @@ test.each(['a b', '-x', '/re/', 'a\nPin: x', ''])('exclude rejects %j', (name) =
 
 test('a reboot that times out names the var that sets its limit', async () => {
   const resource = rebooted(osPatchVars.parse({ endpoint: 'api.example', step: 'patch' }));
-  const state = { isController: false, boot: 'a', limit: 0, isRequired: true, once: 'unseen', on: [] } as const;
+  const state = { isController: false, boot: 'a', limit: 0, isRequired: true, once: 'unseen', changes: [] } as const;
   await expect(
     resource.apply(localWriter('dash', { path: [await stubCommands({ systemctl: 'exit 1' })] }), state, noPriorChanges),
   ).rejects.toMatchObject({

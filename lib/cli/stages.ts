@@ -1,6 +1,7 @@
 import { asKonvergeError, KonvergeError } from '../core/errors.ts';
 import { createHostPool } from '../engine/host-pool.ts';
 import { runProbe } from '../engine/results.ts';
+import { checkGuard } from '../engine/run-guard.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
 import type { Stage, Stages } from '../play/stages.ts';
@@ -59,6 +60,9 @@ async function findStages<V>(stages: Stages<V>, run: Run<V>, interrupted: string
   );
   const pool = createHostPool(hosts, { check: true, connection: options, onConnected: () => undefined });
   try {
+    // The probes of `find` must not run on hosts that the guard refuses. The run itself reports those.
+    if (run.guard !== undefined && (await checkGuard(run.guard, hosts, (host) => pool.open(host))).length > 0)
+      return [];
     return await stages.find({
       hosts: withoutLeavingHosts(run.inventory),
       interrupted,

@@ -2,11 +2,30 @@ import { abortable } from '../core/async.ts';
 import { asKonvergeError, isHostError, refusedForFindings } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
-import type { Guard } from '../play/guard.ts';
+import type { Guard, GuardProblem } from '../play/guard.ts';
 import type { Probe } from '../resources/contract.ts';
 import type { HostPool } from './host-pool.ts';
 import { runProbe } from './results.ts';
 import type { Run } from './schedule.ts';
+
+/** Returns the problems that the guard finds. `open` connects to a host. */
+export function checkGuard(
+  guard: Guard<unknown>,
+  hosts: readonly HostView[],
+  open: HostPool['open'],
+): Promise<readonly GuardProblem[]> {
+  async function read<State>(host: string, probe: Probe<State>): Promise<State | undefined> {
+    try {
+      return await runProbe((await open(host)).session, probe);
+    } catch (thrown) {
+      const error = asKonvergeError(thrown);
+      // The plays report an unavailable host and an interruption.
+      if (error.code === 'Interrupted' || (isHostError(error) && error.code !== 'ProbeFailed')) return undefined;
+      throw error.at({ host });
+    }
+  }
+  return guard.check({ hosts, read });
+}
 
 /** Fails each host on which the guard finds a problem, and returns their names. */
 export async function runGuard(
@@ -15,17 +34,8 @@ export async function runGuard(
   hosts: readonly HostView[],
   poolOf: (host: string) => HostPool,
 ): Promise<readonly string[]> {
-  async function read<State>(host: string, probe: Probe<State>): Promise<State | undefined> {
-    try {
-      return await runProbe((await abortable(poolOf(host).open(host), run.abandoned)).session, probe);
-    } catch (thrown) {
-      const error = asKonvergeError(thrown);
-      // The plays report an unavailable host and an interruption.
-      if (error.code === 'Interrupted' || (isHostError(error) && error.code !== 'ProbeFailed')) return undefined;
-      throw error.at({ host });
-    }
-  }
-  const problems = groupBy(await guard.check({ hosts, read }), ({ host }) => host);
+  const found = await checkGuard(guard, hosts, (host) => abortable(poolOf(host).open(host), run.abandoned));
+  const problems = groupBy(found, ({ host }) => host);
   for (const [host, findings] of problems) run.fail(host, undefined, refusedForFindings(findings).at({ host }));
   return [...problems.keys()];
 }

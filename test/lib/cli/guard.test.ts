@@ -17,6 +17,11 @@ async function run(bad: string, ...args: readonly string[]) {
   const book: Playbook = {
     name: 'guarded',
     build: ({ all }) => [play('Report', all, [tasks('report', ({ note }) => Promise.resolve(note('ran')))])],
+    stages: {
+      find: () => (bad === 'none' ? Promise.resolve([]) : Promise.reject(new Error('a refused run looked for stages'))),
+      declared: () => [],
+      describe: () => '',
+    },
     guard: {
       async check({ hosts, read }) {
         const probe = (name: string) => ({ script: sh`[ ${name} != ${bad} ] || printf bad`, parse: String });

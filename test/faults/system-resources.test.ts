@@ -85,6 +85,8 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
 
   it('does not repeat a reboot after a kill', async () => {
     ssh(host, 'rm /etc/k-boot.conf');
+    // Without a slow shutdown, the run can finish before the kill.
+    ssh(host, "systemd-run -p RemainAfterExit=yes -p 'ExecStop=/bin/sleep 15' true");
     const before = listBoots(host).length;
     let killRun = (): void => {};
     const exit = start('reboot', (_, kill) => {

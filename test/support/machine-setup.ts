@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 
 /** Binaries that the tests run, and their Debian packages. */
 const programs: Readonly<Record<string, string>> = {
+  '/usr/bin/apt-ftparchive': 'apt-utils',
   '/usr/bin/busybox': 'busybox',
   '/usr/bin/bzip2': 'bzip2',
   '/usr/bin/createrepo_c': 'createrepo-c',

@@ -11,12 +11,13 @@ const vars = "versions: { kubernetes: '1.33.4' }\nupgradePath: [{ kubernetes: '1
 it('a download that only a step of upgradePath needs is refused up front, and accepted after lock', async () => {
   const { url } = await serve({ [`${runc}.amd64`]: { body: Buffer.from('runc') } });
   const project = await createProject(vars + mirrorAt(url));
-  // The hosts reject every connection, so a stub says that the cluster needs the declared step.
+  // The hosts reject every connection, so a stub replaces the guard and the probes that find the declared step.
   const stages: typeof upgradeStages = {
     ...upgradeStages,
     find: ({ hosts }) => Promise.resolve(upgradeStages.declared(hosts)),
   };
-  const check = () => project.run(playbookCommand({ ...upgrade, stages }), '--check');
+  const { guard: _, ...unguarded } = upgrade;
+  const check = () => project.run(playbookCommand({ ...unguarded, stages }), '--check');
   expect(await check()).toMatchObject({ code: 3, stderr: expect.stringMatching(/step to 1\.32\.3[^]*runc-1\.1\.99/) });
   expect(project.connections()).toBe(0);
   expect(await project.lock([upgrade])).toMatchObject({ code: 0 });

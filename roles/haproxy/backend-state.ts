@@ -9,28 +9,31 @@ export const adminPaths = {
 };
 
 /**
- * Defines three shell functions. `admin` sends a command to haproxy. `read_state` sets `up` (2 if the server is up) and
- * `out` (nonzero if it is drained or in maintenance), and fails if haproxy does not respond. `has_other_server`
- * succeeds if another server can take clients. For the format, see `show servers state` in the haproxy management
- * guide, section 9.3: in field 7, 1 means maintenance and 8 means drain.
+ * Defines shell functions. `admin` sends a command to haproxy. `read_state` sets `up` (2 if haproxy has marked the server
+ * as up) and `out` (nonzero if it is drained or in maintenance), and fails if haproxy does not respond. `is_down` asks
+ * the server itself. `has_other_server` succeeds if another server can take clients. For the format, see
+ * `show servers state` in the haproxy management guide, section 9.3: in field 7, 1 means maintenance and 8 means drain.
  */
 const defineHelpers = (socket: string): Script => sh`
 admin() { printf '%s\n' "$1" | socat -t 5 - ${`UNIX-CONNECT:${socket}`}; }
 read_state() {
-  state=$(admin 'show servers state apiservers' | awk -v name="$1" '$4 == name { print $6, $7 }')
+  state=$(admin 'show servers state apiservers' | awk -v name="$1" '$4 == name { print $6, $7, $5 ":" $19 }')
   [ -n "$state" ] || return 1
-  up=\${state% *} out=$((\${state#* } & 9))
+  set -- $state
+  up=$1 out=$(($2 & 9)) address=$3
 }
+is_down() { read_state "$1" && ! curl -fsk --noproxy '*' --max-time ${scaledTimeout(3)} -o /dev/null "https://$address/readyz"; }
 has_other_server() {
   admin 'show servers state apiservers' |
     awk -v name="$1" '$4 != name && $6 == 2 && $7 % 2 == 0 && int($7 / 8) % 2 == 0 { n++ } END { exit n == 0 }'
 }`;
 
 /**
- * Drains an API server in this host's haproxy: it gets no new connections and keeps existing ones. A marker file lets
- * the next run restore it after an interruption. Nothing is done if haproxy is not running or an operator has already
- * disabled the server. The last available server is never drained: a short wait is better than a refused connection,
- * and kubeadm itself connects through haproxy.
+ * Drains an API server in this host's haproxy: it gets no new connections and keeps existing ones. Its health check is
+ * suspended, because haproxy would close those connections as soon as the stopping server fails /readyz. A marker file
+ * lets the next run restore it after an interruption. Nothing is done if haproxy is not running or an operator has
+ * already disabled the server. The last available server is never drained: a short wait is better than a refused
+ * connection, and kubeadm itself connects through haproxy.
  */
 export function backendDrained(server: string, { socket, markers } = adminPaths): Resource<unknown> {
   return command(`drain haproxy backend ${server}`, {
@@ -40,12 +43,9 @@ read_state ${server} || exit 0
 [ "$out" -ne 0 ] || ! has_other_server ${server}`,
     run: sh`${defineHelpers(socket)}
 mkdir -p ${markers} && : >${`${markers}/${server}`} || exit 1
-admin ${`set server apiservers/${server} state drain`}`,
+admin ${`set server apiservers/${server} state drain; disable health apiservers/${server}`}`,
   });
 }
-
-/** Succeeds if haproxy reports this server as down. It keeps checking a drained server. */
-const isDown = (server: string | Script): Script => sh`{ read_state ${server} && [ "$up" -ne 2 ]; }`;
 
 /**
  * Re-enables an API server that konverge drained, and waits until haproxy reports it as up. With `onlyIfUp`, one that
@@ -57,15 +57,17 @@ export function backendRestored(server: string, { socket, markers } = adminPaths
     changes: [{ path: 'state', from: 'drain', to: 'ready' }],
     unless: onlyIfUp
       ? sh`${defineHelpers(socket)}
-[ ! -e ${marker} ] || ${isDown(server)}`
+[ ! -e ${marker} ] || is_down ${server}`
       : sh`[ ! -e ${marker} ]`,
     run: sh`${defineHelpers(socket)}
-admin ${`set server apiservers/${server} state ready`}
 n=0
-while ${isDown(server)}; do
+pause() {
   n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { echo ${`haproxy still reports the API server of ${server} as down`} >&2; exit 1; }
   sleep 1
-done
+}
+while is_down ${server}; do pause; done
+admin ${`enable health apiservers/${server}; set server apiservers/${server} state ready`}
+while read_state ${server} && [ "$up" -ne 2 ]; do pause; done
 rm -f ${marker}`,
     timeout: 120,
   });
@@ -78,7 +80,7 @@ export const downBackendsProbe = ({ socket, markers } = adminPaths): Probe<reado
     {
       script: sh`${defineHelpers(socket)}
 for marker in ${markers}/*; do
-  if [ -e "$marker" ] && ${isDown(sh`"\${marker##*/}"`)} && [ "$out" -ne 0 ]; then echo "down \${marker##*/}"; fi
+  if [ -e "$marker" ] && is_down "\${marker##*/}" && [ "$out" -ne 0 ]; then echo "down \${marker##*/}"; fi
 done`,
       parse: (out) => [...out.toString('utf8').matchAll(/^down (\S+)$/gm)].map(([, name = '']) => name),
       assumed: [],

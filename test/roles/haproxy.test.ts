@@ -1,5 +1,6 @@
 import { get } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { sh } from '../../lib/script/sh.ts';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../lib/testing/index.ts';
@@ -101,13 +102,19 @@ describe('the real haproxy', () => {
     const [port, livenessPort] = [await freePort(), await freePort()];
     const paths = await startHaproxy(folder, { port, livenessPort, interval: 1, backends: [one.backend, two.backend] });
     await until(async () => new Set(await servedBy(port, 6)).size === 2);
-    const watch = await dial(port);
+    // With one connection to each server, one of them goes to the drained one.
+    const watches = [await dial(port), await dial(port)];
+    for (const watch of watches) watch.resume();
 
     expect(await converge('dash', backendDrained('one', paths))).toHaveLength(1);
     expect(await converge('dash', backendDrained('one', paths))).toEqual([]);
     expect(new Set(await servedBy(port, 12))).toEqual(new Set(['two']));
-    // Existing connections stay open.
-    expect(watch.closed).toBe(false);
+    // Existing connections stay open, also while the stopping server fails more health checks than `fall`.
+    one.ready = false;
+    await sleep(4000);
+    expect(watches.map(({ closed }) => closed)).toEqual([false, false]);
+    for (const watch of watches) watch.destroy();
+    one.ready = true;
     expect(await converge('dash', backendRestored('one', paths))).toHaveLength(1);
     expect(await converge('dash', backendRestored('one', paths))).toEqual([]);
     await until(async () => new Set(await servedBy(port, 6)).size === 2);

@@ -1,85 +1,101 @@
-// Benchmarks a patch upgrade of the lab's five hosts, in pairs with --against. It wipes the hosts before each run. See
-// docs/reference/performance.md.
-import { spawnSync } from 'node:child_process';
+// Benchmarks the commands that restart the control plane, on the lab's five hosts and in pairs with --against. It wipes the
+// hosts before each run. See docs/reference/performance.md.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
-import { env, lab, labInventory, playbookArgs } from '../e2e/site.ts';
+import { lab, labInventory, playbookArgs, runNode, type SiteRun, ssh } from '../e2e/site.ts';
 import { withApiClient } from '../faults/api-client.ts';
-import { groups, hostNames, kubernetes, versionArgs } from '../lab/layout.ts';
+import { groups, hostNames, hosts, kubernetes, versionArgs } from '../lab/layout.ts';
+import { overrides } from '../lab/overrides.ts';
 import { checkOut, median, root } from './comparison.ts';
 
 const { values } = parseArgs({ options: { against: { type: 'string' }, times: { type: 'string', default: '1' } } });
 
-interface Sample {
-  /** The seconds of each play, and of the whole command as `total`. */
-  readonly seconds: ReadonlyMap<string, number>;
-  readonly failed: number;
-}
+/** An API server writes these batches on time or when it exits, so one that is killed loses its last requests. */
+const auditSeconds = 10;
+const apiServerExtraArgs = {
+  'audit-log-mode': 'batch',
+  'audit-log-batch-max-size': '1000',
+  'audit-log-batch-max-wait': `${auditSeconds}s`,
+};
+const vars = { security: { audit: true }, kubeadm: { ...overrides.kubeadm, apiServerExtraArgs } };
+process.env['LAB_SHAPE'] = JSON.stringify({ ...groups, vars });
+
+const install = ['site', ...versionArgs(kubernetes.previousMinor)];
+const commands = {
+  'minor upgrade': ['upgrade', ...versionArgs(kubernetes.previousPatch)],
+  'patch upgrade': ['upgrade', ...versionArgs(kubernetes.default)],
+  // A shorter lifetime makes every certificate due, also in releases without --force.
+  renew: ['renew', '-e', 'certificates.validityDays=300'],
+};
+
+/** Figures by the title of their row. */
+type Sample = Map<string, number>;
 
 const playEnd = z.object({ type: z.literal('play-end'), play: z.string(), ms: z.number() });
 
-/** Runs a playbook of the checkout in `folder`, and returns its durations. @throws Error if it fails */
-function run(folder: string, playbook: string, version: string): Sample['seconds'] {
-  const args = playbookArgs(`playbooks/${playbook}.ts`, [...labInventory('shape'), ...versionArgs(version)]);
-  const startedAt = performance.now();
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
-    cwd: folder,
-    env: { ...env(), LAB_SHAPE: JSON.stringify(groups) },
-    encoding: 'utf8',
-    maxBuffer: 1 << 28,
-  });
-  const total = (performance.now() - startedAt) / 1000;
-  const lines = stdout.split('\n').filter((line) => line.startsWith('{'));
-  if (status !== 0) {
-    throw new Error(
-      [`${playbook} failed`, stderr, ...lines.filter((line) => line.includes('"host-failed"'))].join('\n'),
-    );
-  }
-  const plays = lines.flatMap((line) => playEnd.safeParse(JSON.parse(line)).data ?? []);
-  return new Map([...plays.map(({ play, ms }) => [play, ms / 1000] as const), ['total', total]]);
+/** Runs a playbook of the checkout in `folder`, and prints its failures. */
+function run(folder: string, [playbook, ...args]: readonly string[]): SiteRun {
+  const result = runNode(playbookArgs(`playbooks/${playbook}.ts`, [...labInventory('shape'), ...args]), folder);
+  if (result.code !== 0) console.error(`${playbook} failed`, result.stderr, JSON.stringify(result.failures));
+  return result;
 }
 
-/** Upgrades, with the checkout in `folder`, a new cluster that the checkout in `builder` has built. */
+async function countUnaudited(ids: readonly string[]): Promise<number> {
+  await sleep((auditSeconds + 2) * 1000);
+  const read = 'cat /var/log/kubernetes/audit/*.log | grep dryRun=All | grep ResponseComplete | cut -c 1-200';
+  const logs = groups.controlPlane.map((name) => ssh(name, read)).join('\n');
+  return ids.filter((id) => !logs.includes(id)).length;
+}
+
+/** Operates, with the checkout in `folder`, a new cluster that the checkout in `builder` has built. */
 async function measure(name: string, folder: string, builder: string): Promise<Sample> {
   lab('reset', ...hostNames);
-  run(builder, 'site', kubernetes.previousPatch);
-  let seconds: Sample['seconds'] = new Map();
-  const { failed } = await withApiClient({ on: 'wn01' }, name, () => {
-    seconds = run(folder, 'upgrade', kubernetes.default);
-  });
-  return { seconds, failed: failed.length };
+  for (const checkout of new Set([builder, folder])) {
+    if (run(checkout, install).code !== 0) throw new Error('the cluster could not be built');
+  }
+  const sample: Sample = new Map();
+  const add = (row: string, amount: number) => sample.set(row, (sample.get(row) ?? 0) + amount);
+  const slowAt = groups.controlPlane.map((node) => `https://${hosts[node].address}:6443`);
+  const ids: string[] = [];
+  for (const [title, command] of Object.entries(commands)) {
+    const { requests, failed, slowIds } = await withApiClient({ on: 'wn01', slowAt }, `${name}, ${title}`, () => {
+      const { code, seconds, stdout } = run(folder, command);
+      add(title, seconds);
+      add('failed commands', code === 0 ? 0 : 1);
+      const events = stdout.split('\n').filter((line) => line.startsWith('{'));
+      const plays = events.flatMap((line) => playEnd.safeParse(JSON.parse(line)).data ?? []);
+      for (const { play, ms } of plays) if (ms >= 5000) add(`${title}: ${play}`, ms / 1000);
+    });
+    add('requests', requests);
+    add('failed requests', failed.length);
+    ids.push(...slowIds);
+  }
+  add('answered slow requests', ids.length);
+  add('of those, not in an audit log', await countUnaudited(ids));
+  return sample;
 }
 
-const medianOf = (samples: readonly Sample[], phase: string): number =>
-  median(samples.map(({ seconds }) => seconds.get(phase) ?? 0));
-
-/** Formats the median seconds of each play that takes at least two, with one column for each checkout. */
-function formatProfile(columns: readonly { readonly name: string; readonly samples: readonly Sample[] }[]): string {
-  const row = (title: string, cell: (samples: readonly Sample[], name: string) => string | number): string =>
-    `${title.padEnd(50)}${columns.map(({ name, samples }) => String(cell(samples, name)).padStart(10)).join('')}\n`;
-  const phases = new Set(columns.flatMap(({ samples }) => samples.flatMap(({ seconds }) => [...seconds.keys()])));
-  return [
-    row('seconds', (_, name) => name),
-    ...[...phases]
-      .filter((phase) => columns.some(({ samples }) => medianOf(samples, phase) >= 2))
-      .map((phase) => row(phase, (samples) => medianOf(samples, phase).toFixed(0))),
-    row('failed requests', (samples) => samples.reduce((sum, { failed }) => sum + failed, 0)),
-  ].join('');
-}
+const medianOf = (samples: readonly Sample[], row: string): number =>
+  median(samples.map((sample) => sample.get(row) ?? 0));
 
 const other = values.against === undefined ? undefined : { name: values.against, ...checkOut(values.against) };
 const [current, baseline]: [Sample[], Sample[]] = [[], []];
 try {
   for (let i = 0; i < Number(values.times); i++) {
-    if (other !== undefined) baseline.push(await measure(other.name, other.folder, other.folder));
     current.push(await measure('this', root, other?.folder ?? root));
+    console.log(Object.fromEntries(current.at(-1) ?? []));
+    if (other !== undefined) baseline.push(await measure(other.name, other.folder, other.folder));
   }
 } finally {
   other?.remove();
 }
-const columns = [{ name: 'this', samples: current }, ...(other ? [{ name: other.name, samples: baseline }] : [])];
-process.stdout.write(formatProfile(columns));
-if (other !== undefined) {
-  process.stdout.write(`ratio: ${(medianOf(current, 'total') / medianOf(baseline, 'total')).toFixed(2)}\n`);
-}
-process.exitCode = current.some(({ failed }) => failed > 0) ? 1 : 0;
+const rows = new Set([...current, ...baseline].flatMap((sample) => [...sample.keys()]));
+const formatRow = (row: string) => {
+  const [now, before] = [medianOf(current, row), medianOf(baseline, row)];
+  const ratio = row in commands && { ratio: Number((now / before).toFixed(2)) };
+  return { this: Math.round(now), ...(other && { [other.name]: Math.round(before), ...ratio }) };
+};
+console.table(Object.fromEntries([...rows].map((row) => [row, formatRow(row)])));
+const faults = ['failed commands', 'failed requests', 'of those, not in an audit log'];
+process.exitCode = current.some((sample) => faults.some((row) => sample.get(row) !== 0)) ? 1 : 0;

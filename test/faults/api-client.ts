@@ -8,15 +8,44 @@ import type { ContainerName } from '../lab/layout.ts';
 
 const unit = 'api-client';
 
-const script = (timeout: number): string => `
-server=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf) node=$(hostname)
+/**
+ * `slow` sends the body of a write over 10 s, the time that an admission webhook may take. Like a load balancer, it uses
+ * a server only while that is ready.
+ */
+const script = ({ timeout = 5, slowAt }: Options): string => `
+endpoint=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.conf) path=/api/v1/nodes/$(hostname)
+call() {
+  curl -s -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert /etc/kubernetes/pki/ca.crt \\
+    --cert /var/lib/kubelet/pki/kubelet-client-current.pem "$@"
+}
+slow() {
+  while :; do
+    call -f -m 5 "$1/readyz" >/dev/null || { sleep 1; continue; }
+    id=$(cat /proc/sys/kernel/random/uuid)
+    result=$({ printf '{'; sleep 10; printf '}'; } | call -m ${10 + timeout} --http1.1 -X PATCH -T - -H Expect: \\
+      -H "Audit-ID: $id" -H 'Content-Type: application/merge-patch+json' "$1$path?dryRun=All")
+    # The port closed after /readyz had answered, so no request was sent.
+    [ $? = 7 ] && [ "$1" != "$endpoint" ] || echo "$(date +%s.%N) $result $1 $id"
+  done
+}
+: >/run/${unit}.slow
+for server in ${slowAt === undefined ? '' : ['$endpoint $endpoint $endpoint', ...slowAt].join(' ')}; do
+  slow "$server" >>/run/${unit}.slow &
+done
 while :; do
-  result=$(curl -s -m ${timeout} -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert /etc/kubernetes/pki/ca.crt \\
-    --cert /var/lib/kubelet/pki/kubelet-client-current.pem "$server/api/v1/nodes/$node")
+  result=$(call -m ${timeout} "$endpoint$path")
   echo "$(date +%s.%N) $result"
   sleep 0.2
 done >/run/${unit}.log
 `;
+
+interface Options {
+  readonly on: ContainerName;
+  /** The limit of each request, in seconds. */
+  readonly timeout?: number;
+  /** Also holds slow requests: three through the endpoint, and one at each of these URLs. */
+  readonly slowAt?: readonly string[];
+}
 
 export interface ClientResult {
   readonly requests: number;
@@ -24,39 +53,38 @@ export interface ClientResult {
   readonly failed: readonly string[];
   /** The longest interval between two successful responses, or after the last one, in seconds. */
   readonly longestGap: number;
+  /** The audit IDs of the slow requests that succeeded. */
+  readonly slowIds: readonly string[];
 }
 
-function summarize(log: string): ClientResult {
-  const lines = log.split('\n');
+function summarize(log: string, slowLog: string): ClientResult {
+  const [lines, slow] = [log.split('\n'), slowLog.split('\n').filter(Boolean)];
   const isSuccess = (line: string): boolean => line.split(' ')[1] === '200';
   const times = lines
     .filter((line, i) => isSuccess(line) || i === 0 || i === lines.length - 1)
     .map((line) => Number.parseFloat(line));
   const gaps = times.slice(1).map((time, i) => time - (times[i] ?? time));
   return {
-    requests: lines.length,
-    failed: lines.filter((line) => !isSuccess(line)),
+    requests: lines.length + slow.length,
+    failed: [...lines, ...slow].filter((line) => !isSuccess(line)),
     longestGap: Number(Math.max(...gaps).toFixed(1)),
+    slowIds: slow.filter(isSuccess).map((line) => line.slice(line.lastIndexOf(' ') + 1)),
   };
 }
 
-/** Runs the client during an operation, and prints the result. `timeout` is the limit of each request, in seconds. */
-export async function withApiClient(
-  { on, timeout = 5 }: { readonly on: ContainerName; readonly timeout?: number },
-  title: string,
-  operation: () => unknown,
-): Promise<ClientResult> {
+/** Runs the client during an operation, and prints the result. */
+export async function withApiClient(options: Options, title: string, operation: () => unknown): Promise<ClientResult> {
+  const { on } = options;
   const start = `systemctl stop ${unit} 2>/dev/null; systemd-run --quiet --collect --unit=${unit} sh /run/${unit}.sh`;
-  ssh(on, `cat >/run/${unit}.sh; ${start}; sleep 1`, script(timeout));
+  ssh(on, `cat >/run/${unit}.sh; ${start}; sleep 1`, script(options));
   const startedAt = performance.now();
   try {
     await operation();
   } finally {
     ssh(on, `systemctl stop ${unit}`);
   }
-  const result = summarize(ssh(on, `cat /run/${unit}.log`));
-  process.stdout.write(
-    `${title}: ${((performance.now() - startedAt) / 1000).toFixed(0)} s, ${JSON.stringify(result)}\n`,
-  );
+  const result = summarize(ssh(on, `cat /run/${unit}.log`), ssh(on, `cat /run/${unit}.slow`));
+  const summary = JSON.stringify({ ...result, slowIds: undefined, slow: result.slowIds.length || undefined });
+  process.stdout.write(`${title}: ${((performance.now() - startedAt) / 1000).toFixed(0)} s, ${summary}\n`);
   return result;
 }

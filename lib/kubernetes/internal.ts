@@ -102,7 +102,14 @@ export {
   type MountingComponent,
   mountsFiles,
 } from './kubeadm/component-files.ts';
-export { type Component, componentFlags, findRejectedGates, findRemovedFlags } from './kubeadm/component-flags.ts';
+export {
+  type Component,
+  componentFlags,
+  featureGates,
+  findRejectedGates,
+  findRemovedFlags,
+  lockedGates,
+} from './kubeadm/component-flags.ts';
 export {
   buildInitConfig,
   buildJoinConfig,
@@ -112,7 +119,6 @@ export {
   validateKubeadmConfig,
   writeTempConfig,
 } from './kubeadm/config.ts';
-export { featureGates, lockedGates } from './kubeadm/feature-gate-names.ts';
 export {
   type FileSet,
   fileSetLink,
@@ -141,6 +147,7 @@ export {
   stackedEtcdDataDir,
   type Topology,
 } from './kubeadm/settings.ts';
+export { nameLists, newestMinor } from './kubeadm/upstream-names.ts';
 export {
   classifyKubeadmFiles,
   type HostRole,
@@ -210,6 +217,7 @@ export {
   stagedManifestPath,
   stageManifest,
   staticPodHealthCheck,
+  stopApiServer,
 } from './static-pod-replace.ts';
 export { checkVersionSkew } from './upgrade/skew.ts';
 export {

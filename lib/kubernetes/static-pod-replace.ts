@@ -103,8 +103,10 @@ const keepUnlessFailed = (pod: StaticPod): Script => sh`[ "$failed" = ${pod} ] |
 
 /**
  * Replaces the manifests of `pods` with their staged ones, restarts the pods together and waits until all are healthy.
- * Otherwise it restores every old manifest, even if the connection is lost, and fails with the pod's log. A manifest is
- * never missing. The API server stops first: its open requests need etcd, and while it is up without etcd, the kubelet's
+ * Otherwise it restores the old manifests (see `isIrreversible`), even if the connection is lost, and fails with the
+ * pod's log. A manifest is never missing.
+ *
+ * The API server stops first: its open requests need etcd, and while it is up without etcd, the kubelet's
  * request for the mirror pod delays the start of etcd by 34 s.
  */
 export function replaceStaticPods(pods: readonly CheckedPod[]): Script {
@@ -151,3 +153,18 @@ cat >${stagedManifestPath(pod)} || exit 1`;
 /** `replaceStaticPods` for one pod, whose new manifest is on stdin. */
 export const replaceStaticPod = (pod: StaticPod, healthCheck: Script): Script => sh`${stageManifest(pod)}
 ${replaceStaticPods([{ pod, healthCheck }])}`;
+
+/**
+ * Stops the kubelet, which would restart the API server, and then the API server. On SIGTERM that leaves the Service
+ * `kubernetes`, fails /readyz for its shutdown delay, closes its port and finishes its requests. It is killed after 30 s,
+ * as the kubelet would do.
+ */
+export const stopApiServer = ({ address, port }: ApiServer): Script => sh`systemctl stop kubelet.service || exit 1
+pid=$(${printStaticPodPid('kube-apiserver')}) || exit 0
+is_closed() { curl -sk --noproxy '*' --max-time 1 -o /dev/null ${`https://${address}:${port}/livez`}; [ $? -eq 7 ]; }
+has_exited() { ! ${printStaticPodPid('kube-apiserver')} >/dev/null; }
+await() { n=0; until "$1"; do n=$((n + 1)); [ $n -le "$2" ] || return 1; sleep 1; done; }
+kill -TERM "$pid"
+await is_closed ${scaledTimeout(120)}
+await has_exited ${scaledTimeout(30)} || kill -KILL "$pid"
+await has_exited ${scaledTimeout(30)}`;

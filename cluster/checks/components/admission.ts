@@ -1,24 +1,14 @@
 import type { Problem } from '../../../lib/index.ts';
-import { nameTable } from '../../../lib/kubernetes/internal.ts';
+import { nameLists, nameTable, newestMinor } from '../../../lib/kubernetes/internal.ts';
 import { at, error } from '../findings.ts';
 import { toList, toText } from '../rules.ts';
 import type { FlagSet } from './flags.ts';
-import { checkName, newestInspected } from './names.ts';
+import { checkName } from './names.ts';
 
-/** From `kube-apiserver --help` of 1.29 to 1.34. PodSecurityPolicy is older, but still common in configurations. */
 const plugins = {
   what: 'an admission plugin',
-  newest: newestInspected,
-  names: nameTable<'plugin'>({
-    plugin: `AlwaysAdmit AlwaysDeny AlwaysPullImages CertificateApproval CertificateSigning CertificateSubjectRestriction
-      ClusterTrustBundleAttest DefaultIngressClass DefaultStorageClass DefaultTolerationSeconds DenyServiceExternalIPs
-      EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology LimitRanger
-      MutatingAdmissionPolicy>=32 MutatingAdmissionWebhook NamespaceAutoProvision NamespaceExists NamespaceLifecycle
-      NodeRestriction OwnerReferencesPermissionEnforcement PersistentVolumeClaimResize PersistentVolumeLabel<31
-      PodNodeSelector PodSecurity PodSecurityPolicy<25 PodTolerationRestriction PodTopologyLabels>=33 Priority
-      ResourceQuota RuntimeClass SecurityContextDeny<30 ServiceAccount StorageObjectInUseProtection TaintNodesByCondition
-      ValidatingAdmissionPolicy ValidatingAdmissionWebhook`,
-  }),
+  newest: newestMinor,
+  names: nameTable<'plugin'>(nameLists.admissionPlugins),
 };
 
 const [enable, disable, config] = [

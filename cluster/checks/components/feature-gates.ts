@@ -1,12 +1,12 @@
 import type { Problem } from '../../../lib/index.ts';
-import { existsIn, featureGates, lockedGates } from '../../../lib/kubernetes/internal.ts';
+import { existsIn, featureGates, lockedGates, newestMinor } from '../../../lib/kubernetes/internal.ts';
 import { at, error, type Finding, note, type Path } from '../findings.ts';
 import { isMap, parseBoolean, parsePairs, toList, toText } from '../rules.ts';
 import type { Fields } from './fields.ts';
 import type { FlagSet } from './flags.ts';
-import { checkName, newestInspected } from './names.ts';
+import { checkName } from './names.ts';
 
-const vocabulary = { what: 'a feature gate', names: featureGates, newest: newestInspected };
+const vocabulary = { what: 'a feature gate', names: featureGates, newest: newestMinor };
 
 /** Parses the value of --feature-gates. The control-plane components accept the prefix `kube:`. */
 export const parseGates = (text = ''): Readonly<Record<string, string | undefined>> =>

@@ -1,9 +1,9 @@
 import type { Problem } from '../../../lib/index.ts';
 import { getOwn } from '../../../lib/internal.ts';
-import { type Component, componentFlags, type ValueType } from '../../../lib/kubernetes/internal.ts';
+import { type Component, componentFlags, newestMinor, type ValueType } from '../../../lib/kubernetes/internal.ts';
 import { at, type Path } from '../findings.ts';
 import { duration, ipAddress, listOf, matching, parseBoolean, type Rule, type Rules, satisfying } from '../rules.ts';
-import { checkName, newestInspected, type Vocabulary } from './names.ts';
+import { checkName, type Vocabulary } from './names.ts';
 
 export type Flags = Readonly<Record<string, string>>;
 
@@ -17,7 +17,7 @@ export interface FlagSet {
 export const flagsOf = (component: Component): Vocabulary<ValueType> => ({
   what: `a flag of ${component}`,
   names: componentFlags[component],
-  newest: newestInspected,
+  newest: newestMinor,
 });
 
 /** How Go's flag packages parse each type. */

@@ -85,7 +85,8 @@ function checkMode(fields: Fields, version: string): readonly Problem[] {
 }
 
 function checkAddresses({ nodePortAddresses }: Fields, version: string): readonly Problem[] {
-  const addresses = toList(nodePortAddresses);
+  const keywords: readonly unknown[] = isAtLeast(version, '1.37') ? ['primary', 'localhost', 'all'] : [];
+  const addresses = toList(nodePortAddresses).filter((item) => !keywords.includes(item));
   const finding = addresses.includes('primary')
     ? (addresses.length > 1 || !isAtLeast(version, '1.31')) &&
       error('primary must be the only item, and needs Kubernetes 1.31', 'list networks instead')

@@ -11,9 +11,6 @@ export interface Vocabulary<T extends string = string> {
   readonly newest: number;
 }
 
-/** The newest minor version of Kubernetes whose programs were asked for their flags, gates and plugins. */
-export const newestInspected = 34;
-
 /** Checks that `version` of the program knows the name. An unknown name is only a note if the version is newer than the table. */
 export function checkName({ what, names, newest }: Vocabulary, name: string, version: string): Finding | undefined {
   const known = names().get(name);

@@ -1,15 +1,22 @@
 import { parseVersion } from '../../internal.ts';
-import { featureGates, lockedGates } from './feature-gate-names.ts';
-import {
-  apiServerFlags,
-  commonFlags,
-  controllerFlags,
-  controllerManagerFlags,
-  controlPlaneFlags,
-  kubeletFlags,
-  schedulerFlags,
-} from './flag-names.ts';
 import { existsIn, nameTable, type ValueType } from './name-table.ts';
+import { nameLists } from './upstream-names.ts';
+
+const {
+  commonFlags,
+  controlPlaneFlags,
+  controllerFlags,
+  apiServerFlags,
+  controllerManagerFlags,
+  schedulerFlags,
+  kubeletFlags,
+} = nameLists;
+
+/** All components have the same gates. */
+export const featureGates = nameTable<'gate'>(nameLists.featureGates);
+
+/** The gates that are locked to a value, each with the version that locked it. */
+export const lockedGates = nameTable<'true' | 'false'>(nameLists.lockedGates);
 
 /** The flags of each component. A component exits at startup if it is given one that its version does not have. */
 export const componentFlags = {

@@ -1,7 +1,8 @@
 /** Settings, `error KEY` or `note KEY` (empty if they are accepted), and the Kubernetes version if it is not 1.34. */
 export type ComponentCase = readonly [settings: string, verdict: string, version?: string];
 
-const [v29, v30, v31, v32, v33, v36] = ['1.29.6', '1.30.3', '1.31.4', '1.32.3', '1.33.4', '1.36.4'];
+const [v29, v30, v31, v32, v33] = ['1.29.6', '1.30.3', '1.31.4', '1.32.3', '1.33.4'];
+const [v35, v36, v37] = ['1.35.8', '1.36.4', '1.37.2'];
 
 const kubelet: readonly ComponentCase[] = [
   ['maxPods: 250, podPidsLimit: -1, syncFrequency: 1m30s, providerID: null, resolvConf: ""', ''],
@@ -92,7 +93,11 @@ const kubelet: readonly ComponentCase[] = [
   ['featureGates: { SidecarContainers: false }', 'error featureGates.SidecarContainers', v33],
   ['featureGates: { SidecarContainers: true }', 'note featureGates.SidecarContainers', v33],
   ['featureGates: { NoSuchGate: true }', 'error featureGates.NoSuchGate'],
-  ['featureGates: { NoSuchGate: true }', 'note featureGates.NoSuchGate', v36],
+  ['featureGates: { NoSuchGate: true }', 'error featureGates.NoSuchGate', v37],
+  ['featureGates: { SidecarContainers: true }', 'error featureGates.SidecarContainers', v37],
+  ['featureGates: { UserNamespacesSupport: false }', 'error featureGates.UserNamespacesSupport', v36],
+  ['featureGates: { GangScheduling: true }', '', v35],
+  ['defaultPodSysctls: { kernel.shm_rmid_forced: "1" }', '', v37],
 ];
 
 const kubeletExtraArgs: readonly ComponentCase[] = [
@@ -131,7 +136,9 @@ const apiServerExtraArgs: readonly ComponentCase[] = [
   ['default-watch-cache-size: "0"', ''],
   ['cloud-provider: external', '', v32],
   ['cloud-provider: external', 'error cloud-provider', v33],
-  ['some-new-flag: "1"', 'note some-new-flag', v36],
+  ['some-new-flag: "1"', 'error some-new-flag', v37],
+  ['tls-curve-preferences: "23,29"', '', v36],
+  ['tls-curve-preferences: "23,29"', 'error tls-curve-preferences', v35],
   ['event-ttl: 1d', 'error event-ttl'],
   ['goaway-chance: "0.5"', 'error goaway-chance'],
   ['goaway-chance: low', 'error goaway-chance'],
@@ -201,6 +208,8 @@ const kubeProxy: readonly ComponentCase[] = [
   ['nodePortAddresses: [192.168.10.0/24, "fd00::/64"]', ''],
   ['nodePortAddresses: [192.168.10.1]', 'error nodePortAddresses'],
   ['nodePortAddresses: [primary]', 'error nodePortAddresses', v30],
+  ['nodePortAddresses: [primary, localhost, 10.0.0.0/8]', '', v37],
+  ['nodePortAddresses: [localhost]', 'error nodePortAddresses', v36],
   ['detectLocalMode: InterfaceNamePrefix', 'error detectLocalMode'],
   ['conntrack: { min: -1 }', 'error conntrack.min'],
 ];

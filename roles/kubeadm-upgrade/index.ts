@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { type Context, defineRole } from '../../lib/index.ts';
+import { type Context, defineRole, service } from '../../lib/index.ts';
 import {
   checkHostInGroup,
   clusterShape,
@@ -43,13 +43,17 @@ const steps = {
 };
 
 /**
- * Recovers from an interrupted run, which may have left a manifest missing or a component starting. Without this, the
- * preflight checks would report a broken cluster.
+ * Recovers from an interrupted run, which may have left a manifest missing, the kubelet stopped or a component starting.
+ * Without this, the preflight checks would report a broken cluster.
  */
 async function resumeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
   const { host, ensure } = context;
   // A ready API server implies that its etcd member is ready.
-  await ensure(restoreMissingManifests(vars), waitForApiServer(host.name, hostApiServer(host, vars)));
+  await ensure(
+    restoreMissingManifests(vars),
+    service('kubelet.service', { running: true }),
+    waitForApiServer(host.name, hostApiServer(host, vars)),
+  );
 }
 
 /** Fetches what the new manifests need, before any node changes. */

@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
-import { minorVersion } from '../../lib/internal.ts';
+import { isAtLeast, minorVersion } from '../../lib/internal.ts';
 import {
   clusterShape,
   clusterVersionsProbe,
   getHostRole,
   hostApiServer,
+  listControlPlanes,
   requireControlPlane,
   uncordonedNode,
   waitForApiServer,
@@ -50,18 +51,25 @@ async function upgradeKubelet(context: Context, vars: KubeletUpgradeVars): Promi
     // On a control-plane node, kubeadm-upgrade has already updated the kubelet configuration.
     const configured = isWorker ? [upgradedKubeletConfig(host.name, vars)] : [];
     await ensure(...configured, nodePackages({ ...vars, upgrade: true }));
-    // A kubelet of a new minor version may restart every container, including the API server.
-    if (!isWorker) await takeOutOfService(context, vars);
-    await ensure(restartedKubelet(host.name, vars.version));
-    // Do not uncordon this node or drain another one while its network pods restart.
-    if (minorVersion(currentVersion ?? '') !== minorVersion(vars.version)) {
-      await ensure(
-        waitForStableKubelet(host.name),
-        ...(isWorker ? [] : [waitForApiServer(host.name, hostApiServer(host, vars))]),
-      );
-    }
+    await restartKubelet(context, vars, currentVersion ?? '');
   }
   await via.ensure(waitForNodeAndSystemPods(host.name, vars.version, api));
   if (!isWorker) await returnToService(context, vars);
   await via.ensure(uncordonedNode(host.name, api));
+}
+
+async function restartKubelet(context: Context, vars: KubeletUpgradeVars, from: string): Promise<void> {
+  const { host, inventory, ensure } = context;
+  const api = getHostRole(host, vars) === 'worker' ? undefined : hostApiServer(host, vars);
+  if (api !== undefined) await takeOutOfService(context, vars);
+  if (minorVersion(from) === minorVersion(vars.version)) {
+    await ensure(restartedKubelet(host.name, vars.version));
+    return;
+  }
+  // A new minor version gives the static pods new UIDs, and kills the old ones after 2 s. So their clients must move first.
+  const canStop = api !== undefined && listControlPlanes(inventory, vars.controlPlaneGroup).length > 1;
+  await ensure(restartedKubelet(host.name, vars.version, canStop ? api : undefined));
+  // Before 1.31, the hash of a container changed with the kubelet's version, which restarted the network's pods too.
+  const keepsContainers = from !== '' && isAtLeast(from, '1.31') && (api === undefined || canStop);
+  await ensure(!keepsContainers && waitForStableKubelet(host.name), api && waitForApiServer(host.name, api));
 }

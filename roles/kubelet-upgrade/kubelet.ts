@@ -7,6 +7,7 @@ import {
   defineKubectl,
   nodeTemplate,
   patchesDir,
+  stopApiServer,
   writeKubeletPatch,
 } from '../../lib/kubernetes/internal.ts';
 
@@ -49,24 +50,33 @@ ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
   return resource;
 }
 
-/** Restarts the kubelet if it runs another version. Installing the package does not restart it. */
-export function restartedKubelet(name: string, version: string): Resource<unknown> {
+/**
+ * Restarts the kubelet if it runs another version. Installing the package does not restart it. The API server `stopFirst`
+ * finishes its requests before that, and the kubelet starts again even if the connection is lost.
+ */
+export function restartedKubelet(name: string, version: string, stopFirst?: ApiServer): Resource<unknown> {
+  const stop =
+    stopFirst === undefined
+      ? sh``
+      : sh`trap '' HUP PIPE
+( ${stopApiServer(stopFirst)} )`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],
     unless: checkRunningVersion(version),
-    run: sh`systemctl daemon-reload && systemctl restart kubelet || exit 1
+    run: sh`${stop}
+systemctl daemon-reload && systemctl restart kubelet || exit 1
 n=0
 until output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}; do
   n=$((n + 1)); [ $n -lt ${scaledTimeout(60)} ] || { printf '%s\n' "$output" >&2; journalctl -u kubelet -n 20 --no-pager >&2; exit 1; }
   sleep 2
 done`,
-    timeout: 300,
+    timeout: 480,
   });
 }
 
 /**
- * Waits until the kubelet has run for 30 s. After a minor upgrade it may restart every container a few seconds after it
- * starts; until then the old containers, including the API server, still appear ready.
+ * Waits until the kubelet has run for 30 s. It restarts containers a few seconds after it starts, and until then the old
+ * ones still appear ready.
  */
 export const waitForStableKubelet = (name: string): Resource<unknown> =>
   waitFor(`the kubelet of ${name} has been running for 30 s`, {

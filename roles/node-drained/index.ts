@@ -8,7 +8,7 @@ import {
   isOnlyNode,
   requireControlPlane,
 } from '../../lib/kubernetes/internal.ts';
-import { listDrainReasons, nodeVersionsProbe } from './reasons.ts';
+import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from './reasons.ts';
 
 export const drainSettings = z.strictObject({
   seconds: fields.seconds
@@ -46,6 +46,8 @@ async function drainIfNeeded(context: Context, vars: NodeDrainedVars): Promise<v
   const reasons = listDrainReasons(current, desired);
   if (reasons.length === 0) return;
   note(reasons.join(', '));
+  const skipped = describeSkippedContainerd(current.containerd, vars.containerd);
+  if (skipped !== undefined) note(skipped);
   const via = await requireControlPlane(context, vars, 'recover a control-plane node first: a drain needs the API');
   if (await isOnlyNode(context, via, vars)) return note(`${host.name} is the only Node, so it is not drained`);
   await via.ensure(

@@ -1,4 +1,5 @@
 import { type Probe, sh } from '../../lib/index.ts';
+import { minorVersion, parseVersion } from '../../lib/internal.ts';
 import { kubectlAsKubelet, nodeTemplate, parseNode } from '../../lib/kubernetes/internal.ts';
 import { runcPath } from '../runc/index.ts';
 
@@ -36,3 +37,13 @@ export const listDrainReasons = (current: NodeVersions, desired: NodeVersions): 
   (['containerd', 'runc', 'kubelet'] as const)
     .filter((component) => current[component] !== desired[component])
     .map((component) => `${component} ${current[component] || 'missing'} → ${desired[component]}`);
+
+/** Describes an upgrade that containerd's RELEASES.md does not support: it allows the next minor version, and the next LTS. */
+export function describeSkippedContainerd(from: string, to: string): string | undefined {
+  if (from === '' || (minorVersion(from) === '1.7' && minorVersion(to) === '2.3')) return undefined;
+  const [current, target] = [parseVersion(from), parseVersion(to)];
+  const next =
+    current.major === 1 && target.major === 2 ? { ...target, minor: 0 } : { ...current, minor: current.minor + 1 };
+  if (target.major !== next.major || target.minor <= next.minor) return undefined;
+  return `containerd does not test the upgrade from ${from} to ${to}; to pass through ${next.major}.${next.minor}, set versions.containerd to that release and upgrade first`;
+}

@@ -1,12 +1,4 @@
-import {
-  type AnyResource,
-  type Context,
-  type HostHandle,
-  type HostView,
-  type Script,
-  scaledTimeout,
-  sh,
-} from '../../lib/index.ts';
+import { type AnyResource, type Context, type HostHandle, type HostView, type Script, sh } from '../../lib/index.ts';
 import {
   type ApiServer,
   controlPlaneTarget,
@@ -15,6 +7,7 @@ import {
   listControlPlanes,
   listOtherHosts,
   printStaticPodPid,
+  stopApiServer,
   transferLeadership,
   waitForApiServer,
   waitForEndpointReady,
@@ -36,23 +29,11 @@ export const listOtherControlPlanes = (context: Context, vars: OsPatchVars): rea
 const hasReplacement = (context: Context, vars: OsPatchVars, state: HostState): boolean =>
   state.hasApiServer && listOtherControlPlanes(context, vars).length > 0;
 
-/**
- * A shutdown would stop the API server and its etcd member at once, and fail the requests in progress. On SIGTERM the API
- * server leaves the Service `kubernetes`, fails /readyz for its shutdown delay, closes its port and finishes its
- * requests. It is killed after 30 s, as the kubelet would do. The kubelet stops first, because it would restart it.
- */
-const apiServerStopped = ({ address, port }: ApiServer): AnyResource =>
+/** A shutdown would stop the API server and its etcd member at once, and fail the requests in progress. */
+const apiServerStopped = (api: ApiServer): AnyResource =>
   temporary('stop the API server', {
     unless: sh`! systemctl -q is-active kubelet.service && ! ${printStaticPodPid('kube-apiserver')}`,
-    run: sh`systemctl stop kubelet.service || exit 1
-pid=$(${printStaticPodPid('kube-apiserver')}) || exit 0
-is_closed() { curl -sk --noproxy '*' --max-time 1 -o /dev/null ${`https://${address}:${port}/livez`}; [ $? -eq 7 ]; }
-has_exited() { ! ${printStaticPodPid('kube-apiserver')} >/dev/null; }
-await() { n=0; until "$1"; do n=$((n + 1)); [ $n -le "$2" ] || return 1; sleep 1; done; }
-kill -TERM "$pid"
-await is_closed ${scaledTimeout(120)}
-await has_exited ${scaledTimeout(30)} || kill -KILL "$pid"
-await has_exited ${scaledTimeout(30)}`,
+    run: stopApiServer(api),
   });
 
 export const kubeletRunning: AnyResource = temporary('start the kubelet', {

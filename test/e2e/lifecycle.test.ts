@@ -89,7 +89,9 @@ function expectWorkingCluster(version: string = kubernetes.default): void {
 
 /** Runs a step under a client that does not retry, and then expects site to change nothing. */
 async function withoutFailedRequest(title: string, step: () => unknown): Promise<void> {
-  const { failed, requests } = await withApiClient({ on: worker1 }, title, step);
+  const servers = shape.controlPlane.map((name) => `https://${addressIn(shape, name)}:6443`);
+  const slow = ['upgrade', 'renew'].includes(title) && { slowAt: servers };
+  const { failed, requests } = await withApiClient({ on: worker1, ...slow }, title, step);
   expect(failed).toEqual([]);
   expect(requests).toBeGreaterThan(5);
   expectNoChanges('site');

@@ -7,7 +7,7 @@ import { kubeadmUpgrade } from '../../../roles/kubeadm-upgrade/index.ts';
 import { kubeletUpgrade } from '../../../roles/kubelet-upgrade/index.ts';
 import { upgradedKubeletConfig } from '../../../roles/kubelet-upgrade/kubelet.ts';
 import { nodeDrained } from '../../../roles/node-drained/index.ts';
-import { listDrainReasons, nodeVersionsProbe } from '../../../roles/node-drained/reasons.ts';
+import { describeSkippedContainerd, listDrainReasons, nodeVersionsProbe } from '../../../roles/node-drained/reasons.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
@@ -48,10 +48,11 @@ describe('kubeadm-upgrade', () => {
     expect(await recordCalls(script, upgradeStubs)).toMatch(/^kubeadm upgrade node --ignore/m);
   });
 
-  test('resumes by restoring manifests and waiting for the API server', async () => {
+  test('resumes by restoring manifests, starting the kubelet and waiting for the API server', async () => {
     const resume = kubeadmUpgrade({ ...clusterInput({ version: next }), step: 'resume' });
     expect((await fakeCluster({ controlPlanes: all }).run(resume, 'mn02')).said()).toEqual([
       'mn02: command restore missing control-plane manifests',
+      'mn02: service kubelet.service',
       'mn02: gate the API server of mn02 is ready',
     ]);
   });
@@ -88,6 +89,21 @@ test('kubelet-upgrade waits for a stable kubelet after a minor upgrade', async (
     'wn01: gate the kubelet of wn01 has been running for 30 s',
     'mn01: gate Node wn01 and its kube-system pods are Ready',
   ]);
+});
+
+test.each([
+  ['wn01', '1.33.4', { stopsApiServer: false, waits: false }],
+  ['mn02', '1.33.4', { stopsApiServer: true, waits: false }],
+  ['mn02', '1.34.0', { stopsApiServer: false, waits: false }],
+  ['mn02', '1.30.3', { stopsApiServer: true, waits: true }],
+])('kubelet-upgrade on %s from %s to 1.34.3: %j', async (name, kubelet, expected) => {
+  const cluster = fakeCluster({ ...allAt('1.34.3'), kubelet }, { packages: '1.34.3' });
+  const result = await cluster.run(kubeletUpgrade({ ...packages, version: '1.34.3' }), name);
+  const scripts = result.appliedChanges.flatMap(({ ran }) => ran.map(({ text }) => text));
+  expect({
+    stopsApiServer: scripts.some((text) => /kill -TERM[^]*systemctl restart kubelet/.test(text)),
+    waits: result.said().some((line) => line.includes('running for 30 s')),
+  }).toEqual(expected);
 });
 
 test('pods without a controller block only Nodes that will be drained', async () => {
@@ -162,4 +178,17 @@ test.each([
   const script = rebaseScript(root, sh`eval ${appliedChanges[0]?.ran[0]?.text ?? 'false'}`);
   expect(await runOn('dash', script, { path: [await stubCommands({ kubeadm: '' })] })).toMatchObject({ code: 0 });
   expect(readFileSync(`${root}/${flags}`, 'utf8')).toBe(`A="${expected}"\n`);
+});
+
+test.each([
+  ['2.0.11', '2.2.7', '2.1'],
+  ['1.7.34', '2.2.7', '2.0'],
+  ['1.6.39', '2.3.4', '2.0'],
+  ['1.6.39', '2.0.11', undefined],
+  ['1.7.34', '2.3.4', undefined],
+  ['2.2.7', '2.3.4', undefined],
+  ['2.3.4', '1.7.34', undefined],
+  ['', '2.3.4', undefined],
+])('containerd %j to %s skips %s', (from, to, skipped) => {
+  expect(describeSkippedContainerd(from, to)?.match(/pass through ([\d.]+),/)?.[1]).toBe(skipped);
 });

@@ -1,7 +1,7 @@
 import { type Context, reveal, type Secret } from '../../lib/index.ts';
 import { composedSecret, getAtPath, isAtLeast } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
-import { type ConfigVersion, configVersion, plugins, registryFolder } from './config.ts';
+import { type ConfigVersion, configVersion, fileVersion, plugins, registryFolder } from './config.ts';
 import { containerdRoot, defaultContainerdRoot } from './data-root.ts';
 import { readDefaultRuntime } from './extra.ts';
 import { listAddressLogins, type Registry } from './registries.ts';
@@ -19,10 +19,11 @@ export function renderConfig(
 ): { readonly content: string | Secret<string>; readonly mode?: number } {
   const version = configVersion(vars.version) ?? 2;
   const { sandboxImage, restrictOomScoreAdj } = vars;
-  const base = template(`config-v${version}.toml.ejs`, { sandboxImage, restrictOomScoreAdj, registryFolder, runcPath });
+  const extra = readToml(vars.extra);
+  const values = { sandboxImage, restrictOomScoreAdj, registryFolder, runcPath };
+  const base = template(`config-v${version}.toml.ejs`, { ...values, version: fileVersion(vars.version, extra) });
   const logins = needsLoginsInConfig(vars.version) ? loginTables(registries, version) : [];
   const root = containerdRoot(vars);
-  const extra = readToml(vars.extra);
   const derived = [
     ...(root === defaultContainerdRoot ? [] : [{ root }]),
     ...cgroupDriverTables(extra, version),

@@ -1,13 +1,30 @@
-import { parseVersion } from '../../lib/internal.ts';
+import { getAtPath, isAtLeast, parseVersion } from '../../lib/internal.ts';
+import type { Table } from './toml.ts';
 
-/** https://github.com/containerd/containerd/blob/main/docs/cri/config.md: 2 for containerd 1.x, 3 for 2.x. */
+/**
+ * The version that defines the CRI tables: 2 for containerd 1.x, 3 for 2.x.
+ * @see https://github.com/containerd/containerd/blob/main/docs/cri/config.md
+ */
 export type ConfigVersion = 2 | 3;
 
-/** Returns the config.toml version for a containerd release, or undefined if the release is not supported. */
+/** Returns undefined if the release is not supported. */
 export function configVersion(containerd: string): ConfigVersion | undefined {
   const { major, minor } = parseVersion(containerd);
   if (major === 2) return 3;
   return major === 1 && minor >= 6 ? 2 : undefined;
+}
+
+/** Version 4 has moved these settings to plugins. containerd migrates them only in a file of an earlier version. */
+export const findMovedSettings = (extra: Table): readonly string[] =>
+  ['grpc', 'ttrpc', 'metrics', 'debug.address'].filter((path) => getAtPath(extra, path.split('.')) !== undefined);
+
+/**
+ * Returns the `version` of config.toml. containerd exits if it imports a file of a later version, and tools such as
+ * NVIDIA's GPU Operator write theirs in the newest one.
+ */
+export function fileVersion(containerd: string, extra: Table): ConfigVersion | 4 {
+  if (!isAtLeast(containerd, '2.3.0')) return configVersion(containerd) ?? 2;
+  return extra['version'] === 3n || findMovedSettings(extra).length > 0 ? 3 : 4;
 }
 
 export const configPath = '/etc/containerd/config.toml';

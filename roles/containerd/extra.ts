@@ -1,12 +1,19 @@
 import type { Diagnostic } from '../../lib/index.ts';
 import { getAtPath } from '../../lib/internal.ts';
 import { problemIf } from '../preflight/diagnostics.ts';
-import { type ConfigVersion, plugins, registryFolder } from './config.ts';
+import {
+  type ConfigVersion,
+  configVersion,
+  fileVersion,
+  findMovedSettings,
+  plugins,
+  registryFolder,
+} from './config.ts';
 import { containerdRoot, dataRoot } from './data-root.ts';
 import { isTable, type Table, tryParseToml } from './toml.ts';
 import type { ContainerdVars } from './vars.ts';
 
-type ExtraVars = Pick<ContainerdVars, 'extra' | 'root' | 'sandboxImage'>;
+type ExtraVars = Pick<ContainerdVars, 'extra' | 'root' | 'sandboxImage' | 'version'>;
 
 /** A setting on which the kubelet, kubeadm or another role depends. `extra` may only repeat its `value`. */
 interface Reserved {
@@ -15,7 +22,10 @@ interface Reserved {
   readonly reason: string;
 }
 
-function reservedSettings(extra: Table, version: ConfigVersion, sandboxImage: string): readonly Reserved[] {
+function reservedSettings(extra: Table, { version: containerd, sandboxImage }: ExtraVars): readonly Reserved[] {
+  const [version, written] = [configVersion(containerd) ?? 2, fileVersion(containerd, extra)];
+  const moved = findMovedSettings(extra);
+  const cause = written === 3 && moved.length > 0 ? ` with ${moved.join(', ')}` : '';
   const images = ['plugins', plugins[version].images];
   const runtime = ['plugins', plugins[version].runtime];
   const sandbox = version === 2 ? ['sandbox_image'] : ['pinned_images', 'sandbox'];
@@ -23,7 +33,7 @@ function reservedSettings(extra: Table, version: ConfigVersion, sandboxImage: st
   const installed = 'must stay /opt/cni/bin, where the plugins are installed';
   const runtimes = [[...runtime, 'containerd', 'runtimes', 'runc'], readDefaultRuntime(extra, version).path];
   return [
-    { path: ['version'], value: BigInt(version), reason: `must be ${version} for this version of containerd` },
+    { path: ['version'], value: BigInt(written), reason: `must be ${written} for this version of containerd${cause}` },
     { path: [...images, ...sandbox], value: sandboxImage, reason: 'follows from mirror and versions.pause' },
     { path: [...images, 'registry', 'config_path'], value: registryFolder, reason: `must stay ${registryFolder}` },
     // With config_path set, this makes containerd disable its CRI plugin at start.
@@ -37,11 +47,11 @@ function reservedSettings(extra: Table, version: ConfigVersion, sandboxImage: st
       value: '/etc/cni/net.d',
       reason: 'must stay /etc/cni/net.d, where the network plugin writes its configuration',
     },
-    {
-      path: ['grpc', 'address'],
+    ...[['grpc'], ['plugins', 'io.containerd.server.v1.grpc']].map((table) => ({
+      path: [...table, 'address'],
       value: '/run/containerd/containerd.sock',
       reason: 'must stay /run/containerd/containerd.sock, which the kubelet, crictl and nerdctl use',
-    },
+    })),
     ...[...new Map(runtimes.map((path) => [path.at(-1), path])).values()].map((path) => ({
       path: [...path, 'options', 'SystemdCgroup'],
       value: true,
@@ -69,7 +79,7 @@ export function validateExtraToml(vars: ExtraVars, version: ConfigVersion): read
   const runtime = readDefaultRuntime(extra, version);
   const isDefined = runtime.name === 'runc' || getAtPath(extra, [...runtime.path, 'runtime_type']) !== undefined;
   return [
-    ...reservedSettings(extra, version, vars.sandboxImage)
+    ...reservedSettings(extra, vars)
       .filter((setting) => isOverridden(extra, setting))
       .map(({ path, reason }) => ({
         message: `extra: ${path.slice(-2).join('.')} ${reason}`,

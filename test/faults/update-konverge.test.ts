@@ -29,6 +29,7 @@ const succeeded = { code: 0, failures: [] };
 
 /** The changes that docs/compatibility.md announces for the first `site` after an update. */
 const announced = [
+  /^mn0\d control-plane-config /,
   /^\w+ sysctl (sysctls|kernelModule) /,
   /^mn0\d haproxy (file \/etc\/haproxy\/haproxy\.cfg|service haproxy\.service)$/,
   /^mn0\d backup-schedule file \/usr\/local\/sbin\/konverge-backup$/,

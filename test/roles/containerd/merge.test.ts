@@ -77,6 +77,17 @@ describe('extra is merged into config.toml', () => {
   });
 });
 
+it.each([
+  ['2.2.7', '', 3],
+  ['2.3.4', '', 4],
+  ['2.3.4', 'version = 4\ndebug.level = "warn"', 4],
+  ['2.3.4', '[plugins."io.containerd.server.v1.metrics"]\naddress = "127.0.0.1:1338"', 4],
+  ['2.3.4', '[metrics]\naddress = "127.0.0.1:1338"', 3],
+  ['2.3.4', 'version = 3', 3],
+])('containerd %s with %j gets config version %i', async (version, extra, expected) => {
+  expect(parse(await render({ version, extra }))).toMatchObject({ version: expected });
+});
+
 describe('the data root', () => {
   it('makes containerd wait for its disk', async () => {
     const unit = plannedContent(await plan({ root: '/data/containerd' }), 'containerd.service');
@@ -106,6 +117,9 @@ it.each<[object, string]>([
   [{ extra: `[${cri}.containerd]\ndefault_runtime_name = "nvidia"` }, 'nvidia is not defined'],
   [{ extra: '[grpc]\naddress = "/run/x.sock"' }, 'extra: grpc.address'],
   [{ extra: `[${cri}.cni]\nbin_dir = "/usr/lib/cni"` }, 'extra: cni.bin_dir'],
+  [{ extra: '[plugins."io.containerd.server.v1.grpc"]\naddress = "/run/x.sock"', version: '2.3.4' }, 'grpc.address'],
+  [{ extra: 'version = 4', version: '2.2.7' }, 'version must be 3'],
+  [{ extra: 'version = 4\ngrpc.gid = 5', version: '2.3.4' }, 'must be 3 for this version of containerd with grpc'],
   [{ extra: 'version = 3' }, 'version must be 2'],
   [{ extra: '[debug]\n[debug]' }, 'not valid TOML'],
   [{ extra: '[debug\n' }, 'not valid TOML'],

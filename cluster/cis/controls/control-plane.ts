@@ -1,5 +1,6 @@
 // The controls of the controller manager, the scheduler and etcd.
 
+import { caFile } from '../../../lib/kubernetes/internal.ts';
 import { parseBoolean } from '../../checks/rules.ts';
 import { type Control, defineControls, passIf, type Test, unverified } from './control.ts';
 import { describeFlag, type FlagTest, isLoopback, isSet, isSwitched, onProgram } from './flag-tests.ts';
@@ -33,6 +34,11 @@ const allowsServerRotation: FlagTest = (flags) => {
   return passIf(isEnabled, `the feature gate ${gate} is ${isEnabled ? 'on' : 'off'}`);
 };
 
+const hasOwnCa: FlagTest = (flags) => {
+  const path = flags.text('trusted-ca-file');
+  return passIf(path !== undefined && path !== caFile, describeFlag('trusted-ca-file', path));
+};
+
 export const controlPlaneControls = (): readonly Control[] => [
   ...defineControls('controlPlane', [
     [
@@ -57,5 +63,6 @@ export const controlPlaneControls = (): readonly Control[] => [
     ['2.4', 'etcd has a certificate for peers', etcd(isSet('peer-cert-file', 'peer-key-file'))],
     ['2.5', 'etcd requires a certificate from peers', etcd(isOn('peer-client-cert-auth'))],
     ['2.6', 'etcd generates no self-signed certificate for peers', etcd(isOff('peer-auto-tls'))],
+    ['2.7', 'etcd has a CA of its own', etcd(hasOwnCa), 'manual'],
   ]),
 ];

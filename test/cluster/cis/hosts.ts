@@ -16,7 +16,8 @@ const kubeadmFlags: Readonly<Record<string, string>> = {
   'kube-controller-manager': `--bind-address=127.0.0.1 --root-ca-file=a --service-account-private-key-file=b
     --use-service-account-credentials=true`,
   'kube-scheduler': '--bind-address=127.0.0.1',
-  etcd: '--cert-file=a --key-file=b --client-cert-auth=true --peer-cert-file=c --peer-key-file=d --peer-client-cert-auth=true',
+  etcd: `--cert-file=a --key-file=b --client-cert-auth=true --peer-cert-file=c --peer-key-file=d --peer-client-cert-auth=true
+    --trusted-ca-file=${pki}/etcd/ca.crt`,
   'kube-proxy': '--config=/var/lib/kube-proxy/config.conf',
 };
 

@@ -82,7 +82,8 @@ test.each<[Damage, string]>([
   [{ args: { 'kube-scheduler': null } }, '1.4.1? 1.4.2?'],
   [{ args: { etcd: '-auto-tls --peer-client-cert-auth=false' } }, '2.3 2.5'],
   [{ output: { environment: 'ETCD_PEER_AUTO_TLS=true\nETCD_AUTO_TLS=\n' } }, '2.6'],
-  [{ args: { etcd: '--config-file /etc/etcd.yaml' } }, '2.1? 2.2? 2.3? 2.4? 2.5? 2.6?'],
+  [{ args: { etcd: '--config-file /etc/etcd.yaml' } }, '2.1? 2.2? 2.3? 2.4? 2.5? 2.6? 2.7?'],
+  [{ args: { etcd: '--trusted-ca-file=/etc/kubernetes/pki/ca.crt' } }, '2.7'],
   [{ files: { apiServerManifest: 'file 400 root:root /a' } }, ''],
   [{ files: { apiServerManifest: 'file 440 root:adm /a' } }, '1.1.1 1.1.2'],
   [{ files: { adminKubeconfig: 'file 600 root:root /a\nfile 604 root:root /super admin' } }, '1.1.13'],
@@ -92,7 +93,11 @@ test.each<[Damage, string]>([
   [{ files: { etcdData: '', kubeletUnit: '' } }, '1.1.11? 1.1.12? 4.1.1? 4.1.2?'],
   [{ kubelet: { authentication: { anonymous: { enabled: true } }, authorization: {} } }, '4.2.1 4.2.2 4.2.3'],
   [{ kubelet: { readOnlyPort: 10_255, rotateCertificates: undefined } }, '4.2.4 4.2.10'],
-  [{ kubelet: null }, '4.2.1? 4.2.2? 4.2.3? 4.2.4? 4.2.6? 4.2.10? 4.2.12? 4.2.13? 4.2.14?'],
+  [{ kubelet: null }, '4.2.1? 4.2.2? 4.2.3? 4.2.4? 4.2.5? 4.2.6? 4.2.10? 4.2.11? 4.2.12? 4.2.13? 4.2.14?'],
+  [
+    { kubelet: { streamingConnectionIdleTimeout: '0s', featureGates: { RotateKubeletServerCertificate: false } } },
+    '4.2.5 4.2.11',
+  ],
   [proxy('kind: K\nmetricsBindAddress: 0.0.0.0:10249'), '4.3.1'],
   [proxy('kind: K\nmetricsBindAddress: "[::1]:10249"'), ''],
   [proxy(''), '4.3.1?'],
@@ -152,7 +157,7 @@ test('external etcd is checked on its own hosts, and has no exception', async ()
 
 test('a limit to workers leaves the control plane out, and a limit to other hosts is refused', async () => {
   const report = await reportOf(withProfile(), undefined, (name) => name === 'wn01');
-  expect(report.controls.filter(({ status }) => status === 'pass').map(({ id }) => id[0])).toEqual(Array(18).fill('4'));
+  expect(report.controls.filter(({ status }) => status === 'pass').map(({ id }) => id[0])).toEqual(Array(20).fill('4'));
   expect(formatCisReport(report, noPaint)).toMatch(/^n\/a +1\.1\.1 /m);
   await expect(reportOf(externalEtcd, undefined, (name) => name === 'db')).rejects.toMatchObject({ code: 'BadInput' });
 });

@@ -37,6 +37,15 @@ export const checkEndpoint: ClusterCheck = (hosts) => {
   ];
 };
 
+const wideRangeFix =
+  'use a range without the ports of the cluster, such as 30000-32767; to accept that a Service can take them, add nodePorts to preflight.ignore';
+
+/** Kubernetes can give any port of the range to a Service, whose rules then take the traffic of the program on the host. */
+const reportOverlap = ({ preflight }: ClusterVars, message: string, fix: string): Finding =>
+  preflight.ignore.includes('nodePorts')
+    ? note(message, 'set the nodePort of every Service, so that none gets a port of the cluster')
+    : error(message, fix);
+
 /** haproxy runs on the control-plane nodes, so its port must be free there and outside the NodePort range. */
 function checkEndpointPort(vars: ClusterVars, hosts: readonly ClusterHost[]): readonly Problem[] {
   const { port } = getEndpoint(vars.cluster);
@@ -45,11 +54,8 @@ function checkEndpointPort(vars: ClusterVars, hosts: readonly ClusterHost[]): re
   const free = [8443, 9443, 7443].find((candidate) => findPortOwner(candidate, hosts) === undefined);
   if (owner !== 'NodePorts')
     return atEndpoint('port', error(`${port} is used by ${owner}`, `use a free port, such as ${free ?? 10443}`));
-  const fix =
-    free === undefined
-      ? 'use a range without the ports of the cluster, such as 30000-32767; for ports 80 and 443, use hostPort or a LoadBalancer Service'
-      : `use a port outside the range, such as ${free}`;
-  return atEndpoint('port', error(`${port} is in the NodePort range ${getNodePortRange(vars)}`, fix));
+  const fix = free === undefined ? wideRangeFix : `use a port outside the range, such as ${free}`;
+  return atEndpoint('port', reportOverlap(vars, `${port} is in the NodePort range ${getNodePortRange(vars)}`, fix));
 }
 
 /** Checks that every node can reach the address, and reports an endpoint that is just one of several API servers. */
@@ -111,7 +117,7 @@ function checkNodePortRange(host: ClusterHost): readonly Problem[] {
   if (others.length === 0) return [];
   const names = others.map(({ what, owner }) => `${what} (${owner ?? 'the network plugin'})`);
   const message = `${range} contains ${[...new Set(names)].join(', ')}`;
-  return [{ path, message, fix: 'use a range without these ports, such as 30000-32767' }];
+  return at(path, reportOverlap(host.vars, message, wideRangeFix));
 }
 
 /** Parses `30000-32767/tcp` or `8443`. An entry without a port number gives NaN, which overlaps no range. */

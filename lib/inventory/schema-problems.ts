@@ -4,7 +4,7 @@ import { closest, didYouMean } from '../core/suggest.ts';
 import { describeExpectedValue, describeIssue } from './issue-messages.ts';
 import type { LocatedProblem } from './problems.ts';
 import { findKeyPaths, isValidAt, keysAt, recordKey } from './schema-paths.ts';
-import { originAt, treeAt, type VarPath, type VarTree } from './tree.ts';
+import { isSensitive, originAt, treeAt, type VarPath, type VarTree } from './tree.ts';
 
 type Issue = core.$ZodIssue;
 
@@ -25,7 +25,7 @@ export function schemaProblems(
     const encrypted = issue.code === 'custom' ? undefined : findEncryptedPrefix(tree, path);
     if (encrypted !== undefined) return [locate(encrypted, encryptedNonSecret)];
     if (issue.code === 'unrecognized_keys') {
-      return issue.keys.map((key) => locate([...path, key], describeUnknownKey(key, path, schema)));
+      return issue.keys.map((key) => locate([...path, key], describeUnknownKey(key, path, schema, tree)));
     }
     const node = treeAt(tree, path);
     // An undefined leaf (an unset !env, an unknown alias) was reported when the file was parsed.
@@ -80,9 +80,15 @@ const describeValidKeys = (keys: readonly string[]): string =>
     ? `use one of ${keys.join(', ')}`
     : 'remove it, or look up its name in node_modules/konverge/docs/reference/variables.md or in your own schema';
 
-function describeUnknownKey(key: string, path: VarPath, schema: unknown): Diagnostic {
+function describeUnknownKey(key: string, path: VarPath, schema: unknown, tree: VarTree): Diagnostic {
   const validKeys = keysAt(schema, path) ?? [];
-  const elsewhere = findKeyPaths(schema, key).map((keyPath) => keyPath.join('.'));
+  const node = treeAt(tree, [...path, key]);
+  // A var of the same name that rejects the value means something else. Maps, lists and secrets are not tested.
+  const accepts = (keyPath: readonly string[]): boolean =>
+    node?.kind !== 'leaf' || isSensitive(node) || isValidAt(schema, keyPath, node.value);
+  const elsewhere = findKeyPaths(schema, key)
+    .filter(accepts)
+    .map((keyPath) => keyPath.join('.'));
   const fallback =
     elsewhere.length === 0 ? describeValidKeys(validKeys) : `move it to ${elsewhere.slice(0, 3).join(' or ')}`;
   return { message: 'no such var', fix: didYouMean(key, validKeys) ?? fallback };

@@ -28,6 +28,7 @@ const checkName = z.enum([
   'dns',
   'leftovers',
   'firewall',
+  'nodePorts',
 ]);
 
 export type CheckName = z.output<typeof checkName>;
@@ -66,7 +67,10 @@ export const preflightSettings = z.strictObject({
   minimum: minimum(2, 1700, 8192).describe('minimum resources of a control-plane node'),
   workerMinimum: minimum(1, 900, 8192).describe('minimum resources of any other host'),
   clockSkew: z.number().positive().default(5).describe('maximum clock difference from the controller, in seconds'),
-  ignore: z.array(checkName).default([]).describe('checks of a new host that only print a note if they fail'),
+  ignore: z
+    .array(checkName)
+    .default([])
+    .describe('checks that only print a note if they fail; all but nodePorts apply only to a new host'),
 });
 
 export const preflightVars = preflightSettings.extend({

@@ -56,6 +56,8 @@ describe('schemaProblems', () => {
     ['choice: { depp: true, deep: true }', "choice.depp: no such var → did you mean 'deep'?"],
     ['choice: { deep: 1 }', 'choice.deep: expected a boolean, got a number → set it to true or false'],
     ['choice: y', "choice: 'y' is not one of x; or expected a map, got a string → did you mean 'x'?"],
+    ['nullable: { deep: true, count: many }', 'nullable.count: no such var → use one of deep, other'],
+    ['nullable: { deep: true, count: 3 }', 'nullable.count: no such var → move it to count'],
     ['deep: true', 'deep: no such var → move it to wrapped.deep or nullable.deep or piped.deep'],
   ])('describes %s', (text, expected) => {
     expect(describeProblems(`${text}\n`)).toEqual([expected]);

@@ -40,6 +40,7 @@ import { privileged, samplePod, samplePods } from '../support/sample-pods.ts';
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 240_000 });
 
 const root = mkdtempSync(join(tmpdir(), 'konverge-access-test-'));
+const auditLog = join(root, 'audit.log');
 let server: ApiServer;
 let vars: ClusterVars;
 let issuers: { readonly staff: OidcIssuer; readonly partners: OidcIssuer };
@@ -70,7 +71,7 @@ beforeAll(async () => {
   ];
   const podSecurity = { exemptions: { namespaces: ['no', 'kube-system'], runtimeClasses: ['kata'] } };
   const security = { oidc, podSecurity };
-  server = await startApiServerWith(varsWith({ security }));
+  server = await startApiServerWith(varsWith({ security: { ...security, audit: true } }), auditLog);
   const admin = readFileSync(server.kubeconfig, 'utf8');
   vars = varsWith({ security, cluster: { apiPort: Number(/127\.0\.0\.1:(\d+)/.exec(admin)?.[1]) } });
   programs = (await installClusterPrograms()).kubernetes;
@@ -177,6 +178,8 @@ describe('OIDC', () => {
     ['partners', { ...bob, hd: 'other.test' }],
     ['partners', { ...bob, iat: 1 }],
     ['partners', { ...bob, sub: 'system:kube-scheduler' }],
+    ['partners', { ...bob, sub: 'kube-apiserver-kubelet-client' }],
+    ['partners', { ...bob, sub: 'kubernetes-super-admin' }],
     ['partners', { ...bob, teams: ['qa', 'system:masters'] }],
     ['partners', { ...bob, teams: ['kubeadm:cluster-admins'] }],
   ] as const)('a token of %s with %j is rejected', async (name, claims) => {
@@ -291,4 +294,13 @@ describe('konverge kubeconfig', () => {
     ]);
     expect(JSON.parse(await kubeconfig({ issuer: url })).changed).toEqual([]);
   });
+});
+
+test('the audit log has the body of each certificate request', () => {
+  const created = readFileSync(auditLog, 'utf8')
+    .split('\n')
+    .filter((line) => line.includes('"verb":"create"') && line.includes('"resource":"certificatesigningrequests"'));
+  const event = z.object({ requestObject: z.object({ spec: z.object({ request: z.string() }) }) });
+  const bodies = created.map((line) => atob(event.parse(JSON.parse(line)).requestObject.spec.request).split('\n')[0]);
+  expect(new Set(bodies)).toEqual(new Set(['-----BEGIN CERTIFICATE REQUEST-----']));
 });

@@ -11,13 +11,14 @@ export const varsWith = (vars: object, kubernetes = '1.34.3'): ClusterVars =>
   clusterVars.parse({ versions: { kubernetes }, ...vars });
 
 /** Starts a real API server of the vars' version, with the flags and files that konverge derives from them. */
-export async function startApiServerWith(vars: ClusterVars): Promise<ApiServer> {
+export async function startApiServerWith(vars: ClusterVars, auditLog?: string): Promise<ApiServer> {
   const dir = mkdtempSync(join(tmpdir(), 'konverge-access-'));
   for (const [name, content] of Object.entries(getComponentFiles(vars)?.apiServer ?? {}))
     writeFileSync(join(dir, name), z.string().parse(content));
   const flags = Object.entries(effectiveKubeadm(vars).apiServerExtraArgs).map(
     ([flag, value]) => `--${flag}=${value.replace(filesMountPath('apiServer'), dir)}`,
   );
+  if (auditLog !== undefined) flags.push(`--audit-log-path=${auditLog}`);
   const server = await startApiServer({ flags, version: vars.versions.kubernetes });
   return { ...server, stop: () => server.stop().then(() => rmSync(dir, { recursive: true })) };
 }

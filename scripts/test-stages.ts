@@ -57,21 +57,21 @@ const staticChecks: Phase = ['format:check', 'lint', 'types', 'cycles'].map(scri
 const unit: Phase = [vitest('unit tests', ['--config', 'vitest.unit.config.ts'])];
 const coverage: Phase = [vitest('unit and integration tests', ['--config', 'vitest.config.ts', '--coverage'])];
 
-/** The lifecycle test has hosts of its own, and spends most of its time waiting for restarts. */
+/** One cluster keeps two cores busy. A second one saves no time, and makes requests time out in the lifecycle test. */
 const lifecycleFile = 'test/e2e/lifecycle.test.ts';
-const lab: Phase = [
-  vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile]),
-  vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile]),
+const lab: readonly Phase[] = [
+  [vitest('lifecycle', ['--config', 'vitest.e2e.config.ts', lifecycleFile])],
+  [vitest('other lab tests', ['--config', 'vitest.e2e.config.ts', '--exclude', lifecycleFile])],
 ];
 
 /** What each npm script runs. `npm test` is `npm run check` followed by the lab, so the two cannot disagree. */
 export const selections: ReadonlyMap<string, readonly Phase[]> = new Map([
-  ['all', [staticChecks, coverage, lab]],
+  ['all', [staticChecks, coverage, ...lab]],
   ['check', [staticChecks, coverage]],
   ['quick', [staticChecks, unit]],
   ['unit', [unit]],
   ['coverage', [coverage]],
-  ['lab', [lab]],
+  ['lab', lab],
 ]);
 
 interface Result extends Outcome {

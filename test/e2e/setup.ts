@@ -3,7 +3,7 @@ import { withLock } from '../lab/lock.ts';
 import { setup as buildPackage } from '../support/build-setup.ts';
 import { setup as installPackages } from '../support/machine-setup.ts';
 
-/** Prepares the machine and starts the lab's mirror. The lock is for the stages of `npm test` that start together. */
+/** Prepares the machine and starts the lab's mirror. */
 export function setup(): Promise<void> {
   return withLock(async () => {
     installPackages();

@@ -6,9 +6,9 @@ proves:
 */
 
 import { describe, expect, it } from 'vitest';
+import { kubectl, listNodes, remove, waitUntil } from '../e2e/leaving.ts';
+import { site, ssh } from '../e2e/site.ts';
 import { busyboxImage, selectedHosts } from '../lab/layout.ts';
-import { kubectl, listNodes, remove, waitUntil } from './leaving.ts';
-import { site, ssh } from './site.ts';
 
 describe('removing and rejoining a worker', () => {
   it('remove deletes the Node and the cluster configuration on the host', () => {

@@ -11,9 +11,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { changed, site, ssh } from '../e2e/site.ts';
 import { artefactPath } from '../lab/artefact.ts';
 import { signingKey } from '../lab/artefacts.ts';
-import { changed, site, ssh } from './site.ts';
 
 /** A worker holds an expired copy of the repository's key; the mirror serves the same key without an expiry date. */
 

@@ -6,8 +6,8 @@ proves:
 */
 
 import { expect, it } from 'vitest';
+import { changed, labInventory, playbook, site } from '../e2e/site.ts';
 import { newestVersions } from '../lab/releases.ts';
-import { changed, labInventory, playbook, site } from './site.ts';
 
 // The installed versions differ from the defaults, as they can after an update of konverge.
 

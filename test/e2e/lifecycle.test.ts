@@ -140,10 +140,13 @@ describe('install', () => {
       ['worker1'],
     ],
   ])('site refuses %s before any role runs', (_, from, to, hosts) => {
+    const readPods = () => kubectl('-n kube-system get pods -o jsonpath={.items[*].metadata.uid}');
+    const pods = readPods();
     editHosts(project, (text) => text.replace(from, to));
     const { code, failures, resources } = tryKonverge('site', '--json');
     editHosts(project, (text) => text.replace(to, from));
     expect([code, failures.map(({ host }) => host), resources]).toEqual([2, hosts, []]);
+    expect(readPods()).toBe(pods);
   });
 
   it('a Secret is encrypted in etcd', () => {

@@ -26,7 +26,7 @@ const maxNameLength = 255;
 function distanceTo(query: string, name: string, limit: number): number {
   if (name.length > maxNameLength) return Infinity;
   // A substring counts as a match, but ranks below a name with one typo.
-  if (query !== name && query.length >= 3 && name.includes(query)) return limit;
+  if (query.length >= 3 && name.includes(query)) return Math.min(limit, name.length - query.length);
   return editDistance(query, name);
 }
 

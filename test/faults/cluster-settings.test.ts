@@ -5,11 +5,12 @@ proves:
   Certificate lifetimes and the renewal timer: cluster with stubs
   CoreDNS settings: cluster with stubs
   kube-proxy in nftables mode: cluster with stubs
+  Cluster without a network plugin: cluster with stubs
   Cluster without kube-proxy: cluster with stubs
 */
 
 import { beforeAll, expect, test, vi } from 'vitest';
-import { expectConverged, kubectlIn, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
+import { expectConverged, kubectlIn, nodeStates, resetHosts, run, statusOf, useShape } from '../e2e/cluster.ts';
 import { changed, playbook, ssh } from '../e2e/site.ts';
 import { overrides } from '../lab/overrides.ts';
 import { addressIn, type Shape } from '../lab/shape.ts';
@@ -60,10 +61,11 @@ const expectAddress = (name: string, address: string): Promise<void> =>
 
 beforeAll(() => resetHosts(machine));
 
-test('a new cluster has no kube-proxy, and certificates of the configured lifetimes', () => {
+test('a new cluster has no network plugin or kube-proxy, and certificates of the configured lifetimes', () => {
   const cluster = shape('1.34.0', withoutProxy);
   run(cluster, 'site');
   expect([proxyObjects(), daysLeft('apiserver'), daysLeft('ca')]).toEqual(['', 90, 7300]);
+  expect([nodeStates(machine), kubectl('get', 'daemonsets', '-o', 'name')]).toEqual([[`${host} NotReady`], '']);
   expectConverged(cluster);
 });
 

@@ -53,16 +53,12 @@ export function killAfter(seconds: number, file: string, ...args: readonly strin
 
 /**
  * Reruns a playbook until it finishes, killing it after each change that no earlier run made. Returns those changes in
- * order. With `anyHost`, the same change on another host does not count as new. A run whose failures match
- * `expectedFailure` is repeated. No run follows a kill at a change that matches `until`.
- * @throws Error on any other host failure
+ * order. With `anyHost`, the same change on another host does not count as new. No run follows a kill at a change
+ * that matches `until`.
+ * @throws Error on a host failure
  */
 export async function killAtEachChange(
-  {
-    anyHost = false,
-    expectedFailure,
-    until,
-  }: { readonly anyHost?: boolean; readonly expectedFailure?: RegExp; readonly until?: RegExp },
+  { anyHost = false, until }: { readonly anyHost?: boolean; readonly until?: RegExp },
   file: string,
   ...args: readonly string[]
 ): Promise<readonly string[]> {
@@ -78,9 +74,7 @@ export async function killAtEachChange(
     if (step !== undefined && until?.test(step) === true) return [...steps, step];
     if (step !== undefined) steps.push(step);
     else if (failures.length === 0) return steps;
-    else if (!failures.every((message) => expectedFailure?.test(message) === true)) {
-      throw new Error(`after ${steps.length} kills:\n${failures.join('\n')}`);
-    }
+    else throw new Error(`after ${steps.length} kills:\n${failures.join('\n')}`);
   }
 }
 

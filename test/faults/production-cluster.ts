@@ -87,12 +87,9 @@ export function productionCluster(varsOfNewCluster: Vars = {}): Shape {
   return productionShape();
 }
 
-/** Like `productionCluster`, but builds a new one if an earlier test has upgraded it or applied the CIS profile. */
+/** Like `productionCluster`, but builds a new one if an earlier test has upgraded it. */
 export function productionClusterToUpgrade(): Shape {
-  const usable = z.object({
-    versions: z.object({ kubernetes: z.literal(kubernetes.previousPatch) }),
-    security: z.object({ profile: z.never().optional() }).optional(),
-  });
+  const usable = z.object({ versions: z.object({ kubernetes: z.literal(kubernetes.previousPatch) }) });
   if (!usable.safeParse(keptVars()).success) rmSync(recordFile);
   return productionCluster();
 }

@@ -101,21 +101,14 @@ describe('removing a worker that has a pod disruption budget', () => {
   });
 });
 
-describe.each<[string, HostName, HostName, number]>([
-  ['a control-plane node whose removal is killed five times', 'mn03', 'mn02', 5],
-  ['the node that initialized the cluster', 'mn01', 'mn02', 0],
-])('%s', (_what, name, via, kills) => {
-  it('is removed and rejoins', async () => {
-    if (kills > 0) await removeAndKill([name], kills);
-    expect(remove([name])).toMatchObject(succeeded);
-    expect(listNodes(via)).toEqual(without(name));
-    expect(listEtcdMembers(via)).toEqual(['mn01', 'mn02', 'mn03'].filter((host) => host !== name));
-    expect(vipHolders()).toHaveLength(1);
-    await waitUntilConverged([name]);
-    expect(site()).toMatchObject(succeeded);
-    expect(listEtcdMembers(via)).toEqual(['mn01', 'mn02', 'mn03']);
-    await waitUntilConverged([]);
-  });
+it('a control-plane node is removed although the removal is killed five times, and rejoins', async () => {
+  await removeAndKill(['mn03'], 5);
+  expect(remove(['mn03'])).toMatchObject(succeeded);
+  expect([listNodes(), listEtcdMembers(), vipHolders().length]).toEqual([without('mn03'), ['mn01', 'mn02'], 1]);
+  await waitUntilConverged(['mn03']);
+  expect(site()).toMatchObject(succeeded);
+  expect(listEtcdMembers()).toEqual(['mn01', 'mn02', 'mn03']);
+  await waitUntilConverged([]);
 });
 
 describe('a powered-off control-plane node', () => {

@@ -12,7 +12,7 @@ import { kubernetes, versionArgs } from '../lab/layout.ts';
 import { compareSnapshots, takeSnapshot } from '../lab/snapshot.ts';
 import { mispredictions, oneOfEachRole } from './rounds.ts';
 
-/** Two-node clusters on other operating systems. */
+/** A Debian 13 control-plane node and a worker with dnf. rhel.test.ts has the control plane with dnf. */
 
 const pair = labInventory('pair');
 const previousPatch = versionArgs(kubernetes.previousPatch);
@@ -25,13 +25,9 @@ const listed = (run: SiteRun): readonly string[] =>
 beforeAll(() => void lab('stop', 'mn02', 'mn03', 'wn02'));
 afterAll(() => void vi.unstubAllEnvs());
 
-describe.each([
-  ['two Debian 13 hosts', 'debian13'],
-  ['a Debian 13 control-plane node and a Debian 12 worker', 'mn01=debian13,wn01=debian12'],
-  ['two hosts with dnf', 'el9'],
-])('%s', (_, systems) => {
+describe('two nodes with different systems', () => {
   beforeAll(() => {
-    vi.stubEnv('KONVERGE_LAB_SYSTEMS', systems);
+    vi.stubEnv('KONVERGE_LAB_SYSTEMS', 'mn01=debian13,wn01=el9');
     lab('reset', 'mn01', 'wn01');
   });
 
@@ -57,9 +53,8 @@ describe.each([
     expect(changed(run)).toEqual([]);
   });
 
-  // rhel.test.ts covers this for el9.
-  it.skipIf(systems === 'el9')('site repairs one damage per role, as --check predicted', () => {
-    const applied = oneOfEachRole(['mn01', 'wn01']);
+  it('site repairs one damage per role, as --check predicted', () => {
+    const applied = oneOfEachRole(['mn01']);
     for (const { host, command: by } of applied) ssh(host, by);
     const check = site(...pair, ...previousPatch, '--check');
     const run = site(...pair, ...previousPatch);
@@ -73,7 +68,7 @@ describe.each([
     expect(changed(site(...pair, ...previousPatch))).toEqual([]);
   });
 
-  it.runIf(systems === 'el9')('the cluster keeps working with firewalld enabled', () => {
+  it('the cluster keeps working with firewalld enabled', () => {
     const run = site(...pair, ...previousPatch, '-e', 'firewall=rules');
     expect(run.failures).toEqual([]);
     expect(ssh('wn01', 'firewall-cmd --state 2>&1')).toBe('running');

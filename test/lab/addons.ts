@@ -41,3 +41,41 @@ export function writeSampleAddon(
   }
   return { [kind]: root, ...(kind === 'chart' && { values: { text } }) };
 }
+
+const initializeNodes = `kubectl() { chroot /host kubectl --kubeconfig /etc/kubernetes/admin.conf "$@"; }
+while sleep 2; do
+  for node in $(kubectl get nodes -o jsonpath='{.items[?(@.spec.taints)].metadata.name}'); do
+    kubectl patch node "$node" -p '{"spec":{"providerID":"stub://'"$node"'"}}'
+    kubectl taint node "$node" node.cloudprovider.kubernetes.io/uninitialized-
+  done
+done`;
+
+/** A stub of a cloud controller. It sets each Node's provider ID and removes its taint, with the kubectl of its host. */
+export const stubCloudController = [
+  {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name: 'stub-cloud-controller', namespace: 'kube-system' },
+    spec: {
+      selector: { matchLabels: { app: 'stub-cloud-controller' } },
+      template: {
+        metadata: { labels: { app: 'stub-cloud-controller' } },
+        spec: {
+          hostNetwork: true,
+          nodeSelector: { 'node-role.kubernetes.io/control-plane': '' },
+          tolerations: [{ operator: 'Exists' }],
+          terminationGracePeriodSeconds: 0,
+          containers: [
+            {
+              name: 'main',
+              image: busyboxImage,
+              command: ['sh', '-c', initializeNodes],
+              volumeMounts: [{ name: 'host', mountPath: '/host', readOnly: true }],
+            },
+          ],
+          volumes: [{ name: 'host', hostPath: { path: '/' } }],
+        },
+      },
+    },
+  },
+];

@@ -104,7 +104,7 @@ test("a stub domain comes and goes, and the operator's edit stays", async () => 
 test('kube-proxy changes to nftables mode, and Services keep working', async () => {
   const kubeProxy = { ...overrides.kubeadm.kubeProxy, mode: 'nftables' };
   const cluster = latest({ kubeadm: { ...overrides.kubeadm, kubeProxy } });
-  run(cluster, 'site', '--tags', 'kube-proxy-config');
+  run(cluster, 'site');
   await expect.poll(listRules).not.toContain('KUBE-SERVICES');
   await expectAddress('kubernetes.default.svc.cluster.local', '10.96.0.1');
   expectConverged(cluster);

@@ -48,12 +48,9 @@ const appendComment = "printf '# by hand\\n' >>";
 /** Applied in this order, so a damage that needs a tool precedes the one that breaks it. */
 export const damages: readonly Damage[] = [
   // Cluster objects and control-plane configuration.
-  calico('manifest calico', `${kubectl} -n kube-system set env daemonset/calico-node FELIX_IPV6SUPPORT=true`),
-  calico('manifest calico', `${kubectl} -n kube-system delete serviceaccount calico-kube-controllers`),
-  calico(
-    'manifest calico',
-    `${kubectl} -n kube-system patch service calico-typha -p '{"spec":{"ports":[{"port":5473,"targetPort":"other"}]}}'`,
-  ),
+  calico('manifest calico', `${kubectl} -n kube-system set env daemonset/calico-node -c calico-node NODENAME=other`),
+  calico('manifest calico', `${kubectl} -n kube-system delete deployment calico-kube-controllers`),
+  calico('manifest calico', `${kubectl} -n kube-system set image deployment/calico-typha calico-typha=other`),
   controlPlane('kubeadm-join')(
     'command mark Node HOST as control plane',
     `${kubectl} label node HOST node-role.kubernetes.io/control-plane-`,

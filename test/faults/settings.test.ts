@@ -53,12 +53,12 @@ it('every control-plane node has the new flags and SAN, and a second run changes
   expect(changed(site(...settings))).toEqual([]);
 });
 
-it('an unknown flag is rolled back on the first node and reaches no other', () => {
-  const run = site(...settings, '-e', "kubeadm.controllerManagerExtraArgs.nonsense='1'");
+it('an invalid flag is rolled back on the first node and reaches no other', () => {
+  const run = site(...settings, '-e', 'kubeadm.controllerManagerExtraArgs.leader-elect-resource-lock=nonsense');
   expect(run.failures.map(({ host }) => host)).toEqual(['mn01']);
   expect(run.failures[0]?.error.message).toContain('kube-controller-manager');
-  expect(run.stdout).toContain('unknown flag: --nonsense');
-  expect(runsWithFlag('--nonsense=1')).toEqual(nowhere);
+  expect(run.stdout).toContain('resourceLock value must be');
+  expect(runsWithFlag('--leader-elect-resource-lock=nonsense')).toEqual(nowhere);
   expect(changed(site(...settings))).toEqual([]);
 });
 

@@ -111,6 +111,7 @@ function resetScript(settings: ClusterSettings, beforeInit: boolean): Script {
   const dataDir = stackedEtcdDataDir(settings);
   return sh`set -eu
 ${removal}
+if [ -d ${markerDir} ]; then created=; else created=${markerDir}; fi
 mkdir -p ${savedManifests}
 ${beforeInit ? saveCas : sh`remove_tree ${savedPki}`}
 : >${resetMarker}
@@ -134,5 +135,5 @@ mkdir -p ${manifests}
 find ${savedManifests} -mindepth 1 -maxdepth 1 -exec mv -f {} ${manifests}/ ';'
 rm -f ${initMarker} ${joinMarker} ${upgradeMarker} ${resetMarker}
 remove_tree ${savedPki}
-rmdir ${savedManifests} && rmdir ${markerDir} 2>/dev/null || :`;
+rmdir ${savedManifests} $created || :`;
 }

@@ -77,6 +77,7 @@ async function fetchPackagesAndListImages(
 ): Promise<readonly FoundImage[]> {
   const found: FoundImage[] = [];
   const rendered = new Set<string>();
+  const renderer = { store, helm, kubernetes: sources.kubernetes, apiVersions: new Set<string>() };
   for (const { system, needs } of systems) {
     const context = { store, sources, needs };
     const native = await (system.family === 'debian'
@@ -90,7 +91,7 @@ async function fetchPackagesAndListImages(
       const key = JSON.stringify(workload);
       if (rendered.has(key)) continue;
       rendered.add(key);
-      found.push(...(await listWorkloadImages(workload, { store, artifacts, helm, kubernetes: sources.kubernetes })));
+      found.push(...(await listWorkloadImages(workload, { ...renderer, artifacts })));
     }
   }
   return found;

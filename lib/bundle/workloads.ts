@@ -3,6 +3,8 @@
 import { join } from 'node:path';
 import { badInput, commandFailed } from '../core/errors.ts';
 import { hasCommand, runLocal } from '../local/local-shell.ts';
+import { listAt, stringAt } from '../resources/helm/api.ts';
+import { isCrd, parseRendered } from '../resources/helm/objects.ts';
 import { valuesJson } from '../resources/helm/values.ts';
 import type { FetchedArtifacts, NeededWorkload } from '../resources/needs.ts';
 import { sh } from '../script/sh.ts';
@@ -19,30 +21,53 @@ export interface Renderer {
   readonly helm: () => Promise<string>;
   /** The version of the cluster, on which a chart's objects may depend. */
   readonly kubernetes: string | undefined;
+  /** The APIs of the CRDs in the workloads that were rendered so far. */
+  readonly apiVersions: Set<string>;
 }
 
 /** @throws CommandFailed if the workload cannot be rendered */
 export async function listWorkloadImages(workload: NeededWorkload, renderer: Renderer): Promise<readonly FoundImage[]> {
-  const { artifacts } = renderer;
-  if ('chart' in workload) return (await renderChart(workload, renderer)).flatMap(findImages);
-  if ('kustomization' in workload) {
-    return findImages(await artifacts.output('kubectl', ['kustomize', workload.kustomization], ''));
-  }
-  const { manifest } = workload;
-  return findImages('text' in manifest ? manifest.text : await artifacts.text(manifest.sha256));
+  const texts = await renderWorkload(workload, renderer);
+  for (const api of texts.flatMap(findApiVersions)) renderer.apiVersions.add(api);
+  return texts.flatMap(findImages);
 }
 
+async function renderWorkload(workload: NeededWorkload, renderer: Renderer): Promise<readonly string[]> {
+  const { artifacts } = renderer;
+  if ('chart' in workload) return renderChart(workload, renderer);
+  if ('kustomization' in workload)
+    return [await artifacts.output('kubectl', ['kustomize', workload.kustomization], '')];
+  const { manifest } = workload;
+  return ['text' in manifest ? manifest.text : await artifacts.text(manifest.sha256)];
+}
+
+/** Returns what the CRDs in a manifest add to Helm's `.Capabilities.APIVersions`. */
+const findApiVersions = (text: string): readonly string[] =>
+  (text.includes('CustomResourceDefinition') ? parseRendered(text) : []).filter(isCrd).flatMap(({ spec }) =>
+    listAt(spec, 'versions').flatMap((version) => {
+      const api = `${stringAt(spec, 'group')}/${stringAt(version, 'name')}`;
+      return [api, `${api}/${stringAt(spec, 'names', 'kind')}`];
+    }),
+  );
+
 /** Returns the objects and hooks of an installation and of an upgrade, which may have other hooks. */
-async function renderChart(workload: ChartWorkload, { store, helm, kubernetes }: Renderer): Promise<readonly string[]> {
+async function renderChart(workload: ChartWorkload, renderer: Renderer): Promise<readonly string[]> {
+  const { store, helm, kubernetes, apiVersions } = renderer;
   const { chart, release, namespace, values } = workload;
   const path = 'folder' in chart ? chart.folder : findArchive(store, release, chart.sha256);
-  const version = kubernetes === undefined ? [] : ['--kube-version', kubernetes];
-  const command = sh`printf %s ${valuesJson(values ?? {})} | KUBECONFIG=/dev/null ${await helm()} template ${release} ${path} --namespace ${namespace} ${version} --values -`;
+  // Helm 3 prints the files in crds/ without a separator.
+  const crds = (await runLocal(sh`${await helm()} show crds ${path}`)).stdout.replaceAll(/^apiVersion:/gm, '---\n$&');
+  for (const api of findApiVersions(crds)) apiVersions.add(api);
+  const cluster = [
+    ...(kubernetes === undefined ? [] : ['--kube-version', kubernetes]),
+    ...[...apiVersions, ...(workload.apiVersions ?? [])].map((api) => `--api-versions=${api}`),
+  ];
+  const command = sh`printf %s ${valuesJson(values ?? {})} | KUBECONFIG=/dev/null ${await helm()} template ${release} ${path} --namespace ${namespace} ${cluster} --values -`;
   const install = await runLocal(command);
   if (install.code !== 0) {
     throw commandFailed(`cannot determine the images of the release ${release}: helm template failed`, {
       said: install.stderr,
-      fix: 'correct the values of the chart',
+      fix: 'correct the values of the chart; if it needs an API that no earlier add-on installs, list that in apiVersions',
     });
   }
   // Without a cluster, a chart that looks up its existing Secrets refuses an upgrade.

@@ -7,9 +7,16 @@ import { trimTrailingSlashes } from '../core/paths.ts';
 import { parseUrlCredentials, type UrlCredentials } from '../core/url-credentials.ts';
 import { hashFile } from '../local/hash-file.ts';
 import { parseOrThrow } from '../resources/parse.ts';
-import type { ChartVersion } from './chart-repository.ts';
 import { downloadUrl, type RequestOptions, request, requireBody } from './http.ts';
 import type { Network } from './network.ts';
+
+export interface ChartVersion {
+  readonly repository: string;
+  readonly name: string;
+  readonly version: string;
+  /** The OCI registry has no TLS. */
+  readonly plainHttp?: boolean | undefined;
+}
 
 const accept = 'Accept: application/vnd.oci.image.manifest.v1+json';
 
@@ -25,7 +32,7 @@ const tokenSchema = z.object({ token: z.string().optional(), access_token: z.str
 /** Returns the path of the downloaded archive. @throws NotFound or CommandFailed */
 export async function downloadRegistryChart(
   network: Network,
-  { repository, name, version, plainHttp }: ChartVersion & { readonly plainHttp?: boolean | undefined },
+  { repository, name, version, plainHttp }: ChartVersion,
   given: UrlCredentials | undefined,
 ): Promise<string> {
   const asUrl = repository.replace(/^oci:/, plainHttp === true ? 'http:' : 'https:');

@@ -9,14 +9,9 @@ import { publicUrl } from '../core/pins.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseUrlCredentials, type UrlCredentials, withoutCredentials } from '../core/url-credentials.ts';
 import { manifestDocuments } from '../resources/manifests/documents.ts';
+import { type ChartVersion, downloadRegistryChart } from './chart-registry.ts';
 import { downloadUrl } from './http.ts';
 import type { Network } from './network.ts';
-
-export interface ChartVersion {
-  readonly repository: string;
-  readonly name: string;
-  readonly version: string;
-}
 
 const indexSchema = z.object({ entries: z.record(z.string(), z.unknown()) });
 
@@ -41,8 +36,14 @@ export async function downloadRepositoryChart(
   const index = await downloadUrl(network, resolveUrl(repository, 'index.yaml'), { login });
   const url = resolveUrl(repository, findArchive(readFileSync(index, 'utf8'), chart));
   // An index may point to any server, and only the repository's own may receive the login.
-  const isSameServer = new URL(url).origin === new URL(repository).origin;
-  return downloadUrl(network, url, { login: isSameServer ? login : undefined });
+  const { protocol, host } = new URL(repository);
+  const [, registry, name, version = chart.version] =
+    /^(oci:\/\/.+)\/([^/:@]+)(?::([^/@]+))?(?:@\S+)?$/.exec(url) ?? [];
+  if (registry !== undefined && name !== undefined) {
+    const inRegistry = { ...chart, repository: registry, name, version };
+    return downloadRegistryChart(network, inRegistry, new URL(url).host === host ? login : undefined);
+  }
+  return downloadUrl(network, url, { login: new URL(url).origin === `${protocol}//${host}` ? login : undefined });
 }
 
 /** Resolves a reference as Helm does: a relative one starts in the repository's directory and keeps its query. */

@@ -62,6 +62,8 @@ export type NeededWorkload =
       readonly namespace: string;
       /** May contain secrets. */
       readonly values: unknown;
+      /** APIs that the chart needs, and that no earlier workload installs. */
+      readonly apiVersions?: readonly string[] | undefined;
     }
   | { readonly manifest: { readonly sha256: string } | { readonly text: string } }
   | { readonly kustomization: string };

@@ -11,6 +11,8 @@ export interface FileServer {
 export interface ServedFile {
   readonly body?: Buffer;
   readonly status?: number;
+  /** Requires basic authentication as `USER:PASSWORD`. */
+  readonly login?: string;
   /** Closes the first connection after this many bytes. */
   readonly cutAt?: number;
   /** Applies `cutAt` to every connection. */
@@ -31,7 +33,8 @@ export async function serve(files: Readonly<Record<string, ServedFile>>): Promis
     const { cutAt, cutAlways = false, ...served } = files[path] ?? { status: 404 };
     const cutNow = cutAt !== undefined && (cutAlways || !cut.has(path)) ? cutAt : undefined;
     cut.add(path);
-    respond(request, response, served, cutNow);
+    const isAllowed = served.login === undefined || request.headers.authorization === `Basic ${btoa(served.login)}`;
+    respond(request, response, isAllowed ? served : { status: 401 }, cutNow);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {

@@ -49,10 +49,10 @@ export function fieldChanges(
   const title = describeObject(object);
   const rest = differences.length - maxListed;
   const listed = differences.slice(0, maxListed).map((difference) => {
-    const { path, from, to } = difference;
+    const { from, to } = difference;
     const change = toChange(
       title,
-      { path, from, to: to ?? '' },
+      { ...difference, to: to ?? '' },
       object.kind === 'Secret' || sensitive.isIn([from, to]),
     );
     return {
@@ -97,5 +97,5 @@ function compareBothWays(before: KubeObject, after: KubeObject): readonly FieldD
   const removed = compareObjects(before, after).filter(
     ({ path, from }) => from === undefined && !changed.some((other) => other.path === path),
   );
-  return [...changed, ...removed.map(({ path, to }) => ({ path, from: to, to: undefined }))];
+  return [...changed, ...removed.map((field) => ({ ...field, from: field.to, to: undefined }))];
 }

@@ -1,10 +1,11 @@
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
-import { describeObject } from '../manifests/kube-object.ts';
+import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
 import { type DesiredRelease, description, isManaged, matches, releaseLabels, valuesDigest } from './desired.ts';
 import type { Drift } from './drift.ts';
-import { findPodProblems } from './failure.ts';
-import { type ComparedRevision, compareRevision, crdNames, type Inspection, inspect } from './inspect.ts';
-import { objectKey, toYamlLine } from './objects.ts';
+import { findProblems } from './failure.ts';
+import { type ComparedRevision, compareRevision, type Inspection, inspect, selectOwnCrds } from './inspect.ts';
+import { storeLookedUp } from './lookup.ts';
+import { holdsData, isCrd, objectKey, subtractObjects, toYamlLine } from './objects.ts';
 import { type Operation, type Result, requireHelm, runHelm, toError, tryKubectl } from './operation.ts';
 import type { LoadedRevision } from './probe.ts';
 import {
@@ -27,7 +28,8 @@ export async function deploy(operation: Operation, desired: DesiredRelease): Pro
   const idle = await closeUnfinished(operation, await awaitIdle(operation));
   const inspection = await undoFailedUpgrade(operation, desired, idle);
   const { last, good } = inspection;
-  const before = good && (await compareRevision(operation, good));
+  const compared = good && (await compareRevision(operation, good));
+  const before = compared && good === last ? await storeLookedUp(operation, desired, compared) : compared;
   if (before === undefined || last?.status !== 'deployed' || !matches(before, desired) || needsChart(before.drift))
     return installOrUpgrade(operation, desired, inspection, before);
   await repairAndRecord(operation, before, before.drift, valuesRecord(desired));
@@ -83,9 +85,14 @@ async function installOrUpgrade(
   const isUpgrade = method === 'upgrade';
   const rendered = await render(operation, desired, { isUpgrade, keep: true });
   if ('error' in rendered) throw rendered.error;
-  if (method === 'reinstall') await uninstall(operation, inspection, ['--no-hooks']);
+  // A volume that stays may need the password that the chart generated.
+  const stays = (object: KubeObject): boolean =>
+    holdsData(object) ||
+    (object.kind === 'Secret' && subtractObjects([object], rendered.objects, operation.namespace).length === 0);
+  if (method === 'reinstall') await uninstall(operation, inspection, ['--no-hooks'], stays);
   const last = method === 'reinstall' ? undefined : inspection.last;
-  await applyCrds(operation, [...rendered.crds, ...rendered.otherCrdFiles]);
+  const ownCrds = await selectOwnCrds(operation, rendered.crds, before);
+  await applyCrds(operation, ownCrds);
   if (isUpgrade) await protectDropped(operation, (before ?? last)?.release.objects ?? [], rendered.objects);
   const args = [
     ...(isUpgrade ? ['upgrade', '--reset-values', ...historyFlags] : ['install', '--skip-crds']),
@@ -93,7 +100,7 @@ async function installOrUpgrade(
     ...(!isUpgrade && desired.createNamespace ? ['--create-namespace'] : []),
     ...(desired.wait ? ['--wait', '--wait-for-jobs'] : []),
     ...(operation.adopt ? ['--take-ownership'] : []),
-    ...(await applyFlags(operation, last)),
+    ...(await applyFlags(operation, last, [...rendered.objects, ...rendered.hooks])),
     '--values=-',
     `--description=${description}`,
     `--labels=${releaseLabels(desired, rendered.archive).join(',')}`,
@@ -103,7 +110,7 @@ async function installOrUpgrade(
   const result = await runHelm(operation, nextMarker(last), args, `${toYamlLine(desired.values.data)}\n`);
   if (result.code !== 0)
     throw await handleFailure(operation, desired, { result, verb: args[0], previous: last, before });
-  const crds = rendered.crds.map(({ metadata }) => metadata.name);
+  const crds = ownCrds.filter(isCrd).map(({ metadata }) => metadata.name);
   await recordLast(operation, crds, before?.drift ?? [], valuesRecord(desired));
 }
 
@@ -155,7 +162,7 @@ async function handleFailure(
       isForeign ? 'to take the object over, set adopt: true' : 'correct what helm reports, then run again',
     );
   }
-  const problems = await findPodProblems(operation, attempted.last.release);
+  const problems = await findProblems(operation, attempted.last.release);
   const outcome = before === undefined ? undefined : await restore(operation, desired, attempted, before);
   const reason =
     problems[0] ??
@@ -181,7 +188,7 @@ async function restore(
   const { code, stderr } = await rollBack(operation, last, good, desired.wait);
   if (code !== 0) return { summary: `, and so did the rollback to revision ${good.number}`, output: [stderr] };
   const { secretValues = desired.values.secretPaths, values } = good.record ?? {};
-  await recordLast(operation, crdNames(good), good.drift, { secretValues, values });
+  await recordLast(operation, good.crds, good.drift, { secretValues, values });
   return { summary: ` and was rolled back to revision ${good.number}`, output: [] };
 }
 
@@ -203,7 +210,7 @@ async function awaitRollouts(operation: Operation, { drift, release }: ComparedR
     const { code, stderr } = await tryKubectl(operation, args, {});
     // kubectl cannot follow the update strategy OnDelete.
     if (code === 0 || stderr.includes('only available for')) continue;
-    const [reason = stderr] = await findPodProblems(operation, release);
+    const [reason = stderr] = await findProblems(operation, release);
     throw commandFailed(`${describeObject(desired)} was restored, but is not ready: ${reason}`, {
       fix: 'inspect its pods with kubectl describe',
     });

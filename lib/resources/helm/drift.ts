@@ -4,6 +4,7 @@ import { compareObjects, type FieldDifference } from '../manifests/kube-compare.
 import { asRecord, describeObject, isRecord, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { listAt, type Responses, stringAt } from './api.ts';
+import { namesOwner } from './crd-owner.ts';
 import { crdReference, isKubeObject, withMetadata } from './objects.ts';
 import type { ReleaseRef, RevisionRecord, StoredRelease } from './storage.ts';
 
@@ -39,12 +40,11 @@ export function trackObjects(
   });
   return [...templated, ...definitions].map((object, i) => {
     const response = responses.get(paths[i + 1] ?? '');
+    const live = isKubeObject(response?.body) ? response.body : undefined;
+    const isTakenOver = object.origin === 'crds' && live !== undefined && namesOwner(ref, live) === false;
+    const desired = isTakenOver ? crdReference(live.metadata.name) : object.desired;
     // Other errors, such as that of a conversion webhook that is down, must not prevent the repair of other objects.
-    return {
-      ...object,
-      live: isKubeObject(response?.body) ? response.body : undefined,
-      isMissing: response?.status === 404,
-    };
+    return { ...object, desired, live, isMissing: response?.status === 404 };
   });
 }
 

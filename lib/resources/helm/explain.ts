@@ -5,8 +5,9 @@ import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
 import { driftChanges, fieldChanges, manifestChanges, recoveryChange, upgradeReasons } from './changes.ts';
 import { type DesiredRelease, matches } from './desired.ts';
-import { isOwnedBy } from './drift.ts';
-import { compareRevision, inspect, readObjects } from './inspect.ts';
+import { type Drift, isOwnedBy } from './drift.ts';
+import { compareRevision, inspect, readObjects, selectOwnCrds } from './inspect.ts';
+import { findLookedUp, isEdited } from './lookup.ts';
 import { subtractObjects } from './objects.ts';
 import { findHelmProblem, type Operation } from './operation.ts';
 import type { LoadedRevision } from './probe.ts';
@@ -31,7 +32,28 @@ export async function explainRelease(operation: Operation, desired: DesiredRelea
     ...recovery,
     ...upgradeReasons(good, desired),
     ...upgrade,
-    ...(recovery.length === 0 ? driftChanges(known, operation.sensitive) : []),
+    ...(recovery.length === 0 ? await repairChanges(operation, desired, known) : []),
+  ];
+}
+
+async function repairChanges(
+  operation: Operation,
+  desired: DesiredRelease,
+  drift: readonly Drift[],
+): Promise<readonly Change[]> {
+  const canRender = drift.some(isEdited) && (await findHelmProblem(operation)) === undefined;
+  const rendered = canRender ? await render(operation, desired, { isUpgrade: true, keep: false }) : undefined;
+  const kept = rendered === undefined || 'error' in rendered ? [] : findLookedUp(drift, rendered, operation.namespace);
+  const keptFields = new Set(kept.flatMap(({ differences }) => differences));
+  const reverted = drift.map((found) => ({
+    ...found,
+    differences: found.differences.filter((field) => !keptFields.has(field)),
+  }));
+  return [
+    ...kept.flatMap(({ desired: object, live = object, differences }) =>
+      differences.map(({ path }) => ({ path: `keep the new value of ${describeObject(live)} ${path}` })),
+    ),
+    ...driftChanges(reverted, operation.sensitive),
   ];
 }
 
@@ -51,8 +73,12 @@ async function objectChanges(
   }
   const { namespace, sensitive } = operation;
   const before = deployed?.release.objects ?? [];
+  const ownCrds = await selectOwnCrds(operation, rendered.crds, deployed);
   return [
-    ...(await liveChanges(operation, [...rendered.crds, ...rendered.otherCrdFiles], false)),
+    ...(await liveChanges(operation, ownCrds, false)),
+    ...subtractObjects(rendered.crds, ownCrds, namespace).map((object) => ({
+      path: `keep ${describeObject(object)}, which this release did not create`,
+    })),
     ...(await liveChanges(operation, subtractObjects(rendered.objects, before, namespace), true)),
     ...manifestChanges(before, rendered.objects, namespace, sensitive),
   ];

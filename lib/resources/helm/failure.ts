@@ -1,6 +1,7 @@
 import { getAtPath } from '../../core/objects.ts';
-import { asRecord, type KubeObject } from '../manifests/kube-object.ts';
+import { asRecord, describeObject, type KubeObject } from '../manifests/kube-object.ts';
 import { encodeSegment, listAt, readApi, stringAt } from './api.ts';
+import { readObjects } from './inspect.ts';
 import { parseRendered } from './objects.ts';
 import type { Operation } from './operation.ts';
 import type { StoredRelease } from './storage.ts';
@@ -16,8 +17,19 @@ const workloadKinds: ReadonlySet<string> = new Set([
 
 const maxReasons = 5;
 
-/** Returns why the pods of a release and of its hooks are not ready. A rollback removes them, so this comes first. */
-export async function findPodProblems(operation: Operation, release: StoredRelease): Promise<readonly string[]> {
+/** Returns why a release and its hooks are not ready. A rollback removes the evidence, so this comes first. */
+export async function findProblems(operation: Operation, release: StoredRelease): Promise<readonly string[]> {
+  const isLoadBalancer = ({ kind, spec }: KubeObject): boolean =>
+    kind === 'Service' && stringAt(spec, 'type') === 'LoadBalancer';
+  const pending = (await readObjects(operation, release.objects.filter(isLoadBalancer))).flatMap((service) =>
+    service === undefined || listAt(service, 'status', 'loadBalancer', 'ingress').length > 0
+      ? []
+      : `${describeObject(service)} has no load-balancer address; add the add-on metallb, or choose another Service type`,
+  );
+  return [...(await findPodProblems(operation, release)), ...pending];
+}
+
+async function findPodProblems(operation: Operation, release: StoredRelease): Promise<readonly string[]> {
   const hooks = release.hooks
     .filter(({ events }) => !events.includes('test'))
     .flatMap(({ manifest }) => parseRendered(manifest));

@@ -76,14 +76,16 @@ function fromRepository(source: RepositoryChart): Download {
   const login = credentialsFor(source, source.repository);
   const isOci = url.startsWith('oci://');
   const auth = login && { auth: Buffer.from(`${login.username}:${login.password}`).toString('base64') };
-  const settings = isOci
-    ? { auths: auth === undefined ? {} : { [registryKey(url)]: auth } }
-    : { repositories: [{ name: 'source', url, ...login, ...(ca === undefined ? {} : { caFile: 'ca.pem' }) }] };
-  const pull = isOci
-    ? sh`helm pull ${`${url}/${name}`} --registry-config "$work/settings" ${plainHttp ? ['--plain-http'] : []} ${ca === undefined ? [] : ['--ca-file', 'ca.pem']}`
-    : sh`export HELM_REPOSITORY_CONFIG="$work/settings"
-helm repo update >log 2>&1 && [ -s cache/repository/source-index.yaml ] || { cat log >&2; exit "$code"; }
-helm pull ${`source/${name}`}`;
+  // One file serves as both settings, because a repository's index may point to a registry.
+  const settings = {
+    auths: auth === undefined ? {} : { [registryKey(url)]: auth },
+    repositories: isOci ? [] : [{ name: 'source', url, ...login, ...(ca === undefined ? {} : { caFile: 'ca.pem' }) }],
+  };
+  const flags = [...(plainHttp ? ['--plain-http'] : []), ...(ca === undefined ? [] : ['--ca-file', 'ca.pem'])];
+  const readIndex = sh`export HELM_REPOSITORY_CONFIG="$work/settings"
+helm repo update >log 2>&1 && [ -s cache/repository/source-index.yaml ] || { cat log >&2; exit "$code"; }`;
+  const pull = sh`${isOci ? sh`` : readIndex}
+helm pull ${`${isOci ? url : 'source'}/${name}`} --registry-config "$work/settings" ${flags}`;
   const download = sh`cd "$work" && mkdir pulled && cat >settings || exit "$code"
 ${isolateHelm}
 ${useProxyOfCurl}

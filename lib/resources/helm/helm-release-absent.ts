@@ -5,7 +5,7 @@ import type { KubeObject } from '../manifests/kube-object.ts';
 import { missingKubeconfig } from './api.ts';
 import { isUncertain, removalChange } from './changes.ts';
 import { isManaged, refuseForeign } from './desired.ts';
-import { crdNames, type Inspection, inspect } from './inspect.ts';
+import { findOwnCrds, type Inspection, inspect } from './inspect.ts';
 import { crdReference, deleteOptionOf, isKept } from './objects.ts';
 import {
   kubectl,
@@ -50,7 +50,8 @@ export function helmReleaseAbsent(name: string, options: HelmReleaseAbsentOption
     diff,
     async explain(host, changes) {
       if (changes.some(isUncertain)) return [];
-      const objects = listObjects(await inspect(startOperation(host, release)), release.namespace);
+      const operation = startOperation(host, release);
+      const objects = await listObjects(operation, await inspect(operation));
       return [
         ...changes,
         ...objects.map((object) => removalChange(object, isKept(object) && !isAsked(object, options))),
@@ -61,9 +62,9 @@ export function helmReleaseAbsent(name: string, options: HelmReleaseAbsentOption
   };
 }
 
-function listObjects(inspection: Inspection, namespace: string): readonly KubeObject[] {
-  const crds = inspection.last === undefined ? [] : crdNames(inspection.last);
-  return [...installedObjects(inspection, namespace), ...crds.map(crdReference)];
+async function listObjects(operation: Operation, inspection: Inspection): Promise<readonly KubeObject[]> {
+  const crds = inspection.last === undefined ? [] : await findOwnCrds(operation, inspection.last);
+  return [...installedObjects(inspection, operation.namespace), ...crds.map(crdReference)];
 }
 
 function isAsked(object: KubeObject, options: HelmReleaseAbsentOptions): boolean {
@@ -74,7 +75,7 @@ function isAsked(object: KubeObject, options: HelmReleaseAbsentOptions): boolean
 async function remove(operation: Operation, options: HelmReleaseAbsentOptions): Promise<void> {
   await requireHelm(operation);
   const inspection = await awaitIdle(operation);
-  const asked = listObjects(inspection, operation.namespace).filter((object) => isAsked(object, options));
+  const asked = (await listObjects(operation, inspection)).filter((object) => isAsked(object, options));
   if (asked.length === 0) await uninstall(operation, inspection, []);
   else {
     // The history names these objects, so it stays until they are deleted.

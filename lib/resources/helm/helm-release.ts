@@ -1,5 +1,5 @@
 import type { Change, Reader, Resource } from '../contract.ts';
-import type { Needs } from '../needs.ts';
+import type { NeededWorkload, Needs } from '../needs.ts';
 import { driftChanges, isUncertain, recoveryChange, upgradeReasons } from './changes.ts';
 import { type Chart, type ChartSource, resolveChart, urlsOf } from './chart.ts';
 import { deploy } from './deploy.ts';
@@ -20,6 +20,8 @@ export interface HelmReleaseOptions extends ReleaseOptions {
   readonly createNamespace?: boolean | undefined;
   /** Leaves out the chart's crds/ folder, which is otherwise installed and upgraded. Default: false. */
   readonly skipCrds?: boolean | undefined;
+  /** APIs that a bundle assumes when it renders the chart, besides those of the CRDs in earlier workloads. */
+  readonly apiVersions?: readonly string[] | undefined;
 }
 
 /**
@@ -47,17 +49,18 @@ export function helmRelease(name: string, options: HelmReleaseOptions): Resource
     explain: async (host, changes) => (changes.some(isUncertain) ? [] : explainRelease(start(host), desired)),
     apply: (host) => deploy(start(host), desired),
     manages: { [`Helm release ${release.namespace}/${name}`]: 'installed' },
-    needs: listNeeds(chart, { release: name, namespace: release.namespace, values: options.values ?? {} }),
+    needs: listNeeds(chart, {
+      release: name,
+      namespace: release.namespace,
+      values: options.values ?? {},
+      ...(options.apiVersions && { apiVersions: options.apiVersions }),
+    }),
   };
 }
 
 function listNeeds(
   { source, digest }: Chart,
-  workload: {
-    readonly release: string;
-    readonly namespace: string;
-    readonly values: Readonly<Record<string, unknown>>;
-  },
+  workload: Omit<Extract<NeededWorkload, { readonly chart: unknown }>, 'chart'>,
 ): Needs {
   if ('archive' in source) return { workloads: [{ ...workload, chart: { folder: source.path } }] };
   if (digest === undefined) return {};

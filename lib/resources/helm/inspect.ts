@@ -2,6 +2,7 @@
 
 import type { KubeObject } from '../manifests/kube-object.ts';
 import { bodyIfFound, describeFailure, listAt, type Responses, readApi, stringAt, unreadableCluster } from './api.ts';
+import { isCreatedFrom, namesOwner } from './crd-owner.ts';
 import { refuseForeign, skipsCrds } from './desired.ts';
 import { findDrift, trackObjects } from './drift.ts';
 import { crdReference, discoveryPath, isKubeObject, objectPath } from './objects.ts';
@@ -61,9 +62,26 @@ export async function readObjects(
   return paths.map((path) => bodyIfFound(responses, path)).map((body) => (isKubeObject(body) ? body : undefined));
 }
 
-/** Returns the names of the CRDs from crds/ that belong to a revision. */
-export const crdNames = (revision: LoadedRevision): readonly string[] =>
-  revision.record?.crds ?? (skipsCrds(revision) ? [] : revision.release.crds.map(({ metadata }) => metadata.name));
+/** Returns the objects from crds/ that are missing or belong to the release. `revision` is its last deployed one. */
+export async function selectOwnCrds(
+  operation: Operation,
+  objects: readonly KubeObject[],
+  revision: LoadedRevision | undefined,
+): Promise<readonly KubeObject[]> {
+  const existing = await readObjects(operation, objects);
+  const isOwn = (live: KubeObject): boolean =>
+    namesOwner(operation, live) ??
+    revision?.record?.crds.includes(live.metadata.name) ??
+    isCreatedFrom(revision?.release.crds ?? [], live);
+  return objects.filter((_, i) => existing[i] === undefined || isOwn(existing[i]));
+}
+
+/** Returns the names of the CRDs from crds/ that belong to a revision now. */
+export async function findOwnCrds(operation: Operation, revision: LoadedRevision): Promise<readonly string[]> {
+  const inChart = skipsCrds(revision) ? [] : revision.release.crds.map(({ metadata }) => metadata.name);
+  const own = await selectOwnCrds(operation, (revision.record?.crds ?? inChart).map(crdReference), revision);
+  return own.map(({ metadata }) => metadata.name);
+}
 
 export interface ComparedRevision extends CurrentRevision {
   readonly paths: readonly string[];
@@ -74,8 +92,9 @@ export interface ComparedRevision extends CurrentRevision {
 export async function compareRevision(
   operation: Operation,
   revision: LoadedRevision,
-  crds: readonly string[] = crdNames(revision),
+  ownCrds?: readonly string[],
 ): Promise<ComparedRevision> {
+  const crds = ownCrds ?? revision.record?.crds ?? (await findOwnCrds(operation, revision));
   const read = await readPaths(operation, [...revision.release.objects, ...crds.map(crdReference)]);
   const paths = [revisionPath(operation, revision.number), ...read.paths];
   const objects = trackObjects(operation, revision.release, { paths, crds }, read.responses);

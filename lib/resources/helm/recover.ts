@@ -1,5 +1,6 @@
 import { refused } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
+import { hasDuplicateKeys } from '../manifests/kube-compare.ts';
 import { asRecord, type KubeObject } from '../manifests/kube-object.ts';
 import { stringAt } from './api.ts';
 import { type Inspection, inspect, readObjects } from './inspect.ts';
@@ -105,13 +106,17 @@ export async function protectDropped(
     await kubectl(operation, ['annotate', '--overwrite', '-f', '-', ...annotations], toList(operation, existing));
 }
 
-/** Helm 4 applies on the server unless helm 3 made the release, and then fails on fields that were edited by hand. */
+/**
+ * Helm 4 applies on the server unless helm 3 made the release, and then fails on fields that were edited by hand, and
+ * on duplicate list keys in `objects`.
+ */
 export async function applyFlags(
   operation: Operation,
   revision: LoadedRevision | undefined,
+  objects: readonly KubeObject[] = [],
 ): Promise<readonly string[]> {
   if (await isHelm3(operation)) return [];
-  return revision?.release.isServerSide === false
+  return revision?.release.isServerSide === false || objects.some(hasDuplicateKeys)
     ? ['--server-side=false']
     : ['--server-side=true', '--force-conflicts'];
 }
@@ -142,15 +147,20 @@ export function installedObjects({ last, good }: Inspection, namespace: string):
   return [...objects, ...subtractObjects(good?.release.objects ?? [], objects, namespace)];
 }
 
-/** Uninstalls everything but CRDs, volumes and namespaces. Here helm reads the annotation in the stored manifest. */
-export async function uninstall(operation: Operation, inspection: Inspection, flags: readonly string[]): Promise<void> {
+/** Uninstalls all objects but those that `stays` selects. Here helm reads the annotation in the stored manifest. */
+export async function uninstall(
+  operation: Operation,
+  inspection: Inspection,
+  flags: readonly string[],
+  stays: (object: KubeObject) => boolean = holdsData,
+): Promise<void> {
   const { name, namespace } = operation;
   const { last } = inspection;
   if (last === undefined) return;
   const objects = installedObjects(inspection, namespace);
-  if (objects.some(holdsData) || objects.length > last.release.objects.length) {
+  if (objects.some(stays) || objects.length > last.release.objects.length) {
     const manifest = toManifest(
-      objects.map((object) => (holdsData(object) ? withMetadata(object, keepAnnotation) : object)),
+      objects.map((object) => (stays(object) ? withMetadata(object, keepAnnotation) : object)),
     );
     await patchRevision(operation, last.number, { data: encodeRelease({ ...last.release.json, manifest }) });
   }

@@ -7,11 +7,12 @@ import { bodyIfFound, readApi, stringAt } from './api.ts';
 import type { Chart } from './chart.ts';
 import type { DesiredRelease } from './desired.ts';
 import { checksumMismatch, downloadFailed, fetchChart } from './fetch-chart.ts';
-import { isCrd, parseRendered, toYamlLine } from './objects.ts';
+import { objectKey, parseRendered, toYamlLine } from './objects.ts';
 import {
   beginWork,
   helmCommand,
   isHelm3,
+  kubectlCommand,
   type Operation,
   type Result,
   releaseDirectory,
@@ -22,10 +23,11 @@ export interface Rendered {
   /** The sha256 of the archive. */
   readonly archive: string;
   readonly objects: readonly KubeObject[];
-  /** From the crds/ folders of the chart and its enabled subcharts. */
+  readonly hooks: readonly KubeObject[];
+  /** Everything in the crds/ folders of the chart and its enabled subcharts. */
   readonly crds: readonly KubeObject[];
-  /** Anything else in those folders. */
-  readonly otherCrdFiles: readonly KubeObject[];
+  /** If false, `lookup` found nothing. */
+  readonly usedCluster: boolean;
 }
 
 export interface RenderFailure {
@@ -38,7 +40,7 @@ export const archivePath = (operation: Operation): string => `${releaseDirectory
 
 /**
  * Fetches the chart and renders it against the cluster. Writes nothing unless `keep` is set, which stores the archive.
- * If the cluster lacks kinds that the chart needs, which its CRDs may add, the chart is rendered without the cluster.
+ * If the cluster lacks kinds that the chart needs, which its CRDs may add, it is rendered with only their names.
  */
 export async function render(
   operation: Operation,
@@ -59,15 +61,30 @@ ${beginWork}
 ${staged.script} || exit
 ${keep ? keepArchive(operation) : sh``}
 render() { printf '%s\n' "$values" | ${helmCommand(operation)} template ${name} "$work/chart.tgz" -f - ${flags} "$@"; }
-if render --dry-run=server ${(await isHelm3(operation)) ? ['--validate'] : []} >"$work/out" 2>/dev/null; then cat "$work/out"; exit; fi
-render ${version === undefined ? [] : ['--kube-version', version]}`;
+if render --dry-run=server ${(await isHelm3(operation)) ? ['--validate'] : []} >"$work/out" 2>/dev/null; then echo cluster; cat "$work/out"; exit; fi
+echo client
+render ${version === undefined ? [] : ['--kube-version', version]} --api-versions "$(${listApiVersions(operation)})"`;
   const stdin = Buffer.concat([Buffer.from(`${toYamlLine(desired.values.data)}\n`), staged.stdin]);
   const result = await runHidden(operation, script, { what: `render ${desired.chart.title}`, stdin, timeout: 900 });
   if (result.code !== 0) return toFailure(desired.chart, result);
   const rendered = parseOutput(result.stdout);
-  operation.sensitive.addObjects(rendered.objects);
-  return { ...rendered, objects: rendered.objects.filter(({ metadata }) => !metadata.annotations?.['helm.sh/hook']) };
+  operation.sensitive.addObjects([...rendered.objects, ...rendered.hooks]);
+  return rendered;
 }
+
+const apisOfCrd =
+  '{{$s := .spec}}{{range $s.versions}}{{$s.group}}/{{.name}},{{$s.group}}/{{.name}}/{{$s.names.kind}},{{end}}';
+
+/**
+ * Prints what `.Capabilities.APIVersions` holds once the chart's CRDs exist. Helm 3 prints their files without a
+ * separator. An aggregated API that is down fails kubectl, which still prints the others.
+ */
+const listApiVersions = (operation: Operation): Script => sh`{
+  helm show crds "$work/chart.tgz" | awk '/^apiVersion:/ { print "---" } { print }' |
+    ${kubectlCommand(operation)} create --dry-run=client --validate=false -f - -o go-template --template ${apisOfCrd}
+  ${kubectlCommand(operation)} api-resources --no-headers | awk '{ printf "%s/%s,", $(NF - 2), $NF }'
+  ${kubectlCommand(operation)} api-versions | paste -s -d , -
+} 2>/dev/null`;
 
 /** Puts the archive at `$work/chart.tgz` and prints its sha256. */
 async function stageChart(
@@ -114,13 +131,17 @@ function toFailure({ title }: Chart, { code, stderr: said }: Result): RenderFail
 
 /** Helm names the source of each template's document, but only of the first document of a file in crds/. */
 function parseOutput(stdout: string): Rendered {
-  const [archive = '', ...files] = stdout.split(/^---\n(?=# Source: )/m);
+  const [head = '', ...files] = stdout.split(/^---\n(?=# Source: )/m);
+  const [archive = '', mode] = head.split('\n');
   const isFromCrds = (text: string): boolean => /^# Source: [^/]+(?:\/charts\/[^/]+)*\/crds\//.test(text);
   const fromCrds = files.filter(isFromCrds).flatMap(parseRendered);
+  const templated = files.filter((text) => !isFromCrds(text)).flatMap(parseRendered);
+  const isHook = ({ metadata }: KubeObject): boolean => Boolean(metadata.annotations?.['helm.sh/hook']);
   return {
-    archive: archive.trim(),
-    objects: files.filter((text) => !isFromCrds(text)).flatMap(parseRendered),
-    crds: [...new Map(fromCrds.filter(isCrd).map((crd) => [crd.metadata.name, crd])).values()],
-    otherCrdFiles: fromCrds.filter((object) => !isCrd(object)),
+    archive,
+    objects: templated.filter((object) => !isHook(object)),
+    hooks: templated.filter(isHook),
+    crds: [...new Map(fromCrds.map((object) => [objectKey(object, ''), object])).values()],
+    usedCluster: mode === 'cluster',
   };
 }

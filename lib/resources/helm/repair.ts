@@ -1,5 +1,6 @@
 import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
 import { normalizeObject } from '../manifests/manifest-apply.ts';
+import { withOwner } from './crd-owner.ts';
 import { type Drift, findDrift, toAccepted } from './drift.ts';
 import { type ComparedRevision, compareRevision } from './inspect.ts';
 import { isCrd } from './objects.ts';
@@ -20,11 +21,12 @@ const applyAs = (manager: string): readonly string[] => [
 
 /**
  * Applies the content of crds/, which helm installs once and never upgrades. Drift ignores the fields of the manager
- * `konverge`, so a CRD that a failed upgrade or another release has moved ahead is not downgraded.
+ * `konverge`, so a CRD that a failed upgrade has moved ahead is not downgraded.
  */
 export async function applyCrds(operation: Operation, objects: readonly KubeObject[]): Promise<void> {
   if (objects.length === 0) return;
-  await kubectl(operation, applyAs('konverge'), toList(operation, objects.map(normalizeObject)));
+  const owned = objects.map((object) => withOwner(normalizeObject(object), operation));
+  await kubectl(operation, applyAs('konverge'), toList(operation, owned));
   await waitForCrds(operation, objects);
 }
 
@@ -63,9 +65,11 @@ async function restore(operation: Operation, drift: readonly Drift[]): Promise<v
     for (const object of drift) await restore(operation, [object]);
     return;
   }
-  // An apply adds to a list, which fails if an edit changed the key of an item, such as a port. A patch replaces it.
-  const patched = only.live && (await patchObject(operation, only.live, objects[0]));
-  if (patched?.code !== 0) {
+  // An apply rejects duplicate keys in a list, and fails if an edit changed the key of an item, such as a port.
+  const { code } = only.live
+    ? await patchObject(operation, only.live, objects[0])
+    : await tryKubectl(operation, ['create', '--field-manager=helm', '-f', '-'], toList(operation, objects));
+  if (code !== 0) {
     const fix = 'correct what kubectl reports; if a field is immutable, delete the object and run again';
     throw toError(`restoring ${describeObject(only.desired)}`, applied, fix);
   }

@@ -5,6 +5,8 @@ import { asRecord, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts
 export interface FieldDifference {
   /** For example `spec.template.spec.containers[name=calico-node].image`. */
   readonly path: string;
+  /** The same place as keys and indexes of the desired object. */
+  readonly keys: readonly (string | number)[];
   readonly from: unknown;
   readonly to: unknown;
 }
@@ -14,30 +16,62 @@ export interface FieldDifference {
  * desired object does not set are ignored, because they are server defaults or belong to another manager.
  */
 export function compareObjects(desired: KubeObject, live: KubeObject): readonly FieldDifference[] {
-  const differences = compare(desired, live, { path: '', builtIn: isBuiltIn(desired) });
+  const differences = compare(desired, live, { path: '', keys: [], builtIn: isBuiltIn(desired) });
   // The server drops the namespace of a cluster-scoped object.
   return differences.filter(({ path }) => path !== 'metadata.namespace');
 }
 
-interface FieldLocation {
-  readonly path: string;
+interface FieldLocation extends Pick<FieldDifference, 'path' | 'keys'> {
   /** Lists are merged by known keys in built-in kinds, and replaced in custom kinds. */
   readonly builtIn: boolean;
 }
 
+const differs = ({ path, keys }: FieldLocation, from: unknown, to: unknown): readonly FieldDifference[] => [
+  { path, keys, from, to },
+];
+
 function compare(desired: unknown, live: unknown, location: FieldLocation): readonly FieldDifference[] {
-  if (isEmpty(desired, location) && isEmpty(live, location)) return [];
-  const keys = isRecord(desired) ? Object.keys(desired) : [];
-  if (isRecord(desired) && (isRecord(live) || (live === undefined && keys.length > 0))) {
-    return keys.flatMap((key) =>
-      compare(desired[key], getOwn(asRecord(live), key), childLocation(location, `.${key}`)),
-    );
+  const isKept = (desired === false || desired === 0) && pointerFields.has(lastField(location.path));
+  if (!isKept && isEmpty(desired, location) && isEmpty(live, location)) return [];
+  if (isRecord(desired) && isRecord(live) && location.builtIn && selectors.test(location.path)) {
+    const isEqual = [...compareFields(desired, live, location), ...compareFields(live, desired, location)].length === 0;
+    return isEqual ? [] : differs(location, live, desired);
   }
+  if (isRecord(desired) && (isRecord(live) || (live === undefined && Object.keys(desired).length > 0)))
+    return compareFields(desired, asRecord(live), location);
   if (Array.isArray(desired) && Array.isArray(live)) return compareLists(desired, live, location);
-  return desired === live || sameQuantity(location.path, desired, live)
-    ? []
-    : [{ path: location.path, from: live, to: desired }];
+  return desired === live || sameQuantity(location.path, desired, live) ? [] : differs(location, live, desired);
 }
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const compareFields = (desired: Fields, live: Fields, location: FieldLocation): readonly FieldDifference[] =>
+  Object.keys(desired).flatMap((key) =>
+    compare(desired[key], getOwn(live, key), childLocation(location, `.${key}`, key)),
+  );
+
+/**
+ * The API server stores `false` and `0` in these fields, sets no default, and gives an absent field another meaning.
+ * `hostUsers` is not among them, because it is dropped while its feature gate is off.
+ */
+const pointerFields: ReadonlySet<string> = new Set([
+  'allowPrivilegeEscalation',
+  'automountServiceAccountToken',
+  'enableServiceLinks',
+  'runAsNonRoot',
+  'runAsUser',
+  'runAsGroup',
+  'fsGroup',
+  'tolerationSeconds',
+  'ttlSecondsAfterFinished',
+  'startingDeadlineSeconds',
+  'stabilizationWindowSeconds',
+  'minAvailable',
+  'maxUnavailable',
+]);
+
+/** An apply replaces a selector as a whole, and an added key selects fewer objects. Admission extends a Pod's own. */
+const selectors = /\.(?:selector|(?:pod|namespace|object)Selector|template\.spec\.nodeSelector)$/;
 
 /**
  * Returns true if the value is equivalent to an absent field. Built-in kinds drop empty values (Go's `omitempty`),
@@ -55,8 +89,9 @@ const mapFields: ReadonlySet<string> = new Set(
   'annotations labels matchLabels nodeSelector data binaryData limits requests hard capacity parameters'.split(' '),
 );
 
-const childLocation = (location: FieldLocation, step: string): FieldLocation => ({
+const childLocation = (location: FieldLocation, step: string, key: string | number): FieldLocation => ({
   ...location,
+  keys: [...location.keys, key],
   path: `${location.path}${step}`.replace(/^\./, ''),
 });
 
@@ -68,17 +103,27 @@ function compareLists(
   const keys = location.builtIn ? mergeKeys.get(lastField(location.path)) : undefined;
   if (keys === undefined || ![...desired, ...live].every(isRecord)) {
     // An atomic list must match in length and order. The server may still add defaults inside an item.
-    if (desired.length !== live.length) return [{ path: location.path, from: live, to: desired }];
-    return desired.flatMap((item, i) => compare(item, live[i], childLocation(location, `[${i}]`)));
+    if (desired.length !== live.length) return differs(location, live, desired);
+    return desired.flatMap((item, i) => compare(item, live[i], childLocation(location, `[${i}]`, i)));
   }
-  return desired.flatMap((item) => {
-    const id = mergeKey(item, keys);
-    const liveItem = live.find((other) => mergeKey(other, keys) === id);
-    const itemLocation = childLocation(location, `[${id}]`);
-    return liveItem === undefined
-      ? [{ path: itemLocation.path, from: undefined, to: item }]
-      : compare(item, liveItem, itemLocation);
+  const ids = desired.map((item) => mergeKey(item, keys));
+  return desired.flatMap((item, i) => {
+    const id = ids[i];
+    // Of items with the same key, the last one takes effect.
+    if (id === undefined || ids.lastIndexOf(id) !== i) return [];
+    const liveItem = live.findLast((other) => mergeKey(other, keys) === id);
+    const itemLocation = childLocation(location, `[${id}]`, i);
+    return liveItem === undefined ? differs(itemLocation, undefined, item) : compare(item, liveItem, itemLocation);
   });
+}
+
+/** Whether a list repeats a key, such as the name of a variable. Only a server-side apply rejects that. */
+export const hasDuplicateKeys = (object: KubeObject): boolean => isBuiltIn(object) && repeatsKey(object, '');
+
+function repeatsKey(value: unknown, field: string): boolean {
+  if (!Array.isArray(value)) return Object.entries(asRecord(value)).some(([name, inner]) => repeatsKey(inner, name));
+  const ids = value.map((item) => mergeKey(item, mergeKeys.get(field) ?? [])).filter((id) => id !== '');
+  return new Set(ids).size < ids.length || value.some((item) => repeatsKey(item, ''));
 }
 
 const lastField = (path: string): string => path.replace(/\[[^\]]*\]$/, '').replace(/^.*\./, '');

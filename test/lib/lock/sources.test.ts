@@ -125,6 +125,11 @@ describe('an OCI registry', () => {
       [`oci://${address}/charts/app@1.2.3+b7`]: sha256(chart),
     });
     expect(await lock(pinFrom(address))).toMatchObject({ code: 1, stderr: expect.stringContaining('HTTP 404') });
+    const repository = `http://${await listen(() => index(`oci://${address}/charts/app:1.2.3_b7`))}`;
+    const { pins } = await lock((vars) =>
+      pinChart(vars, { repository, name: 'app', version: '1.2.3', plainHttp: true }),
+    );
+    expect(Object.values(pins ?? {})).toEqual([sha256(chart)]);
   });
 
   it.each(['token', 'access_token', 'basic'])('a stub with %s authentication', async (kind) => {

@@ -78,7 +78,14 @@ const lifecycle: Scenario = async (api, major) => {
   expect(server.requests).toHaveLength(requests);
 };
 
+/** The CRD belongs to the first release that installs it. */
+async function deleteSampleCrd(api: ApiServer): Promise<void> {
+  await api.call('DELETE', crdPath('widgets.sample.test'));
+  await expect.poll(() => api.call('GET', crdPath('widgets.sample.test')), { timeout: 30_000 }).toBeUndefined();
+}
+
 const drift: Scenario = async (api, major) => {
+  await deleteSampleCrd(api);
   const name = `drift${major}`;
   const release = sampleRelease(api, name, major, { values: { image: 'app:1', replicas: 2 } });
   await release.apply();
@@ -175,6 +182,7 @@ const recovery: Scenario = async (api, major) => {
 };
 
 const adoption: Scenario = async (api, major) => {
+  await deleteSampleCrd(api);
   const name = `foreign${major}`;
   const release = sampleRelease(api, name, major);
   await api.helm(['install', name, sampleChart, '-n', name, '--create-namespace', '--set=greeting=theirs'], 3);

@@ -140,6 +140,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Configure kube-proxy and the network plugin', group('controlPlane'), [
         ipv6Service.for(vars.ipv6Service).when(usesDualStack),
         kubeProxyConfig.for(vars.kubeProxyConfig).when(hasKubeProxy),
+        ...addons.stages.beforeNetwork.map(keepInstalled),
         coredns.for(vars.coredns),
         ...networkSteps.map(keepInstalled),
       ]),
@@ -173,11 +174,12 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         certificateSchedule.for(vars.certificateSchedule),
       ]),
       play('Wait for the pod network', group('controlPlane'), [
+        ...addons.stages.beforeNetworkReady.map(keepInstalled),
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
         removeKubeProxy('delete'),
       ]),
       play('Remove the rules of kube-proxy', nodes, [removeKubeProxy('clean')]),
-      play('Install add-ons', nodes, addons.install.map(keepInstalled)),
+      play('Install add-ons', nodes, addons.stages.afterNetworkReady.map(keepInstalled)),
 
       play('Verify the cluster', nodes, [verify.for(vars.verify), ...addons.verify]),
       ...added.afterCluster,

@@ -133,10 +133,12 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       play('Upgrade the network plugin', group('controlPlane'), [
         // The plugin gets the settings for this kube-proxy.
         kubeProxyConfig.for(vars.kubeProxyConfig).when((host) => usesKubeProxy(host.vars)),
+        ...addons.stages.beforeNetwork,
         ...networkSteps,
+        ...addons.stages.beforeNetworkReady,
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
-      play('Upgrade add-ons', nodes, addons.install),
+      play('Upgrade add-ons', nodes, addons.stages.afterNetworkReady),
       play('Verify the cluster', nodes, [verify.for(vars.verify), ...addons.verify]),
       ...added.afterUpgrade,
     ];

@@ -1,19 +1,20 @@
 import type { Diagnostic, Problem } from '../../lib/index.ts';
 import { didYouMean, getOwn } from '../../lib/internal.ts';
-import { at, error, type Finding } from '../checks/findings.ts';
+import { at, error, type Finding, note } from '../checks/findings.ts';
 import { type ClusterCheck, getClusterVars } from '../checks/topology.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { type AddonEntry, isAbsent, listAddons, orderAddons, toPresetInput } from './entries.ts';
 import { presets } from './presets/index.ts';
 import { addonFields, checkSource, hasSource } from './settings.ts';
+import { assignStages, needsCloudController } from './stages.ts';
 
 /** Checks the var `addons`: the source and fields of each entry, their order, and what the presets require. */
 export const checkAddons: ClusterCheck = (hosts) => {
   const vars = getClusterVars(hosts);
   if (vars?.addons === undefined) return [];
   const entries = listAddons(vars);
-  const { cycle } = orderAddons(entries);
+  const { cycle, ordered } = orderAddons(entries);
   const [first = ''] = cycle ?? [];
   return [
     ...entries.flatMap((entry) =>
@@ -26,8 +27,18 @@ export const checkAddons: ClusterCheck = (hosts) => {
       ['addons', first, 'after'],
       cycle && error(`forms a cycle: ${cycle.join(' → ')}`, 'remove one of these entries'),
     ),
+    ...at(['addons'], checkCloudController(ordered, vars)),
   ];
 };
+
+function checkCloudController(ordered: readonly AddonEntry[], vars: ClusterVars): Finding | undefined {
+  const stages = [...assignStages(ordered, vars).values()];
+  if (!needsCloudController(vars) || stages.some((stage) => stage !== 'afterNetworkReady')) return undefined;
+  return note(
+    'has no cloud controller that is installed before CoreDNS, which needs one with cloud-provider: external',
+    'set stage: beforeNetwork for the add-on of the cloud controller',
+  );
+}
 
 function checkEntry(
   entry: AddonEntry,
@@ -90,6 +101,8 @@ function checkFields(entry: AddonEntry, vars: ClusterVars): readonly Problem[] {
     values: anyChart,
     release: anyChart,
     adopt: anyChart,
+    skipCrds: anyChart,
+    apiVersions: anyChart,
     version: !isUpstream && ownChart,
     namespace: !chart && preset !== undefined && "cannot be changed, because the preset's manifest names its own",
     delete: 'applies only with state: absent',

@@ -1,6 +1,6 @@
 // Lists the entries of the var `addons` in the order of their installation.
 
-import { type AddonPreset, type AddonVars, type PresetInput, presetVersion } from './preset.ts';
+import { type AddonPreset, type AddonVars, type PresetInput, resolveVersion } from './preset.ts';
 import { presets } from './presets/index.ts';
 import { type AddonSettings, hasSource } from './settings.ts';
 
@@ -27,7 +27,7 @@ export const listAddons = ({ addons = {} }: Pick<AddonVars, 'addons'>): readonly
 export const toPresetInput = (preset: AddonPreset, settings: AddonSettings, vars: AddonVars): PresetInput => ({
   vars,
   settings,
-  version: presetVersion(preset, settings, vars.versions.kubernetes),
+  version: resolveVersion(preset, settings, vars),
 });
 
 export interface AddonOrder {

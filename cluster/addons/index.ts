@@ -6,11 +6,15 @@ import { chooseControlPlaneTaint } from '../control-plane-taint.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { isControlPlane, isWorker } from '../topology.ts';
 import { type AddonEntry, isAbsent, listAddons, orderAddons } from './entries.ts';
+import type { AddonStage } from './settings.ts';
+import { assignStages } from './stages.ts';
 import { addonRemovalStep, addonStep, addonVerifyStep } from './step.ts';
 
 export interface AddonSteps {
   /** Remove the add-ons with `state: absent`, and then install the others in order. */
   readonly install: readonly Step<ClusterVars>[];
+  /** The same steps by stage, for a playbook that runs some before the pod network exists. */
+  readonly stages: Readonly<Record<AddonStage, readonly Step<ClusterVars>[]>>;
   readonly verify: readonly Step<ClusterVars>[];
 }
 
@@ -29,7 +33,8 @@ export function addonSteps(
 ): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
-  if (vars?.addons === undefined) return { install: [], verify: [] };
+  if (vars?.addons === undefined)
+    return { install: [], stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] }, verify: [] };
   const { ordered } = orderAddons(listAddons(vars));
   const present = ordered.filter((entry) => !isAbsent(entry));
   const selected = isSelected && controlPlanes.map(({ name }) => name).filter(isSelected);
@@ -39,13 +44,20 @@ export function addonSteps(
     entries.map((entry) => toStep(entry).tagged('addons', entry.name).when(isControlPlane));
   const installing = ({ name, settings, preset }: AddonEntry) =>
     addonStep<ClusterVars>(name, () => ({ settings, preset, listed: true, controlPlaneRunsPods, folder }), selected);
+  // Most pods cannot start yet. The steps of `verify` wait for them.
+  const starting = (entry: AddonEntry) => installing({ ...entry, settings: { wait: false, ...entry.settings } });
+  const removals = build(ordered.filter(isAbsent).toReversed(), ({ name, settings }) =>
+    addonRemovalStep(name, settings, selected),
+  );
+  const stages = assignStages(present, vars);
+  const inStage = (stage: AddonStage) => present.filter(({ name }) => stages.get(name) === stage);
   return {
-    install: [
-      ...build(ordered.filter(isAbsent).toReversed(), ({ name, settings }) =>
-        addonRemovalStep(name, settings, selected),
-      ),
-      ...build(present, installing),
-    ],
+    install: [...removals, ...build(present, installing)],
+    stages: {
+      beforeNetwork: build(inStage('beforeNetwork'), starting),
+      beforeNetworkReady: build(inStage('beforeNetworkReady'), starting),
+      afterNetworkReady: [...removals, ...build(inStage('afterNetworkReady'), installing)],
+    },
     verify: build(present, ({ name, settings }) =>
       addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected),
     ),

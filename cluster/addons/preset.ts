@@ -5,7 +5,7 @@ import type { kubeadmSettings, Port, Values } from '../../lib/kubernetes/interna
 import type { CorednsSettings } from '../../roles/coredns/vars.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
 import type { cluster } from '../schema/cluster.ts';
-import type { AddonSettings } from './settings.ts';
+import type { AddonSettings, AddonStage } from './settings.ts';
 
 /** The cluster vars that the presets of the var `addons` may read. */
 export interface AddonVars extends SourceVars {
@@ -14,6 +14,7 @@ export interface AddonVars extends SourceVars {
   readonly network: {
     readonly plugin: string;
     readonly kubeProxy?: boolean | undefined;
+    readonly cilium?: { readonly version?: string | undefined; readonly values?: Values | undefined } | undefined;
     readonly chart?: { readonly namespace?: string | undefined } | undefined;
     readonly manifest?: { readonly file?: string | undefined } | undefined;
   };
@@ -51,6 +52,8 @@ export interface Preset<V = AddonVars> {
   readonly privileged?: boolean;
   /** The default version, by the first Kubernetes minor version that gets it. */
   readonly versions: Readonly<Record<string, string>>;
+  /** Replaces that default if another component needs a certain version. */
+  readonly pairedVersion?: (vars: V) => string | undefined;
   readonly source: (input: PresetInput<V>) => PresetSource;
   /** The values of the chart. Those of the operator are merged over them. */
   readonly values?: (input: PresetInput<V>) => Values;
@@ -64,6 +67,8 @@ export interface Preset<V = AddonVars> {
 export interface AddonPreset extends Preset {
   /** The fields that it adds to the settings of an add-on. */
   readonly options?: ZodObject;
+  /** An earlier stage, if another component needs it. */
+  readonly stage?: (vars: AddonVars) => AddonStage | undefined;
   /** The kubelet fields that it needs on every node. It is also called with `state: absent`, to undo them. */
   readonly kubelet?: (input: PresetInput) => ConfigFields;
   readonly kubeProxy?: (input: PresetInput) => ConfigFields;
@@ -83,3 +88,8 @@ export function presetVersion(
   const [, version = ''] = entries.findLast(([minor]) => isAtLeast(kubernetes, minor)) ?? entries[0] ?? [];
   return settings.version?.replace(/^v/, '') ?? version;
 }
+
+/** Returns the version that is installed in a new cluster. */
+export const resolveVersion = <V extends SourceVars>(preset: Preset<V>, settings: AddonSettings, vars: V): string =>
+  (settings.version === undefined ? preset.pairedVersion?.(vars) : undefined) ??
+  presetVersion(preset, settings, vars.versions.kubernetes);

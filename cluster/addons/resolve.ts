@@ -14,7 +14,7 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 import { pinChart, pinFile, pinKustomization } from '../artifacts/pins.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
-import { type Preset, type PresetSource, presetVersion } from './preset.ts';
+import { type Preset, type PresetSource, resolveVersion } from './preset.ts';
 import { type AddonSettings, defaultTimeout, hasSource, isHttp, listManifests } from './settings.ts';
 
 export interface AddonDefinition<V> {
@@ -42,13 +42,14 @@ export function resolveAddon<V extends SourceVars>(
   folder: string,
   installed?: PresetVersion,
 ): Addon {
-  const version = installed?.version ?? (preset && presetVersion(preset, settings, vars.versions.kubernetes)) ?? '';
+  const version = installed?.version ?? (preset && resolveVersion(preset, settings, vars)) ?? '';
   const input = { vars, version, settings, controlPlaneRunsPods };
   const upstream = hasSource(settings) ? undefined : preset?.source(input);
   const checksums = installed?.checksums ?? (settings.sha256 === undefined ? [] : [settings.sha256]);
   const location = upstream ? locatePreset(upstream, checksums, vars) : locateOwn(settings, vars, folder);
   const values = mergeValues(preset?.values?.(input) ?? {}, settings.values ?? {});
-  const release = { release: settings.release ?? name, values, adopt: settings.adopt ?? false };
+  const { adopt = false, skipCrds, apiVersions } = settings;
+  const release = { release: settings.release ?? name, values, adopt, skipCrds, apiVersions };
   return {
     name,
     listed,

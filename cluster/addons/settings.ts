@@ -39,7 +39,17 @@ export const chartFields = {
     .describe('namespace of the release, by default the name of the add-on; or of the objects that name none'),
   values: addonValues.optional().describe('values of the chart; they may be encrypted'),
   adopt: z.boolean().optional().describe('take over a release or objects that konverge did not install'),
+  skipCrds: z.boolean().optional().describe("leave out the chart's crds/ folder"),
+  apiVersions: z
+    .array(fields.pattern(/^[\w.-]+(?:\/\w+){1,2}$/, 'is not an API version', 'monitoring.coreos.com/v1'))
+    .optional()
+    .describe('APIs that bundle assumes when it renders the chart, besides those that earlier add-ons install'),
 };
+
+/** In the order of a run. */
+export const addonStages = ['beforeNetwork', 'beforeNetworkReady', 'afterNetworkReady'] as const;
+
+export type AddonStage = (typeof addonStages)[number];
 
 export const addonFields = {
   ...chartFields,
@@ -51,7 +61,14 @@ export const addonFields = {
   objects: z.array(addonValues).optional().describe('Kubernetes objects to apply after the source'),
   preset: z.boolean().optional().describe('use the preset of this name with the source given here'),
   after: z.array(addonName).optional().describe('add-ons to install before this one'),
-  wait: z.boolean().optional().describe('wait until the workloads are ready; default: true'),
+  stage: z
+    .enum(addonStages)
+    .optional()
+    .describe('install it before the network plugin, or before or after the wait for the pod network; default: after'),
+  wait: z
+    .boolean()
+    .optional()
+    .describe('wait until the workloads are ready; default: true, unless in an earlier stage'),
   timeout: fields.seconds.optional().describe('seconds to wait; default: 300'),
   state: z.enum(['present', 'absent']).optional().describe('absent removes the add-on'),
   delete: z.array(z.enum(protectedData)).optional().describe('what state: absent deletes as well'),

@@ -12,6 +12,7 @@ import {
   sh,
   tasks,
 } from '../../lib/index.ts';
+import { compareVersions } from '../../lib/internal.ts';
 import {
   type Addon,
   type AddonRecord,
@@ -46,8 +47,8 @@ interface Installation {
   /** Set for a chart. */
   readonly helmVars: ReturnType<typeof buildHelmVars> | undefined;
   readonly keepHelm: boolean;
-  /** Returns the add-on in the version that the cluster has. Unset if the version may change. */
-  readonly keep: ((installed: PresetVersion) => Addon) | undefined;
+  /** Returns the add-on in the version that the cluster has, or undefined if that version may change. */
+  readonly keep: (installed: PresetVersion) => Addon | undefined;
 }
 
 export const addonRolePrefix = 'addon-';
@@ -71,12 +72,17 @@ export function addonStep<V extends AddonStepVars>(
     const definition = define(vars);
     const { settings, folder = '.' } = definition;
     const inVersion = (installed?: PresetVersion): Addon => resolveAddon(name, definition, vars, folder, installed);
-    const keeps = vars.keepInstalledAddons === true && settings.version === undefined;
     const addon = inVersion();
+    const keep = (installed: PresetVersion): Addon | undefined => {
+      const order = compareVersions(installed.version, addon.preset?.version ?? installed.version);
+      // No default downgrades an add-on.
+      const isKept = vars.keepInstalledAddons === true ? order !== 0 : order > 0;
+      return isKept && settings.version === undefined ? inVersion(installed) : undefined;
+    };
     const helmVars = addon.source?.type === 'chart' ? buildHelmVars(vars) : undefined;
     const keepHelm = vars.keepInstalledAddons === true && vars.versions.helm === undefined;
     const access = accessOf(vars, selected);
-    return { addon, settings, helmVars, keepHelm, access, keep: keeps ? inVersion : undefined };
+    return { addon, settings, helmVars, keepHelm, access, keep };
   });
 }
 
@@ -99,11 +105,11 @@ async function install(context: RoleContext, { addon, access, helmVars, keepHelm
   const records = await recordsProbeOnInstaller(context, access);
   if (records === undefined) return;
   const { name, preset } = addon;
-  const installed = keep && preset && (await context.read(records)).get(name)?.preset;
-  const kept = installed !== undefined && installed.version !== preset?.version ? keep?.(installed) : undefined;
-  if (kept !== undefined) {
+  const installed = preset && (await context.read(records)).get(name)?.preset;
+  const kept = installed && keep(installed);
+  if (installed !== undefined && kept !== undefined && compareVersions(installed.version, preset?.version ?? '') < 0) {
     context.note(
-      `keeping ${name} ${installed?.version}: its version is not set. Run \`npx konverge upgrade\` to install the default, ${preset?.version}`,
+      `keeping ${name} ${installed.version}: its version is not set. Run \`npx konverge upgrade\` to install the default, ${preset?.version}`,
     );
   }
   if (helmVars !== undefined) await provideHelm(context, () => helmVars, keepHelm);

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { getOwn } from '../../../lib/internal.ts';
-import type { AddonPreset } from '../preset.ts';
+import { getAtPath, getOwn, isAtLeast } from '../../../lib/internal.ts';
+import { ciliumPreset } from '../../network/cilium.ts';
+import { type AddonPreset, type AddonVars, presetVersion } from '../preset.ts';
 
 /** The files of config/crd/standard at each tag, from which upstream assembles standard-install.yaml. */
 const standardFiles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -31,11 +32,23 @@ const options = z.object({
   channel: z.enum(['standard', 'experimental']).optional().describe('gateway-api: release channel; default: standard'),
 });
 
+const isForCilium = ({ network }: AddonVars): boolean =>
+  network.plugin === 'cilium' && getAtPath(network.cilium?.values, ['gatewayAPI', 'enabled']) === true;
+
+/** Before 1.20, Cilium's operator needs TLSRoute in v1alpha2 if it exists, which the standard channel does not serve. */
+function pairWithCilium(vars: AddonVars): string | undefined {
+  const cilium = presetVersion(ciliumPreset, { version: vars.network.cilium?.version }, vars.versions.kubernetes);
+  return isForCilium(vars) && !isAtLeast(cilium, '1.20') ? '1.4.1' : undefined;
+}
+
 /** Only the CRDs; a controller that implements them is another add-on. Since 1.5 their rules need Kubernetes 1.31. */
 export const gatewayApi: AddonPreset = {
   name: 'gateway-api',
   options,
   versions: { '1.29': '1.4.1', '1.31': '1.6.1' },
+  pairedVersion: pairWithCilium,
+  // Cilium's chart and operator look for the CRDs when they start.
+  stage: (vars) => (isForCilium(vars) ? 'beforeNetwork' : undefined),
   source({ version, settings }) {
     const { channel = 'standard' } = options.parse(settings);
     const files = channel === 'standard' ? getOwn(standardFiles, version) : undefined;

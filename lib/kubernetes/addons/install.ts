@@ -16,12 +16,13 @@ export async function ensureAddon(context: Context, addon: Addon, records: Probe
   const objects = await loadObjects(context, addon);
   const applied = objects === undefined || objects.length === 0 ? undefined : objectsApplied(addon, objects);
   const recorded = addonRecorded(addon, objects ?? [], records);
+  const pruned = objects && addonPruned(addon, objects, records);
   const workloads = listProjectManifests(addon).map((text) => ({ manifest: { text } }));
   await context.ensure(
     { ...recorded, needs: { workloads: [...workloads, ...inlineWorkloads(addon)] } },
     namespaceCreated(addon, objects ?? []),
     releaseInstalled(addon),
-    objects === undefined ? planObjects(addon) : [applied, addonPruned(addon, objects, records)],
+    objects === undefined ? planObjects(addon) : [pruned?.before, applied, pruned?.after],
     addon.wait && applied && waitForWorkloads(addon, objects ?? [], context.host.timeoutMultiplier),
   );
 }
@@ -41,8 +42,8 @@ function planObjects({ name, source }: Addon): readonly AnyResource[] {
 
 function releaseInstalled({ source, namespace = 'default', wait, timeout }: Addon): AnyResource | undefined {
   if (source?.type !== 'chart') return undefined;
-  const { release, chart, values, adopt } = source;
-  return helmRelease(release, { kubeconfig: adminConf, namespace, chart, values, adopt, wait, timeout });
+  const { type: _, release, ...settings } = source;
+  return helmRelease(release, { kubeconfig: adminConf, namespace, ...settings, wait, timeout });
 }
 
 /** Creates the namespace, unless the manifest or Helm does. An existing one is not changed, because add-ons may share it. */

@@ -116,13 +116,34 @@ async function selectClusterScoped(host: Writer, objects: readonly KubeObject[])
   );
 }
 
-/** Deletes the recorded objects that are not in `objects`. CRDs, volumes and namespaces only leave the record. */
+/** The webhooks of MetalLB and ingress-nginx reject an object that overlaps another, such as itself under its old name. */
+const exclusiveKinds: ReadonlySet<string> = new Set(['IPAddressPool', 'BGPPeer', 'Community', 'Ingress']);
+
+/**
+ * Returns the resources that delete the recorded objects that are not in `objects`, before and after these are applied.
+ * CRDs, volumes and namespaces only leave the record.
+ */
 export function addonPruned(
+  addon: Addon,
+  objects: readonly KubeObject[],
+  probe: Probe<AddonRecords>,
+): { readonly before: Resource<AddonRecords> | undefined; readonly after: Resource<AddonRecords> } {
+  const early = new Set(objects.map(({ kind }) => kind).filter((kind) => exclusiveKinds.has(kind)));
+  const before = pruned(addon, objects, probe, ({ kind }) => early.has(kind));
+  return {
+    before: early.size === 0 ? undefined : { ...before, id: `${addon.name} before the apply` },
+    after: pruned(addon, objects, probe, ({ kind }) => !early.has(kind)),
+  };
+}
+
+function pruned(
   { name, timeout }: Addon,
   objects: readonly KubeObject[],
   probe: Probe<AddonRecords>,
+  isSelected: (object: KubeObject) => boolean,
 ): Resource<AddonRecords> {
-  const listStale = (records: AddonRecords) => without(records.get(name)?.objects ?? [], objects);
+  const listRecorded = (records: AddonRecords) => records.get(name)?.objects ?? [];
+  const listStale = (records: AddonRecords) => without(listRecorded(records), objects).filter(isSelected);
   const listDeletable = (records: AddonRecords) =>
     notShared(listStale(records), name, records).filter((object) => protectedAs(object) === undefined);
   return {
@@ -141,7 +162,10 @@ export function addonPruned(
       const deletable = listDeletable(records);
       const kept = await selectClusterScoped(host, listMoved(deletable, objects));
       await deleteObjects(host, without(deletable, kept), timeout);
-      await writeRecord(host, name, { ...records.get(name), objects: objects.map(identityOf) });
+      await writeRecord(host, name, {
+        ...records.get(name),
+        objects: without(listRecorded(records), listStale(records)),
+      });
     },
   };
 }

@@ -21,6 +21,8 @@ export interface ChartAddonSource {
   readonly release: string;
   readonly values: Values;
   readonly adopt: boolean;
+  readonly skipCrds?: boolean | undefined;
+  readonly apiVersions?: readonly string[] | undefined;
 }
 
 /** A kustomization at a URL that kustomize accepts, with the checksum of its rendered output. */

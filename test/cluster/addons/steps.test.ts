@@ -26,6 +26,25 @@ test('removals come first, in reverse order, and each step has the tags of its a
   expect(hosts.filter((host) => install[0]?.isFor(host)).map(({ name }) => name)).toEqual(['mn01', 'mn02', 'mn03']);
 });
 
+const cloud = 'kubeadm: { kubeletExtraArgs: { cloud-provider: external } }';
+const cilium = (enabled: boolean) =>
+  `network: { plugin: cilium, cilium: { values: { gatewayAPI: { enabled: ${enabled} } } }, kubeProxy: false }`;
+
+test.each([
+  ['{ a: { manifest: a }, b: { manifest: b, stage: beforeNetworkReady } }', '', [[], ['b'], ['a']]],
+  ['{ a: { manifest: a }, b: { manifest: b, stage: beforeNetwork, after: [a] } }', '', [['a', 'b'], [], []]],
+  ['{ hcloud: { chart: hcloud-cloud-controller-manager }, b: { manifest: b } }', cloud, [['hcloud'], [], ['b']]],
+  ['{ hcloud: { chart: hcloud-cloud-controller-manager } }', '', [[], [], ['hcloud']]],
+  ['{ ccm: { manifest: a, stage: afterNetworkReady } }', cloud, [[], [], ['ccm']]],
+  ['{ gateway-api: true }', cilium(true), [['gateway-api'], [], []]],
+  ['{ gateway-api: true }', cilium(false), [[], [], ['gateway-api']]],
+])('the stages of %s with %s', async (addons, vars, expected) => {
+  const { hosts, folder } = await loadFixture({ files: { 'all.yaml': `${baseVars}addons: ${addons}\n${vars}\n` } });
+  const { stages, install } = addonSteps(hostSet(hosts), folder);
+  expect(Object.values(stages).map((steps) => steps.map(({ tags }) => tags.at(-1)))).toEqual(expected);
+  expect(install).toHaveLength(expected.flat().length);
+});
+
 test.each([
   ['a missing file', '{ a: { manifest: none.yaml } }', /cannot read .*none\.yaml/],
   ['invalid YAML', '{ a: { manifest: bad.yaml } }', /bad\.yaml: .*not valid YAML/],

@@ -95,6 +95,24 @@ test('manifests are predicted, installed in order, pruned and removed without th
   expect(await get('/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com')).toBeUndefined();
 }, 180_000);
 
+test('a renamed Ingress is deleted before its successor is applied', async () => {
+  const host = await addonHost(api);
+  const ingress = (name: string) =>
+    object(
+      'Ingress',
+      name,
+      { spec: { defaultBackend: { service: { name: 'a', port: { number: 80 } } } } },
+      'networking.k8s.io/v1',
+    );
+  const project = (name: string) => ({ addons: { web: { objects: [ingress(name), object('ConfigMap', name)] } } });
+  await host.run(project('old'), 'site');
+  const predicted = await host.run(project('new'), 'site', true);
+  const { lines } = await host.run(project('new'), 'site');
+  expect(lines.slice(1).join()).toMatch(/^delete Ingress \S*old,.*Ingress \S*new.*,delete ConfigMap \S*old$/);
+  expect([predicted.lines, (await host.run(project('new'), 'site')).lines]).toEqual([lines, []]);
+  await host.run({ addons: { web: { state: 'absent' } } }, 'site');
+});
+
 test('a new namespace moves the namespaced objects, and keeps the cluster-scoped ones', async () => {
   const host = await addonHost(api);
   const spec = { ...asRecord(getAtPath(widgets, ['spec'])), names: { kind: 'Gadget', plural: 'gadgets' } };

@@ -11,16 +11,17 @@ const hasExpression = (text: string): boolean => /\{\{|\{%/.test(text);
 /**
  * Returns a var's plain value with `{{ name }}` references substituted, because every Kubespray inventory has
  * `dns_domain: "{{ cluster_name }}"`. A number that would lose digits (1.30) stays a string. Returns undefined if the
- * value is encrypted or contains any other expression.
+ * value is encrypted or contains any other expression. With `forHelm`, scalars such as `no` and 0644 follow YAML 1.1.
  */
-export const resolveValue = (tree: VarTree | undefined, vars: Vars): unknown =>
-  resolve(tree, { vars, remaining: maxExpansion }, 0);
+export const resolveValue = (tree: VarTree | undefined, vars: Vars, forHelm = false): unknown =>
+  resolve(tree, { vars, forHelm, remaining: maxExpansion }, 0);
 
 /** A few references that each repeat the next can expand to more than fits in memory. Counted in characters. */
 const maxExpansion = 1_000_000;
 
 interface Expansion {
   readonly vars: Vars;
+  readonly forHelm: boolean;
   remaining: number;
 }
 
@@ -37,6 +38,7 @@ function resolve(tree: VarTree | undefined, expansion: Expansion, depth: number)
   }
   if (tree.vault === true) return undefined;
   const { value, source } = tree;
+  if (expansion.forHelm && (tree.goValue !== undefined || typeof value === 'number')) return tree.goValue ?? value;
   if (typeof value === 'number' && source !== undefined && String(value) !== source) return source;
   return typeof value === 'string' ? substitute(value, expansion, depth) : value;
 }

@@ -1,9 +1,13 @@
 // Vars whose structure another program defines, such as the values of a chart. Any string in them may be a secret.
 
 import { type ZodType, z } from 'zod';
+import type { Diagnostic } from '../core/errors.ts';
+import { isObject } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
+import { describeGoValue } from './go-yaml.ts';
+import type { LocatedProblem } from './problems.ts';
 import { schemasAt } from './schema-paths.ts';
-import { isSensitive, type VarPath, type VarTree } from './tree.ts';
+import { isCommandLine, isSensitive, type LeafTree, type VarPath, type VarTree } from './tree.ts';
 
 const anyValue = z.unknown();
 
@@ -13,13 +17,41 @@ export const freeFormValues: ZodType<Readonly<Record<string, unknown>>, Readonly
   anyValue,
 );
 
+/** Tests whether the var at `path` is a `freeFormValues`. */
+export const isFreeForm = (schema: unknown, path: VarPath): boolean =>
+  schemasAt(schema, [...path, '']).includes(anyValue);
+
+/** Finds the keys and values below every `freeFormValues` that Helm and kubectl would read differently. */
+export function findAmbiguousValues(tree: VarTree, schema: unknown): readonly LocatedProblem[] {
+  const walk = (node: VarTree, path: VarPath): readonly LocatedProblem[] => {
+    const found = node.goKeyProblem ?? (node.kind === 'leaf' ? checkValue(node) : undefined);
+    if (found !== undefined && path.some((_, depth) => isFreeForm(schema, path.slice(0, depth)))) {
+      const hint = isCommandLine(node.origin) ? `; keep quotes from the shell, as in -e 'name="text"'` : '';
+      return [{ origin: node.origin, path, message: found.message, fix: `${found.fix}${hint}` }];
+    }
+    if (node.kind === 'leaf') return [];
+    const children = node.kind === 'list' ? [...node.items.entries()] : [...node.entries];
+    return children.flatMap(([key, child]) => walk(child, [...path, key]));
+  };
+  return walk(tree, []);
+}
+
+function checkValue({ value, source, goValue }: LeafTree): Diagnostic | undefined {
+  if (goValue !== undefined) return describeGoValue(value, goValue);
+  // Such as .inf, !!binary and !!timestamp.
+  const isJson = typeof value === 'number' ? Number.isFinite(value) : !isObject(value);
+  return isJson || source === undefined
+    ? undefined
+    : { message: 'has a YAML type that JSON lacks', fix: 'write it as a quoted string without a tag' };
+}
+
 /** Wraps the sensitive strings below every `freeFormValues` of the schema. */
 export function wrapFreeFormSecrets(tree: VarTree, schema: unknown): VarTree {
   const walk = (node: VarTree, path: VarPath, isInside: boolean): VarTree => {
     if (!isSensitive(node)) return node;
     if (node.kind === 'leaf')
       return isInside && typeof node.value === 'string' ? { ...node, value: secret(node.value) } : node;
-    const inside = isInside || schemasAt(schema, [...path, '']).includes(anyValue);
+    const inside = isInside || isFreeForm(schema, path);
     if (node.kind === 'list') return { ...node, items: node.items.map((item, i) => walk(item, [...path, i], inside)) };
     const entries = [...node.entries].map(([key, child]) => [key, walk(child, [...path, key], inside)] as const);
     return { ...node, entries: new Map(entries) };

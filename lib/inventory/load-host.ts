@@ -3,7 +3,7 @@ import { canonicalAddress } from '../core/ip.ts';
 import { getAtPath, getOwn, isSameData } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import { parseUrlCredentials } from '../core/url-credentials.ts';
-import { wrapFreeFormSecrets } from './free-form.ts';
+import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
 import { type HostSchema, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
 import { preserveNumberLiterals } from './number-literals.ts';
@@ -93,6 +93,7 @@ function parseVars<V>(
     ...conflicts.map(({ name, ...diagnostic }) => ({ origin: originAt(tree, [name]), path: [name], ...diagnostic })),
     ...ownLayers.flatMap((layer) => findForeignVars(layer, (name) => foreign.get(name), 'this host is not')),
     ...exact.problems,
+    ...findAmbiguousValues(tree, combined),
   ];
   if (problems.length > 0) return { problems };
   const parsed = schema.parse(toPlainValue(wrapFreeFormSecrets(exact.tree, combined)));

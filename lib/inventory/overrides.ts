@@ -57,7 +57,8 @@ function parseValue(text: string, origin: Origin): VarTree {
   if (tree === undefined || text === '') return verbatim;
   if (tree.kind !== 'leaf' || /^['"|>]/.test(text)) return withOrigin(tree, origin);
   const isUnaltered = typeof tree.value === 'boolean' ? tree.source === text : String(tree.value) === text;
-  return isUnaltered ? withOrigin(tree, origin) : verbatim;
+  if (isUnaltered) return withOrigin(tree, origin);
+  return tree.goValue !== undefined && tree.source === text ? { ...verbatim, goValue: tree.goValue } : verbatim;
 }
 
 /** Replaces every origin, because lines and columns are meaningless on the command line. */

@@ -1,3 +1,4 @@
+import type { Diagnostic } from '../core/errors.ts';
 import { isPlainMap } from '../core/objects.ts';
 
 /** The location at which a var is set. */
@@ -9,24 +10,31 @@ export interface Origin {
   readonly column?: number;
 }
 
-export interface MapTree {
+interface TreeNode {
+  /** Why Helm and kubectl would read the key of this node differently. */
+  readonly goKeyProblem?: Diagnostic;
+}
+
+export interface MapTree extends TreeNode {
   readonly kind: 'map';
   readonly origin: Origin;
   readonly entries: ReadonlyMap<string, VarTree>;
 }
 
-export interface ListTree {
+export interface ListTree extends TreeNode {
   readonly kind: 'list';
   readonly origin: Origin;
   readonly items: readonly VarTree[];
 }
 
-export interface LeafTree {
+export interface LeafTree extends TreeNode {
   readonly kind: 'leaf';
   readonly origin: Origin;
   readonly value: unknown;
   /** The source text of a non-string scalar: `1.30` for the number 1.3. */
   readonly source?: string;
+  /** What Helm and kubectl would read, if that is not `value`: false for an unquoted `no`. */
+  readonly goValue?: boolean | number;
   /** The environment variable that supplied the value. Such a value is never shown. */
   readonly env?: string;
   /** The path after `!file`. */
@@ -43,9 +51,11 @@ export function isSensitive(tree: VarTree): boolean {
   return tree.kind === 'list' ? tree.items.some(isSensitive) : [...tree.entries.values()].some(isSensitive);
 }
 
+export const isCommandLine = ({ file }: Origin): boolean => /^-e(?: |$)/.test(file);
+
 /** Tests whether the value was given on the command line, which every user of this machine can read. */
 export const isCommandLineLiteral = ({ origin, env, file, age }: LeafTree): boolean =>
-  /^-e(?: |$)/.test(origin.file) && env === undefined && file === undefined && age === undefined;
+  isCommandLine(origin) && env === undefined && file === undefined && age === undefined;
 
 /** Vars with their locations. `origin` is the location of the key or list item. */
 export type VarTree = MapTree | ListTree | LeafTree;
@@ -59,7 +69,7 @@ export function mergeMaps(base: MapTree, override: MapTree): MapTree {
     const existing = entries.get(key);
     entries.set(key, existing?.kind === 'map' && tree.kind === 'map' ? mergeMaps(existing, tree) : tree);
   }
-  return { kind: 'map', origin: base.origin, entries };
+  return { ...override, ...base, entries };
 }
 
 /** Strips the origins, leaving a value that a schema can parse. */

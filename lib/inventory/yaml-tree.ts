@@ -1,11 +1,13 @@
 import type { Pair, Scalar, ScalarTag, YAMLError, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
 import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
+import type { Diagnostic } from '../core/errors.ts';
 import { getOwn } from '../core/objects.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
 import type { Environment } from '../secrets/index.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { resolveFileTag } from './file-tag.ts';
+import { checkGoKey, keyBeforeMerge, readGoScalar } from './go-yaml.ts';
 import type { LocatedNote, LocatedProblem } from './problems.ts';
 import { formatOrigin, type LeafTree, type MapTree, type Origin, type VarPath, type VarTree } from './tree.ts';
 import { type AliasResolver, createAliasResolver } from './yaml-aliases.ts';
@@ -138,14 +140,17 @@ function describeSyntaxError({ code, message, pos }: YAMLError, context: ParseCo
   return { origin, path: [], message: encrypted ? `is not valid YAML (${code})` : message, fix };
 }
 
-/** Checks the source text, so that an escape such as "\u00A0" is accepted. In Ansible's files it may be another tool's var. */
-function checkCharacters({ range, type }: Scalar, origin: Origin, path: VarPath, context: ParseContext): void {
-  const source = context.text.slice(range?.[0], range?.[1]);
+/** Checks a scalar as it is written in the document `text`, so that an escape such as "\u00A0" is accepted. */
+export function checkScalarCharacters({ range, type }: Scalar, text: string): Diagnostic | undefined {
+  const source = text.slice(range?.[0], range?.[1]);
   const isQuoted = type === 'QUOTE_SINGLE' || type === 'QUOTE_DOUBLE';
   const style = type === 'PLAIN' ? 'plain' : 'block';
-  const found = isQuoted
-    ? findConfusingCharacter(source.slice(1, -1), 'quoted')
-    : findConfusingCharacter(source, style);
+  return isQuoted ? findConfusingCharacter(source.slice(1, -1), 'quoted') : findConfusingCharacter(source, style);
+}
+
+/** In Ansible's files the scalar may be another tool's var, so the finding is a note. */
+function checkCharacters(node: Scalar, origin: Origin, path: VarPath, context: ParseContext): void {
+  const found = checkScalarCharacters(node, context.text);
   if (found !== undefined) (context.notes ?? context.confusing).push({ origin, path, ...found });
 }
 
@@ -169,8 +174,14 @@ function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: Par
   if (node.tag === '!env') return resolveEnvTag(String(node.value).trim(), env, { origin, path, problems });
   if (node.tag === '!file') return resolveFileTag(String(node.value).trim(), { folder, origin, path, problems });
   const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
-  return { kind: 'leaf', origin, value: node.value, ...source, ...(encrypted ? { age: 'file' } : {}) };
+  const goValue = readGoScalar(untypedText(node));
+  const go = goValue === undefined || goValue === node.value ? {} : { goValue };
+  return { kind: 'leaf', origin, value: node.value, ...source, ...go, ...(encrypted ? { age: 'file' } : {}) };
 }
+
+/** Returns the text of a scalar, or '' if its quotes or tag make it a string for every parser. */
+const untypedText = ({ type, tag, value, source = '' }: Scalar): string =>
+  typeof value === 'string' && (type !== 'PLAIN' || tag !== undefined) ? '' : source;
 
 function decryptScalar(node: Scalar, origin: Origin, path: VarPath, { decrypt, problems }: ParseContext): VarTree {
   const result = decrypt?.(Buffer.from(String(node.value)), 'value');
@@ -194,8 +205,15 @@ function convertMap(node: YAMLMap, origin: Origin, path: VarPath, context: Parse
   for (const pair of node.items) {
     const keyOrigin = nodeOrigin(pair.key, context) ?? origin;
     const isMergeKey = isScalar(pair.key) && typeof pair.key.value === 'symbol';
-    if (isMergeKey) addMerged(merged, convertNode(pair.value, keyOrigin, path, context), keyOrigin, path, context);
-    else addEntry(explicit, pair, keyOrigin, path, context);
+    if (isMergeKey) {
+      const added: Entries = new Map();
+      addMerged(added, convertNode(pair.value, keyOrigin, path, context), keyOrigin, path, context);
+      for (const [key, child] of added) {
+        const entries = explicit.has(key) ? explicit : merged;
+        const earlier = entries.get(key);
+        entries.set(key, earlier === undefined ? child : { ...earlier, goKeyProblem: keyBeforeMerge });
+      }
+    } else addEntry(explicit, pair, keyOrigin, path, context);
   }
   return { kind: 'map', origin, entries: new Map([...merged, ...explicit]) };
 }
@@ -220,7 +238,9 @@ function addEntry(entries: Entries, pair: Pair, origin: Origin, path: VarPath, c
     }
     context.notes.push({ ...duplicate, message: `${message}; the last value is used` });
   }
-  entries.set(key, convertNode(pair.value, origin, [...path, key], context));
+  const child = convertNode(pair.value, origin, [...path, key], context);
+  const goKeyProblem = isScalar(pair.key) ? checkGoKey(untypedText(pair.key)) : undefined;
+  entries.set(key, goKeyProblem === undefined ? child : { ...child, goKeyProblem });
 }
 
 /** Applies the value of `<<`: a map, or a list of maps in which earlier ones win (https://yaml.org/type/merge.html). */

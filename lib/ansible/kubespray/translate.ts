@@ -1,6 +1,7 @@
 import { isPlainMap } from '../../core/objects.ts';
 import { redact } from '../../core/secret.ts';
 import { hasUrlCredentials } from '../../core/url-credentials.ts';
+import { isFreeForm } from '../../inventory/free-form.ts';
 import { keysAt } from '../../inventory/schema-paths.ts';
 import { isSensitive, type Origin, type VarPath, type VarTree } from '../../inventory/tree.ts';
 import { resolveValue } from '../jinja.ts';
@@ -49,8 +50,8 @@ export function translateVars(vars: Vars, schema: unknown): Translation {
   const translated = new Map<string, TranslatedVar>();
   const untranslated = new Map<string, UntranslatedVar>();
   for (const mapping of varMappings) {
-    const variable = readVar(mapping.from, vars);
     const path = mapping.to.split('.');
+    const variable = readVar(mapping.from, vars, () => isFreeForm(schema, path));
     if (variable === undefined || !schemaKeys.includes(path[0] ?? '') || mapping.when?.(lookUp) === false) continue;
     const { value, rest } = applyMapping(mapping, variable, lookUp);
     if (rest !== undefined) untranslated.set(mapping.from, rest);
@@ -85,11 +86,12 @@ function applyMapping(
 }
 
 /** `value` is undefined if it cannot be resolved, or is sensitive and must not be copied to another file. */
-function readVar(name: string, vars: Vars): ResolvedVar | undefined {
+function readVar(name: string, vars: Vars, isForHelm?: () => boolean): ResolvedVar | undefined {
   const tree = vars.get(name);
   if (tree === undefined || isDisabled(name, tree, vars)) return undefined;
   if (isSensitive(tree)) return { name, origin: tree.origin, text: mask, value: undefined };
-  const value = resolveValue(tree, vars);
+  const plain = resolveValue(tree, vars);
+  const value = isPlainMap(plain) && isForHelm?.() === true ? resolveValue(tree, vars, true) : plain;
   const text = value === undefined ? '{{ … }}' : formatValue(value);
   return { name, origin: tree.origin, text, value: hasUrlCredentials(stringify(value)) ? undefined : value };
 }

@@ -1,7 +1,8 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Document, isMap, isScalar } from 'yaml';
+import { Document, isMap, isScalar, visit } from 'yaml';
 import { badInput } from '../../core/errors.ts';
+import { readGoScalar } from '../../inventory/go-yaml.ts';
 import type { VarPath } from '../../inventory/tree.ts';
 import { groupFileName } from '../../inventory/vars-folder.ts';
 import type { AnsibleInventory } from '../read-inventory.ts';
@@ -43,6 +44,12 @@ function renderVarsFile(vars: readonly TranslatedVar[]): string {
   const document = new Document({});
   document.commentBefore = ' yaml-language-server: $schema=./schema.json';
   for (const variable of vars) setValue(document, variable.path, variable.value, ` ${formatSource(variable)}`);
+  // Unquoted, a string such as `no` would be refused in the values of a chart.
+  visit(document, {
+    Scalar(_, node) {
+      if (typeof node.value === 'string' && readGoScalar(node.value) !== undefined) node.type = 'QUOTE_DOUBLE';
+    },
+  });
   return document.toString({ lineWidth: 0, flowCollectionPadding: false });
 }
 

@@ -32,6 +32,25 @@ it('generates an inventory that site accepts', async () => {
   expect(listed).toMatchObject({ code: 0, stdout: 'cp1\ncp2\nw1\nw2\ndb1\ndb2\ndb3\n' });
 }, 60_000);
 
+it('writes the values of a chart as Helm read them, in a form that site accepts', async () => {
+  const source = createInventoryFolder({
+    '/inventory.ini': '[kube_control_plane]\ncp1 ansible_host=192.168.10.11\n[etcd]\ncp1\n[kube_node]\ncp1\n',
+    'all.yml': `kube_network_plugin: custom_cni
+custom_cni_chart_ref: a/net
+custom_cni_chart_repository_url: https://charts.test
+custom_cni_chart_version: 1.2.3
+debug: off
+custom_cni_chart_values: { a: no, b: "no", c: 0644, d: "0b1", e: "{{ debug }}", f: 1.0, "on": ["1_000"] }`,
+  });
+  const target = join(folder, 'values');
+  expect(await runImport(source, '--into', target)).toMatchObject({ code: 0 });
+  expect(readOutput('values', 'group_vars/all.yaml').replaceAll(/(?:\s|#.*)+/g, ' ')).toContain(
+    'a: false b: "no" c: 420 d: "0b1" e: false f: 1 "on": - "1_000"',
+  );
+  const listed = await callCommand(playbookCommand(site), ['-i', join(target, 'hosts.ts'), '--list-hosts'], 'site.ts');
+  expect(listed).toMatchObject({ code: 0, stdout: 'cp1\n' });
+});
+
 describe('writes each setting at its scope, with its source in a comment', () => {
   const vars = 'test/fixtures/kubespray-vip/group_vars';
   it.each([

@@ -4,6 +4,7 @@ export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
+export { explainSyntaxError } from './core/characters.ts';
 export { formatCount } from './core/count.ts';
 export {
   errorMessage,
@@ -51,6 +52,7 @@ export {
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';
+export { decodeText } from './core/text.ts';
 export { hasUrlCredentials, parseUrlCredentials, withoutCredentials } from './core/url-credentials.ts';
 export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
@@ -58,6 +60,7 @@ export { freeFormValues } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
+export { checkScalarCharacters } from './inventory/yaml-tree.ts';
 export { localFile } from './local/sources.ts';
 export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';

@@ -10,21 +10,24 @@ export interface TextProblem {
 
 export type DecodedText = { readonly text: string } | TextProblem;
 
+/** What a file is expected to hold. Unlike data, any text may be HTML or Markdown. */
+type Content = 'data' | 'any';
+
 const saveAsUtf8 = 'save it as plain text in UTF-8';
 
 /**
  * Decodes UTF-8 or UTF-16 and normalizes the result. Bytes that are not UTF-8 become U+FFFD, because they are harmless in
  * a comment; `findConfusingCharacter` reports them in a key or value.
  */
-export function decodeText(bytes: Buffer): DecodedText {
+export function decodeText(bytes: Buffer, content: Content = 'data'): DecodedText {
   const encoding = detectEncoding(bytes);
-  if (encoding === 'utf8') return normalizeText(bytes.toString('utf8'));
+  if (encoding === 'utf8') return normalizeText(bytes.toString('utf8'), content);
   if (encoding === 'utf32') return { problem: 'is encoded in UTF-32', fix: saveAsUtf8 };
   // A shell that appends a line in UTF-8 leaves a newline that is not half of a UTF-16 character.
   const endsInUtf8 = /[ -~\r]{3}\n$/.test(bytes.subarray(-4).toString('latin1'));
   if (bytes.length % 2 === 1 || endsInUtf8)
     return { problem: 'is UTF-16 that is truncated or continues in another encoding', fix: saveAsUtf8 };
-  return normalizeText((encoding === 'utf16be' ? Buffer.from(bytes).swap16() : bytes).toString('utf16le'));
+  return normalizeText((encoding === 'utf16be' ? Buffer.from(bytes).swap16() : bytes).toString('utf16le'), content);
 }
 
 /** Uses the byte order mark, or else the zero bytes of a first ASCII character (YAML 1.2 §5.2). */
@@ -35,24 +38,29 @@ function detectEncoding(bytes: Buffer): 'utf8' | 'utf16le' | 'utf16be' | 'utf32'
   return /^(?:feff|00(?!00)..00)/.test(head) ? 'utf16be' : 'utf8';
 }
 
+type ContentCheck = readonly [pattern: RegExp, problem: string, fix: string];
+
 /** Content that is not the file that the user meant to save. No YAML or INI line starts like these. */
-const foreignContent: readonly (readonly [pattern: RegExp, problem: string, fix: string])[] = [
+const foreignContent: readonly ContentCheck[] = [
   [/^\{\\rtf\d/, 'is a rich text (RTF) document', saveAsUtf8],
-  [/^\s{0,100}<(?:!doctype html|html)\b/i, 'is a web page', 'download the raw file instead'],
   [/^version https:\/\/git-lfs\./, 'is a Git LFS pointer', 'run git lfs pull'],
   [/^<{7} /m, 'has an unresolved merge conflict', 'resolve it, and remove the lines <<<<<<<, ======= and >>>>>>>'],
+];
+
+const markup: readonly ContentCheck[] = [
+  [/^\s{0,100}<(?:!doctype html|html)\b/i, 'is a web page', 'download the raw file instead'],
   [/^```/m, 'contains a Markdown code fence', 'remove the lines that start with ```'],
 ];
 
 /** Makes every line end with LF, and removes byte order marks, including those that concatenating files leaves. */
-export function normalizeText(raw: string): DecodedText {
+export function normalizeText(raw: string, content: Content = 'data'): DecodedText {
   if (raw.includes('\0')) return { problem: 'is binary, or all or part of it is UTF-16', fix: saveAsUtf8 };
   // NEL and LS end lines only in a file without other line ends. Elsewhere they are content (YAML 1.2 §5.4).
   const lineEnd = /[\r\n]/.test(raw) ? /\r{1,2}\n|\r/g : /[\u0085\u2028]/g;
   const lines = raw.replaceAll(lineEnd, '\n').replaceAll(/(?<![^\n])\uFEFF+/g, '');
   // The Windows command `copy a+b` appends Ctrl-Z.
   const text = lines.endsWith('\u001A') ? lines.slice(0, -1) : lines;
-  for (const [pattern, problem, fix] of foreignContent) {
+  for (const [pattern, problem, fix] of content === 'data' ? [...foreignContent, ...markup] : foreignContent) {
     const index = text.search(pattern);
     if (index >= 0) return { problem, fix, line: text.slice(0, index).split('\n').length };
   }

@@ -30,7 +30,7 @@ function readText(path: string): { readonly text: string } | TextProblem {
     const fix = 'encrypt the text into the var instead: npx konverge secrets encrypt --in VARS_FILE --key VAR <FILE';
     return { problem: 'is encrypted, which !file does not support', fix };
   }
-  const decoded = decodeText(bytes);
+  const decoded = decodeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
   if (decoded.text?.includes('\uFFFD') !== true || isUtf8(bytes)) return decoded;
   return { problem: 'is not text in UTF-8', fix: 'save it as plain text in UTF-8' };
 }

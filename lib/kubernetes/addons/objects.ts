@@ -1,26 +1,62 @@
 // Loads the objects of an add-on that are not part of a Helm release.
 
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { asKonvergeError, badInput, type Context, directory, download, type Probe, pkg, sh } from '../../index.ts';
-import { describeObject, type KubeObject, localFile, memoize, parseKubeObjects, revealAll } from '../../internal.ts';
+import {
+  decodeText,
+  describeObject,
+  type KubeObject,
+  localFile,
+  memoize,
+  parseKubeObjects,
+  revealAll,
+} from '../../internal.ts';
 import { type StoredManifest, storeKustomization } from './kustomization.ts';
 import type { Addon, AddonSource, RemoteFile } from './types.ts';
 
 /** Holds downloads and rendered manifests, which may contain Secrets. It is only a cache. */
 export const cacheDirectory = (name: string): string => `/var/lib/konverge/addons/${name}`;
 
+const isManifestName = (entry: string): boolean => /\.(?:ya?ml|json)$/i.test(entry);
+
+/** Returns the sorted entries of a folder, or undefined if `path` is not one. */
+const listFolder = (path: string): readonly string[] | undefined =>
+  statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(path).toSorted() : undefined;
+
 /** Reads the manifests of the project: the file at `path`, or the YAML and JSON files of that folder in name order. */
 function readProjectFiles(name: string, path: string): readonly { readonly path: string; readonly text: string }[] {
-  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-  const paths = isFolder
-    ? readdirSync(path)
-        .filter((entry) => /\.(?:ya?ml|json)$/.test(entry))
-        .toSorted()
-        .map((entry) => join(path, entry))
-    : [path];
-  return paths.map((file) => ({ path: file, text: localFile(`add-on ${name}`, file).read().toString('utf8') }));
+  const paths = listFolder(path)?.flatMap((entry) => (isManifestName(entry) ? [join(path, entry)] : [])) ?? [path];
+  return paths.map((file) => ({ path: file, text: decodeManifest(file, localFile(`add-on ${name}`, file).read()) }));
+}
+
+/** Names the entries of the add-on's folders that are not read, except hidden files and Markdown. */
+function noteSkippedFiles(context: Context, { source }: Addon): void {
+  for (const file of source?.type === 'manifest' ? source.files : []) {
+    if (!('path' in file)) continue;
+    const skipped = listFolder(file.path)?.filter((entry) => !isManifestName(entry) && !/^\.|\.md$/i.test(entry)) ?? [];
+    if (skipped.length > 0)
+      context.note(`${file.path}: skipped ${skipped.join(', ')}; only its .yaml, .yml and .json files are applied`);
+  }
+}
+
+/** As in a vars file, bytes of another encoding are accepted only in comments. @throws BadInput that names the file */
+function decodeManifest(origin: string, bytes: Buffer): string {
+  const decoded = decodeText(bytes);
+  if (decoded.text === undefined) {
+    const line = decoded.line === undefined ? '' : `, at line ${decoded.line}`;
+    throw badInput(`${origin}: the manifest ${decoded.problem}${line}`, { fix: decoded.fix });
+  }
+  const { text } = decoded;
+  if (!text.includes('\uFFFD') || isUtf8(bytes) || !JSON.stringify(parseManifest(origin, text)).includes('\uFFFD'))
+    return text;
+  const lines = text.split('\n');
+  const index = [/^[^#]*\uFFFD/, /\uFFFD/].map((at) => lines.findIndex((line) => at.test(line))).find((i) => i >= 0);
+  throw badInput(`${origin}: line ${(index ?? 0) + 1} of the manifest contains bytes that are not UTF-8`, {
+    fix: 'save the file as UTF-8',
+  });
 }
 
 /** Returns the texts of the add-on's manifests in the project. */
@@ -75,7 +111,7 @@ async function readPart(context: Context, part: Part): Promise<readonly KubeObje
     part.sha256 === undefined
       ? content.length > 0 || !context.check
       : createHash('sha256').update(content).digest('hex') === part.sha256;
-  return isCurrent ? parseManifest(part.path, content.toString('utf8')) : undefined;
+  return isCurrent ? parseManifest(part.path, decodeManifest(part.path, content)) : undefined;
 }
 
 /**
@@ -84,6 +120,7 @@ async function readPart(context: Context, part: Part): Promise<readonly KubeObje
  * @throws BadInput for an invalid or empty manifest
  */
 export async function loadObjects(context: Context, addon: Addon): Promise<readonly KubeObject[] | undefined> {
+  noteSkippedFiles(context, addon);
   const parts = listParts(addon.name, addon.source);
   const inline = parseKubeObjects(addon.objects.map(revealAll));
   const stored = parts.flatMap((part) => ('objects' in part ? [] : part.resources));

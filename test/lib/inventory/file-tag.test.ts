@@ -32,3 +32,14 @@ test.each([
     { path: ['a'], message: expect.stringContaining(message) },
   ]);
 });
+
+test.each([
+  ['503.html', '<!DOCTYPE html>\n', undefined],
+  ['notes.md', '```sh\n', undefined],
+  ['policy.YAML', '<!DOCTYPE html>\n', 'policy.YAML is a web page'],
+  ['ca.pem', '```\n', 'ca.pem contains a Markdown code fence'],
+  ['503.html', '<<<<<<< HEAD\n', '503.html has an unresolved merge conflict'],
+])('!file %s with the text %j has the problem %s', (name, text, message) => {
+  const folder = createInventoryFolder({ [`/${name}`]: text });
+  expect(parseVarsYaml(`a: !file ${name}`, 'v.yaml', {}, { folder }).problems[0]?.message).toBe(message);
+});

@@ -1,5 +1,6 @@
-import { parseDocument, stringify } from 'yaml';
-import { getAtPath, isPlainMap } from '../../lib/internal.ts';
+import { type Document, parseDocument, stringify, visit } from 'yaml';
+import type { Diagnostic } from '../../lib/index.ts';
+import { checkScalarCharacters, explainSyntaxError, getAtPath, isPlainMap } from '../../lib/internal.ts';
 
 /** @see https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/#audit-k8s-io-v1-Policy */
 const header = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' };
@@ -64,6 +65,30 @@ const levels: readonly unknown[] = ['None', 'Metadata', 'Request', 'RequestRespo
 const sharedFields = ['omitStages', 'omitManagedFields'];
 const policyFields = ['apiVersion', 'kind', 'metadata', 'rules', ...sharedFields];
 const ruleFields = [...'level users userGroups verbs resources namespaces nonResourceURLs'.split(' '), ...sharedFields];
+const resourceFields = ['group', 'resources', 'resourceNames'];
+
+/** Finds a character in a policy file that makes a rule match nothing, or that causes a syntax error. */
+export function findPolicyCharacter(text: string): Diagnostic | undefined {
+  const document = parseDocument(text, { version: '1.1' });
+  const [error] = document.errors;
+  const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
+  const [offset, found] =
+    error === undefined
+      ? findConfusingScalar(document, text)
+      : [error.pos[0], explainSyntaxError(text.split('\n')[lineAt(error.pos[0]) - 1] ?? '')];
+  return found && { ...found, message: `line ${lineAt(offset)} ${found.message}` };
+}
+
+function findConfusingScalar(document: Document, text: string): readonly [offset: number, Diagnostic | undefined] {
+  let result: readonly [number, Diagnostic | undefined] = [0, undefined];
+  visit(document, {
+    Scalar(_, node) {
+      result = [node.range?.[0] ?? 0, checkScalarCharacters(node, text)];
+      return result[1] === undefined ? undefined : visit.BREAK;
+    },
+  });
+  return result;
+}
 
 /** Describes why the text is not an audit policy. The API server checks the values in each rule when it starts. */
 export function findPolicyProblem(text: string): string | undefined {
@@ -86,9 +111,15 @@ export function findPolicyProblem(text: string): string | undefined {
 
 function findRuleProblem(rule: unknown, index: number): string | undefined {
   const problem = levels.includes(getAtPath(rule, ['level']))
-    ? findUnknownField(rule, ruleFields)
+    ? (findUnknownField(rule, ruleFields) ?? findResourceProblem(getAtPath(rule, ['resources'])))
     : `needs one of the levels ${levels.join(', ')}`;
   return problem && `rule ${index + 1} ${problem}`;
+}
+
+function findResourceProblem(resources: unknown): string | undefined {
+  const items: readonly unknown[] = Array.isArray(resources) ? resources : [];
+  const problem = items.map((item) => findUnknownField(item, resourceFields)).find((found) => found !== undefined);
+  return problem && `${problem} in resources`;
 }
 
 /** The API server ignores such a field, so a rule with a misspelled condition would match every request. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { checkDedicatedDirectory } from '../../lib/internal.ts';
-import { findPolicyProblem, renderAuditPolicy } from './audit-policy.ts';
+import { findPolicyCharacter, findPolicyProblem, renderAuditPolicy } from './audit-policy.ts';
 import type { Feature } from './feature.ts';
 
 /** The limits are the minimums of the CIS Kubernetes Benchmark. */
@@ -69,6 +69,9 @@ export const audit: Feature<AuditSetting> = {
 
   check(setting) {
     const policy = typeof setting === 'boolean' ? undefined : setting.policy;
+    // The characters of a policy that is given as fields were checked with the vars file.
+    const character = typeof policy === 'string' ? findPolicyCharacter(policy) : undefined;
+    if (character !== undefined) return [{ path: ['policy'], ...character }];
     const message = policy === undefined ? undefined : findPolicyProblem(renderAuditPolicy(policy));
     const isPath = typeof policy === 'string' && /^\S+$/.test(policy);
     const fix = isPath ? `write !file ${policy}` : 'see https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/';

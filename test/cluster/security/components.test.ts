@@ -9,7 +9,7 @@ import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { buildInitConfig, filesDirectory, findFileDirectories } from '../../../lib/kubernetes/internal.ts';
 import { findClusterConfiguration } from '../../../roles/control-plane-config/cluster-configuration.ts';
 import { clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
-import { baseVars, loadFixture } from '../../support/inventory.ts';
+import { baseVars, loadFixture, rejectionMessage } from '../../support/inventory.ts';
 import { verdicts } from '../checks/verdicts.ts';
 
 async function load(vars: string) {
@@ -154,6 +154,32 @@ describe('an audit policy', () => {
     [`${header}omitStage: []\nrules: [{ level: None }]`, 'field omitStage'],
   ])('%#', (text, problem) => {
     expect(findPolicyProblem(text) ?? 'is valid').toContain(problem);
+  });
+
+  const loadPolicy = (rules: string) =>
+    loadFixture({
+      files: {
+        'all.yaml': `${baseVars}security: { audit: { policy: !file p.yaml } }`,
+        '/p.yaml': `${header}rules:\n${rules}`,
+      },
+    });
+  const rule = '- level: Metadata\n  resources:\n  - ';
+
+  test.each([
+    [`${rule}resources: [“secrets”]`, 'line 6 contains a typographic quote'],
+    [`${rule}resources:\n    - secrets\u00A0\n`, 'line 7 contains a no-break space'],
+    [`${rule}resources: ["secrets\u200B"]`, 'line 6 contains an invisible character'],
+    ['- level: None\n  users:\u00A0[a]\n  verbs: [get]', 'line 5 contains a no-break space'],
+    [`${rule}resource: [events]`, 'rule 1 has the unknown field resource in resources'],
+  ])('from a file is refused: %j', async (rules, message) => {
+    expect(await rejectionMessage(loadPolicy(rules))).toContain(message);
+  });
+
+  test('from a file may have typographic characters in comments, and letters of any alphabet', async () => {
+    const { hosts } = await loadPolicy(
+      `# “a”\n${rule}{ group: "", resources: [pods], resourceNames: [a] }\n  users: [jürgen]`,
+    );
+    expect(hosts[0]?.vars.security?.audit).toMatchObject({ policy: expect.stringContaining('jürgen') });
   });
 
   test('keeps a user named like a YAML 1.1 boolean a string', () => {

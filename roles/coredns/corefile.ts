@@ -121,3 +121,53 @@ function removeRange(text: string, start: number, end: number): string {
     ? `${text.slice(0, lineStart)}${text.slice(end + rest.length)}`
     : `${text.slice(0, start)}${text.slice(end)}`;
 }
+
+/** The arguments of an option of `forward`. Null stands for an option that is not set. */
+export type OptionArguments = readonly string[] | null;
+
+/** Returns the root zone's `forward`, the braces around its options, and the last line that sets the option `name`. */
+function findOption(corefile: string, name: string) {
+  const block = findBlock(corefile, rootZone);
+  const forward = block && findForward(block, rootZone);
+  const start = forward?.words.at(-1)?.end ?? 0;
+  const [open, ...inner] = tokenize(corefile).filter(
+    (token) => token.start >= start && token.end <= (forward?.end ?? 0),
+  );
+  const close = inner.pop();
+  const lines: Token[][] = [];
+  for (const token of inner) {
+    if (token.startsLine || lines.length === 0) lines.push([]);
+    lines.at(-1)?.push(token);
+  }
+  return { forward, start, open, close, line: lines.findLast(([first]) => first?.text === name) };
+}
+
+/** Returns an option of the root zone's `forward`. @throws Refused if the Corefile cannot be edited */
+export const getOption = (corefile: string, name: string): OptionArguments =>
+  findOption(corefile, name)
+    .line?.slice(1)
+    .map(({ text }) => text) ?? null;
+
+/** Returns the Corefile in which `getOption` finds these arguments. @throws Refused if it has no `forward` for them */
+export function setOption(corefile: string, name: string, args: OptionArguments): string {
+  if (JSON.stringify(getOption(corefile, name)) === JSON.stringify(args)) return corefile;
+  const { forward, start, open, close, line = [] } = findOption(corefile, name);
+  if (forward === undefined) {
+    throw refused('the server block .:53 of the Corefile has no `forward .` to take the options', {
+      fix: 'set coredns.upstreams, or remove coredns.forward',
+    });
+  }
+  const replace = (from: number, to: number, text: string): string =>
+    `${corefile.slice(0, from)}${text}${corefile.slice(to)}`;
+  const option = [name, ...(args ?? [])].join(' ');
+  if (open === undefined || close === undefined) return replace(start, start, ` {\n       ${option}\n    }`);
+  const [first, last] = [line[0], line.at(-1)];
+  if (first === undefined || last === undefined) {
+    const end = corefile.slice(0, close.start).trimEnd().length;
+    return replace(end, end, `\n       ${option}${close.startsLine ? '' : '\n'}`);
+  }
+  if (args !== null) return replace(first.start, last.end, option);
+  const isAlone = `${corefile.slice(open.end, first.start)}${corefile.slice(last.end, close.start)}`.trim() === '';
+  // The option may be set more than once.
+  return isAlone ? replace(start, close.end, '') : setOption(removeRange(corefile, first.start, last.end), name, null);
+}

@@ -1,4 +1,5 @@
-import { absent, defineRole, file } from '../../lib/index.ts';
+import { z } from 'zod';
+import { absent, badInput, defineRole, file } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 import {
   clusterShape,
@@ -8,10 +9,11 @@ import {
   hostApiServer,
   markerDir,
 } from '../../lib/kubernetes/internal.ts';
-import { corednsNameServers, listZones } from './name-servers.ts';
-import { corednsSettings } from './vars.ts';
+import { corednsNameServers, listOptions, listZones } from './name-servers.ts';
+import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 
-export const corednsVars = corednsSettings.extend({
+export const corednsVars = z.strictObject({
+  ...corednsSettings.shape,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });
@@ -20,7 +22,7 @@ export const corednsVars = corednsSettings.extend({
 const marker = `${markerDir}/coredns`;
 
 /**
- * Sets the upstream name servers and stub domains of CoreDNS, and keeps the rest of the Corefile. Run it on the
+ * Sets the upstream name servers, their options and the stub domains of CoreDNS, and keeps the rest of the Corefile. Run it on the
  * control-plane nodes: only the first healthy one changes the cluster.
  */
 export const coredns = defineRole({
@@ -28,14 +30,17 @@ export const coredns = defineRole({
   vars: corednsVars,
   async run(context, vars) {
     const { host, ensure, read, check } = context;
+    if (lacksTlsUpstreams(vars)) throw badInput('forward.tlsServername needs upstreams', { fix: tlsUpstreamsFix });
     const zones = listZones(vars);
-    if (zones.size > 0) await ensure(file(marker, { content: 'konverge sets name servers in the Corefile.\n' }));
+    const options = listOptions(vars);
+    const isManaged = zones.size + options.size > 0;
+    if (isManaged) await ensure(file(marker, { content: 'konverge sets name servers in the Corefile.\n' }));
     else if (!(await read(fileExistsProbe(marker)))) return;
     const healthy = (await findHealthyControlPlane(context, vars))?.host.name;
-    if (healthy === host.name) await ensure(corednsNameServers(zones, hostApiServer(host, vars)));
+    if (healthy === host.name) await ensure(corednsNameServers(zones, hostApiServer(host, vars), options));
     if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
       await ensure(planned('coredns', 'Corefile', [{ path: 'set the name servers' }]));
     }
-    if (zones.size === 0 && healthy !== undefined) await ensure(absent(marker));
+    if (!isManaged && healthy !== undefined) await ensure(absent(marker));
   },
 });

@@ -18,7 +18,22 @@ const nameServer = z.string().refine((server) => nameServerAddress(server) !== u
 // CoreDNS does not start with more than 15: plugin/forward.
 const nameServers = z.array(nameServer).max(15);
 
-export const corednsSettings = z.strictObject({
+const duration = fields.pattern(/^(?:\d{1,6}(?:\.\d{1,3})?(?:ms|s|m|h)){1,4}$/, 'is not a duration', '10s');
+const count = z.int().min(0).max(2_147_483_647);
+
+/** @see https://coredns.io/plugins/forward/ */
+const forwardOptions = z.strictObject({
+  policy: z.enum(['random', 'round_robin', 'sequential']).optional().describe('order in which the upstreams are asked'),
+  preferUdp: z.boolean().optional().describe('try UDP first, even for a query that came over TCP'),
+  forceTcp: z.boolean().optional().describe('always use TCP; overrides preferUdp'),
+  maxConcurrent: count.optional().describe('concurrent queries above which CoreDNS refuses more; 0 for no limit'),
+  maxFails: count.optional().describe('failed health checks after which an upstream is down; 0 for no checks'),
+  healthCheck: duration.optional().describe('interval of the health checks of a failing upstream'),
+  expire: duration.optional().describe('time after which a cached connection is closed'),
+  tlsServername: fields.dnsName.optional().describe('name in the certificate of the upstreams; turns on DNS over TLS'),
+});
+
+const settings = z.strictObject({
   upstreams: nameServers
     .default([])
     .describe(
@@ -28,6 +43,19 @@ export const corednsSettings = z.strictObject({
     .record(fields.dnsName, nameServers.min(1))
     .default({})
     .describe('name servers by domain, such as { corp.example: [10.0.0.53] }'),
+  forward: forwardOptions.optional().describe('options of the forward plugin for names outside the cluster'),
 });
 
-export type CorednsSettings = z.output<typeof corednsSettings>;
+export type CorednsSettings = z.output<typeof settings>;
+
+/** CoreDNS would ask the name servers of the node without TLS. */
+export const lacksTlsUpstreams = ({ upstreams, forward }: CorednsSettings): boolean =>
+  forward?.tlsServername !== undefined && upstreams.length === 0;
+
+export const tlsUpstreamsFix = 'set upstreams to the addresses of that name server';
+
+export const corednsSettings = settings.refine((vars) => !lacksTlsUpstreams(vars), {
+  path: ['forward', 'tlsServername'],
+  error: 'needs upstreams',
+  params: { fix: tlsUpstreamsFix },
+});

@@ -207,8 +207,40 @@ const listZones = (value: unknown) =>
       splitList(zones).map((zone) => ({ zone, servers: splitList(nameservers), rewrites: !isEmpty(rewrite) })),
     );
 
+const duration = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
+
+/** The options of CoreDNS's `forward` that konverge has, each with the arguments that it accepts. */
+const forwardOptions: readonly (readonly [from: string, to: string, args: RegExp])[] = [
+  ['policy', 'policy', /^(?:random|round_robin|sequential)$/],
+  ['prefer_udp', 'preferUdp', /^$/],
+  ['force_tcp', 'forceTcp', /^$/],
+  ['max_concurrent', 'maxConcurrent', /^\d+$/],
+  ['max_fails', 'maxFails', /^\d+$/],
+  ['health_check', 'healthCheck', duration],
+  ['expire', 'expire', duration],
+];
+
+const listForwardOptions = (value: unknown) =>
+  Object.entries(isPlainMap(value) ? value : {}).map(([name, args]) => {
+    const text = stringify(args ?? '').trim();
+    const to = forwardOptions.find(([from, , pattern]) => from === name && pattern.test(text))?.[1];
+    return { name, to, value: text === '' ? true : toNumber(text) };
+  });
+
 const dns: readonly VarMapping[] = [
   { from: 'upstream_dns_servers', to: 'coredns.upstreams', convert: splitList },
+  {
+    from: 'dns_upstream_forward_extra_opts',
+    to: 'coredns.forward',
+    convert: (options) =>
+      Object.fromEntries(
+        listForwardOptions(options).flatMap(({ to, value }) => (to === undefined ? [] : [[to, value]])),
+      ),
+    dropped: {
+      list: (options) => listForwardOptions(options).flatMap(({ name, to }) => (to === undefined ? [name] : [])),
+      alternative: 'set coredns.forward.tlsServername for TLS, and add other options to the Corefile',
+    },
+  },
   ...['nodelocaldns_external_zones', 'coredns_external_zones'].map((from) => ({
     from,
     to: 'coredns.stubDomains',

@@ -187,6 +187,7 @@ const cases: readonly (readonly [Vars, Vars])[] = [
     {},
     {
       upstream_dns_servers: ['192.0.2.53'],
+      dns_upstream_forward_extra_opts: { policy: 'sequential' },
       ...each('coredns_external_zones nodelocaldns_external_zones', [
         { zones: ['a.test'], nameservers: ['192.0.2.53'] },
       ]),

@@ -60,6 +60,10 @@ const table: readonly (readonly [string, Readonly<Record<string, unknown>>])[] =
     { 'coredns.upstreams': ['10.0.0.53'], 'coredns.stubDomains': { 'a.lan': ['10.0.0.54'] } },
   ],
   [
+    'dns_upstream_forward_extra_opts: { policy: sequential, force_tcp: "", prefer_udp: , max_fails: 3, except: a.lan }',
+    { 'coredns.forward': { policy: 'sequential', forceTcp: true, preferUdp: true, maxFails: 3 } },
+  ],
+  [
     'kube_cert_validity_period: 17520h\nkube_ca_cert_validity_period: 87600h\nauto_renew_certificates: true',
     { 'certificates.validityDays': 730, 'certificates.schedule': 'monthly' },
   ],

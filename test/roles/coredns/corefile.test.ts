@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { getTargets, setTargets, type Targets } from '../../../roles/coredns/corefile.ts';
+import { getOption, getTargets, setOption, setTargets, type Targets } from '../../../roles/coredns/corefile.ts';
 import { corednsSettings } from '../../../roles/coredns/vars.ts';
 import { corefile } from './default-corefile.ts';
 
@@ -51,4 +51,31 @@ test.each([
   ),
 ])('the name server %j is valid: %s', (server, isValid) => {
   expect(corednsSettings.safeParse({ upstreams: [server] }).success).toBe(isValid);
+});
+
+test.each<[string, string, readonly string[] | null]>([
+  [corefile, 'policy', ['sequential']],
+  [corefile, 'max_concurrent', ['5']],
+  [corefile, 'max_concurrent', null],
+  ['. {\n forward . 10.0.0.1 # ours\n}', 'prefer_udp', []],
+  ['. {\n forward . 10.0.0.1 {\n  health_check 5s no_rec # ours\n  except a.test\n }\n}', 'health_check', ['1s']],
+  ['. {\n forward . 10.0.0.1 {\n  except a.test # ours\n }\n}', 'expire', ['1s']],
+])('restores %j after a change of the option %s', (text, name, args) => {
+  const changed = setOption(text, name, args);
+  expect(getOption(changed, name)).toEqual(args);
+  expect(setOption(changed, name, getOption(text, name))).toBe(text);
+});
+
+test('removes every line of an option, and only in the root zone', () => {
+  const stub = 'a.test {\n forward . 10.0.0.2 {\n  force_tcp\n }\n}\n';
+  const text = `${stub}. {\n forward . 10.0.0.1 {\n  force_tcp\n  force_tcp\n }\n}`;
+  expect(setOption(text, 'force_tcp', null)).toBe(`${stub}. {\n forward . 10.0.0.1\n}`);
+});
+
+test.each([
+  [{ tlsServername: 'dns.test' }, 'tlsServername'],
+  [{ expire: '10' }, 'expire'],
+  [{ healthCheck: '1s\n}' }, 'healthCheck'],
+])('refuses the options %j', (forward, name) => {
+  expect(corednsSettings.safeParse({ forward }).error?.issues).toMatchObject([{ path: ['forward', name] }]);
 });

@@ -10,8 +10,8 @@ import { corefile } from './default-corefile.ts';
 const marker = '/etc/kubernetes/konverge/coredns';
 const single = corefile.replace('/etc/resolv.conf', '9.9.9.9 9.9.9.9');
 const upstreams = { upstreams: ['9.9.9.9'] };
-const cluster = (text: string, original?: object, pending = false): string =>
-  `${original === undefined ? '' : JSON.stringify({ version: 1, original, pending })}\n7\n${text}`;
+const cluster = (text: string, original?: object, pending = false, options?: object): string =>
+  `${original === undefined ? '' : JSON.stringify({ version: 1, original, pending, options })}\n7\n${text}`;
 const root = { '.': ['/etc/resolv.conf'] };
 
 async function run(vars: z.input<typeof corednsVars>, state: string | undefined, on = 'mn01', check = false) {
@@ -32,6 +32,9 @@ async function run(vars: z.input<typeof corednsVars>, state: string | undefined,
     .flatMap(({ changes }) => changes.map(({ path, text }) => text?.after ?? path));
 }
 
+const sequential = { forward: { policy: 'sequential', preferUdp: true, forceTcp: false } } as const;
+const withOptions = corefile.replace('1000', '1000\n       policy sequential\n       prefer_udp');
+const unset = { policy: null, prefer_udp: null, force_tcp: null };
 const restart = 'restart the CoreDNS pods';
 
 test.each<[string, z.input<typeof corednsVars>, string, readonly string[]]>([
@@ -41,6 +44,27 @@ test.each<[string, z.input<typeof corednsVars>, string, readonly string[]]>([
   ['a run killed before the restart', upstreams, cluster(single, root, true), [restart]],
   ['a removed upstream', {}, cluster(single, root), [corefile, restart]],
   ['a removal killed before the restart', {}, cluster(corefile, root, true), [restart]],
+  ['new options', sequential, cluster(corefile), [withOptions, restart]],
+  ['converged options', sequential, cluster(withOptions, {}, false, unset), []],
+  ['removed options', {}, cluster(withOptions, {}, false, unset), [corefile, restart]],
+  [
+    'an option that is already set',
+    { forward: { maxConcurrent: 1000 } },
+    cluster(corefile),
+    ['record the managed zones'],
+  ],
+  [
+    "a removed option that replaced kubeadm's",
+    {},
+    cluster(corefile.replace('1000', '5'), {}, false, { max_concurrent: ['1000'] }),
+    [corefile, restart],
+  ],
+  [
+    'DNS over TLS',
+    { ...upstreams, forward: { tlsServername: 'dns.test' } },
+    cluster(corefile),
+    [single.replaceAll('9.9.9.9', 'tls://9.9.9.9').replace('1000', '1000\n       tls_servername dns.test'), restart],
+  ],
   ['a removed stub domain', upstreams, cluster(`${single}corp:53 {\n}\n`, { ...root, corp: null }), [single, restart]],
   [
     "the operator's equal block",
@@ -60,6 +84,11 @@ test.each<[string, z.input<typeof corednsVars>, string, readonly string[]]>([
 
 test.each(['\n', '{"version":2}\n7\n. {\n}'])('refuses the state %j', async (state) => {
   await expect(run(upstreams, state)).rejects.toMatchObject({ code: 'Refused' });
+});
+
+test('refuses options that cannot take effect', async () => {
+  await expect(run(sequential, cluster('. {\n}'))).rejects.toThrow('has no `forward .`');
+  await expect(run({ forward: { tlsServername: 'dns.test' } }, cluster(corefile))).rejects.toThrow('needs upstreams');
 });
 
 test('only the first node changes the cluster, and plans the change before it exists', async () => {

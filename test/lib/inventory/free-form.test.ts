@@ -32,7 +32,7 @@ test.each([
 });
 
 test('quoted scalars, and scalars outside free-form values, stay strings', async () => {
-  const { hosts } = await load(`${shop(`namespace: no, values: { "on": 'no', a: "0644", b: 0o644 }`)}`);
+  const { hosts } = await load(shop(`namespace: no, values: { "on": 'no', a: "0644", b: 0o644 }`));
   expect(hosts[0]?.vars.addons?.['shop']).toMatchObject({ namespace: 'no', values: { on: 'no', a: '0644', b: 420 } });
 });
 

@@ -3,6 +3,7 @@ import { loadFixture, loadProblems } from '../../support/inventory.ts';
 import { appendVars } from '../checks/invalid-case.ts';
 
 const sum = 'a'.repeat(64);
+const nodePort = 'values: { service: { spec: { type: NodePort } } }';
 const pools = (...ranges: readonly string[]): string => `{ metallb: { pools: { a: ${JSON.stringify(ranges)} } } }`;
 
 test.each([
@@ -64,6 +65,11 @@ test('a preset that configures the kubelets must be set for all nodes', async ()
 
 test.each([
   ['{ metallb: true }', ['no pools']],
+  [`{ traefik: { ${nodePort} }, gateway-api: { version: 1.4.1 } }`, ['Gateway API 1.5']],
+  [`{ traefik: { ${nodePort} }, gateway-api: { version: 1.6.1 } }`, []],
+  ['{ traefik: true }', ['type LoadBalancer']],
+  ['{ traefik: true, metallb: { pools: { a: [192.168.10.5] } } }', []],
+  [`{ traefik: { ${nodePort} } }`, []],
   [pools('10.9.0.0/28'), ['outside cluster.nodeNetwork']],
   [pools('192.168.10.201 - 192.168.10.239', 'fd00::/120'), []],
   ['{ app: { manifest: a, after: [old] }, old: false, gone: { state: absent, delete: [crds] } }', []],

@@ -35,7 +35,7 @@ test('the options of the presets have distinct names', () => {
   expect(names).toEqual([...new Set(names)]);
 });
 
-test.each(['metrics-server', 'metallb', 'local-path', 'gateway-api'])(
+test.each(['metrics-server', 'metallb', 'local-path', 'gateway-api', 'argo-cd', 'headlamp'])(
   '%s needs no lock file with any Kubernetes version',
   async (name) => {
     const { resolve } = await load(`{ ${name}: true }`);
@@ -55,6 +55,7 @@ test.each([
   '{ nodelocal-dns: true }',
   '{ gateway-api: { channel: experimental } }',
   '{ metallb: { version: 0.14.9 } }',
+  '{ traefik: true }',
 ])('%s asks for the lock file', async (addons) => {
   expect((await load(addons)).resolve).toThrow(/not pinned/);
 });
@@ -105,6 +106,28 @@ test("an entry with its own source is not the preset, even under the preset's na
   const { resolve, worker } = await load('{ metrics-server: { chart: mine } }');
   expect(resolve()).toMatchObject([{ namespace: 'metrics-server', preset: undefined }]);
   expect(hasKubeletConfig(worker)).toBe(false);
+});
+
+test.each(['argo-cd', 'headlamp', 'traefik'])('%s with its own chart gets nothing from the preset', async (name) => {
+  const [addon] = (await load(`{ ${name}: { chart: mine } }`)).resolve();
+  expect([addon?.namespace, getAtPath(addon, ['source', 'values'])]).toEqual([name, {}]);
+});
+
+test('headlamp gets no ClusterRoleBinding', async () => {
+  const addons = (await load('{ headlamp: true }')).resolve();
+  expect(addons).toMatchObject([{ source: { values: { clusterRoleBinding: { create: false } } } }]);
+});
+
+test.each([
+  ['true', '[]', true],
+  ['{ version: 1.6.1 }', '[]', true],
+  ['false', '[]', false],
+  ['{ state: absent }', '[]', false],
+  ['{ manifest: crds.yaml }', '[]', false],
+  ['{ manifest: crds.yaml }', '[gateway-api]', true],
+])('with gateway-api: %s and after: %s, the Gateway provider of traefik is %s', async (gateway, after, enabled) => {
+  const [addon] = (await load(`{ traefik: { sha256: ${sum}, after: ${after} }, gateway-api: ${gateway} }`)).resolve();
+  expect(addon).toMatchObject({ source: { values: { providers: { kubernetesGateway: { enabled } } } } });
 });
 
 const ipvs = 'kubeadm: { kubeProxy: { mode: ipvs, ipvs: { scheduler: lc } } }';

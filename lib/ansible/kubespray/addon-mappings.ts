@@ -70,4 +70,10 @@ export const addonMappings: readonly VarMapping[] = [
     ['cert_manager_namespace', 'namespace'],
     ['cert_manager_version', 'version', toVersion],
   ]),
+  ...preset('argo-cd', 'argocd_enabled', [['argocd_namespace', 'namespace']]),
+  // Kubernetes Dashboard is retired, and names Headlamp as its successor.
+  ...preset('headlamp', 'dashboard_enabled', [
+    ['dashboard_namespace', 'namespace'],
+    ['dashboard_replicas', 'values.replicaCount', toNumber],
+  ]),
 ];

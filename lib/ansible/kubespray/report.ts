@@ -75,7 +75,10 @@ function listDifferences({ groups }: AnsibleInventory, translations: readonly Ho
       ? []
       : ['every node reaches the API through its own haproxy, at a name in /etc/hosts']),
     ...([...paths].some((path) => path.startsWith('addons.'))
-      ? ["add-ons are upstream's charts and manifests; pin their checksums with npx konverge lock -i NEWDIR/hosts.ts"]
+      ? ["add-ons are upstream's charts and manifests, so their defaults can differ"]
+      : []),
+    ...([...paths].some((path) => /^addons\.(?:cert-manager|.*\.(?:version|channel)$)/.test(path))
+      ? ['some versions of add-ons have no built-in checksum; pin them with npx konverge lock -i NEWDIR/hosts.ts']
       : []),
     ...(reflectors.length === 0
       ? []

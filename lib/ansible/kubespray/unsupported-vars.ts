@@ -26,8 +26,8 @@ export interface UnsupportedVar {
 const each = (names: string, rest: Omit<UnsupportedVar, 'name'>): readonly UnsupportedVar[] =>
   names.split(/\s+/).map((name) => ({ name, ...rest }));
 
-const addOns = `enable_dns_autoscaler cloud_provider external_cloud_provider ingress_nginx_enabled ingress_alb_enabled
-dashboard_enabled local_volume_provisioner_enabled registry_enabled argocd_enabled deploy_netchecker
+const addOns = `enable_dns_autoscaler cloud_provider external_cloud_provider ingress_alb_enabled
+local_volume_provisioner_enabled registry_enabled deploy_netchecker
 node_feature_discovery_enabled nvidia_accelerator_enabled kube_network_plugin_multus kube_vip_services_enabled`;
 
 const apiServerFile = 'supply its file with componentFiles.apiServer';
@@ -117,6 +117,15 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
   { name: 'dns_mode', alternative: 'kubeadm installs one CoreDNS deployment', harmless: ['coredns'] },
   ...each('nameservers searchdomains', { alternative: "each host's resolv.conf is used" }),
   { name: 'resolvconf_mode', alternative: 'resolv.conf is not changed, so hosts do not resolve cluster names' },
+  {
+    name: 'ingress_nginx_enabled',
+    alternative: 'ingress-nginx is retired; use the preset traefik with values.providers.kubernetesIngressNGINX',
+  },
+  {
+    name: 'argocd_version',
+    alternative: 'set addons.argo-cd.version to the version of the chart that has it',
+    when: isOn('argocd_enabled'),
+  },
   ...each(addOns, { alternative: 'there is no preset; add its chart or manifest to addons' }),
   { name: 'krew_enabled', alternative: 'install it on your workstation; it needs no cluster component' },
   { name: 'kubeconfig_localhost', alternative: 'run npx konverge kubeconfig' },

@@ -22,7 +22,7 @@ const gates = ['RotateKubeletServerCertificate=True'];
 const each = (names: string, value: unknown): Vars => Object.fromEntries(names.split(' ').map((name) => [name, value]));
 
 const addons =
-  'metrics_server_enabled enable_nodelocaldns metallb_enabled local_path_provisioner_enabled gateway_api_enabled cert_manager_enabled';
+  'metrics_server_enabled enable_nodelocaldns metallb_enabled local_path_provisioner_enabled gateway_api_enabled cert_manager_enabled argocd_enabled dashboard_enabled';
 
 const etcd: Vars = {
   etcd_heartbeat_interval: 200,
@@ -202,7 +202,8 @@ const cases: readonly (readonly [Vars, Vars])[] = [
       auto_renew_certificates_systemd_calendar: 'weekly',
       metrics_server_replicas: 2,
       nodelocaldns_ip: '169.254.1.1',
-      ...each('metallb_namespace cert_manager_namespace', 'other'),
+      ...each('metallb_namespace cert_manager_namespace argocd_namespace dashboard_namespace', 'other'),
+      dashboard_replicas: 2,
       metallb_ip_range: ['192.0.2.64/28'],
       metallb_config: { address_pools: { a: { ip_range: ['192.0.2.64/28'] } }, layer2: ['a'] },
       local_path_provisioner_claim_root: '/data/volumes/',

@@ -161,7 +161,7 @@ const count = z.int().min(0);
 export const statusSettings = z.strictObject({
   certificateDays: count
     .default(30)
-    .describe('warn if a certificate expires within this many days; fewer than 7 days is an error'),
+    .describe('warn if a certificate expires within this many days; on a host, fewer than 7 days is an error'),
   backupHours: count
     .default(48)
     .describe('warn if there is no backup newer than this many hours; 0 disables the check'),

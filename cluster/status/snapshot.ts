@@ -24,7 +24,7 @@ import { getBalancer, getEndpoint } from '../endpoint/index.ts';
 import { usesDualStack } from '../role-vars/addresses.ts';
 import { type ClusterVars, hasNetworkPlugin } from '../schema/index.ts';
 import { type ClusterHost, externalEtcd, isControlPlane, isNode } from '../topology.ts';
-import { type AddonState, probeAddons } from './addons.ts';
+import { type AddonState, probeAddons, usesAddons } from './addons.ts';
 import { type ApiDetails, apiDetailsProbe } from './api-probe.ts';
 import { type EncryptionSnapshot, probeEncryption } from './encryption.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
@@ -47,7 +47,7 @@ export interface ClusterSnapshot {
   readonly etcd: ProbeOutcome<EtcdState> | undefined;
   /** Undefined if no API server is ready. */
   readonly dataPlane?: ProbeOutcome<DataPlaneReport> | undefined;
-  /** Undefined if no API server is ready, or the var `addons` is not set. */
+  /** Undefined if no API server is ready, or neither the var `addons` nor the network plugin installs an add-on. */
   readonly addons?: ProbeOutcome<readonly AddonState[]> | undefined;
   readonly encryption?: ProbeOutcome<EncryptionSnapshot> | undefined;
   readonly backup: Backup | undefined;
@@ -72,7 +72,8 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     cluster: controlPlane && (await toOutcome(probeApi(context, controlPlane))),
     etcd: await probeEtcd(context, controlPlane, reachable),
     dataPlane: controlPlane && (await toOutcome(testDataPlane(context, controlPlane, statuses))),
-    addons: controlPlane?.vars.addons && (await toOutcome(probeAddons(context, controlPlane))),
+    addons:
+      controlPlane && usesAddons(controlPlane.vars) ? await toOutcome(probeAddons(context, controlPlane)) : undefined,
     encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
     backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
     drift: await pendingDrift,

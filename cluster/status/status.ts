@@ -47,7 +47,9 @@ export function buildStatus(snapshot: ClusterSnapshot): Status {
     images: Object.fromEntries([...(state?.images ?? [])].map(([host, images]) => [host, { ...images }])),
     ...buildEtcdSection(snapshot),
     ...buildDataPlaneSection(snapshot),
-    ...(addons && 'value' in addons && { addons: toAddonsSection(addons.value) }),
+    ...(hosts.some(({ vars }) => vars.addons !== undefined) &&
+      addons &&
+      'value' in addons && { addons: toAddonsSection(addons.value) }),
     ...omitUndefined({
       encryption: encryption && 'value' in encryption ? toEncryptionSection(encryption.value) : undefined,
     }),

@@ -1,6 +1,7 @@
 import { getAtPath } from '../../core/objects.ts';
 import type { Probe } from '../contract.ts';
 import { describeObject, type KubeObject } from '../manifests/kube-object.ts';
+import { parseRendered } from './objects.ts';
 import { type HelmReleaseState, releaseProbe } from './probe.ts';
 import type { ReleaseRef } from './storage.ts';
 
@@ -15,15 +16,25 @@ export interface HelmReleaseStatus {
   /** The objects that are missing or were changed by hand. */
   readonly drift: readonly string[];
   readonly workloads: readonly { readonly title: string; readonly isReady: boolean }[];
+  /** The live objects of its manifest that are Secrets, with their data. */
+  readonly secrets: readonly KubeObject[];
+  /** The identities of the Secrets among its hooks, which the probe does not read. */
+  readonly hookSecrets: readonly KubeObject[];
 }
 
 /** Reads the health of a release. It shares its processes with the probes of `helmRelease`. */
 export function helmReleaseStatus(ref: ReleaseRef): Probe<HelmReleaseStatus> {
   const probe = releaseProbe(ref);
-  return { script: probe.script, parse: (out) => toStatus(probe.parse(out)), assumed: { drift: [], workloads: [] } };
+  return {
+    script: probe.script,
+    parse: (out) => toStatus(ref, probe.parse(out)),
+    assumed: { drift: [], workloads: [], secrets: [], hookSecrets: [] },
+  };
 }
 
-function toStatus({ problem, history, current }: HelmReleaseState): HelmReleaseStatus {
+const isSecretObject = ({ apiVersion, kind }: KubeObject): boolean => apiVersion === 'v1' && kind === 'Secret';
+
+function toStatus(ref: ReleaseRef, { problem, history, current }: HelmReleaseState): HelmReleaseStatus {
   return {
     problem,
     status: history.at(-1)?.status,
@@ -35,6 +46,15 @@ function toStatus({ problem, history, current }: HelmReleaseState): HelmReleaseS
       .map(({ desired, live }) => ({
         title: describeObject(live ?? desired),
         isReady: live !== undefined && isReady(live),
+      })),
+    secrets: (current?.objects ?? []).flatMap(({ live }) => live ?? []).filter(isSecretObject),
+    hookSecrets: (current?.release.hooks ?? [])
+      .flatMap(({ manifest }) => parseRendered(manifest))
+      .filter(isSecretObject)
+      .map(({ apiVersion, kind, metadata: { name, namespace = ref.namespace } }) => ({
+        apiVersion,
+        kind,
+        metadata: { name, namespace },
       })),
   };
 }

@@ -1,9 +1,11 @@
-import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
+import { getOwn, isDualStack } from '../../lib/internal.ts';
 import type { Values } from '../../lib/kubernetes/internal.ts';
+import { ciliumRelease } from '../../roles/plugin-preflight/running-plugin.ts';
 import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import { getEndpoint } from '../endpoint/address.ts';
 import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
+import { getIpamMode, getTunnel, getValue } from './cilium-values.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
@@ -58,13 +60,9 @@ export const ciliumPreset: Preset<NetworkVars> = {
   values: ({ vars }) => buildValues(vars),
 };
 
-const getValue = ({ network }: NetworkVars, path: string): unknown =>
-  getAtPath(network.cilium?.values, path.split('.'));
-
-function getTunnel(vars: NetworkVars): 'vxlan' | 'geneve' | undefined {
-  if (getValue(vars, 'routingMode') === 'native') return undefined;
-  return getValue(vars, 'tunnelProtocol') === 'geneve' ? 'geneve' : 'vxlan';
-}
+/** Returns the version that the operator set, or else the default. */
+export const getCiliumVersion = ({ network, versions }: NetworkVars): string =>
+  presetVersion(ciliumPreset, { version: network.cilium?.version }, versions.kubernetes);
 
 /** "Firewall Rules" in Cilium's system requirements: the tunnel, the encryption, the health checks and Hubble. */
 function listPeerPorts(vars: NetworkVars): readonly string[] {
@@ -82,9 +80,9 @@ function listPeerPorts(vars: NetworkVars): readonly string[] {
 
 /** Only the agent's image is known without rendering the chart, unless the values replace it or need a login for it. */
 function listImages(vars: NetworkVars): readonly string[] {
-  const { version, imageRegistry = 'quay.io/cilium' } = vars.network.cilium ?? {};
+  const { imageRegistry = 'quay.io/cilium' } = vars.network.cilium ?? {};
   if (['image', 'imagePullSecrets'].some((name) => getValue(vars, name) !== undefined)) return [];
-  return [`${imageRegistry}/cilium:v${presetVersion(ciliumPreset, { version }, vars.versions.kubernetes)}`];
+  return [`${imageRegistry}/cilium:v${getCiliumVersion(vars)}`];
 }
 
 export const cilium: NetworkPlugin<'cilium'> = {
@@ -93,10 +91,12 @@ export const cilium: NetworkPlugin<'cilium'> = {
     const { version, sha256, values, adopt } = network.cilium ?? {};
     return { preset: ciliumPreset, settings: { release: 'cilium', version, sha256, values, adopt } };
   }),
-  preflight: refuseOtherPlugins(({ network }) => ({
+  preflight: refuseOtherPlugins((vars) => ({
     plugin: 'cilium',
-    release: `${namespace}/cilium`,
-    version: network.cilium?.version,
+    release: ciliumRelease,
+    version: getCiliumVersion(vars),
+    keepsVersion: vars.network.cilium?.version === undefined,
+    ipam: getIpamMode(vars),
   })),
   images: { pull: pullImages(listImages) },
   ports: (vars) => [...portsFor('hosts', listPeerPorts(vars)), ...portsFor('itself', ['9878/tcp', '9879/tcp'])],
@@ -109,7 +109,7 @@ export const cilium: NetworkPlugin<'cilium'> = {
   }),
   needs: (vars) => ({
     kubeProxy: 'replaceable',
-    nodeRanges: (getValue(vars, 'ipam.mode') ?? 'kubernetes') === 'kubernetes',
+    nodeRanges: getIpamMode(vars) === 'kubernetes',
     kernel: '5.10',
     tunnelModule: getTunnel(vars),
     interfaces: ['cilium_*', 'lxc*'],

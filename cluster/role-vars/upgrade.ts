@@ -6,6 +6,7 @@ import { networkPreflight } from '../../roles/network-preflight/index.ts';
 import { releasePreflight } from '../../roles/release-preflight/index.ts';
 import { listBackupDefects } from '../artifacts/release-problems.ts';
 import { artifactSources } from '../artifacts/sources.ts';
+import { getCiliumVersion } from '../network/cilium.ts';
 import { networkPreflightSteps } from '../network/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { podSecurityStep } from '../security/pod-security-step.ts';
@@ -16,6 +17,8 @@ import { usesDualStack } from './addresses.ts';
 export const upgradeTargets = ({ vars }: ClusterHost) => ({
   etcdVersion: vars.versions.etcd,
   calico: pluginName(vars) === 'calico' ? vars.versions.calico : undefined,
+  // `site` may keep an older version, so the checks that both playbooks share do not compare the default.
+  ...(pluginName(vars) === 'cilium' && { cilium: getCiliumVersion(vars) }),
 });
 
 /** Takes external etcd through the release that `versions.etcd` requires first. Run it with `serial: 1`. */

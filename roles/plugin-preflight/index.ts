@@ -12,6 +12,8 @@ export const pluginPreflightVars = z.strictObject({
   adopt: z.boolean().optional().describe('the running plugin is this chart, although konverge did not install it'),
   backend: text.describe('encapsulation, which cannot change'),
   version: text.describe('version to apply, if the plugin cannot skip a minor version'),
+  keepsVersion: z.boolean().optional().describe('version is only a default, and the installed version is kept'),
+  ipam: text.describe('IPAM mode of Cilium, which cannot change'),
   manifest: z.strictObject({ text, url: text }).optional().describe('content or URL of network.manifest'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,

@@ -13,6 +13,10 @@ export interface DesiredPlugin {
   readonly backend?: string | undefined;
   /** Set if the plugin cannot skip a minor version. */
   readonly version?: string | undefined;
+  /** `version` is only a default, and the run keeps the version in the plugin's record. */
+  readonly keepsVersion?: boolean | undefined;
+  /** Cilium's IPAM mode. */
+  readonly ipam?: string | undefined;
   readonly manifest?: { readonly text?: string | undefined; readonly url?: string | undefined } | undefined;
 }
 
@@ -26,7 +30,7 @@ interface DaemonSet {
 
 export interface RunningPlugin {
   /** The plugins that konverge has installed as add-ons. */
-  readonly recorded: readonly Pick<DesiredPlugin, 'plugin' | 'release'>[];
+  readonly recorded: readonly Pick<DesiredPlugin, 'plugin' | 'release' | 'version'>[];
   readonly daemonSets: readonly DaemonSet[];
   /** The manifests that konverge has stored on the control-plane node. */
   readonly files: readonly string[];
@@ -35,6 +39,8 @@ export interface RunningPlugin {
 /** A network plugin is the add-on of this name, followed by the value of `network.plugin`. */
 export const pluginAddonPrefix = 'network-';
 const addonPlugins = ['cilium', 'flannel', 'kube-router', 'chart'];
+
+export const ciliumRelease = 'kube-system/cilium';
 
 /** Set on the pod template of a plugin whose encapsulation cannot change. */
 export const backendAnnotation = 'konverge/backend';
@@ -83,18 +89,30 @@ k get daemonsets --all-namespaces -o ${`jsonpath={range .items[*]}${columns.join
   },
 });
 
+/** Reads the IPAM mode of the running Cilium. It is empty without Cilium. */
+export const ciliumIpamProbe = (api: ApiServer): Probe<string> => ({
+  script: sh`${defineKubectl(api)}
+k -n kube-system get configmap cilium-config --ignore-not-found -o ${'jsonpath={.data.ipam}'}`,
+  parse: (out) => out.toString('utf8').trim(),
+});
+
 /** Compares the vars with the cluster of a control-plane node. */
 export async function checkPluginChange(
   via: HostHandle,
   api: ApiServer,
   desired: DesiredPlugin,
 ): Promise<readonly Diagnostic[]> {
-  const [workloads, records] = await awaitBoth(via.read(workloadsProbe(api)), via.read(addonRecordsProbe));
+  const [[workloads, records], ipam] = await awaitBoth(
+    awaitBoth(via.read(workloadsProbe(api)), via.read(addonRecordsProbe)),
+    desired.ipam === undefined ? Promise.resolve('') : via.read(ciliumIpamProbe(api)),
+  );
   const recorded = addonPlugins.flatMap((plugin) => {
     const record = records.get(`${pluginAddonPrefix}${plugin}`);
-    return record === undefined ? [] : [{ plugin, release: record.release && `${record.namespace}/${record.release}` }];
+    if (record === undefined) return [];
+    const release = record.release && `${record.namespace}/${record.release}`;
+    return [{ plugin, release, version: record.preset?.version }];
   });
-  return findPluginChange({ ...workloads, recorded }, desired);
+  return [...findPluginChange({ ...workloads, recorded }, desired), ...checkIpam(ipam, desired)];
 }
 
 const describe = ({ plugin, release }: Pick<DesiredPlugin, 'plugin' | 'release'>): string =>
@@ -111,7 +129,7 @@ export function findPluginChange(running: RunningPlugin, desired: DesiredPlugin)
     ];
   }
   const own = running.daemonSets.find(({ name }) => knownPlugins.get(name) === desired.plugin);
-  return own === undefined ? [] : [...checkBackend(own, desired), ...checkVersionStep(own, desired)];
+  return own === undefined ? [] : [...checkBackend(own, desired), ...checkVersion(own, running, desired)];
 }
 
 function findOtherPlugin({ recorded, daemonSets, files }: RunningPlugin, desired: DesiredPlugin): string | undefined {
@@ -144,8 +162,36 @@ const checkBackend = ({ backend: from }: DaemonSet, { plugin, backend: to }: Des
         },
       ];
 
-function checkVersionStep({ image }: DaemonSet, { plugin, version }: DesiredPlugin): readonly Diagnostic[] {
-  const [, major, minor] = /:v(\d+)\.(\d+)\./.exec(image) ?? [];
+/** Pods lose their connectivity if the mode changes: "IP Address Management" in Cilium's manual. */
+function checkIpam(from: string, { ipam: to }: DesiredPlugin): readonly Diagnostic[] {
+  if (from === '' || from === to) return [];
+  const pools = from === 'cluster-pool' ? ', and copy ipam.operator from the values of the release' : '';
+  return [
+    {
+      message: `the IPAM mode of cilium cannot change from ${from} to ${to} in a running cluster`,
+      fix: `set network.cilium.values.ipam.mode: ${from}${pools}`,
+    },
+  ];
+}
+
+/** Compares the running version with the one that the run would install. */
+function checkVersion({ image }: DaemonSet, { recorded }: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
+  const { plugin, version, keepsVersion } = desired;
+  const running = /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
+  if (running === undefined) return [];
+  if (keepsVersion !== true) return checkVersionStep(plugin, running, version);
+  const kept = recorded.find((entry) => entry.plugin === plugin)?.version;
+  if (kept !== undefined || running === version) return checkVersionStep(plugin, running, kept);
+  return [
+    {
+      message: `the cluster has ${plugin} ${running} from another installer, and the default version, ${version}, would replace it`,
+      fix: `set network.${plugin}.version: ${running}`,
+    },
+  ];
+}
+
+function checkVersionStep(plugin: string, running: string, version: string | undefined): readonly Diagnostic[] {
+  const [major, minor] = running.split('.');
   const step = Number(version?.split('.')[1]) - Number(minor);
   if (!(Math.abs(step) > 1)) return [];
   return [

@@ -13,6 +13,7 @@ import {
 } from '../../lib/kubernetes/internal.ts';
 import { checkCalicoChange } from '../calico/changes.ts';
 import { calicoStateProbe, requireState } from '../calico/state.ts';
+import { checkPluginChange, ciliumRelease } from '../plugin-preflight/running-plugin.ts';
 import { assertNoProblems } from '../preflight/diagnostics.ts';
 import { checkPlatform, platformProbe } from '../preflight/platform.ts';
 import { checkCluster, checkRemovedApis, deprecatedApisProbe } from './cluster-checks.ts';
@@ -47,6 +48,7 @@ async function checkThroughApi(context: Context, vars: UpgradePreflightVars): Pr
     ...(checksCluster ? checkCluster(running, controlPlanes, vars) : []),
     ...(checksCluster ? checkStoredConfig(await read(storedConfigProbe(hostApiServer(host, vars))), vars.version) : []),
     ...(checksCluster ? [...(await checkEtcd(context, vars)), ...(await checkCalico(context, vars))] : []),
+    ...(checksCluster ? await checkCilium(via, vars) : []),
     ...checkRemovedApis(await read(deprecatedApisProbe(hostApiServer(host, vars))), running, vars.version),
   ];
 }
@@ -83,6 +85,12 @@ async function checkCalico(context: Context, vars: UpgradePreflightVars): Promis
   const api = hostApiServer(context.host, vars);
   const state = requireState(await context.read(calicoStateProbe(api)));
   return checkCalicoChange(context, api, state, { version: vars.calico });
+}
+
+async function checkCilium(via: HostHandle, vars: UpgradePreflightVars): Promise<readonly Diagnostic[]> {
+  if (vars.cilium === undefined) return [];
+  const desired = { plugin: 'cilium', release: ciliumRelease, version: vars.cilium };
+  return checkPluginChange(via, hostApiServer(via.host, vars), desired);
 }
 
 export { upgradePreflightVars } from './vars.ts';

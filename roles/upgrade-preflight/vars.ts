@@ -10,6 +10,7 @@ export const upgradePreflightVars = z.strictObject({
   containerd: fields.version('1.7.2').describe('target containerd version'),
   etcdVersion: fields.version('3.6.14').optional().describe('target version of external etcd; unset: not checked'),
   calico: fields.version('3.31.7').optional().describe('target Calico version; unset: not checked'),
+  cilium: z.string().optional().describe('target Cilium version; unset: not checked'),
 });
 
 export type UpgradePreflightVars = z.output<typeof upgradePreflightVars>;

@@ -98,6 +98,19 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
     await expect(apply(await project({ plugin: 'calico' }))).rejects.toThrow('it has cilium');
   });
 
+  test('an adopted Cilium keeps its version and its IPAM mode', async () => {
+    await api.helm(['install', 'cilium', pathOf('cilium-1.17.18.tgz'), '-n', 'kube-system']);
+    const adopt = async (cilium: object) => apply(await project({ plugin: 'cilium', cilium: { adopt: true, ...cilium } }));
+    const values = { ipam: { mode: 'cluster-pool' } };
+    await expect(adopt({ values })).rejects.toThrow('has cilium 1.17.18 from another installer');
+    await expect(adopt({ version: '1.17.18' })).rejects.toThrow('from cluster-pool to kubernetes');
+    await adopt({ version: '1.17.18', values });
+    expect(await adopt({ values })).toMatchObject({ names: [] });
+    expect(await get('/api/v1/namespaces/kube-system/configmaps/cilium-config', 'data')).toMatchObject({
+      ipam: 'cluster-pool',
+    });
+  });
+
   test('flannel gets the pod subnet, and keeps its backend', async () => {
     await converge(await project({ plugin: 'flannel' }, { cluster: { podSubnet: '10.200.0.0/16' } }));
     const config = await get('/api/v1/namespaces/kube-flannel/configmaps/kube-flannel-cfg', 'data', 'net-conf.json');

@@ -3,12 +3,13 @@ import { addonRecordsProbe } from '../../lib/kubernetes/internal.ts';
 import { fakeHosts } from '../../lib/testing/index.ts';
 import { calicoManifestPath } from '../../roles/calico/network.ts';
 import { pluginPreflight } from '../../roles/plugin-preflight/index.ts';
-import { type DesiredPlugin, workloadsProbe } from '../../roles/plugin-preflight/running-plugin.ts';
+import { ciliumIpamProbe, type DesiredPlugin, workloadsProbe } from '../../roles/plugin-preflight/running-plugin.ts';
 import { apiServerOn, inventory, kubeadmStateOutput, runsProbe } from '../support/kubernetes-hosts.ts';
 
 interface Cluster {
   readonly workloads?: string;
   readonly records?: string;
+  readonly ipam?: string;
 }
 
 const record = (name: string, fields: object): string =>
@@ -20,10 +21,11 @@ const clusters = {
   'no plugin': { workloads: 'kube-proxy|kube-system|/||kube-proxy\n', records: record('network-tools', {}) },
   'Calico without a record': { workloads: `${calicoManifestPath}\n${calico}` },
   'Calico by hand': { workloads: calico },
-  'Cilium by hand': { workloads: ciliumByHand },
+  'Cilium by hand': { workloads: ciliumByHand, ipam: 'cluster-pool' },
   cilium: {
     workloads: ciliumByHand,
-    records: record('network-cilium', { namespace: 'kube-system', release: 'cilium' }),
+    records: record('network-cilium', { namespace: 'kube-system', release: 'cilium', preset: { version: '1.18.12', checksums: [] } }),
+    ipam: 'kubernetes',
   },
   flannel: {
     workloads: 'kube-flannel-ds|kube-flannel|/|vxlan|flannel:v0.28.9\n',
@@ -39,7 +41,7 @@ const chart = (release: string, adopt = false) => ({ plugin: 'chart', release, a
 const manifest = (source: { text: string } | { url: string }) => ({ plugin: 'manifest', manifest: source });
 
 async function verdict(
-  { workloads = '', records = '' }: Cluster,
+  { workloads = '', records = '', ipam = '' }: Cluster,
   desired: DesiredPlugin,
   node: string,
 ): Promise<string> {
@@ -47,6 +49,7 @@ async function verdict(
     hosts: inventory,
     answer(_, script) {
       if (runsProbe(script, workloadsProbe(apiServerOn('mn01')))) return workloads;
+      if (runsProbe(script, ciliumIpamProbe(apiServerOn('mn01')))) return ipam;
       return runsProbe(script, addonRecordsProbe) ? records : node;
     },
   });
@@ -72,6 +75,12 @@ test.each<[keyof typeof clusters, DesiredPlugin, string]>([
   ['cilium', chart('kube-system/cilium'), 'passes'],
   ['cilium', { ...cilium, version: '1.19.6' }, 'passes'],
   ['cilium', { ...cilium, version: '1.20.0' }, 'cannot move to 1.20.0'],
+  ['cilium', { ...cilium, version: '1.20.0', keepsVersion: true, ipam: 'kubernetes' }, 'passes'],
+  ['cilium', { ...cilium, ipam: 'multi-pool' }, 'from kubernetes to multi-pool'],
+  ['Cilium by hand', { ...cilium, version: '1.19.6', keepsVersion: true }, 'has cilium 1.18.12 from another'],
+  ['Cilium by hand', { ...cilium, version: '1.18.12', keepsVersion: true, ipam: 'cluster-pool' }, 'passes'],
+  ['Cilium by hand', { ...cilium, ipam: 'kubernetes' }, 'from cluster-pool to kubernetes'],
+  ['no plugin', { ...cilium, version: '1.19.6', keepsVersion: true, ipam: 'kubernetes' }, 'passes'],
   ['cilium', { plugin: 'kube-router' }, 'has cilium'],
   ['flannel', { plugin: 'flannel', backend: 'vxlan' }, 'passes'],
   ['flannel', { plugin: 'flannel', backend: 'host-gw' }, 'from vxlan to host-gw'],

@@ -1,13 +1,14 @@
-import { getOwn, isDualStack } from '../../lib/internal.ts';
+import { getOwn, isDualStack, networkOfFamily, omitUndefined } from '../../lib/internal.ts';
 import type { Values } from '../../lib/kubernetes/internal.ts';
 import { ciliumRelease } from '../../roles/plugin-preflight/running-plugin.ts';
 import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import { getEndpoint } from '../endpoint/address.ts';
 import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
-import { getIpamMode, getTunnel, getValue } from './cilium-values.ts';
+import { getIpamMode, getTunnel, getValue, isOn, replacesKubeProxy } from './cilium-values.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
+import { hasPortmap } from './portmap.ts';
 
 /** The digests in the index of the chart repository. */
 const checksums = {
@@ -26,6 +27,23 @@ function imageValues(vars: NetworkVars, name: string): Values {
   return getBundleUrl(vars) === undefined ? {} : { image: { useDigest: false } };
 }
 
+/** Cilium implements `hostPort` only as part of its kube-proxy replacement: "Portmap (HostPort)" in its manual. */
+function chainsPortmap(vars: NetworkVars): boolean {
+  const mode = getValue(vars, 'cni.chainingMode');
+  if (mode !== undefined) return mode === 'portmap';
+  const hasOwnChain = getValue(vars, 'cni.chainingTarget') !== undefined || isOn(vars, 'cni.customConf');
+  return hasPortmap(vars) && !replacesKubeProxy(vars) && !hasOwnChain && !isOn(vars, 'hostPort.enabled');
+}
+
+/** The destinations that are not masqueraded. In other IPAM modes, pod addresses need not be in the pod subnet. */
+function nativeRoutingValues(vars: NetworkVars): Values {
+  if (getTunnel(vars) !== undefined || getIpamMode(vars) !== 'kubernetes') return {};
+  return omitUndefined({
+    ipv4NativeRoutingCIDR: networkOfFamily(vars.cluster.podSubnet, 'IPv4'),
+    ipv6NativeRoutingCIDR: networkOfFamily(vars.cluster.podSubnet, 'IPv6'),
+  });
+}
+
 function buildValues(vars: NetworkVars): Values {
   const { host, port } = getEndpoint(vars.cluster);
   const image = (name: string): Values => imageValues(vars, name);
@@ -36,6 +54,9 @@ function buildValues(vars: NetworkVars): Values {
     kubeProxyReplacement: !usesKubeProxy(vars),
     // Without kube-proxy, the Service kubernetes works only once Cilium runs.
     ...(!usesKubeProxy(vars) && { k8sServiceHost: host, k8sServicePort: port }),
+    ...nativeRoutingValues(vars),
+    // With any chaining, the chart would switch off the transparent DNS proxy, without which IPsec does not start.
+    ...(chainsPortmap(vars) && { cni: { chainingMode: 'portmap' }, dnsProxy: { enableTransparentMode: true } }),
     // Otherwise changed values would take effect only at the next restart of each pod.
     rollOutCiliumPods: true,
     ...image('cilium'),
@@ -112,6 +133,7 @@ export const cilium: NetworkPlugin<'cilium'> = {
     nodeRanges: getIpamMode(vars) === 'kubernetes',
     kernel: '5.10',
     tunnelModule: getTunnel(vars),
+    cniPlugins: chainsPortmap(vars) ? ['portmap'] : [],
     interfaces: ['cilium_*', 'lxc*'],
   }),
 };

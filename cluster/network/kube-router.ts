@@ -5,7 +5,9 @@ import { getEndpoint } from '../endpoint/address.ts';
 import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
 import { patchAgent } from './agent.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
+import { listLoadBalancerNetworks } from './load-balancer-networks.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
+import { hasPortmap } from './portmap.ts';
 
 /** Of daemonset/kubeadm-kuberouter.yaml at the tag. */
 const checksums = { '2.11.1': '847b9b7a47c31d8e10149f5b4d94c78ea214d1c1d70df1640744ae21b0b9121a' };
@@ -16,17 +18,23 @@ function buildArgs(vars: NetworkVars): readonly string[] {
     `--run-service-proxy=${!usesKubeProxy(vars)}`,
     ...(usesKubeProxy(vars) ? [] : ['--hairpin-mode=true']),
     ...splitNetworks(vars.cluster.serviceSubnet).map((network) => `--service-cluster-ip-range=${network}`),
+    // Its service proxy ignores load balancer addresses outside these networks.
+    ...(usesKubeProxy(vars) ? [] : listLoadBalancerNetworks(vars).map((network) => `--loadbalancer-ip-range=${network}`)),
     ...(nodePorts === undefined ? [] : [`--service-node-port-range=${nodePorts}`]),
     ...(isDualStack(vars.cluster.podSubnet) ? ['--enable-ipv6=true'] : []),
   ];
 }
 
-/** Lets a pod reach itself through a Service. */
-function withHairpinMode(config: Readonly<Record<string, unknown>>): object {
+/** Hairpin mode lets a pod reach itself through a Service, and portmap implements `hostPort`. */
+function patchCniConfig(config: Readonly<Record<string, unknown>>, vars: NetworkVars): object {
   const plugins = z.array(z.looseObject({ type: z.string() })).parse(config['plugins']);
+  const addsPortmap = hasPortmap(vars) && !plugins.some(({ type }) => type === 'portmap');
   return {
     ...config,
-    plugins: plugins.map((plugin) => (plugin.type === 'bridge' ? { ...plugin, hairpinMode: true } : plugin)),
+    plugins: [
+      ...plugins.map((plugin) => (plugin.type === 'bridge' ? { ...plugin, hairpinMode: true } : plugin)),
+      ...(addsPortmap ? [{ type: 'portmap', capabilities: { portMappings: true } }] : []),
+    ],
   };
 }
 
@@ -58,7 +66,7 @@ export const kubeRouterPreset: Preset<NetworkVars> = {
       args: [buildArgs(vars), extraArgs],
       // Without kube-proxy, the Service kubernetes works only once kube-router runs.
       env: usesKubeProxy(vars) ? [] : endpoint,
-      files: { 'cni-conf.json': withHairpinMode },
+      files: { 'cni-conf.json': (config) => patchCniConfig(config, vars) },
     });
   },
 };
@@ -86,10 +94,11 @@ export const kubeRouter: NetworkPlugin<'kube-router'> = {
   needs: (vars) => ({
     kubeProxy: 'replaceable',
     nodeRanges: true,
+    ipvs: !usesKubeProxy(vars),
     modules: usesKubeProxy(vars) ? ['ip_set'] : ['ip_set', 'ip_vs', 'ip_vs_rr'],
     packages: usesKubeProxy(vars) ? ['ipset'] : ['ipset', 'ipvsadm'],
     tunnelModule: 'ipip',
-    cniPlugins: ['bridge', 'host-local', 'loopback'],
+    cniPlugins: ['bridge', 'host-local', 'loopback', ...(hasPortmap(vars) ? ['portmap'] : [])],
     cniConfig: '10-kuberouter.conflist',
     interfaces: ['kube-bridge', 'kube-dummy-if', 'tun-*'],
   }),

@@ -4,6 +4,8 @@ export interface PluginNeeds {
   readonly kubeProxy?: 'required' | 'replaceable';
   /** It takes pod addresses from the range that the controller manager gives each Node. */
   readonly nodeRanges?: boolean;
+  /** It implements Services with IPVS. */
+  readonly ipvs?: boolean;
   /** The oldest Linux version. */
   readonly kernel?: string;
   readonly modules?: readonly string[];

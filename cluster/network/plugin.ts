@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import type { Step } from '../../lib/index.ts';
 import type { Port } from '../../lib/kubernetes/internal.ts';
+import type { AddonVars } from '../addons/preset.ts';
 import type { SourceVars } from '../artifacts/sources.ts';
 import type { cluster } from '../schema/cluster.ts';
 import type { PluginAddonSettings } from '../schema/plugin-addons.ts';
@@ -16,6 +17,8 @@ export interface NetworkVars extends SourceVars {
     readonly kubeProxy?: boolean | undefined;
     readonly manifest?: z.output<typeof manifest> | undefined;
   };
+  readonly addons?: AddonVars['addons'];
+  readonly cniPlugins?: { readonly plugins?: readonly string[] | undefined };
   readonly kubeadm?: NonNullable<KubeProxyVars['kubeadm']> & {
     readonly apiServerExtraArgs?: Readonly<Record<string, string>>;
   };

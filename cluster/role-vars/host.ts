@@ -5,6 +5,8 @@ import { resolveMirror } from '../artifacts/mirrors.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../artifacts/sources.ts';
 import { getEndpoint } from '../endpoint/index.ts';
 import { getPluginNeeds } from '../network/index.ts';
+import { kubeProxyMode } from '../network/kube-proxy.ts';
+import { listLoadBalancerNetworks } from '../network/load-balancer-networks.ts';
 import { type ClusterHost, isNode, isWorker } from '../topology.ts';
 import { buildTrustedHosts, usesDualStack } from './addresses.ts';
 import { buildEndpointVars } from './kubeadm.ts';
@@ -20,6 +22,13 @@ function listUnavailableArtifacts(host: ClusterHost, arch: 'amd64' | 'arm64'): s
     .filter((name) => (name === 'etcd' ? !isWorker(host) : isNode(host)))
     .filter((name) => artifactSources(name, host.vars)[arch] === undefined)
     .map((name) => checksumKey(name, host.vars));
+}
+
+/** IPVS binds the addresses of Services on each node, so their traffic passes the input chain of the firewall. */
+function buildServiceNetworks(host: ClusterHost, { vars }: ClusterHost = host): { serviceNetworks?: string[] } {
+  const usesIpvs = kubeProxyMode(vars) === 'ipvs' || getPluginNeeds(vars).ipvs === true;
+  const networks = usesIpvs && isNode(host) ? listLoadBalancerNetworks(vars) : [];
+  return networks.length === 0 ? {} : { serviceNetworks: [...networks] };
 }
 
 const proxyAndCa = ({ vars }: ClusterHost) => ({ proxy: buildProxyVars(vars), trustedCAs: getTrustedCAs(vars) });
@@ -66,12 +75,14 @@ export const hostRoleVars = (controlPlane: ClusterHost | undefined, leaving: rea
     nodeNetwork: host.vars.cluster.nodeNetwork,
     podSubnet: host.vars.cluster.podSubnet,
     ...buildTrustedHosts(host, leaving),
+    ...buildServiceNetworks(host, controlPlane),
   }),
   selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux }),
   sysctl: (host: ClusterHost) => ({
     ...buildKernelConfig(host, controlPlane),
     networkManager: host.vars.networkManager,
     ...omitUndefined({ interfaces: getPluginNeeds((controlPlane ?? host).vars).interfaces?.slice() }),
+    ...(isNode(host) && { keepForeignRoutes: true }),
     ...(usesDualStack(host) && isNode(host) && { keepRouterAdvertisements: true }),
   }),
   chrony: ({ vars }: ClusterHost) => ({ ...vars.chrony, timezone: vars.timezone }),

@@ -13,9 +13,9 @@ export const policyPath = (name: string): string => `/etc/firewalld/policies/${n
 /**
  * Returns policies that apply in every zone: firewalld.policy(5). Inbound, cluster hosts may use the cluster ports and
  * pods may use any port. Forwarded traffic is allowed from pods to anywhere and from hosts to pods. The latter covers
- * unencapsulated traffic and NodePort traffic for a pod on another node.
+ * unencapsulated traffic and NodePort traffic for a pod on another node. Any source may reach `serviceNetworks`.
  */
-export function policies(hostNetworks: readonly string[], podSubnets: readonly string[]): readonly AnyResource[] {
+export function policies(hostNetworks: readonly string[], podSubnets: readonly string[], serviceNetworks: readonly string[] = []): readonly AnyResource[] {
   const accept = (source: string, match = ''): string =>
     `<rule family="${familyOf(source).toLowerCase()}"><source address="${source}"/>${match}<accept/></rule>`;
   const toHost = hostNetworks.map((network) => accept(network, `<service name="${hostsService}"/>`));
@@ -25,8 +25,11 @@ export function policies(hostNetworks: readonly string[], podSubnets: readonly s
       .map((network) => accept(network, `<destination address="${subnet}"/>`)),
   );
   const fromPods = podSubnets.map((subnet) => accept(subnet));
+  const toServices = serviceNetworks.map(
+    (network) => `<rule family="${familyOf(network).toLowerCase()}"><destination address="${network}"/><accept/></rule>`,
+  );
   return [
-    policy(hostPolicy, 'HOST', [...toHost, ...fromPods]),
+    policy(hostPolicy, 'HOST', [...toHost, ...fromPods, ...toServices]),
     policy('konverge-pods', 'ANY', [...toPods, ...fromPods]),
   ];
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { legacyFirewalldVars } from '../../lib/compat/ports.ts';
 import { fields } from '../../lib/index.ts';
-import { clusterSubnet, hostNetworks } from '../../lib/internal.ts';
+import { clusterSubnet, hostNetworks, parseNetwork } from '../../lib/internal.ts';
 import { portSchema } from '../../lib/kubernetes/internal.ts';
 
 export const firewallMode = z
@@ -28,6 +28,10 @@ export const firewalldVars = firewalldSettings.extend({
       'networks of the hosts, to which cluster-internal ports are opened, or `auto` for their addresses; required for `rules`',
     ),
   podSubnet: clusterSubnet.optional().describe('pod networks, from which all traffic is allowed; required for `rules`'),
+  serviceNetworks: z
+    .array(z.string().refine((text) => parseNetwork(text) !== undefined, { error: 'is not a network', params: { fix: 'write a network such as 192.168.10.192/27' } }))
+    .optional()
+    .describe('networks of Service addresses that IPVS binds on the host; any source may reach them'),
   trustedGroups: z
     .array(z.string())
     .optional()

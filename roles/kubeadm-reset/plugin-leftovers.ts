@@ -1,4 +1,5 @@
 import { type AnyResource, absent, lines, removal, sh } from '../../lib/index.ts';
+import { networkdDropIn } from '../sysctl/networkd.ts';
 import { leftoversAbsent } from './packet-rules.ts';
 
 // What Cilium, flannel and kube-router leave on a host. The vars may name another plugin by now, so all are removed.
@@ -8,6 +9,7 @@ const files = [
   '/etc/cni/net.d/10-flannel.conflist',
   '/etc/cni/net.d/10-kuberouter.conflist',
   '/etc/sysctl.d/99-zzz-override_cilium.conf',
+  networkdDropIn,
 ];
 
 /** host-local keeps its leases under the name of the network: flannel's is cbr0. */

@@ -1,5 +1,6 @@
 import { absent, defineRole, file, kernelModule, service, sysctls } from '../../lib/index.ts';
 import { extraModules, needsExtraModules } from './extra-modules.ts';
+import { foreignRoutesKept } from './networkd.ts';
 import { describeOverrides, sysctlEnvironmentProbe } from './overrides.ts';
 import { findConflictingSysctls, modulesToLoad } from './requirements.ts';
 import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
@@ -12,7 +13,7 @@ export const sysctl = defineRole({
   refuse: findConflictingSysctls,
   async run(
     { ensure, facts, read, note },
-    { modules, settings, interfaces = [], networkManager, keepRouterAdvertisements },
+    { modules, settings, interfaces = [], networkManager, keepRouterAdvertisements, keepForeignRoutes },
   ) {
     // The last file wins (sysctl.d(5)), so sort after 99-sysctl.conf, the distributions' link to /etc/sysctl.conf.
     const name = '99-zz-konverge.conf';
@@ -29,6 +30,7 @@ export const sysctl = defineRole({
 
     const environment = await read(sysctlEnvironmentProbe(name));
     for (const text of describeOverrides(settings, environment)) note(text);
+    if (keepForeignRoutes === true && environment.hasNetworkd) await ensure(foreignRoutesKept());
     if (!environment.hasNetworkManager || networkManager === 'leave') return;
     const unmanaged = file('/etc/NetworkManager/conf.d/90-konverge.conf', { content: unmanagedDevices(interfaces) });
     await ensure(

@@ -3,6 +3,8 @@ import { sameSysctl, sysctlKey } from '../../lib/internal.ts';
 
 interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;
+  /** systemd-networkd runs, and has written its state. */
+  readonly hasNetworkd: boolean;
   /** Settings from files that are applied after konverge's file at boot, in that order. */
   readonly later: readonly { readonly file: string; readonly key: string; readonly value: string }[];
 }
@@ -10,11 +12,12 @@ interface SysctlEnvironment {
 /** The sysctl.d(5) prefixes. A file in an earlier directory masks files of the same name in later ones. */
 const folders = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'] as const;
 
-/** Detects NetworkManager and reads the sysctl.d(5) files, in any directory, that sort after `name`. */
+/** Detects NetworkManager and systemd-networkd, and reads the sysctl.d(5) files, in any directory, that sort after `name`. */
 export function sysctlEnvironmentProbe(name: string): Probe<SysctlEnvironment> {
   return {
     script: sh`
 if [ -d /etc/NetworkManager/conf.d ]; then echo networkmanager; else echo none; fi
+[ ! -e /run/systemd/netif/state ] || echo networkd
 set --
 for folder in ${folders}; do
   for file in "$folder"/sysctl.d/*.conf; do
@@ -29,6 +32,7 @@ exit 0`,
       const unmasked = files.filter((file) => files.find((other) => baseName(other) === baseName(file)) === file);
       return {
         hasNetworkManager: first === 'networkmanager',
+        hasNetworkd: rows[0] === 'networkd',
         later: rows
           .flatMap(parseSetting)
           .filter(({ file }) => baseName(file) > name && unmasked.includes(file))

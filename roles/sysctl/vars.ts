@@ -38,6 +38,10 @@ export const sysctlVars = z.strictObject({
     .array(fields.pattern(/^[\w.*-]+$/, 'is not an interface pattern', 'cilium_*'))
     .optional()
     .describe("interfaces that NetworkManager must ignore besides Calico's"),
+  keepForeignRoutes: z
+    .boolean()
+    .optional()
+    .describe('make systemd-networkd, if it runs, keep the routes and routing rules of other programs'),
   keepRouterAdvertisements: z
     .boolean()
     .optional()

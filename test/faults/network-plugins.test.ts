@@ -111,6 +111,16 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
     });
   });
 
+  test('Cilium beside kube-proxy chains portmap, and routes the pod subnet natively', async () => {
+    const cilium = { version: '1.20.0', values: { routingMode: 'native' } };
+    await apply(await project({ plugin: 'cilium', cilium }, { cluster: { podSubnet: '10.200.0.0/16' } }));
+    expect(await get('/api/v1/namespaces/kube-system/configmaps/cilium-config', 'data')).toMatchObject({
+      'cni-chaining-mode': 'portmap',
+      'dnsproxy-enable-transparent-mode': 'true',
+      'ipv4-native-routing-cidr': '10.200.0.0/16',
+    });
+  });
+
   test('flannel gets the pod subnet, and keeps its backend', async () => {
     await converge(await project({ plugin: 'flannel' }, { cluster: { podSubnet: '10.200.0.0/16' } }));
     const config = await get('/api/v1/namespaces/kube-flannel/configmaps/kube-flannel-cfg', 'data', 'net-conf.json');

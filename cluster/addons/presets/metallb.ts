@@ -6,7 +6,7 @@ import { definePort } from '../../../lib/kubernetes/internal.ts';
 import { kubeProxyMode } from '../../network/kube-proxy.ts';
 import { type AddressRange, parseRange, rangeContains, rangesOverlap } from '../address-range.ts';
 import type { AddonPreset, ConfigFields, PresetInput } from '../preset.ts';
-import { addonName } from '../settings.ts';
+import { type AddonSettings, addonName } from '../settings.ts';
 
 /** The digests in the chart repository's index.yaml. */
 const checksums: Readonly<Record<string, string>> = {
@@ -50,6 +50,12 @@ type Named = readonly [name: string, range: AddressRange];
 
 const named = (name: string, texts: readonly (string | undefined)[]): readonly Named[] =>
   texts.flatMap((text) => parseRange(text ?? '') ?? []).map((parsed) => [name, parsed]);
+
+/** Lists the addresses of all `pools`. */
+export const listPoolRanges = (settings: AddonSettings): readonly AddressRange[] =>
+  Object.values(options.parse(settings).pools ?? {})
+    .flat()
+    .flatMap((text) => parseRange(text) ?? []);
 
 function checkPools(input: PresetInput, hosts: readonly HostView[]): readonly Problem[] {
   const { pools = {} } = options.parse(input.settings);

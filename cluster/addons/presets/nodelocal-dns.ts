@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { fields } from '../../../lib/index.ts';
-import { networkContains, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
+import { getOwn, networkContains, networkOfFamily, nthAddress, splitNetworks } from '../../../lib/internal.ts';
 import { definePort } from '../../../lib/kubernetes/internal.ts';
 import { nameServerAddress } from '../../../roles/coredns/vars.ts';
 import { kubeProxyMode } from '../../network/kube-proxy.ts';
@@ -22,9 +22,9 @@ const serviceAddress = ({ cluster }: AddonVars): string =>
 
 /**
  * Whether the cache can answer at the address of the DNS Service, so that pods need no other setting. IPVS binds that
- * address itself, and a plugin that replaces kube-proxy translates it first.
+ * address itself, and a plugin that replaces kube-proxy translates it first. Cilium does so even beside kube-proxy.
  */
-const interceptsService = (vars: AddonVars): boolean => ['iptables', 'nftables'].includes(kubeProxyMode(vars) ?? '');
+const interceptsService = (vars: AddonVars): boolean => vars.network.plugin !== 'cilium' && ['iptables', 'nftables'].includes(kubeProxyMode(vars) ?? '');
 
 /** Fills in upstream's placeholders. The cache itself fills in those that are left. */
 function substitute(text: string, input: PresetInput): string {
@@ -41,7 +41,12 @@ function substitute(text: string, input: PresetInput): string {
     : common.replaceAll(/[, ]__PILLAR__DNS__SERVER__/g, '').replaceAll('__PILLAR__CLUSTER__DNS__', service);
 }
 
-/** The version is the Kubernetes tag of the manifest, which works with every supported version. The lock file pins it. */
+/** Of nodelocaldns.yaml at the tag. */
+const checksums: Readonly<Record<string, string>> = {
+  '1.34.1': '65674bc450e3a4d5348b09e7f3af91c5f0d826b8d2a90ed17d04f8ed5f56312e',
+};
+
+/** The version is the Kubernetes tag of the manifest, which works with every supported version. */
 export const nodelocalDns: AddonPreset = {
   name: 'nodelocal-dns',
   options,
@@ -50,6 +55,7 @@ export const nodelocalDns: AddonPreset = {
     manifests: [
       {
         url: `https://raw.githubusercontent.com/kubernetes/kubernetes/v${version}/cluster/addons/dns/nodelocaldns/nodelocaldns.yaml`,
+        sha256: getOwn(checksums, version),
       },
     ],
   }),

@@ -35,7 +35,7 @@ test('the options of the presets have distinct names', () => {
   expect(names).toEqual([...new Set(names)]);
 });
 
-test.each(['metrics-server', 'metallb', 'local-path', 'gateway-api'])(
+test.each(['metrics-server', 'metallb', 'local-path', 'gateway-api', 'nodelocal-dns'])(
   '%s needs no lock file with any Kubernetes version',
   async (name) => {
     const { resolve } = await load(`{ ${name}: true }`);
@@ -52,7 +52,7 @@ test.each([
 
 test.each([
   '{ cert-manager: { version: 1.20.3 } }',
-  '{ nodelocal-dns: true }',
+  '{ nodelocal-dns: { version: 1.33.0 } }',
   '{ gateway-api: { channel: experimental } }',
   '{ metallb: { version: 0.14.9 } }',
 ])('%s asks for the lock file', async (addons) => {
@@ -121,12 +121,22 @@ test.each([
   ['{ metrics-server: { values: { args: [--kubelet-insecure-tls] } } }', '', {}],
   ['{ nodelocal-dns: true }', '', {}],
   ['{ nodelocal-dns: true }', ipvs, { clusterDNS: ['169.254.20.10', '172.16.0.10'] }],
+  ['{ nodelocal-dns: true }', 'network: { plugin: cilium }', { clusterDNS: ['169.254.20.10', '172.16.0.10'] }],
   ['{ nodelocal-dns: { state: absent } }', ipvs, { clusterDNS: ['172.16.0.10'] }],
 ])('%s with %j gives every kubelet %j', async (addons, more, fields) => {
   const { worker, built } = await load(addons, more);
   const { kubelet, sharedKubelet } = built.kubeletConfig(worker);
   expect([kubelet, sharedKubelet, built.kubeadmJoin(worker).kubelet]).toEqual([fields, fields, fields]);
   expect(usesServerTlsBootstrap(worker)).toBe(getAtPath(fields, ['serverTLSBootstrap']) === true);
+});
+
+test.each([
+  [ipvs, ['192.168.10.200/29', '192.168.10.208/32']],
+  ['network: { plugin: kube-router, kubeProxy: false }', ['192.168.10.200/29', '192.168.10.208/32']],
+  ['network: { plugin: kube-router }', undefined],
+])('with %s, the firewall accepts traffic to the pools as %j', async (more, networks) => {
+  const { worker, built } = await load('{ metallb: { pools: { a: [192.168.10.200-192.168.10.208] } } }', more);
+  expect(built.firewalld(worker).serviceNetworks).toEqual(networks);
 });
 
 test('metallb adds strictARP in IPVS mode, and its ports', async () => {

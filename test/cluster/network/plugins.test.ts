@@ -7,6 +7,7 @@ import { kubeRouterPreset } from '../../../cluster/network/kube-router.ts';
 import { requiresKubeProxy } from '../../../cluster/role-vars/cluster-settings.ts';
 import { listHostPorts } from '../../../cluster/role-vars/ports.ts';
 import { getRequirements } from '../../../cluster/role-vars/requirements.ts';
+import { upgradeTargets } from '../../../cluster/role-vars/upgrade.ts';
 import { clusterVars } from '../../../cluster/schema/index.ts';
 import { getAtPath } from '../../../lib/core/objects.ts';
 
@@ -109,10 +110,37 @@ test.each<[string, object]>([
   expect(ciliumPreset.values?.(input(text))).toMatchObject(expected);
 });
 
+const chained = { chainingMode: 'portmap' };
+
+test.each<[string, string, unknown]>([
+  [cilium(''), 'cni', chained],
+  [cilium(''), 'dnsProxy', { enableTransparentMode: true }],
+  ['network: { kubeProxy: false }', 'cni', undefined],
+  [cilium('kubeProxyReplacement: "true"'), 'cni', undefined],
+  [cilium('cni: { chainingTarget: other }'), 'cni', undefined],
+  ['cniPlugins: { plugins: [loopback] }', 'cni', undefined],
+  [cilium('routingMode: native'), 'ipv4NativeRoutingCIDR', varsOf('').cluster.podSubnet],
+  [`${cilium('routingMode: native')}, cluster: { ${dualStack} }`, 'ipv6NativeRoutingCIDR', 'fd00:1::/56'],
+  [cilium('routingMode: native, ipam: { mode: cluster-pool }'), 'ipv4NativeRoutingCIDR', undefined],
+  [cilium(''), 'ipv4NativeRoutingCIDR', undefined],
+])('with %s, Cilium gets %s: %j', (text, name, expected) => {
+  expect(ciliumPreset.values?.(input(text))[name]).toEqual(expected);
+});
+
+test.each([
+  ['', '1.19.6', true],
+  ['version: v1.18.12', '1.18.12', false],
+])('with cilium: { %s }, preflight compares the version %s', (settings, version, keepsVersion) => {
+  const host = worker(`network: { plugin: cilium, cilium: { ${settings} } }`);
+  const { vars } = networkPlugin(host.vars).preflight?.prepare(host, [host]) ?? {};
+  expect(vars).toMatchObject({ version, keepsVersion, ipam: 'kubernetes' });
+  expect(upgradeTargets(host)).toMatchObject({ cilium: version });
+});
+
 /** A stub of an upstream manifest. */
 function patched(preset: typeof flannelPreset, name: string, text: string) {
   const container = { image: 'up.test/org/agent:v1', args: ['--run-service-proxy=false', '--v=1'] };
-  const data = { 'net-conf.json': '{"Kept":1}', 'cni-conf.json': '{"plugins":[{"type":"bridge"},{"type":"portmap"}]}' };
+  const data = { 'net-conf.json': '{"Kept":1}', 'cni-conf.json': '{"plugins":[{"type":"bridge"}]}' };
   const template = {
     metadata: {},
     spec: { initContainers: [{ image: 'up.test/org/cni:v2' }], containers: [container] },
@@ -173,7 +201,18 @@ test('kube-router gets the Service ranges, and the endpoint if it replaces kube-
     ],
     env: [{ value: 'k8s-api.internal' }, { value: '6443' }],
   });
-  expect(file('cni-conf.json')).toEqual({ plugins: [{ type: 'bridge', hairpinMode: true }, { type: 'portmap' }] });
+  expect(file('cni-conf.json')).toEqual({ plugins: [{ type: 'bridge', hairpinMode: true }, { type: 'portmap', capabilities: { portMappings: true } }] });
+  expect(patched(kubeRouterPreset, 'kube-router', 'cniPlugins: { plugins: [bridge] }').file('cni-conf.json')).toEqual({ plugins: [{ type: 'bridge', hairpinMode: true }] });
   expect(patched(kubeRouterPreset, 'kube-router', '').agent).toMatchObject({ env: [] });
   expect(() => patched(kubeRouterPreset, 'other', '')).toThrow(expect.objectContaining({ code: 'BadInput' }));
+});
+
+test.each([
+  ['pools: { a: [10.0.0.7-10.0.0.17], b: [10.0.1.0/24] }', ['10.0.0.7/32', '10.0.0.8/29', '10.0.0.16/31', '10.0.1.0/24']],
+  ['pools: { a: ["fd00::ffff-fd00::1:ff", "fd01::/64"] }', ['fd00::ffff/128', 'fd00::1:0/120', 'fd01::/64']],
+  ['pools: { a: [10.0.0.7] }, state: absent', []],
+])('kube-router serves the addresses of metallb: { %s }', (settings, networks) => {
+  const text = `network: { kubeProxy: false }, addons: { metallb: { ${settings} } }`;
+  const args = JSON.stringify(getAtPath(patched(kubeRouterPreset, 'kube-router', text).agent, ['args']));
+  expect(args.match(/(?<=--loadbalancer-ip-range=)[^"]+/g) ?? []).toEqual(networks);
 });

@@ -114,6 +114,12 @@ describe('firewalld', () => {
 </service>
 `);
   });
+  test('accepts traffic from any source to the Service networks', async () => {
+    const planned = await plan(firewalld({ ...rules, serviceNetworks: ['10.0.0.200/29'] }));
+    expect(plannedContent(planned, '/etc/firewalld/policies/konverge-host.xml')).toContain(
+      '<rule family="ipv4"><destination address="10.0.0.200/29"/><accept/></rule>',
+    );
+  });
   test('mode rules notes that no cluster port is opened if there are no ports', async () => {
     expect((await plan(firewalld({ mode: 'rules', ...networks }))).notes).toEqual([
       expect.stringContaining('no cluster port is opened'),
@@ -241,6 +247,14 @@ describe('sysctl', () => {
       'mn01: kernelModule overlay br_netfilter nf_conntrack',
       'mn01: sysctls 99-zz-konverge.conf',
     ]);
+  });
+  test.each([
+    ['none\nnetworkd\n', true, ['mn01: file /etc/systemd/networkd.conf.d/90-konverge.conf']],
+    ['none\nnetworkd\n', false, []],
+    ['none\n', true, []],
+  ])('on a host with %j and keepForeignRoutes: %s, also changes %j', async (answer, keepForeignRoutes, expected) => {
+    const result = await runSysctl(answer, sysctl({ keepForeignRoutes }));
+    expect(result.said().slice(2)).toEqual(expected);
   });
   test('notes files that override a sysctl at boot', async () => {
     // The distributions' link to /etc/sysctl.conf sorts before the managed file.

@@ -1,4 +1,4 @@
-// Checks the settings that work in one IPv4 subnet, but not across subnets or with dual stack.
+// Checks the settings of the network plugin against the subnets and IP families of the nodes.
 
 import { pluginName } from '../../lib/compat/calico-enabled.ts';
 import type { Problem } from '../../lib/index.ts';
@@ -16,6 +16,7 @@ import { findSysctl } from '../role-vars/requirements.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { checkEach } from './check-each.ts';
+import { checkCilium } from './cilium.ts';
 import { at, error, note } from './findings.ts';
 import { type ClusterCheck, getClusterVars } from './topology.ts';
 
@@ -27,6 +28,8 @@ export const checkPodNetwork: ClusterCheck = (hosts) => {
     ...(usesDualStack({ vars }) ? checkEach(nodes, checkIpv6Enabled) : []),
     ...(pluginName(vars) === 'calico' ? [...checkCalicoMtu(vars), ...checkCalicoMode(vars, nodes)] : []),
     ...(pluginName(vars) === 'calico' ? checkAutodetection(vars, nodes) : []),
+    ...(pluginName(vars) === 'cilium' ? checkCilium(vars, nodes.length, listUsedNetworks(vars, nodes)) : []),
+    ...(pluginName(vars) === 'flannel' ? checkFlannelBackend(vars, nodes) : []),
   ];
 };
 
@@ -43,17 +46,30 @@ function checkCalicoMtu(vars: ClusterVars): readonly Problem[] {
   return at(['calico', 'mtu'], isTooSmall && error(`${mtu} is too small for IPv6`, `use ${minimumIpv6Mtu} or more`));
 }
 
-/** Only a note, because the routers may be BGP peers of the nodes. */
-function checkCalicoMode({ calico, cluster }: ClusterVars, nodes: readonly ClusterHost[]): readonly Problem[] {
-  if (calico.mode !== 'Never') return [];
+/** Lists the IPv4 networks of `cluster.nodeNetwork` that contain a node. */
+function listUsedNetworks({ cluster }: ClusterVars, nodes: readonly ClusterHost[]): readonly string[] {
   const networks = splitNetworks(cluster.nodeNetwork).filter((network) => familyOf(network) === 'IPv4');
-  const used = new Set(
-    nodes.flatMap(({ address }) => networks.find((network) => networkContains(network, address)) ?? []),
-  );
-  const message = `is Never, so the routers between ${[...used].join(' and ')} must know the routes to the pods`;
+  return [
+    ...new Set(nodes.flatMap(({ address }) => networks.find((network) => networkContains(network, address)) ?? [])),
+  ];
+}
+
+/** Only a note, because the listed networks may be parts of one subnet, and `extraArgs` may select another interface. */
+function checkFlannelBackend(vars: ClusterVars, nodes: readonly ClusterHost[]): readonly Problem[] {
+  if (vars.network.flannel?.backend !== 'host-gw') return [];
+  const used = listUsedNetworks(vars, nodes);
+  const message = `host-gw needs all nodes in one subnet, but they are in ${used.join(' and ')}`;
+  return at(['network', 'flannel', 'backend'], used.length > 1 && note(message, 'use vxlan or wireguard'));
+}
+
+/** Only a note, because the routers may be BGP peers of the nodes. */
+function checkCalicoMode(vars: ClusterVars, nodes: readonly ClusterHost[]): readonly Problem[] {
+  if (vars.calico.mode !== 'Never') return [];
+  const used = listUsedNetworks(vars, nodes);
+  const message = `is Never, so the routers between ${used.join(' and ')} must know the routes to the pods`;
   return at(
     ['calico', 'mode'],
-    used.size > 1 && note(message, 'use CrossSubnet, or make the routers BGP peers of the nodes'),
+    used.length > 1 && note(message, 'use CrossSubnet, or make the routers BGP peers of the nodes'),
   );
 }
 

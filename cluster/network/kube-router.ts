@@ -19,7 +19,9 @@ function buildArgs(vars: NetworkVars): readonly string[] {
     ...(usesKubeProxy(vars) ? [] : ['--hairpin-mode=true']),
     ...splitNetworks(vars.cluster.serviceSubnet).map((network) => `--service-cluster-ip-range=${network}`),
     // Its service proxy ignores load balancer addresses outside these networks.
-    ...(usesKubeProxy(vars) ? [] : listLoadBalancerNetworks(vars).map((network) => `--loadbalancer-ip-range=${network}`)),
+    ...(usesKubeProxy(vars)
+      ? []
+      : listLoadBalancerNetworks(vars).map((network) => `--loadbalancer-ip-range=${network}`)),
     ...(nodePorts === undefined ? [] : [`--service-node-port-range=${nodePorts}`]),
     ...(isDualStack(vars.cluster.podSubnet) ? ['--enable-ipv6=true'] : []),
   ];

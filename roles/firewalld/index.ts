@@ -65,7 +65,11 @@ export const firewalld = defineRole({
     const files = [
       serviceFile(publicService, portsFor('anyone'), facts.os.family),
       serviceFile(hostsService, portsFor('hosts'), facts.os.family),
-      ...policies(listTrustedNetworks(inventory, { ...vars, nodeNetwork, podSubnet }), splitNetworks(podSubnet), vars.serviceNetworks),
+      ...policies(
+        listTrustedNetworks(inventory, { ...vars, nodeNetwork, podSubnet }),
+        splitNetworks(podSubnet),
+        vars.serviceNetworks,
+      ),
     ];
     await ensure(noUfw, pkg('firewalld'), ...files, runningFirewalld(files), publicServiceEnabled());
   },

@@ -15,7 +15,11 @@ export const policyPath = (name: string): string => `/etc/firewalld/policies/${n
  * pods may use any port. Forwarded traffic is allowed from pods to anywhere and from hosts to pods. The latter covers
  * unencapsulated traffic and NodePort traffic for a pod on another node. Any source may reach `serviceNetworks`.
  */
-export function policies(hostNetworks: readonly string[], podSubnets: readonly string[], serviceNetworks: readonly string[] = []): readonly AnyResource[] {
+export function policies(
+  hostNetworks: readonly string[],
+  podSubnets: readonly string[],
+  serviceNetworks: readonly string[] = [],
+): readonly AnyResource[] {
   const accept = (source: string, match = ''): string =>
     `<rule family="${familyOf(source).toLowerCase()}"><source address="${source}"/>${match}<accept/></rule>`;
   const toHost = hostNetworks.map((network) => accept(network, `<service name="${hostsService}"/>`));
@@ -26,7 +30,8 @@ export function policies(hostNetworks: readonly string[], podSubnets: readonly s
   );
   const fromPods = podSubnets.map((subnet) => accept(subnet));
   const toServices = serviceNetworks.map(
-    (network) => `<rule family="${familyOf(network).toLowerCase()}"><destination address="${network}"/><accept/></rule>`,
+    (network) =>
+      `<rule family="${familyOf(network).toLowerCase()}"><destination address="${network}"/><accept/></rule>`,
   );
   return [
     policy(hostPolicy, 'HOST', [...toHost, ...fromPods, ...toServices]),

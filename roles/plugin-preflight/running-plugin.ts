@@ -175,7 +175,11 @@ function checkIpam(from: string, { ipam: to }: DesiredPlugin): readonly Diagnost
 }
 
 /** Compares the running version with the one that the run would install. */
-function checkVersion({ image }: DaemonSet, { recorded }: RunningPlugin, desired: DesiredPlugin): readonly Diagnostic[] {
+function checkVersion(
+  { image }: DaemonSet,
+  { recorded }: RunningPlugin,
+  desired: DesiredPlugin,
+): readonly Diagnostic[] {
   const { plugin, version, keepsVersion } = desired;
   const running = /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1];
   if (running === undefined) return [];

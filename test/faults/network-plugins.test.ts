@@ -100,7 +100,8 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
 
   test('an adopted Cilium keeps its version and its IPAM mode', async () => {
     await api.helm(['install', 'cilium', pathOf('cilium-1.17.18.tgz'), '-n', 'kube-system']);
-    const adopt = async (cilium: object) => apply(await project({ plugin: 'cilium', cilium: { adopt: true, ...cilium } }));
+    const adopt = async (cilium: object) =>
+      apply(await project({ plugin: 'cilium', cilium: { adopt: true, ...cilium } }));
     const values = { ipam: { mode: 'cluster-pool' } };
     await expect(adopt({ values })).rejects.toThrow('has cilium 1.17.18 from another installer');
     await expect(adopt({ version: '1.17.18' })).rejects.toThrow('from cluster-pool to kubernetes');

@@ -24,7 +24,11 @@ const clusters = {
   'Cilium by hand': { workloads: ciliumByHand, ipam: 'cluster-pool' },
   cilium: {
     workloads: ciliumByHand,
-    records: record('network-cilium', { namespace: 'kube-system', release: 'cilium', preset: { version: '1.18.12', checksums: [] } }),
+    records: record('network-cilium', {
+      namespace: 'kube-system',
+      release: 'cilium',
+      preset: { version: '1.18.12', checksums: [] },
+    }),
     ipam: 'kubernetes',
   },
   flannel: {

@@ -91,6 +91,46 @@ function isOffLink(addresses: AddressRange, nodeNetwork: string): boolean {
   return networks.length > 0 && !named('', networks).some(([, network]) => rangeContains(network, addresses));
 }
 
+/** The fields of a BGPPeer that MetalLB rejects without FRR: internal/config/validation.go. */
+const frrPeerFields = [
+  'bfdProfile',
+  'keepaliveTime',
+  'vrf',
+  'connectTime',
+  'enableGracefulRestart',
+  'disableMP',
+  'dualStackAddressFamily',
+  'dynamicASN',
+  'interface',
+];
+
+/** Returns the feature of an object that only FRR implements. */
+function findFrrFeature(object: Values, settings: AddonSettings): string | undefined {
+  const spec = (field: string): unknown => getAtPath(object, ['spec', field]);
+  if (object['kind'] === 'BFDProfile') return 'BFD';
+  if (object['kind'] === 'BGPPeer') return frrPeerFields.find((field) => Boolean(spec(field)) && spec(field) !== '0s');
+  if (object['kind'] !== 'BGPAdvertisement') return undefined;
+  const names = [spec('ipAddressPools') ?? []].flat();
+  // The pools of the preset have no labels. An advertisement that selects nothing applies to all pools.
+  const selectsAll = names.length === 0 && spec('ipAddressPoolSelectors') === undefined;
+  const [pool] =
+    Object.entries(options.parse(settings).pools ?? {}).find(
+      ([name, ranges]) => (selectsAll || names.includes(name)) && ranges.some((text) => familyOf(text) === 'IPv6'),
+    ) ?? [];
+  return pool && `BGP for the IPv6 addresses of the pool ${pool}`;
+}
+
+function checkFrr({ settings }: PresetInput): readonly Problem[] {
+  const backends = ['frrk8s.enabled', 'frrk8s.external', 'speaker.frr.enabled'];
+  if (backends.some((path) => getAtPath(settings.values, path.split('.')) === true)) return [];
+  const fix = 'set addons.metallb.values.frrk8s.enabled: true';
+  return (settings.objects ?? []).flatMap((object, i) => {
+    const feature = findFrrFeature(object, settings);
+    const message = `uses ${feature}, which MetalLB rejects without FRR`;
+    return feature === undefined ? [] : [{ path: ['objects', i], message, fix }];
+  });
+}
+
 export const metallb: AddonPreset = {
   name: 'metallb',
   namespace: 'metallb-system',
@@ -123,6 +163,7 @@ export const metallb: AddonPreset = {
     const message = 'needs strictARP in IPVS mode, but it is switched off';
     return [
       ...checkPools(input, hosts),
+      ...checkFrr(input),
       ...(isLax ? [{ path: [], message, fix: 'remove kubeadm.kubeProxy.ipvs.strictARP' }] : []),
     ];
   },

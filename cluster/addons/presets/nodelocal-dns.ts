@@ -24,7 +24,8 @@ const serviceAddress = ({ cluster }: AddonVars): string =>
  * Whether the cache can answer at the address of the DNS Service, so that pods need no other setting. IPVS binds that
  * address itself, and a plugin that replaces kube-proxy translates it first. Cilium does so even beside kube-proxy.
  */
-const interceptsService = (vars: AddonVars): boolean => vars.network.plugin !== 'cilium' && ['iptables', 'nftables'].includes(kubeProxyMode(vars) ?? '');
+const interceptsService = (vars: AddonVars): boolean =>
+  vars.network.plugin !== 'cilium' && ['iptables', 'nftables'].includes(kubeProxyMode(vars) ?? '');
 
 /** Fills in upstream's placeholders. The cache itself fills in those that are left. */
 function substitute(text: string, input: PresetInput): string {

@@ -48,7 +48,10 @@ test.each<[Layers, ...string[]]>([
     { all: `network: { plugin: flannel }, ${noRanges}` },
     'error kubeadm.controllerManagerExtraArgs.allocate-node-cidrs',
   ],
-  [{ all: `network: { plugin: cilium, cilium: { values: { ipam: { mode: cluster-pool } } } }, ${noRanges}` }],
+  [
+    { all: `network: { plugin: cilium, cilium: { values: { ipam: { mode: cluster-pool } } } }, ${noRanges}` },
+    'note network.cilium.values.ipam.operator.clusterPoolIPv4PodCIDRList',
+  ],
   [{ all: 'network: { plugin: flannel }', wn01: 'cniPlugins: { plugins: [loopback] }' }, 'error cniPlugins.plugins'],
   [{ all: 'network: { cilium: { timeout: 60 } }' }, 'note network.cilium'],
 ])('%j', (layers, ...expected) => {

@@ -201,14 +201,24 @@ test('kube-router gets the Service ranges, and the endpoint if it replaces kube-
     ],
     env: [{ value: 'k8s-api.internal' }, { value: '6443' }],
   });
-  expect(file('cni-conf.json')).toEqual({ plugins: [{ type: 'bridge', hairpinMode: true }, { type: 'portmap', capabilities: { portMappings: true } }] });
-  expect(patched(kubeRouterPreset, 'kube-router', 'cniPlugins: { plugins: [bridge] }').file('cni-conf.json')).toEqual({ plugins: [{ type: 'bridge', hairpinMode: true }] });
+  expect(file('cni-conf.json')).toEqual({
+    plugins: [
+      { type: 'bridge', hairpinMode: true },
+      { type: 'portmap', capabilities: { portMappings: true } },
+    ],
+  });
+  expect(patched(kubeRouterPreset, 'kube-router', 'cniPlugins: { plugins: [bridge] }').file('cni-conf.json')).toEqual({
+    plugins: [{ type: 'bridge', hairpinMode: true }],
+  });
   expect(patched(kubeRouterPreset, 'kube-router', '').agent).toMatchObject({ env: [] });
   expect(() => patched(kubeRouterPreset, 'other', '')).toThrow(expect.objectContaining({ code: 'BadInput' }));
 });
 
 test.each([
-  ['pools: { a: [10.0.0.7-10.0.0.17], b: [10.0.1.0/24] }', ['10.0.0.7/32', '10.0.0.8/29', '10.0.0.16/31', '10.0.1.0/24']],
+  [
+    'pools: { a: [10.0.0.7-10.0.0.17], b: [10.0.1.0/24] }',
+    ['10.0.0.7/32', '10.0.0.8/29', '10.0.0.16/31', '10.0.1.0/24'],
+  ],
   ['pools: { a: ["fd00::ffff-fd00::1:ff", "fd01::/64"] }', ['fd00::ffff/128', 'fd00::1:0/120', 'fd01::/64']],
   ['pools: { a: [10.0.0.7] }, state: absent', []],
 ])('kube-router serves the addresses of metallb: { %s }', (settings, networks) => {

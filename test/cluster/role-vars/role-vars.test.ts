@@ -137,6 +137,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
     sysctl
       modules: []
       settings.net.bridge.bridge-nf-call-iptables: unset
+      keepForeignRoutes: unset
     etcd
       keepInstalled: true
       dataDir: /data/etcd

@@ -219,7 +219,7 @@ describe('sysctl', () => {
     const answer = (_: string, script: string): string => {
       if (script.includes('/etc/NetworkManager/conf.d ]')) return probeOutput;
       if (script.includes('systemctl show')) return 'LoadState=loaded\nActiveState=active\nUnitFileState=enabled\n';
-      if (script.includes('/etc/NetworkManager')) return 'absent\n';
+      if (/\/etc\/(NetworkManager|systemd)/.test(script)) return 'absent\n';
       if (script.includes('/proc/sys || exit'))
         return `-r--r--r-- vm/swappiness\n--\nvm/swappiness:60\n--\n${absentFile}`;
       return absentFile;

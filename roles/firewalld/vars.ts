@@ -30,12 +30,10 @@ export const firewalldVars = firewalldSettings.extend({
   podSubnet: clusterSubnet.optional().describe('pod networks, from which all traffic is allowed; required for `rules`'),
   serviceNetworks: z
     .array(
-      z
-        .string()
-        .refine((text) => parseNetwork(text) !== undefined, {
-          error: 'is not a network',
-          params: { fix: 'write a network such as 192.168.10.192/27' },
-        }),
+      z.string().refine((text) => parseNetwork(text) !== undefined, {
+        error: 'is not a network',
+        params: { fix: 'write a network such as 192.168.10.192/27' },
+      }),
     )
     .optional()
     .describe('networks of Service addresses that IPVS binds on the host; any source may reach them'),

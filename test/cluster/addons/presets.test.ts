@@ -131,11 +131,11 @@ test.each([
 });
 
 test.each([
-  [ipvs, ['192.168.10.200/29', '192.168.10.208/32']],
-  ['network: { plugin: kube-router, kubeProxy: false }', ['192.168.10.200/29', '192.168.10.208/32']],
+  [ipvs, ['192.0.2.200/29', '192.0.2.208/32']],
+  ['network: { plugin: kube-router, kubeProxy: false }', ['192.0.2.200/29', '192.0.2.208/32']],
   ['network: { plugin: kube-router }', undefined],
 ])('with %s, the firewall accepts traffic to the pools as %j', async (more, networks) => {
-  const { worker, built } = await load('{ metallb: { pools: { a: [192.168.10.200-192.168.10.208] } } }', more);
+  const { worker, built } = await load('{ metallb: { pools: { a: [192.0.2.200-192.0.2.208] } } }', more);
   expect(built.firewalld(worker).serviceNetworks).toEqual(networks);
 });
 

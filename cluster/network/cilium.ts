@@ -1,11 +1,14 @@
-import { getAtPath, getOwn, isDualStack } from '../../lib/internal.ts';
+import { getOwn, isDualStack, networkOfFamily, omitUndefined } from '../../lib/internal.ts';
 import type { Values } from '../../lib/kubernetes/internal.ts';
+import { ciliumRelease } from '../../roles/plugin-preflight/running-plugin.ts';
 import { type Preset, presetVersion } from '../addons/preset.ts';
 import { getBundleUrl } from '../artifacts/mirrors.ts';
 import { getEndpoint } from '../endpoint/address.ts';
 import { installAsAddon, portsFor, pullImages, refuseOtherPlugins } from './addon.ts';
+import { getIpamMode, getTunnel, getValue, isOn, replacesKubeProxy } from './cilium-values.ts';
 import { usesKubeProxy } from './kube-proxy.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
+import { hasPortmap } from './portmap.ts';
 
 /** The digests in the index of the chart repository. */
 const checksums = {
@@ -24,6 +27,23 @@ function imageValues(vars: NetworkVars, name: string): Values {
   return getBundleUrl(vars) === undefined ? {} : { image: { useDigest: false } };
 }
 
+/** Cilium implements `hostPort` only as part of its kube-proxy replacement: "Portmap (HostPort)" in its manual. */
+function chainsPortmap(vars: NetworkVars): boolean {
+  const mode = getValue(vars, 'cni.chainingMode');
+  if (mode !== undefined) return mode === 'portmap';
+  const hasOwnChain = getValue(vars, 'cni.chainingTarget') !== undefined || isOn(vars, 'cni.customConf');
+  return hasPortmap(vars) && !replacesKubeProxy(vars) && !hasOwnChain && !isOn(vars, 'hostPort.enabled');
+}
+
+/** The destinations that are not masqueraded. In other IPAM modes, pod addresses need not be in the pod subnet. */
+function nativeRoutingValues(vars: NetworkVars): Values {
+  if (getTunnel(vars) !== undefined || getIpamMode(vars) !== 'kubernetes') return {};
+  return omitUndefined({
+    ipv4NativeRoutingCIDR: networkOfFamily(vars.cluster.podSubnet, 'IPv4'),
+    ipv6NativeRoutingCIDR: networkOfFamily(vars.cluster.podSubnet, 'IPv6'),
+  });
+}
+
 function buildValues(vars: NetworkVars): Values {
   const { host, port } = getEndpoint(vars.cluster);
   const image = (name: string): Values => imageValues(vars, name);
@@ -34,6 +54,9 @@ function buildValues(vars: NetworkVars): Values {
     kubeProxyReplacement: !usesKubeProxy(vars),
     // Without kube-proxy, the Service kubernetes works only once Cilium runs.
     ...(!usesKubeProxy(vars) && { k8sServiceHost: host, k8sServicePort: port }),
+    ...nativeRoutingValues(vars),
+    // With any chaining, the chart would switch off the transparent DNS proxy, without which IPsec does not start.
+    ...(chainsPortmap(vars) && { cni: { chainingMode: 'portmap' }, dnsProxy: { enableTransparentMode: true } }),
     // Otherwise changed values would take effect only at the next restart of each pod.
     rollOutCiliumPods: true,
     ...image('cilium'),
@@ -58,13 +81,9 @@ export const ciliumPreset: Preset<NetworkVars> = {
   values: ({ vars }) => buildValues(vars),
 };
 
-const getValue = ({ network }: NetworkVars, path: string): unknown =>
-  getAtPath(network.cilium?.values, path.split('.'));
-
-function getTunnel(vars: NetworkVars): 'vxlan' | 'geneve' | undefined {
-  if (getValue(vars, 'routingMode') === 'native') return undefined;
-  return getValue(vars, 'tunnelProtocol') === 'geneve' ? 'geneve' : 'vxlan';
-}
+/** Returns the version that the operator set, or else the default. */
+export const getCiliumVersion = ({ network, versions }: NetworkVars): string =>
+  presetVersion(ciliumPreset, { version: network.cilium?.version }, versions.kubernetes);
 
 /** "Firewall Rules" in Cilium's system requirements: the tunnel, the encryption, the health checks and Hubble. */
 function listPeerPorts(vars: NetworkVars): readonly string[] {
@@ -82,9 +101,9 @@ function listPeerPorts(vars: NetworkVars): readonly string[] {
 
 /** Only the agent's image is known without rendering the chart, unless the values replace it or need a login for it. */
 function listImages(vars: NetworkVars): readonly string[] {
-  const { version, imageRegistry = 'quay.io/cilium' } = vars.network.cilium ?? {};
+  const { imageRegistry = 'quay.io/cilium' } = vars.network.cilium ?? {};
   if (['image', 'imagePullSecrets'].some((name) => getValue(vars, name) !== undefined)) return [];
-  return [`${imageRegistry}/cilium:v${presetVersion(ciliumPreset, { version }, vars.versions.kubernetes)}`];
+  return [`${imageRegistry}/cilium:v${getCiliumVersion(vars)}`];
 }
 
 export const cilium: NetworkPlugin<'cilium'> = {
@@ -93,10 +112,12 @@ export const cilium: NetworkPlugin<'cilium'> = {
     const { version, sha256, values, adopt } = network.cilium ?? {};
     return { preset: ciliumPreset, settings: { release: 'cilium', version, sha256, values, adopt } };
   }),
-  preflight: refuseOtherPlugins(({ network }) => ({
+  preflight: refuseOtherPlugins((vars) => ({
     plugin: 'cilium',
-    release: `${namespace}/cilium`,
-    version: network.cilium?.version,
+    release: ciliumRelease,
+    version: getCiliumVersion(vars),
+    keepsVersion: vars.network.cilium?.version === undefined,
+    ipam: getIpamMode(vars),
   })),
   images: { pull: pullImages(listImages) },
   ports: (vars) => [...portsFor('hosts', listPeerPorts(vars)), ...portsFor('itself', ['9878/tcp', '9879/tcp'])],
@@ -109,9 +130,10 @@ export const cilium: NetworkPlugin<'cilium'> = {
   }),
   needs: (vars) => ({
     kubeProxy: 'replaceable',
-    nodeRanges: (getValue(vars, 'ipam.mode') ?? 'kubernetes') === 'kubernetes',
+    nodeRanges: getIpamMode(vars) === 'kubernetes',
     kernel: '5.10',
     tunnelModule: getTunnel(vars),
+    cniPlugins: chainsPortmap(vars) ? ['portmap'] : [],
     interfaces: ['cilium_*', 'lxc*'],
   }),
 };

@@ -13,8 +13,12 @@ export interface AddonEntry {
 export const isAbsent = ({ settings }: Pick<AddonEntry, 'settings'>): boolean => settings.state === 'absent';
 
 /** An entry with its own source is the operator's, so that a new preset cannot change an existing add-on of that name. */
-const findPreset = (name: string, settings: AddonSettings): AddonPreset | undefined =>
-  (settings.preset ?? !hasSource(settings)) ? presets.find((preset) => preset.name === name) : undefined;
+function findPreset(name: string, settings: AddonSettings): AddonPreset | undefined {
+  const preset = presets.find((candidate) => candidate.name === name);
+  const hasOnlyObjects = settings.objects !== undefined && (settings.values ?? settings.version) === undefined;
+  const isOwn = hasSource(settings) || (hasOnlyObjects && preset?.yieldsToObjects === true);
+  return (settings.preset ?? !isOwn) ? preset : undefined;
+}
 
 /** Lists the add-ons that are not `false`, as written. */
 export const listAddons = ({ addons = {} }: Pick<AddonVars, 'addons'>): readonly AddonEntry[] =>

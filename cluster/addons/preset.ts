@@ -67,6 +67,8 @@ export interface Preset<V = AddonVars> {
 export interface AddonPreset extends Preset {
   /** The fields that it adds to the settings of an add-on. */
   readonly options?: ZodObject;
+  /** An entry that has only `objects` is the operator's add-on, as it was before this preset existed. */
+  readonly yieldsToObjects?: true;
   /** An earlier stage, if another component needs it. */
   readonly stage?: (vars: AddonVars) => AddonStage | undefined;
   /** The kubelet fields that it needs on every node. It is also called with `state: absent`, to undo them. */

@@ -9,6 +9,7 @@ const checksums: Readonly<Record<string, string>> = {
 export const argoCd: AddonPreset = {
   name: 'argo-cd',
   namespace: 'argocd',
+  yieldsToObjects: true,
   versions: { '1.29': '10.1.1' },
   source: ({ version }) => ({
     chart: {

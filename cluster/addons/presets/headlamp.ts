@@ -9,6 +9,7 @@ const checksums: Readonly<Record<string, string>> = {
 export const headlamp: AddonPreset = {
   name: 'headlamp',
   namespace: 'headlamp',
+  yieldsToObjects: true,
   versions: { '1.29': '0.45.0' },
   source: ({ version }) => ({
     chart: {

@@ -33,7 +33,7 @@ function substitute(text: string, input: PresetInput): string {
   const { upstreams = [], stubDomains = {} } = vars.coredns ?? {};
   const service = serviceAddress(vars);
   // If CoreDNS has its own name servers, the cache asks it for every name, so that both give the same answers.
-  const asksCoreDns = upstreams.length > 0 || Object.keys(stubDomains).length > 0;
+  const asksCoreDns = upstreams.length > 0 || Object.keys({ ...stubDomains, ...vars.coredns?.forward }).length > 0;
   const common = (asksCoreDns ? text.replaceAll('__PILLAR__UPSTREAM__SERVERS__', '__PILLAR__CLUSTER__DNS__') : text)
     .replaceAll('__PILLAR__LOCAL__DNS__', cacheAddress(input))
     .replaceAll('__PILLAR__DNS__DOMAIN__', vars.cluster.dnsDomain);

@@ -1,6 +1,6 @@
 import type { Problem } from '../../../lib/index.ts';
 import { getAtPath, getOwn, isAtLeast } from '../../../lib/internal.ts';
-import { type AddonPreset, type PresetInput, presetVersion } from '../preset.ts';
+import { type AddonPreset, type PresetInput, resolveVersion } from '../preset.ts';
 import { hasSource } from '../settings.ts';
 import { gatewayApi } from './gateway-api.ts';
 
@@ -35,7 +35,7 @@ function checkGatewayApi(input: PresetInput): readonly Problem[] {
   const other = typeof entry === 'object' ? entry : {};
   const isOff = getAtPath(settings.values, ['providers', 'kubernetesGateway', 'enabled']) === false;
   if (isOff || hasSource(other) || !isInstalledFirst(gatewayApi.name, input) || !isAtLeast(version, '40.0')) return [];
-  const installed = presetVersion(gatewayApi, other, vars.versions.kubernetes);
+  const installed = resolveVersion(gatewayApi, other, vars);
   const message = `needs Gateway API 1.5 or later for its Gateway provider, but gateway-api has ${installed}`;
   const fix =
     'use a later gateway-api, which needs Kubernetes 1.31, or set values.providers.kubernetesGateway.enabled: false';
@@ -46,6 +46,7 @@ function checkGatewayApi(input: PresetInput): readonly Problem[] {
 export const traefik: AddonPreset = {
   name: 'traefik',
   namespace: 'traefik',
+  yieldsToObjects: true,
   versions: { '1.29': '41.3.0' },
   source: ({ version }) => ({ chart: { repository: 'https://traefik.github.io/charts', name: 'traefik', version } }),
   values: (input) => ({ providers: { kubernetesGateway: { enabled: isInstalledFirst('gateway-api', input) } } }),

@@ -191,6 +191,11 @@ export const effects: Readonly<Record<string, Effect>> = {
   ...section('kubeadm', 'coreDnsImage.imageRepository coreDnsImage.imageTag', clusterWide),
   'kubeadm.kubeProxy': { ...clusterWide, unused: unless(usesKubeProxy, 'with network.kubeProxy: false', 'remove it') },
   ...section('coredns', 'upstreams stubDomains', clusterWide),
+  ...section(
+    'coredns.forward',
+    'policy preferUdp forceTcp maxConcurrent maxFails healthCheck expire tlsServername',
+    clusterWide,
+  ),
   ...section('kubeadm', 'apiServerExtraArgs controllerManagerExtraArgs schedulerExtraArgs', staticPod),
   ...section('kubeadm', 'apiServerExtraVolumes controllerManagerExtraVolumes schedulerExtraVolumes', staticPod),
   ...section('kubeadm', 'etcdExtraArgs etcdImage.imageRepository etcdImage.imageTag', {

@@ -204,3 +204,12 @@ test('presets come first, and after overrides the order', () => {
   const { ordered } = orderAddons(listAddons({ addons }));
   expect(ordered.map(({ name }) => name)).toEqual(['x', 'cert-manager', 'metrics-server', 'y', 'z']);
 });
+
+test.each([
+  ['', undefined],
+  ['preset: true,', 'chart'],
+  ['values: {},', 'chart'],
+])('argo-cd with { %s objects } has the source %s', async (fields, type) => {
+  const objects = '[{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }]';
+  expect((await load(`{ argo-cd: { ${fields} objects: ${objects} } }`)).resolve()[0]?.source?.type).toBe(type);
+});

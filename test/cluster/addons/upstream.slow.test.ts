@@ -7,16 +7,16 @@ proves:
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { presetVersion } from '../../cluster/addons/preset.ts';
-import { presets } from '../../cluster/addons/presets/index.ts';
-import { getAtPath } from '../../lib/core/objects.ts';
-import { type AddonProject, addonHost } from '../support/addon-host.ts';
-import { type ApiServer, startApiServer } from '../support/api-server.ts';
-import { serve } from '../support/file-server.ts';
-import { describeUpstream, readUpstream } from '../support/upstream.ts';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { presetVersion } from '../../../cluster/addons/preset.ts';
+import { presets } from '../../../cluster/addons/presets/index.ts';
+import { getAtPath } from '../../../lib/core/objects.ts';
+import { type AddonProject, addonHost } from '../../support/addon-host.ts';
+import { type ApiServer, startApiServer } from '../../support/api-server.ts';
+import { serve } from '../../support/file-server.ts';
+import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 
-// Applies upstream's own files with each preset to a real API server. It has no nodes, so no pod runs. It needs no lab.
+// Applies upstream's own files with each preset to a real API server. It has no nodes, so no pod runs.
 
 const folderOf = (name: string, version: string): string => `addons/${name}-${version}`;
 const pathOf = (folder: string): string => resolve(process.env['KONVERGE_UPSTREAM'] ?? '', folder);
@@ -49,6 +49,8 @@ async function mirror(files: Readonly<Record<string, string>>): Promise<object> 
     rewrite: { 'https://raw.githubusercontent.com': url },
   };
 }
+
+vi.setConfig({ testTimeout: 300_000 });
 
 describeUpstream("upstream's chart or manifest of each preset", () => {
   let api: ApiServer;

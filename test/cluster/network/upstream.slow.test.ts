@@ -4,20 +4,21 @@ proves:
   Network plugins Cilium, flannel and kube-router, with upstream's files: API server
 */
 
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { keepInstalled } from '../../cluster/artifacts/keep-installed.ts';
-import { networkPlugin } from '../../cluster/network/index.ts';
-import { getAtPath } from '../../lib/core/objects.ts';
-import { type AddonProject, addonHost, loadAddonProject } from '../support/addon-host.ts';
-import { type ApiServer, startApiServer } from '../support/api-server.ts';
-import { serve } from '../support/file-server.ts';
-import { describeUpstream } from '../support/upstream.ts';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { keepInstalled } from '../../../cluster/artifacts/keep-installed.ts';
+import { networkPlugin } from '../../../cluster/network/index.ts';
+import { getAtPath } from '../../../lib/core/objects.ts';
+import { type AddonProject, addonHost, loadAddonProject } from '../../support/addon-host.ts';
+import { type ApiServer, startApiServer } from '../../support/api-server.ts';
+import { serve } from '../../support/file-server.ts';
+import { describeUpstream } from '../../support/upstream.ts';
 
-// Applies upstream's own files of each network plugin to a real API server. It has no nodes, so no pod runs. It needs no lab.
+// Applies upstream's own files of each network plugin to a real API server. It has no nodes, so no pod runs.
 
 const pathOf = (file: string): string => resolve(process.env['KONVERGE_UPSTREAM'] ?? '', 'network', file);
+const gatewayFolder = '../addons/gateway-api-1.4.1';
 const ciliumVersions = ['1.17.18', '1.18.12', '1.19.6', '1.20.0'];
 
 /** Serves the files at their upstream paths, so that the plugins' own URLs and checksums are used. */
@@ -32,6 +33,12 @@ async function project(network: object, vars: object = {}): Promise<AddonProject
   const { url } = await serve({
     '/index.yaml': { body: Buffer.from(JSON.stringify({ apiVersion: 'v1', entries: { cilium: charts } })) },
     ...Object.fromEntries(charts.flatMap(({ urls }) => urls.map((name) => [`/${name}`, file(name)]))),
+    ...Object.fromEntries(
+      readdirSync(pathOf(gatewayFolder)).map((name) => [
+        `/kubernetes-sigs/gateway-api/v1.4.1/config/crd/standard/${name}`,
+        file(`${gatewayFolder}/${name}`),
+      ]),
+    ),
     '/flannel-io/flannel/v0.28.9/Documentation/kube-flannel.yml': file('flannel-0.28.9.yaml'),
     '/cloudnativelabs/kube-router/v2.11.1/daemonset/kubeadm-kuberouter.yaml': file('kube-router-2.11.1.yaml'),
   });
@@ -40,6 +47,8 @@ async function project(network: object, vars: object = {}): Promise<AddonProject
   const mirror = { ...images, kubernetesPackages: url, releases: url, calicoManifests: url, rewrite };
   return { addons: {}, vars: { network, mirror, ...vars } };
 }
+
+vi.setConfig({ testTimeout: 300_000 });
 
 describeUpstream("upstream's chart or manifest of each network plugin", () => {
   let api: ApiServer;
@@ -55,10 +64,13 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
     get(`/apis/apps/v1/namespaces/${namespace}/daemonsets/${name}`, 'spec', 'template', 'spec', 'containers', 0);
 
   async function apply(desired: AddonProject) {
-    const [node] = (await loadAddonProject(desired)).hosts;
+    const { hosts, steps: addons } = await loadAddonProject(desired);
+    const [node] = hosts;
     const plugin = node && networkPlugin(node.vars);
     // As in `site`, the Helm on the host's PATH is kept, so none is downloaded.
-    const steps = [plugin?.preflight ?? [], plugin?.install ?? []].flat().map(keepInstalled);
+    const steps = [plugin?.preflight ?? [], addons.stages.beforeNetwork, plugin?.install ?? []]
+      .flat()
+      .map(keepInstalled);
     return host.run(desired, steps);
   }
 
@@ -120,6 +132,12 @@ describeUpstream("upstream's chart or manifest of each network plugin", () => {
       'dnsproxy-enable-transparent-mode': 'true',
       'ipv4-native-routing-cidr': '10.200.0.0/16',
     });
+  });
+
+  test('Cilium 1.19 gets Gateway API 1.4.1 first, and so has its GatewayClass', async () => {
+    const network = { plugin: 'cilium', kubeProxy: false, cilium: { values: { gatewayAPI: { enabled: true } } } };
+    await apply({ ...(await project(network)), addons: { 'gateway-api': true } });
+    expect(await get('/apis/gateway.networking.k8s.io/v1/gatewayclasses/cilium')).toBeDefined();
   });
 
   test('flannel gets the pod subnet, and keeps its backend', async () => {

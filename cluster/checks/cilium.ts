@@ -152,7 +152,9 @@ function checkPodAddresses(vars: ClusterVars, family: Family): readonly Problem[
   const podSubnet = networkOfFamily(vars.cluster.podSubnet, family) ?? '';
   const mode = getIpamMode(vars);
   const poolPath = `ipam.operator.clusterPool${family}PodCIDRList`;
-  const pools = [getValue(vars, poolPath) ?? defaultPools[family]].flat().join(' ').split(' ');
+  const pools = [getValue(vars, poolPath) ?? defaultPools[family]]
+    .flat()
+    .flatMap((entry) => (typeof entry === 'string' ? entry.split(' ') : []));
   const outside = mode === 'cluster-pool' ? pools.filter((pool) => !covers(podSubnet, pool)) : [];
   const nativePath = `${family.toLowerCase()}NativeRoutingCIDR`;
   return [

@@ -18,8 +18,9 @@ export default defineConfig({
     setupFiles: ['test/support/reset-state.ts'],
     unstubEnvs: true,
     // Tests that spawn processes are slow on a busy machine.
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    testTimeout: 180_000,
+    // Longer than the wait in startApiServer, so that a failed start is reported with the server's log.
+    hookTimeout: 300_000,
     expect: { poll: { timeout: 20_000 } },
     // Tests mostly wait for child processes, so use more workers than cores.
     maxWorkers: availableParallelism() + 2,

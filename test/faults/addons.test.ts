@@ -17,7 +17,7 @@ import { changed, env, lab, playbook, playbookArgs, predictedChanges, type SiteR
 import { writeSampleAddon } from '../lab/addons.ts';
 import { mirror } from '../lab/layout.ts';
 
-// A chart, a manifest and a kustomization on the one-machine cluster of xn01, which is built if it does not exist.
+// A chart, a manifest and a kustomization on a new one-machine cluster.
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-addons-'));
 const inventory = ['--inventory', 'test/lab/variants/shape.ts'];
@@ -62,8 +62,7 @@ async function killAfter(args: readonly string[], pattern: RegExp): Promise<void
 }
 
 beforeAll(() => {
-  lab('start', 'xn01');
-  if (ssh('xn01', 'ls /etc/kubernetes/admin.conf 2>/dev/null || :') !== '') return;
+  lab('reset', 'xn01');
   const { code, failures } = run('site', ...inventory);
   if (code !== 0) throw new Error(`site exited with ${code}: ${JSON.stringify(failures)}`);
 });

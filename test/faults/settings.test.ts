@@ -54,11 +54,11 @@ it('every control-plane node has the new flags and SAN, and a second run changes
 });
 
 it('an invalid flag is rolled back on the first node and reaches no other', () => {
-  const run = site(...settings, '-e', 'kubeadm.controllerManagerExtraArgs.leader-elect-resource-lock=nonsense');
+  const run = site(...settings, '-e', 'kubeadm.controllerManagerExtraArgs.controllers=nonsense');
   expect(run.failures.map(({ host }) => host)).toEqual(['mn01']);
   expect(run.failures[0]?.error.message).toContain('kube-controller-manager');
-  expect(run.stdout).toContain('resourceLock value must be');
-  expect(runsWithFlag('--leader-elect-resource-lock=nonsense')).toEqual(nowhere);
+  expect(run.stdout).toContain('is not in the list of known controllers');
+  expect(runsWithFlag('--controllers=nonsense')).toEqual(nowhere);
   expect(changed(site(...settings))).toEqual([]);
 });
 

@@ -26,10 +26,12 @@ export function namesOwner(ref: ReleaseRef, { metadata: { annotations = {} } }: 
 /** Whether helm created the live CRD from one of these, and nobody has changed it since. */
 export function isCreatedFrom(crds: readonly KubeObject[], live: KubeObject): boolean {
   const source = crds.findLast(({ metadata }) => metadata.name === live.metadata.name);
-  const managers = listAt(live, 'metadata', 'managedFields').map((entry) => stringAt(entry, 'manager'));
+  const writes = listAt(live, 'metadata', 'managedFields').filter(
+    (entry) => stringAt(entry, 'subresource') !== 'status',
+  );
   return (
     source !== undefined &&
-    managers.every((manager) => manager === 'helm' || manager === 'kube-apiserver') &&
+    writes.every((entry) => stringAt(entry, 'manager') === 'helm') &&
     compareObjects(normalizeObject(source), live).length === 0
   );
 }

@@ -149,7 +149,7 @@ const cases: readonly (readonly [Vars, Vars])[] = [
       cilium_version: 'v1.18.2',
       cilium_mtu: '1400',
       cilium_extra_values: { debug: { enabled: true } },
-      ...each('cilium_auto_direct_node_routes cilium_enable_portmap cilium_enable_bpf_masquerade', true),
+      ...each('cilium_enable_portmap cilium_enable_bpf_masquerade', true),
       ...each(
         'cilium_enable_bgp_control_plane cilium_l2announcements cilium_enable_hubble cilium_enable_hubble_ui',
         true,
@@ -165,6 +165,7 @@ const cases: readonly (readonly [Vars, Vars])[] = [
     { kube_network_plugin: 'cilium', cilium_encryption_type: 'wireguard' },
     { ...each('cilium_encryption_enabled cilium_encryption_node_encryption', true), cilium_tunnel_mode: 'disabled' },
   ],
+  [{ kube_network_plugin: 'cilium', cilium_tunnel_mode: 'disabled' }, { cilium_auto_direct_node_routes: true }],
   [
     { kube_network_plugin: 'kube-router' },
     { kube_router_run_service_proxy: true, kube_router_version: '2.1.1', kube_router_extra_args: ['--v=2'] },

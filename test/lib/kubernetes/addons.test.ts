@@ -17,7 +17,7 @@ import { serve } from '../../support/file-server.ts';
 let api: ApiServer;
 beforeAll(async () => {
   api = await startApiServer();
-}, 300_000);
+});
 afterAll(() => api.stop());
 
 const object = (kind: string, name: string, fields: object = {}, apiVersion = 'v1') => ({
@@ -93,7 +93,7 @@ test('manifests are predicted, installed in order, pruned and removed without th
   expect(await get('/api/v1/namespaces/shop/persistentvolumeclaims/data', 'kind')).toBe('PersistentVolumeClaim');
   expect(await get('/api/v1/namespaces/shop', 'status', 'phase')).toBe('Active');
   expect(await get('/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com')).toBeUndefined();
-}, 180_000);
+});
 
 test('a renamed Ingress is deleted before its successor is applied', async () => {
   const host = await addonHost(api);

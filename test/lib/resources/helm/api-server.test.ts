@@ -11,7 +11,7 @@ import { scenarios } from './scenarios.ts';
 let api: ApiServer;
 beforeAll(async () => {
   api = await startApiServer();
-}, 900_000);
+});
 afterAll(() => api.stop());
 
 test.each(scenarios)('%s', (_, scenario, major) => expect(scenario(api, major)).resolves.toBeUndefined(), 300_000);

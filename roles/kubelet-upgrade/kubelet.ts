@@ -5,8 +5,10 @@ import {
   type ClusterSettings,
   checkKubeletHealth,
   defineKubectl,
+  etcdManifest,
   nodeTemplate,
   patchesDir,
+  printStaticPodPid,
   stopApiServer,
   writeKubeletPatch,
 } from '../../lib/kubernetes/internal.ts';
@@ -51,15 +53,23 @@ ${isAtLeast(version, '1.35') ? removeSandboxFlag : sh``}`;
 }
 
 /**
+ * The kubelet kills the old etcd pod only after it has started the new API server. That would accept requests and then
+ * lose its etcd, and it would delay the start of the new etcd by 34 s (see `replaceStaticPods`).
+ */
+const stopStackedEtcd = sh`[ -e ${etcdManifest} ] && pid=$(${printStaticPodPid('etcd')}) && kill -TERM "$pid" || exit 0
+n=0
+while ${printStaticPodPid('etcd')} >/dev/null && [ $n -lt ${scaledTimeout(60)} ]; do n=$((n + 1)); sleep 0.5; done`;
+
+/**
  * Restarts the kubelet if it runs another version. Installing the package does not restart it. The API server `stopFirst`
- * finishes its requests before that, and the kubelet starts again even if the connection is lost.
+ * finishes its requests before that, its stacked etcd stops, and the kubelet starts again even if the connection is lost.
  */
 export function restartedKubelet(name: string, version: string, stopFirst?: ApiServer): Resource<unknown> {
   const stop =
     stopFirst === undefined
       ? sh``
       : sh`trap '' HUP PIPE
-( ${stopApiServer(stopFirst)} )`;
+( ${stopApiServer(stopFirst)} ) && ( ${stopStackedEtcd} )`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],
     unless: checkRunningVersion(version),

@@ -111,8 +111,23 @@ it('a control-plane node is removed although the removal is killed five times, a
   await waitUntilConverged([]);
 });
 
+it('a powered-off worker is removed; after a restart, status reports it and remove cleans it up', async () => {
+  lab('stop', 'wn01');
+  await waitUntil('its Node is not Ready', 120, () => !/^wn01 +Ready/m.test(kubectl('get nodes')));
+  expect(remove(['wn01'])).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(without('wn01'));
+  lab('start', 'wn01');
+  await waitUntil('status reports the Node', 180, () =>
+    runStatus(...labInventory('leaving')).findings.some((finding) => finding.includes('Node wn01 is')),
+  );
+  expect(remove(['wn01'])).toMatchObject(succeeded);
+  expect(listNodes()).toEqual(without('wn01'));
+  expect(site()).toMatchObject(succeeded);
+  await waitUntilConverged([]);
+});
+
 describe('a powered-off control-plane node', () => {
-  it('is removed while unreachable; after a restart, status reports it and remove cleans it up', async () => {
+  it('is removed while unreachable; after a restart, no request fails and remove cleans it up', async () => {
     const remaining = ['mn02', 'mn03'];
     lab('stop', 'mn01');
     await waitUntil('its Node is not Ready', 120, () => !/^mn01 +Ready/m.test(kubectl('get nodes')));
@@ -123,10 +138,10 @@ describe('a powered-off control-plane node', () => {
     expect(kubectl('-n kube-public get configmap cluster-info -o yaml')).not.toContain(hosts.mn01.address);
     await waitUntilConverged(['mn01']);
     lab('start', 'mn01');
-    await waitUntil('status reports the Node', 180, () =>
-      runStatus(...labInventory('leaving')).findings.some((finding) => finding.includes('Node mn01 is')),
-    );
-    // The removed node also claims the VIP, but its haproxy still forwards to running API servers.
+    // Its kubelet cannot register the Node: it uses the local API server, whose etcd member was removed.
+    expect(ssh('mn01', 'cat /etc/kubernetes/kubelet.conf')).toContain(`server: https://${hosts.mn01.address}:`);
+    await waitUntil('it claims the VIP', 120, () => vipHolders().includes('mn01'));
+    // Its haproxy still forwards to running API servers.
     startApiPoller();
     await sleep(10_000);
     expect(stopApiPoller().failed).toEqual([]);

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { register } from 'tsx/esm/api';
 
@@ -63,6 +63,16 @@ async function formatUsage(): Promise<string> {
   ].join('\n');
 }
 
+/** Accepts a file name too, as in `ansible-playbook playbooks/site.yml`. */
+async function describeUnknownPlaybook(name: string): Promise<string> {
+  // The package includes its sources, which tsx compiles.
+  const { closest } = await import('../lib/core/suggest.ts');
+  const suggestion = closest(parse(name).name, [...projectPlaybooks.keys(), ...builtIn.keys()]);
+  const rest =
+    suggestion === undefined ? `\n${await formatUsage()}` : `fix: did you mean npx konverge ${suggestion}?\n`;
+  return `unknown playbook '${name}'\n${rest}`;
+}
+
 const [name = '--help', ...args] = process.argv.slice(2);
 const file = projectPlaybooks.get(name) ?? builtIn.get(name);
 
@@ -78,7 +88,7 @@ if (file !== undefined) {
 } else if (['--help', '-h', 'help'].includes(name)) {
   process.stdout.write(await formatUsage());
 } else {
-  const problem = name.startsWith('-') ? `expected a playbook name before '${name}'` : `unknown playbook '${name}'`;
-  process.stderr.write(`${problem}\n\n${await formatUsage()}`);
+  const misplaced = async (): Promise<string> => `expected a playbook name before '${name}'\n\n${await formatUsage()}`;
+  process.stderr.write(await (name.startsWith('-') ? misplaced() : describeUnknownPlaybook(name)));
   process.exitCode = 3;
 }

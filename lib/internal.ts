@@ -4,7 +4,6 @@ export type { Sources as BundleSources } from './bundle/index.ts';
 export { type DebianArchives } from './bundle/index.ts';
 export { manifestKinds } from './bundle/manifest-kinds.ts';
 export { toRoleContext } from './compat/role-context.ts';
-export { explainSyntaxError } from './core/characters.ts';
 export { formatCount } from './core/count.ts';
 export {
   errorMessage,
@@ -16,6 +15,7 @@ export {
 } from './core/errors.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
+export { readInputFile, readTextFile } from './core/input-file.ts';
 export { getInventoryFolder } from './core/inventory-folder.ts';
 export {
   canonicalAddress,
@@ -52,15 +52,16 @@ export {
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
 export { closest, didYouMean } from './core/suggest.ts';
-export { decodeText } from './core/text.ts';
+export { decodeForRewrite, decodeText, lineAt, requireText } from './core/text.ts';
 export { hasUrlCredentials, parseUrlCredentials, withoutCredentials } from './core/url-credentials.ts';
 export { compareVersions, isAtLeast, minorVersion, parseVersion } from './core/version.ts';
+export { parseYamlDocument } from './core/yaml.ts';
+export { findYamlCharacter } from './core/yaml-characters.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { freeFormValues } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
-export { checkScalarCharacters } from './inventory/yaml-tree.ts';
 export { localFile } from './local/sources.ts';
 export type { NetworkSettings } from './lock/index.ts';
 export { type FinishedRun } from './play/play.ts';

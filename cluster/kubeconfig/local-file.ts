@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSy
 import { basename, dirname, join, relative } from 'node:path';
 import { Readable } from 'node:stream';
 import { badInput } from '../../lib/index.ts';
-import { errorMessage, writeEncrypted } from '../../lib/internal.ts';
+import { decodeForRewrite, errorMessage, readTextFile, requireText, writeEncrypted } from '../../lib/internal.ts';
 
 export interface LocalFile {
   /** With symbolic links resolved, so that a link stays a link. */
@@ -16,16 +16,17 @@ export interface LocalFile {
 /** Reads the local kubeconfig. @throws BadInput if it is not a readable regular file, or if git tracks it */
 export function readLocal(file: string): LocalFile {
   const fix = 'name another file with --output FILE or --merge FILE';
-  let local: LocalFile;
+  let local: Omit<LocalFile, 'text'>;
   try {
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats === undefined) return { path: file, text: '', mode: undefined };
     if (!stats.isFile()) throw new Error('it is not a regular file');
-    local = { path: realpathSync(file), text: readFileSync(file, 'utf8'), mode: stats.mode & 0o777 };
+    local = { path: realpathSync(file), mode: stats.mode & 0o777 };
   } catch (error) {
     throw badInput(`${file} cannot be read: ${errorMessage(error)}`, { fix });
   }
-  if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return local;
+  const text = requireText(file, readTextFile(file, decodeForRewrite));
+  if (git(local.path, '--literal-pathspecs', 'ls-files', '--error-unmatch') !== 0) return { ...local, text };
   throw badInput(`git tracks ${local.path}, so the credentials would be committed`, {
     fix: `untrack it with git rm --cached, or ${fix}`,
   });

@@ -1,10 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { badInput, type HostView } from '../../lib/index.ts';
+import { type HostView } from '../../lib/index.ts';
 import { networkManifest } from '../../roles/network-manifest/index.ts';
 import { pinFile } from '../artifacts/pins.ts';
 import { portsFor, refuseOtherPlugins } from './addon.ts';
-import { findBaseFolder } from './local-path.ts';
+import { readNetworkManifest } from './local-path.ts';
 import type { NetworkPlugin, NetworkVars } from './plugin.ts';
 
 /** Installs any other network plugin from a manifest that the operator supplies. */
@@ -13,7 +11,7 @@ export const manifest: NetworkPlugin<'manifest'> = {
   install: networkManifest.for(buildNetworkManifestVars),
   preflight: refuseOtherPlugins((vars) => {
     const { file, url } = vars.network.manifest ?? {};
-    return { plugin: 'manifest', manifest: file === undefined ? { url } : { text: readManifest(vars, file) } };
+    return { plugin: 'manifest', manifest: file === undefined ? { url } : { text: readNetworkManifest(vars, file) } };
   }),
   ports: ({ network }) => portsFor('hosts', network.manifest?.ports ?? []),
   ready: ({ network }) => (network.manifest === undefined ? {} : { timeout: network.manifest.timeout }),
@@ -28,16 +26,5 @@ export function buildNetworkManifestVars({ vars }: HostView<NetworkVars>) {
     // Bundles and mirrors that were set up for konverge 0.4.0 do not have the manifest.
     return { ...common, source: { ...source, urls: [...new Set([...source.urls, url])] } };
   }
-  return file === undefined ? common : { ...common, text: readManifest(vars, file) };
-}
-
-function readManifest(vars: NetworkVars, file: string): string {
-  try {
-    return readFileSync(resolve(findBaseFolder(vars, file), file), 'utf8');
-  } catch (cause) {
-    throw badInput(`network.manifest.file: ${file} cannot be read`, {
-      cause,
-      fix: 'give an absolute path, or a path relative to the inventory file',
-    });
-  }
+  return file === undefined ? common : { ...common, text: readNetworkManifest(vars, file) };
 }

@@ -1,6 +1,6 @@
-import { type Document, parseDocument, stringify, visit } from 'yaml';
+import { stringify } from 'yaml';
 import type { Diagnostic } from '../../lib/index.ts';
-import { checkScalarCharacters, explainSyntaxError, getAtPath, isPlainMap } from '../../lib/internal.ts';
+import { findYamlCharacter, getAtPath, isPlainMap, lineAt, parseYamlDocument } from '../../lib/internal.ts';
 
 /** @see https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/#audit-k8s-io-v1-Policy */
 const header = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy' };
@@ -69,32 +69,15 @@ const resourceFields = ['group', 'resources', 'resourceNames'];
 
 /** Finds a character in a policy file that makes a rule match nothing, or that causes a syntax error. */
 export function findPolicyCharacter(text: string): Diagnostic | undefined {
-  const document = parseDocument(text, { version: '1.1' });
-  const [error] = document.errors;
-  const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
-  const [offset, found] =
-    error === undefined
-      ? findConfusingScalar(document, text)
-      : [error.pos[0], explainSyntaxError(text.split('\n')[lineAt(error.pos[0]) - 1] ?? '')];
-  return found && { ...found, message: `line ${lineAt(offset)} ${found.message}` };
-}
-
-function findConfusingScalar(document: Document, text: string): readonly [offset: number, Diagnostic | undefined] {
-  let result: readonly [number, Diagnostic | undefined] = [0, undefined];
-  visit(document, {
-    Scalar(_, node) {
-      result = [node.range?.[0] ?? 0, checkScalarCharacters(node, text)];
-      return result[1] === undefined ? undefined : visit.BREAK;
-    },
-  });
-  return result;
+  const found = findYamlCharacter(text);
+  return found && { message: `line ${found.line} ${found.message}`, fix: found.fix };
 }
 
 /** Describes why the text is not an audit policy. The API server checks the values in each rule when it starts. */
 export function findPolicyProblem(text: string): string | undefined {
-  const document = parseDocument(text, { version: '1.1' });
+  const document = parseYamlDocument(text, { version: '1.1' });
   const [error] = document.errors;
-  if (error !== undefined) return `is not valid YAML: ${error.message.split('\n', 1).join('')}`;
+  if (error !== undefined) return `is not valid YAML: ${error.message} at line ${lineAt(text, error.pos[0])}`;
   let policy: unknown;
   try {
     policy = document.toJS();

@@ -1,12 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { parseKubeObjects } from '../../lib/internal.ts';
 import { isAbsent, listAddons } from '../addons/entries.ts';
 import type { AddonVars } from '../addons/preset.ts';
+import { readNetworkManifest } from '../network/local-path.ts';
 
 /** Lists the namespaces in which konverge itself installs privileged pods. */
 export const listPrivilegedNamespaces = (vars: AddonVars): readonly string[] => [
   'kube-system',
-  ...listPluginNamespaces(vars.network),
+  ...listPluginNamespaces(vars),
   ...listAddons(vars).flatMap((addon) =>
     addon.preset?.privileged === true && !isAbsent(addon)
       ? (addon.settings.namespace ?? addon.preset.namespace ?? [])
@@ -15,19 +15,20 @@ export const listPrivilegedNamespaces = (vars: AddonVars): readonly string[] => 
 ];
 
 /** The other plugins run in kube-system. */
-function listPluginNamespaces({ plugin, chart, manifest }: AddonVars['network']): readonly string[] {
+function listPluginNamespaces(vars: AddonVars): readonly string[] {
+  const { plugin, chart, manifest } = vars.network;
   if (plugin === 'flannel') return ['kube-flannel'];
   if (plugin === 'chart' && chart?.namespace !== undefined) return [chart.namespace];
-  return plugin === 'manifest' && manifest?.file !== undefined ? listWorkloadNamespaces(manifest.file) : [];
+  return plugin === 'manifest' && manifest?.file !== undefined ? listWorkloadNamespaces(vars, manifest.file) : [];
 }
 
 /** Hosts with different vars name the same manifest, which is slow to parse. */
 const namespacesByText = new Map<string, readonly string[]>();
 
 /** An unreadable or invalid manifest has none: the step that installs it reports the reason. */
-function listWorkloadNamespaces(file: string): readonly string[] {
+function listWorkloadNamespaces(vars: AddonVars, file: string): readonly string[] {
   try {
-    const text = readFileSync(file, 'utf8');
+    const text = readNetworkManifest(vars, file);
     const namespaces =
       namespacesByText.get(text) ??
       parseKubeObjects(text)

@@ -140,7 +140,7 @@ function parseHostLine(line: string, group: ParsedGroup, origin: Origin, context
 function parseValue(name: string, text: string, origin: Origin, { inventory, env }: IniContext): VarTree {
   const variable = /^!env\s+(\w+)$/.exec(text)?.[1];
   const confusing = findConfusingCharacter(name, 'plain') ?? findConfusingCharacter(text, 'plain');
-  if (confusing !== undefined) inventory.notes.push({ origin, path: [name], ...confusing });
+  if (confusing !== undefined) inventory.notes.push({ origin, path: [name], ...confusing, isConfusing: true });
   if (variable === undefined) return parseIniValue(text, origin);
   return resolveEnvTag(variable, env, { origin, path: [name], problems: inventory.problems });
 }

@@ -1,9 +1,8 @@
 import { extname } from 'node:path';
 import { badInput } from '../core/errors.ts';
-import { decodeText } from '../core/text.ts';
+import { readInputFile } from '../core/input-file.ts';
+import { decodeText, requireText } from '../core/text.ts';
 import type { PlaintextLookup } from '../inventory/decryption.ts';
-import { readInputFile } from '../inventory/read-file.ts';
-import { formatOrigin } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import { getKind } from '../inventory/vars-names.ts';
 import { isAgeFile } from '../secrets/index.ts';
@@ -20,13 +19,17 @@ export function parseInventoryFile(path: string, file: string, decrypt: Plaintex
   if (text.startsWith('$ANSIBLE_VAULT')) throw badInput(`${file} ${vaultMessage}`, { fix: 'decrypt it first' });
   const hasYamlName = ['.yaml', '.yml', '.json'].includes(extension);
   if (!hasYamlName && text.startsWith('#!')) throw badInput(`${file}: inventory scripts are not supported`, { fix });
-  const lines = text.split('\n').filter((line) => !/^\s*(?:[#;]|$)|^(?:---|\.\.\.)\s*$/.test(line));
+  const lines = listContentLines(text);
   if (lines[0] === undefined)
     throw badInput(`${file} is empty, or has only comments`, { fix: 'add groups and hosts, or pass another file' });
   // Ansible tries one parser after the other, so the content decides. No line is both a section and a key.
   const isYaml = hasYamlName ? !lines.some(isSection) : startsYaml(lines[0]);
   return isYaml ? parseYamlInventory(text, file, process.env, { decrypt }) : parseIniInventory(text, file, process.env);
 }
+
+/** Returns the lines that are neither empty, comments nor document markers. */
+export const listContentLines = (text: string): readonly string[] =>
+  text.split('\n').filter((line) => !/^\s*(?:[#;]|$)|^(?:---|\.\.\.)\s*$/.test(line));
 
 const isSection = (line: string): boolean => /^\[[\w.-]+(?::\w+)?\]\s*(?:#.*)?$/.test(line);
 const startsYaml = (line: string): boolean => /^\s*(?:%YAML|--- |\{|['"]?[\w.-]+['"]?\s*:(?:\s|$))/.test(line);
@@ -37,7 +40,5 @@ function readText(path: string, file: string): string {
   const bytes = readInputFile(path);
   if (Buffer.isBuffer(bytes) && isAgeFile(bytes))
     throw badInput(`${file} is encrypted`, { fix: 'decrypt it, and move its secrets to group_vars or host_vars' });
-  const decoded = Buffer.isBuffer(bytes) ? decodeText(bytes) : bytes;
-  if (decoded.text !== undefined) return decoded.text;
-  throw badInput(`${formatOrigin({ file, ...decoded })} ${decoded.problem}`, { fix: decoded.fix });
+  return requireText(file, Buffer.isBuffer(bytes) ? decodeText(bytes) : bytes);
 }

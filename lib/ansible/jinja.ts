@@ -1,5 +1,5 @@
 import type { LocatedProblem } from '../inventory/problems.ts';
-import type { VarTree } from '../inventory/tree.ts';
+import { untaggedText, type VarTree } from '../inventory/tree.ts';
 import { vaultMessage } from '../inventory/vars-file.ts';
 import type { Vars } from './parsed-inventory.ts';
 
@@ -40,7 +40,10 @@ function resolve(tree: VarTree | undefined, expansion: Expansion, depth: number)
   const { value, source } = tree;
   if (expansion.forHelm && (tree.goValue !== undefined || typeof value === 'number')) return tree.goValue ?? value;
   if (typeof value === 'number' && source !== undefined && String(value) !== source) return source;
-  return typeof value === 'string' ? substitute(value, expansion, depth) : value;
+  const text = untaggedText(tree);
+  if (text !== undefined) return substitute(text, expansion, depth);
+  if (typeof value === 'string') expansion.remaining -= value.length;
+  return value;
 }
 
 function substitute(text: string, expansion: Expansion, depth: number): unknown {
@@ -62,9 +65,9 @@ export function findUnsupportedValue(tree: VarTree): Pick<LocatedProblem, 'origi
     const children = tree.kind === 'list' ? tree.items : [...tree.entries.values()];
     return children.map((child) => findUnsupportedValue(child)).find((problem) => problem !== undefined);
   }
-  const { origin, value, vault } = tree;
+  const { origin, vault } = tree;
   if (vault === true) return { origin, message: vaultMessage, fix: 'use !env NAME, and export NAME=… before the run' };
-  if (typeof value !== 'string' || !hasExpression(value)) return undefined;
-  const fix = 'write the value itself, or !env NAME for a secret';
+  if (!hasExpression(untaggedText(tree) ?? '')) return undefined;
+  const fix = 'write the value itself, or !env NAME for a secret; if the braces are text, write !unsafe before it';
   return { origin, message: 'contains a Jinja expression, which is not supported', fix };
 }

@@ -31,7 +31,7 @@ export interface AnsibleInventory {
   readonly problems: readonly LocatedProblem[];
 }
 
-const refuseDecryption: PlaintextLookup = () => ({
+export const refuseDecryption: PlaintextLookup = () => ({
   problem: 'is encrypted, and this command does not read secrets',
   fix: 'run it on a copy of the inventory without the encrypted vars',
 });

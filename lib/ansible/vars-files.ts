@@ -1,9 +1,10 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { readInputFile } from '../core/input-file.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { PathFormatter } from '../inventory/locations.ts';
-import type { LocatedNote } from '../inventory/problems.ts';
-import { readInputFile } from '../inventory/read-file.ts';
+import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
+import { isSensitive, treeAt, type VarTree } from '../inventory/tree.ts';
 import { parseVarsFile } from '../inventory/vars-file.ts';
 import type { FolderOptions } from '../inventory/vars-folder.ts';
 import {
@@ -24,6 +25,8 @@ export interface VarsResolver {
   forHost(host: string, skipFolder?: string): Vars;
   /** Returns notes on files that match no group or host. A misspelled name would otherwise be ignored silently. */
   findUnmatchedFiles(skipFolder?: string): readonly LocatedNote[];
+  /** Why the vars of a file that `forHost` needed are missing, entirely or in part. */
+  readonly unreadable: readonly LocatedProblem[];
 }
 
 interface VarsContext extends FolderOptions {
@@ -39,9 +42,11 @@ export function createVarsResolver(folder: string, membership: Membership, conte
   const { inventory, formatPath } = context;
   const groupFolder = join(folder, 'group_vars');
   const hostFolder = join(folder, 'host_vars');
-  const readGroupVars = cachedReader(groupFolder, context);
-  const readHostVars = cachedReader(hostFolder, context);
+  const unreadable: LocatedProblem[] = [];
+  const readGroupVars = cachedReader(groupFolder, { ...context, unreadable });
+  const readHostVars = cachedReader(hostFolder, { ...context, unreadable });
   return {
+    unreadable,
     findUnmatchedFiles: (skipFolder) => [
       ...(skipFolder === groupFolder
         ? []
@@ -61,7 +66,9 @@ export function createVarsResolver(folder: string, membership: Membership, conte
   };
 }
 
-function cachedReader(folder: string, context: VarsContext): (name: string) => Vars {
+type ReadContext = VarsContext & { readonly unreadable: LocatedProblem[] };
+
+function cachedReader(folder: string, context: ReadContext): (name: string) => Vars {
   const cache = new Map<string, Vars>();
   return (name) => {
     const vars = cache.get(name) ?? readVars(folder, name, context);
@@ -77,8 +84,8 @@ const extensions: readonly string[] = ['', '.yml', '.yaml', '.json'];
 const encryptedExtensions: readonly string[] = ['.yml.age', '.yaml.age', '.json.age'];
 
 /** Reads the first existing path for a group or host. If it is a directory, reads every vars file in it. */
-function readVars(folder: string, name: string, context: VarsContext): Vars {
-  const { inventory, env, decrypt, formatPath } = context;
+function readVars(folder: string, name: string, context: ReadContext): Vars {
+  const { inventory, unreadable, env, decrypt, formatPath } = context;
   const findPaths = (suffixes: readonly string[]): readonly string[] =>
     suffixes.map((suffix) => join(folder, `${name}${suffix}`)).filter(isPresent);
   const [first, ...shadowed] = findPaths(extensions);
@@ -98,11 +105,19 @@ function readVars(folder: string, name: string, context: VarsContext): Vars {
       const options = { file: formatPath(path), env, decrypt, dialect: 'ansible', notes: inventory.notes } as const;
       const { tree, problems } = parseVarsFile(readInputFile(path), { ...options, folder: join(folder, '..') });
       inventory.problems.push(...problems);
+      unreadable.push(...problems.filter((problem) => !isAboutSecret(problem, tree)));
       return [...(tree?.entries ?? [])];
     });
   // Ansible skips these too, so they do not stop a run.
   inventory.notes.push(...skipped.map((entry) => toNote(entry, formatPath)));
+  unreadable.push(...skipped.filter(({ isError }) => isError).map((entry) => toNote(entry, formatPath)));
   return new Map(entries);
+}
+
+/** An unset `!env` or an undecrypted `!age` affects only its own var, which is still listed. */
+function isAboutSecret({ path }: LocatedProblem, tree: VarTree | undefined): boolean {
+  const node = tree && treeAt(tree, path);
+  return node?.kind === 'leaf' && isSensitive(node);
 }
 
 /** Also true for a symbolic link without a target, which must be reported. */
@@ -115,7 +130,7 @@ function isPresent(path: string): boolean {
   }
 }
 
-const toNote = ({ path, message, fix }: SkippedPath, formatPath: PathFormatter): LocatedNote => ({
+const toNote = ({ path, message, fix }: SkippedPath, formatPath: PathFormatter): LocatedProblem => ({
   origin: { file: formatPath(path) },
   path: [],
   message,

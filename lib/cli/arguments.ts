@@ -97,8 +97,12 @@ function validateValue({ name, rawName, value, inlineValue = false }: OptionToke
 
 function unknownFlagError({ name, rawName }: OptionToken, specs: FlagSpecs): Error {
   const suggestion = rawName.startsWith('--') ? closest(name, Object.keys(specs)) : undefined;
+  const dryRunHint = /^(?:dry-?run|noop|what-?if)$/.test(name) && 'check' in specs ? 'use --check' : undefined;
   return badInput(`unknown option '${rawName}'`, {
-    fix: getOwn(ansibleHints, name) ?? (suggestion === undefined ? 'see --help' : `did you mean --${suggestion}?`),
+    fix:
+      dryRunHint ??
+      getOwn(ansibleHints, name) ??
+      (suggestion === undefined ? 'see --help' : `did you mean --${suggestion}?`),
   });
 }
 

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { detectAnsibleInventory } from '../ansible/from-ansible.ts';
 import { badInput } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
 import { noPins, type Pins } from '../core/pins.ts';
-import { decodeText } from '../core/text.ts';
+import { requireText } from '../core/text.ts';
 import { type Inventory, type LoadedInventory, loadInventory, parseOverrides } from '../inventory/index.ts';
 import type { LoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
@@ -77,19 +77,13 @@ export function resolveLimit<G extends string, V>(
   const selection = selectHosts(limit, {
     hosts: names,
     groups: inventory.groups,
-    readFile: readPatternFile,
+    readFile: (file) => requireText(file, readTextFile(file)),
   });
   if (selection.hosts !== undefined) return new Set(selection.hosts);
   const [first] = selection.problems;
   throw badInput(`--limit: ${selection.problems.map((problem) => problem.message).join('; ')}`, {
     fix: first?.fix ?? 'see --list-hosts',
   });
-}
-
-function readPatternFile(file: string): string {
-  const decoded = decodeText(readFileSync(file));
-  if (decoded.text !== undefined) return decoded.text;
-  throw badInput(`${file} ${decoded.problem}`, { fix: decoded.fix });
 }
 
 /** Returns the hosts that `--limit` selects, in inventory order, or all hosts without a limit. @throws BadInput */

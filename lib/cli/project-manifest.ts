@@ -1,7 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
+import { decodeWholeText, requireText } from '../core/text.ts';
 
 const specs = z.record(z.string(), z.string());
 const manifestSchema = z.looseObject({
@@ -34,7 +36,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   const name = basename(folder)
     .toLowerCase()
     .replaceAll(/[^a-z0-9-]+/g, '-');
-  const text = existsSync(path) ? readFileSync(path, 'utf8') : JSON.stringify({ name, private: true });
+  const text = existsSync(path) ? readText(path) : JSON.stringify({ name, private: true });
   const existing = parseManifest(text, path);
   // A clone of konverge is a project too, and must not depend on itself.
   const packages = existing.name === 'konverge' ? [] : ['konverge', ...compilerPackages];
@@ -75,15 +77,17 @@ export function resolveDependencySpec(root: string, folder: string): string {
 const findDependency = (manifest: Manifest, name: string): string | undefined =>
   manifest.dependencies?.[name] ?? manifest.devDependencies?.[name];
 
+const readText = (path: string): string => requireText(path, readTextFile(path, decodeWholeText));
+
 function readManifest(folder: string): Manifest {
   const path = join(folder, 'package.json');
-  return parseManifest(readFileSync(path, 'utf8'), path);
+  return parseManifest(readText(path), path);
 }
 
 /** @throws BadInput */
 function parseManifest(text: string, path: string): Manifest {
   try {
-    const json = z.record(z.string(), z.unknown()).parse(JSON.parse(text.replace(/^\uFEFF/, '')));
+    const json = z.record(z.string(), z.unknown()).parse(JSON.parse(text));
     // zod puts the schema's keys first; spreading the original before them keeps the file's order.
     return { ...json, ...manifestSchema.parse(json) };
   } catch (error) {

@@ -1,4 +1,7 @@
-// Decodes vars files, inventories and manifests as editors and shells save them.
+// Decodes the files that users write, as editors and shells save them.
+
+import { isUtf8 } from 'node:buffer';
+import { badInput } from './errors.ts';
 
 /** Why a file cannot be read as text. `problem` continues a sentence that starts with the file's name. */
 export interface TextProblem {
@@ -10,10 +13,11 @@ export interface TextProblem {
 
 export type DecodedText = { readonly text: string } | TextProblem;
 
-/** What a file is expected to hold. Unlike data, any text may be HTML or Markdown. */
+/** What a file is expected to hold. Unlike data, any text may be HTML or Markdown, or contain a carriage return. */
 type Content = 'data' | 'any';
 
 const saveAsUtf8 = 'save it as plain text in UTF-8';
+const notUtf8: TextProblem = { problem: 'is not valid UTF-8', fix: saveAsUtf8 };
 
 /**
  * Decodes UTF-8 or UTF-16 and normalizes the result. Bytes that are not UTF-8 become U+FFFD, because they are harmless in
@@ -29,6 +33,29 @@ export function decodeText(bytes: Buffer, content: Content = 'data'): DecodedTex
     return { problem: 'is UTF-16 that is truncated or continues in another encoding', fix: saveAsUtf8 };
   return normalizeText((encoding === 'utf16be' ? Buffer.from(bytes).swap16() : bytes).toString('utf16le'), content);
 }
+
+/** Decodes text that reaches a host as a whole, so that even a comment must be in a known encoding. */
+export function decodeWholeText(bytes: Buffer, content: Content = 'any'): DecodedText {
+  const decoded = decodeText(bytes, content);
+  const index = decoded.text?.indexOf('\uFFFD') ?? -1;
+  if (decoded.text === undefined || index < 0 || isUtf8(bytes)) return decoded;
+  return { ...notUtf8, line: lineAt(decoded.text, index) };
+}
+
+/** Decodes text that is about to be stored again. UTF-8 stays as it is, and UTF-16 is converted. */
+export function decodeForRewrite(bytes: Buffer): DecodedText {
+  if (bytes.includes(0)) return decodeText(bytes);
+  return isUtf8(bytes) ? { text: bytes.toString('utf8') } : notUtf8;
+}
+
+/** @throws BadInput that names the file, the line and the cause */
+export function requireText(file: string, decoded: DecodedText): string {
+  if (decoded.text !== undefined) return decoded.text;
+  const { line, problem, fix } = decoded;
+  throw badInput(`${file}${line === undefined ? '' : `:${line}`} ${problem}`, { fix });
+}
+
+export const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length;
 
 /** Uses the byte order mark, or else the zero bytes of a first ASCII character (YAML 1.2 §5.2). */
 function detectEncoding(bytes: Buffer): 'utf8' | 'utf16le' | 'utf16be' | 'utf32' {
@@ -55,14 +82,19 @@ const markup: readonly ContentCheck[] = [
 /** Makes every line end with LF, and removes byte order marks, including those that concatenating files leaves. */
 export function normalizeText(raw: string, content: Content = 'data'): DecodedText {
   if (raw.includes('\0')) return { problem: 'is binary, or all or part of it is UTF-16', fix: saveAsUtf8 };
-  // NEL and LS end lines only in a file without other line ends. Elsewhere they are content (YAML 1.2 §5.4).
-  const lineEnd = /[\r\n]/.test(raw) ? /\r{1,2}\n|\r/g : /[\u0085\u2028]/g;
-  const lines = raw.replaceAll(lineEnd, '\n').replaceAll(/(?<![^\n])\uFEFF+/g, '');
+  const lines = raw.replaceAll(detectLineEnd(raw, content), '\n').replaceAll(/(?<![^\n])\uFEFF+/g, '');
   // The Windows command `copy a+b` appends Ctrl-Z.
   const text = lines.endsWith('\u001A') ? lines.slice(0, -1) : lines;
   for (const [pattern, problem, fix] of content === 'data' ? [...foreignContent, ...markup] : foreignContent) {
     const index = text.search(pattern);
-    if (index >= 0) return { problem, fix, line: text.slice(0, index).split('\n').length };
+    if (index >= 0) return { problem, fix, line: lineAt(text, index) };
   }
   return { text };
+}
+
+function detectLineEnd(text: string, content: Content): RegExp {
+  // A script may contain a carriage return on purpose, as in the pattern of a sed command.
+  if (content === 'any' && text.includes('\n')) return /\r{1,2}\n/g;
+  // NEL and LS end lines only in a file without other line ends. Elsewhere they are content (YAML 1.2 §5.4).
+  return /[\r\n]/.test(text) ? /\r{1,2}\n|\r/g : /[\u0085\u2028]/g;
 }

@@ -2,6 +2,7 @@ import {
   Composer,
   type CST,
   type Document,
+  type DocumentOptions,
   Lexer,
   type LineCounter,
   type ParseOptions,
@@ -18,7 +19,7 @@ const maxSeparators = 1_000_000;
 const tooDeep = `nested more than ${maxDepth} levels deep`;
 const tooLarge = `has more than the limit of ${maxSeparators} words and separators`;
 
-type YamlOptions = ParseOptions & SchemaOptions & { readonly merge?: boolean };
+type YamlOptions = ParseOptions & SchemaOptions & DocumentOptions & { readonly merge?: boolean };
 
 /** Parses a single document. Never throws: problems, including a second document, are in its `errors`. */
 export function parseYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {

@@ -1,9 +1,8 @@
-import { isUtf8 } from 'node:buffer';
 import { resolve } from 'node:path';
-import { decodeText, type TextProblem } from '../core/text.ts';
+import { readInputFile } from '../core/input-file.ts';
+import { type DecodedText, decodeWholeText } from '../core/text.ts';
 import { isAgeFile } from '../secrets/index.ts';
 import type { LocatedProblem } from './problems.ts';
-import { readInputFile } from './read-file.ts';
 import type { LeafTree, Origin, VarPath } from './tree.ts';
 
 interface TagContext {
@@ -22,7 +21,7 @@ export function resolveFileTag(file: string, { folder, origin, path, problems }:
   return { kind: 'leaf', origin, value: result.text, file };
 }
 
-function readText(path: string): { readonly text: string } | TextProblem {
+function readText(path: string): DecodedText {
   const bytes = readInputFile(path);
   if (!Buffer.isBuffer(bytes)) return bytes;
   // `secrets rekey` would not find such a file, so a revoked identity could still read it.
@@ -30,7 +29,5 @@ function readText(path: string): { readonly text: string } | TextProblem {
     const fix = 'encrypt the text into the var instead: npx konverge secrets encrypt --in VARS_FILE --key VAR <FILE';
     return { problem: 'is encrypted, which !file does not support', fix };
   }
-  const decoded = decodeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
-  if (decoded.text?.includes('\uFFFD') !== true || isUtf8(bytes)) return decoded;
-  return { problem: 'is not text in UTF-8', fix: 'save it as plain text in UTF-8' };
+  return decodeWholeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
 }

@@ -63,6 +63,10 @@ function describeWrongType(expected: string, node: VarTree | undefined, isValid:
   if (node === undefined) return { message: 'is missing' };
   if (node.kind === 'leaf' && node.value === null)
     return { message: 'has no value', fix: isValid(undefined) ? 'set a value, or remove the line' : undefined };
+  if (node.kind === 'leaf' && node.file !== undefined) {
+    const fix = `write the content of ${node.file} here instead; !file does not parse a file`;
+    return { message: `expected ${typeName(expected)}, but !file gives a string`, fix };
+  }
   const message = `expected ${typeName(expected)}, got ${describeType(node)}`;
   return { message, fix: node.kind === 'leaf' ? suggestLiteral(expected, node, isValid) : undefined };
 }
@@ -111,6 +115,7 @@ function describeUnion(issue: core.$ZodIssueInvalidUnion, node: VarTree | undefi
 function formatValue(leaf: LeafTree): string {
   if (leaf.env !== undefined) return `the value of ${leaf.env}`;
   if (leaf.age !== undefined) return 'the encrypted value';
+  if (leaf.file !== undefined) return `the text of ${leaf.file}`;
   return `'${leaf.source ?? String(leaf.value)}'`;
 }
 

@@ -8,7 +8,7 @@ import { attachPins, type Pins } from '../core/pins.ts';
 import { createDecryptor, type Environment } from '../secrets/index.ts';
 import { checkDefinition } from './check-definition.ts';
 import { withDecryption } from './decryption.ts';
-import { schemaOfHost } from './group-schemas.ts';
+import { schemaOfAnyHost, schemaOfHost } from './group-schemas.ts';
 import { resolveGroups } from './groups.ts';
 import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
@@ -18,6 +18,7 @@ import { type Lookup, type Resolution, resolveNames, systemLookup, withPlacehold
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, treeAt, type VarPath } from './tree.ts';
 import type { Host, Inventory, InventoryDefinition, Problem } from './types.ts';
+import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
 
 export interface LoadOptions {
@@ -90,7 +91,7 @@ export async function loadInventory<G extends string, V>(
     hostProblems,
     cross.problems,
   ].flat();
-  const fileNotes = [...files.groupVars.notes, ...(files.hostVars?.notes ?? [])];
+  const fileNotes = listFileNotes(definition, context);
   // A file that was not read may be the cause of the problems.
   if (problems.length > 0) throw inventoryError(problems, hostCount, fileNotes);
   const byName = new Map(loaded.map((entry) => [entry.host.name, entry]));
@@ -132,6 +133,19 @@ function readVarsFolders(
     ),
     hostVars: hasHostVars ? readVarsFolder({ path, kind: 'host', owners: Object.keys(hosts) }, options) : undefined,
   };
+}
+
+function listFileNotes(
+  { vars }: InventoryDefinition,
+  { groupVars, hostVars, overrides }: LoadContext,
+): readonly LocatedNote[] {
+  const folders = [groupVars, hostVars].filter((folder) => folder !== undefined);
+  const trees = [
+    ...folders.flatMap((folder) => [...folder.vars.values()]),
+    ...(overrides === undefined ? [] : [overrides]),
+  ];
+  const schema = schemaOfAnyHost(vars);
+  return [...folders.flatMap(({ notes }) => notes), ...trees.flatMap((tree) => findSuspiciousValues(tree, schema))];
 }
 
 function invertGroups(groups: ReadonlyMap<string, readonly string[]>): LoadContext['groupsByHost'] {

@@ -1,15 +1,17 @@
 // The stored form of the pins. See docs/operations/lock-file.md.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { LineCounter, stringify } from 'yaml';
 import { z } from 'zod';
-import { badInput, errorMessage, type KonvergeError } from '../core/errors.ts';
+import { badInput, type KonvergeError } from '../core/errors.ts';
+import { readInputFile } from '../core/input-file.ts';
 import { getAtPath } from '../core/objects.ts';
 import { noPins, type PinKind, type Pins, pinKinds } from '../core/pins.ts';
 import { checkFormatVersion, formatVersions } from '../core/stored-format.ts';
 import { decodeText } from '../core/text.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
+import { findYamlCharacter } from '../core/yaml-characters.ts';
 import { isSha256 } from '../schema/fields.ts';
 
 export interface LockEntry {
@@ -27,15 +29,9 @@ export function lockPathOf(inventoryFile: string): string {
 /** Returns undefined if there is no lock file. @throws BadInput if it is invalid or in a newer format */
 export function readLockFile(path: string): readonly LockEntry[] | undefined {
   if (!existsSync(path)) return undefined;
-  return parseLockFile(readBytes(path), path);
-}
-
-function readBytes(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    throw badInput(`${path} cannot be read: ${errorMessage(cause)}`, { cause, fix: 'make it a readable file' });
-  }
+  const bytes = readInputFile(path);
+  if (Buffer.isBuffer(bytes)) return parseLockFile(bytes, path);
+  throw badInput(`${path} ${bytes.problem}`, { fix: 'make it a readable file' });
 }
 
 const restoreFix =
@@ -78,6 +74,8 @@ export function parseLockFile(bytes: Buffer, path: string): readonly LockEntry[]
 function parseYaml(bytes: Buffer, path: string): unknown {
   const decoded = decodeText(bytes);
   if (decoded.text === undefined) throw invalid(path, decoded.line, decoded.problem, decoded.fix);
+  const character = findYamlCharacter(decoded.text);
+  if (character !== undefined) throw invalid(path, character.line, character.message);
   const lineCounter = new LineCounter();
   // With the failsafe schema, a checksum that consists of digits stays a string.
   const document = parseYamlDocument(decoded.text, { schema: 'failsafe', lineCounter });

@@ -1,9 +1,9 @@
 import { findConfusingCharacter } from '../core/characters.ts';
 import { badInput } from '../core/errors.ts';
+import { readInputFile } from '../core/input-file.ts';
 import { createDecryptor, type Decryptor, type Environment } from '../secrets/index.ts';
 import { withDecryption } from './decryption.ts';
 import { inventoryError } from './problems.ts';
-import { readInputFile } from './read-file.ts';
 import { type MapTree, mergeMaps, type Origin, type VarTree } from './tree.ts';
 import { parseVarsFile } from './vars-file.ts';
 import { parseYamlValue } from './yaml-tree.ts';
@@ -37,7 +37,7 @@ async function parseOverride(text: string, env: Environment, decrypt: Decryptor)
   if (value === undefined || path.length === 0 || path.length > maxPathLength) {
     throw badInput(`-e ${text}: not a var`, { fix: "use -e path.to.var=value, -e '{ … }' or -e @file.yaml" });
   }
-  if (/^\s*(?:[[{][^]*)?!(?:env|file)\s/.test(value)) {
+  if (/^\s*(?:[[{][^]*)?!(?:env|file|unsafe)\s/.test(value)) {
     const yaml = path.reduceRight((child, key) => `{ ${JSON.stringify(key)}: ${child} }`, value);
     return parseOrThrow(Buffer.from(yaml), { file: '-e', env, decrypt });
   }

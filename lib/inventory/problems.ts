@@ -9,13 +9,15 @@ export interface LocatedNote {
   readonly message: string;
   readonly fix?: string;
   readonly host?: string;
+  /** The key or value contains a character that looks like another, so it is probably misread. */
+  readonly isConfusing?: true;
 }
 
 /** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
 
 /** A file that is not what it should be has a problem in every line. */
-const maxProblems = 100;
+export const maxProblems = 100;
 
 /** Creates one error that lists all problems, each with its own fix, and then the notes that may explain them. */
 export function inventoryError(

@@ -43,6 +43,8 @@ export interface LeafTree extends TreeNode {
   readonly age?: 'value' | 'file';
   /** The value is encrypted with ansible-vault, which konverge cannot decrypt. */
   readonly vault?: true;
+  /** The tag `!unsafe` states that `{{` in the value is text. */
+  readonly unsafe?: true;
 }
 
 /** Tests whether the tree contains a value that was encrypted or came from the environment. */
@@ -50,6 +52,10 @@ export function isSensitive(tree: VarTree): boolean {
   if (tree.kind === 'leaf') return tree.env !== undefined || tree.age !== undefined;
   return tree.kind === 'list' ? tree.items.some(isSensitive) : [...tree.entries.values()].some(isSensitive);
 }
+
+/** Returns a string that was typed into the vars without a tag, and so may be meant as a Jinja expression. */
+export const untaggedText = ({ value, env, file, unsafe }: LeafTree): string | undefined =>
+  typeof value === 'string' && env === undefined && file === undefined && unsafe === undefined ? value : undefined;
 
 export const isCommandLine = ({ file }: Origin): boolean => /^-e(?: |$)/.test(file);
 

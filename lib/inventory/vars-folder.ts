@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { readInputFile } from '../core/input-file.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { PathFormatter } from './locations.ts';
 import { abbreviateNames, type LocatedNote, type LocatedProblem } from './problems.ts';
-import { readInputFile } from './read-file.ts';
 import { type MapTree, mergeMaps } from './tree.ts';
 import { parseVarsFile, type VarsFileContext } from './vars-file.ts';
 import {

@@ -1,9 +1,9 @@
 import type { Pair, Scalar, ScalarTag, YAMLError, YAMLMap } from 'yaml';
 import { type Alias, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from 'yaml';
-import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
-import type { Diagnostic } from '../core/errors.ts';
+import { explainSyntaxError } from '../core/characters.ts';
 import { getOwn } from '../core/objects.ts';
 import { isLimitError, parseYamlDocument } from '../core/yaml.ts';
+import { checkScalarCharacters } from '../core/yaml-characters.ts';
 import type { Environment } from '../secrets/index.ts';
 import type { PlaintextLookup } from './decryption.ts';
 import { resolveFileTag } from './file-tag.ts';
@@ -48,10 +48,10 @@ interface ParseContext {
 
 const stringTags = (...tags: readonly string[]): ScalarTag[] => tags.map((tag) => ({ tag, resolve: (text) => text }));
 
-// `!env NAME` reads an environment variable, `!file PATH` reads a file, and `!age` marks an armored age file. Ansible's
-// `!unsafe` marks a string that contains no expression.
+// `!env NAME` reads an environment variable, `!file PATH` reads a file, and `!age` marks an armored age file. As in
+// Ansible, `!unsafe` marks a string that contains no expression.
 const customTags = {
-  konverge: stringTags('!env', '!file', '!age'),
+  konverge: stringTags('!env', '!file', '!age', '!unsafe'),
   ansible: stringTags('!env', '!file', '!age', '!vault', '!unsafe'),
   none: [],
 };
@@ -63,7 +63,7 @@ const syntaxFixes: Readonly<Record<string, string>> = {
   MISSING_CHAR: 'close the quote or bracket, or add the missing colon',
   BAD_INDENT: 'align it with its siblings, and close every bracket',
   MULTIPLE_DOCS: 'remove the second ---; a vars file holds one document',
-  TAG_RESOLVE_FAILED: 'use only the tags !env NAME, !file PATH and !age',
+  TAG_RESOLVE_FAILED: 'use only the tags !env NAME, !file PATH, !age and !unsafe',
   BAD_SCALAR_START: 'quote a value that starts with @ or `',
   BAD_DQ_ESCAPE: 'use single quotes around a string with backslashes',
 };
@@ -140,18 +140,10 @@ function describeSyntaxError({ code, message, pos }: YAMLError, context: ParseCo
   return { origin, path: [], message: encrypted ? `is not valid YAML (${code})` : message, fix };
 }
 
-/** Checks a scalar as it is written in the document `text`, so that an escape such as "\u00A0" is accepted. */
-export function checkScalarCharacters({ range, type }: Scalar, text: string): Diagnostic | undefined {
-  const source = text.slice(range?.[0], range?.[1]);
-  const isQuoted = type === 'QUOTE_SINGLE' || type === 'QUOTE_DOUBLE';
-  const style = type === 'PLAIN' ? 'plain' : 'block';
-  return isQuoted ? findConfusingCharacter(source.slice(1, -1), 'quoted') : findConfusingCharacter(source, style);
-}
-
 /** In Ansible's files the scalar may be another tool's var, so the finding is a note. */
 function checkCharacters(node: Scalar, origin: Origin, path: VarPath, context: ParseContext): void {
   const found = checkScalarCharacters(node, context.text);
-  if (found !== undefined) (context.notes ?? context.confusing).push({ origin, path, ...found });
+  if (found !== undefined) (context.notes ?? context.confusing).push({ origin, path, ...found, isConfusing: true });
 }
 
 function convertNode(node: unknown, origin: Origin, path: VarPath, context: ParseContext): VarTree {
@@ -176,7 +168,16 @@ function convertScalar(node: Scalar, origin: Origin, path: VarPath, context: Par
   const source = node.source === undefined || typeof node.value === 'string' ? {} : { source: node.source };
   const goValue = readGoScalar(untypedText(node));
   const go = goValue === undefined || goValue === node.value ? {} : { goValue };
-  return { kind: 'leaf', origin, value: node.value, ...source, ...go, ...(encrypted ? { age: 'file' } : {}) };
+  const unsafe = node.tag === '!unsafe' ? ({ unsafe: true } as const) : {};
+  return {
+    kind: 'leaf',
+    origin,
+    value: node.value,
+    ...source,
+    ...go,
+    ...unsafe,
+    ...(encrypted ? { age: 'file' } : {}),
+  };
 }
 
 /** Returns the text of a scalar, or '' if its quotes or tag make it a string for every parser. */

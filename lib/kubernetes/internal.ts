@@ -4,6 +4,7 @@ export { type AddonHealth, checkAddon } from './addons/health.ts';
 export { ensureAddon } from './addons/install.ts';
 export { recordsProbeOnInstaller } from './addons/installer.ts';
 export { isRemoteKustomization, listRemoteEntries, readKustomizations } from './addons/kustomization-inputs.ts';
+export { readManifestFile } from './addons/manifest-file.ts';
 export { type AddonRecord, type AddonRecords, addonRecordsProbe } from './addons/record.ts';
 export { removeAddon } from './addons/remove.ts';
 export { type Addon, type AddonSource, type PresetVersion, protectedData, type Values } from './addons/types.ts';

@@ -16,5 +16,7 @@ test('the examples that extend site and upgrade compile, and print what the page
   expect(consoleOf(guide)).toHaveLength(1);
   for (const { command, prints } of consoleOf(guide))
     expect(await run(command.split(' ').slice(2))).toMatchObject({ code: 0, stdout: prints });
+  for (const name of ['sit', 'playbooks/site.ts'])
+    expect(await run([name])).toMatchObject({ code: 3, stderr: expect.stringContaining('npx konverge site?') });
   expect(await run(['upgrade', '--list-hosts', '--tags', 'after-node'])).toMatchObject({ stdout: 'cp1\nworker1\n' });
 }, 120_000);

@@ -1,8 +1,13 @@
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { badInput, KonvergeError } from '../../core/errors.ts';
+import { readTextFile } from '../../core/input-file.ts';
+import { pathFormatter } from '../../inventory/locations.ts';
+import { formatProblems, inventoryError, type LocatedNote, maxProblems } from '../../inventory/problems.ts';
 import type { GroupRequirements } from '../groups.ts';
-import { type AnsibleInventory, readAnsibleInventory } from '../read-inventory.ts';
+import { listContentLines, parseInventoryFile } from '../inventory-file.ts';
+import { type AnsibleInventory, readAnsibleInventory, refuseDecryption } from '../read-inventory.ts';
+import { knownNames } from './translate.ts';
 
 const fileNames = [
   'inventory.ini',
@@ -17,7 +22,7 @@ const fileNames = [
 
 /**
  * Reads the inventory in a file or directory. Directories often keep the sample's inventory.ini, which has no hosts,
- * beside the real file. @throws BadInput if no file has hosts, or several have different ones
+ * beside the real file. @throws BadInput if no file has hosts, several have different ones, or a file cannot be read
  */
 export function readKubesprayInventory(argument: string, groups: GroupRequirements): AnsibleInventory {
   const results = listFiles(argument).map((file) => tryRead(file, groups));
@@ -34,6 +39,7 @@ export function readKubesprayInventory(argument: string, groups: GroupRequiremen
       fix: 'pass the inventory file that you use with Kubespray',
     });
   }
+  refuseMissingSettings(first);
   const skipped = errors.map(({ message }) => ({
     origin: { file: argument },
     path: [],
@@ -42,13 +48,39 @@ export function readKubesprayInventory(argument: string, groups: GroupRequiremen
   return { ...first, notes: [...first.notes, ...skipped] };
 }
 
+/** Defaults would silently take the place of the settings that could not be read. */
+function refuseMissingSettings({ vars, notes }: AnsibleInventory): void {
+  const problems = formatProblems([...vars.unreadable, ...notes.filter(isMisreadSetting)], 0);
+  if (problems.length === 0) return;
+  throw badInput(
+    ['the inventory cannot be read completely, so nothing was written:', ...problems.slice(0, maxProblems)].join('\n'),
+    {
+      fix: 'correct these files; if one holds only secrets, import a copy of the inventory without it',
+    },
+  );
+}
+
+/** Such a character in another tool's var remains a remark of the report. */
+const isMisreadSetting = ({ isConfusing, path }: LocatedNote): boolean =>
+  isConfusing === true && (knownNames.has(String(path[0])) || /[^!-~]/.test(String(path[0])));
+
+/** A file without Kubespray's groups may be a leftover. One with a syntax error may be the real inventory. */
 function tryRead(file: string, groups: GroupRequirements): AnsibleInventory | KonvergeError {
+  const { problems } = isBlank(file)
+    ? { problems: [] }
+    : parseInventoryFile(file, pathFormatter(process.cwd())(file), refuseDecryption);
+  if (problems.length > 0) throw inventoryError(problems, 0);
   try {
     return readAnsibleInventory(file, groups);
   } catch (error) {
     if (error instanceof KonvergeError) return error;
     throw error;
   }
+}
+
+function isBlank(file: string): boolean {
+  const { text } = readTextFile(file);
+  return text === undefined ? statSync(file).isDirectory() : listContentLines(text).length === 0;
 }
 
 function listFiles(argument: string): readonly string[] {

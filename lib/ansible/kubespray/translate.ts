@@ -36,7 +36,10 @@ export interface Translation {
   readonly unknown: readonly string[];
 }
 
-const knownNames = new Set([...varMappings.map(({ from }) => from), ...unsupportedVars.map(({ name }) => name)]);
+export const knownNames: ReadonlySet<string> = new Set([
+  ...varMappings.map(({ from }) => from),
+  ...unsupportedVars.map(({ name }) => name),
+]);
 
 export const createLookup =
   (vars: Vars): VarLookup =>

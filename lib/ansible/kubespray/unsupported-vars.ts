@@ -19,6 +19,8 @@ export interface UnsupportedVar {
   readonly alternative: string;
   /** The only values that match konverge's behavior. Default: false, empty and `none`. */
   readonly harmless?: readonly string[];
+  /** Kubespray compares the value as it is, so `Calico` is not `calico`. */
+  readonly isCaseSensitive?: true;
   /** Whether the var has an effect in Kubespray, given the host's other vars. */
   readonly when?: Condition;
 }
@@ -41,9 +43,15 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
     name: 'kube_network_plugin',
     alternative: 'set network.plugin to chart or manifest, and name its source',
     harmless: [...builtInPlugins, 'cni', 'none'],
+    isCaseSensitive: true,
     when: (lookUp) => !usesCustomChart(lookUp),
   },
-  { name: 'container_manager', alternative: 'only containerd is supported', harmless: ['containerd'] },
+  {
+    name: 'container_manager',
+    alternative: 'only containerd is supported',
+    harmless: ['containerd'],
+    isCaseSensitive: true,
+  },
   { name: 'ipv4_stack', alternative: 'IPv6 is supported only together with IPv4', harmless: ['true'] },
   { name: 'kube_proxy_remove', alternative: 'this network plugin needs kube-proxy', when: needsKubeProxy },
   ...each('registry_host files_repo', { alternative: 'set mirror to a map of download URLs' }),
@@ -137,11 +145,15 @@ export const unsupportedVars: readonly UnsupportedVar[] = [
 ];
 
 /** Tests whether the value enables the unsupported feature. An unresolved value may do so. */
-export function requestsFeature({ harmless, when }: UnsupportedVar, value: unknown, lookUp: VarLookup): boolean {
+export function requestsFeature(
+  { harmless, isCaseSensitive, when }: UnsupportedVar,
+  value: unknown,
+  lookUp: VarLookup,
+): boolean {
   if (when?.(lookUp) === false) return false;
   if (value === undefined) return true;
   if (isEmpty(value)) return false;
-  const text = stringify(value).trim().toLowerCase();
+  const text = isCaseSensitive === true ? stringify(value) : stringify(value).trim().toLowerCase();
   if (harmless !== undefined) return !harmless.includes(text === 'yes' ? 'true' : text);
   return !isOff(text) && text !== 'none';
 }

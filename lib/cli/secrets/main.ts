@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { asKonvergeError } from '../../core/errors.ts';
 import { composedSecret } from '../../core/secret.ts';
+import { decodeForRewrite, requireText } from '../../core/text.ts';
 import { printToStderr } from '../../report/index.ts';
 import { hasTerminal, promptSecret } from '../../secrets/index.ts';
 import { findEntryFile, formatInvocation, printFailure, projectSearchRoot } from '../program.ts';
@@ -20,13 +21,16 @@ export async function secretsMain(meta: ImportMeta): Promise<void> {
       program: formatInvocation(file),
       log: printToStderr,
       ask: hasTerminal() ? promptSecret : undefined,
-      input: async () => composedSecret(await text(process.stdin)),
+      input: async () => composedSecret(decodeInput(await buffer(process.stdin))),
     });
     process.stdout.write(output);
   } catch (error) {
     process.exitCode = printFailure(asKonvergeError(error));
   }
 }
+
+const decodeInput = (bytes: Buffer): string =>
+  requireText('standard input', decodeForRewrite(bytes)).replace(/^\uFEFF/, '');
 
 /** Returns the nearest directory with a package.json, or else the directory where the search starts. */
 function findProjectRoot(file: string): string {

@@ -1,9 +1,10 @@
 // Finds what a kustomization in the project refers to.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { badInput } from '../../index.ts';
-import { getAtPath, isPlainMap, manifestDocuments, publicUrl } from '../../internal.ts';
+import { getAtPath, isPlainMap, publicUrl } from '../../internal.ts';
+import { parseManifestDocuments, readManifestFile } from './manifest-file.ts';
 
 export interface KustomizationFile {
   readonly path: string;
@@ -36,7 +37,7 @@ const listEntries = ({ fields }: KustomizationFile, names: readonly string[]): r
 function readKustomization(folder: string): KustomizationFile | undefined {
   const path = fileNames.map((name) => join(folder, name)).find((candidate) => existsSync(candidate));
   if (path === undefined) return undefined;
-  const [document] = manifestDocuments(readFileSync(path, 'utf8'));
+  const [document] = parseManifestDocuments(path, readManifestFile(path));
   return { path, folder, fields: isPlainMap(document) ? document : {} };
 }
 

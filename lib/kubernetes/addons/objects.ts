@@ -1,13 +1,12 @@
 // Loads the objects of an add-on that are not part of a Helm release.
 
-import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { asKonvergeError, badInput, type Context, directory, download, type Probe, pkg, sh } from '../../index.ts';
+import { badInput, type Context, directory, download, type Probe, pkg, sh } from '../../index.ts';
 import {
-  decodeText,
   describeObject,
+  findYamlCharacter,
   type KubeObject,
   localFile,
   memoize,
@@ -15,6 +14,7 @@ import {
   revealAll,
 } from '../../internal.ts';
 import { type StoredManifest, storeKustomization } from './kustomization.ts';
+import { decodeManifest, parseManifest } from './manifest-file.ts';
 import type { Addon, AddonSource, RemoteFile } from './types.ts';
 
 /** Holds downloads and rendered manifests, which may contain Secrets. It is only a cache. */
@@ -26,8 +26,13 @@ const isManifestName = (entry: string): boolean => /\.(?:ya?ml|json)$/i.test(ent
 const listFolder = (path: string): readonly string[] | undefined =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(path).toSorted() : undefined;
 
+interface ProjectFile {
+  readonly path: string;
+  readonly text: string;
+}
+
 /** Reads the manifests of the project: the file at `path`, or the YAML and JSON files of that folder in name order. */
-function readProjectFiles(name: string, path: string): readonly { readonly path: string; readonly text: string }[] {
+function readProjectFiles(name: string, path: string): readonly ProjectFile[] {
   const paths = listFolder(path)?.flatMap((entry) => (isManifestName(entry) ? [join(path, entry)] : [])) ?? [path];
   return paths.map((file) => ({ path: file, text: decodeManifest(file, localFile(`add-on ${name}`, file).read()) }));
 }
@@ -42,40 +47,24 @@ function noteSkippedFiles(context: Context, { source }: Addon): void {
   }
 }
 
-/** As in a vars file, bytes of another encoding are accepted only in comments. @throws BadInput that names the file */
-function decodeManifest(origin: string, bytes: Buffer): string {
-  const decoded = decodeText(bytes);
-  if (decoded.text === undefined) {
-    const line = decoded.line === undefined ? '' : `, at line ${decoded.line}`;
-    throw badInput(`${origin}: the manifest ${decoded.problem}${line}`, { fix: decoded.fix });
+const findCached = memoize((text: string) => ({ found: findYamlCharacter(text) }));
+
+/** kubectl accepts these characters, and the file may be another project's, so they do not stop the run. */
+function noteConfusingCharacters(context: Context, addon: Addon): void {
+  for (const { path, text } of listProjectFiles(addon)) {
+    const { found } = findCached(text);
+    if (found !== undefined) context.note(`${path}: line ${found.line} ${found.message}; ${found.fix}`);
   }
-  const { text } = decoded;
-  if (!text.includes('\uFFFD') || isUtf8(bytes) || !JSON.stringify(parseManifest(origin, text)).includes('\uFFFD'))
-    return text;
-  const lines = text.split('\n');
-  const index = [/^[^#]*\uFFFD/, /\uFFFD/].map((at) => lines.findIndex((line) => at.test(line))).find((i) => i >= 0);
-  throw badInput(`${origin}: line ${(index ?? 0) + 1} of the manifest contains bytes that are not UTF-8`, {
-    fix: 'save the file as UTF-8',
-  });
 }
 
-/** Returns the texts of the add-on's manifests in the project. */
-export const listProjectManifests = ({ name, source }: Addon): readonly string[] =>
+const listProjectFiles = ({ name, source }: Addon): readonly ProjectFile[] =>
   source?.type === 'manifest'
-    ? source.files.flatMap((file) => ('path' in file ? readProjectFiles(name, file.path).map(({ text }) => text) : []))
+    ? source.files.flatMap((file) => ('path' in file ? readProjectFiles(name, file.path) : []))
     : [];
 
-const parseCached = memoize((text: string) => parseKubeObjects(text));
-
-/** @throws BadInput that names the file */
-function parseManifest(origin: string, text: string): readonly KubeObject[] {
-  try {
-    return parseCached(text);
-  } catch (thrown) {
-    const { message, details } = asKonvergeError(thrown);
-    throw badInput(`${origin}: ${message}`, { fix: 'correct the manifest', ...details });
-  }
-}
+/** Returns the texts of the add-on's manifests in the project. */
+export const listProjectManifests = (addon: Addon): readonly string[] =>
+  listProjectFiles(addon).map(({ text }) => text);
 
 function storeDownload(file: RemoteFile, path: string): StoredManifest {
   const resource = download(path, { ...file, mode: 0o600 });
@@ -121,6 +110,7 @@ async function readPart(context: Context, part: Part): Promise<readonly KubeObje
  */
 export async function loadObjects(context: Context, addon: Addon): Promise<readonly KubeObject[] | undefined> {
   noteSkippedFiles(context, addon);
+  noteConfusingCharacters(context, addon);
   const parts = listParts(addon.name, addon.source);
   const inline = parseKubeObjects(addon.objects.map(revealAll));
   const stored = parts.flatMap((part) => ('objects' in part ? [] : part.resources));

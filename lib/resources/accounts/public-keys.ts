@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
+import { explainSyntaxError } from '../../core/characters.ts';
 import { badInput } from '../../core/errors.ts';
+import { normalizeText } from '../../core/text.ts';
 
 /** A line of an authorized_keys file (sshd(8)). */
 export interface PublicKey {
@@ -38,13 +40,19 @@ export function parsePublicKey(text: string): PublicKey | undefined {
  */
 export function parsePublicKeys(title: string, texts: readonly string[]): readonly PublicKey[] {
   const keys = texts.flatMap((text, index) => {
-    const parsed = typeof text === 'string' ? text.split('\n').filter((line) => !isBlankOrComment(line)) : [];
+    const subject = `${title}: key ${index + 1}`;
+    const decoded = normalizeText(typeof text === 'string' ? text : '');
+    if (decoded.text === undefined) throw badInput(`${subject} ${decoded.problem}`, { fix: decoded.fix });
+    const parsed = decoded.text.split('\n').filter((line) => !isBlankOrComment(line));
     const valid = parsed
       .map(parsePublicKey)
       .filter((key) => key !== undefined)
       .filter(isWellFormed);
     if (valid.length > 0 && valid.length === parsed.length) return valid;
-    throw badInput(`${title}: key ${index + 1} is not a complete OpenSSH public key`, {
+    const invalid = parsed.find((line) => !valid.some((key) => key.line === line.trim()));
+    const cause = explainSyntaxError(invalid ?? '');
+    if (cause !== undefined) throw badInput(`${subject} ${cause.message}`, { fix: 'copy it from the .pub file again' });
+    throw badInput(`${subject} is not a complete OpenSSH public key`, {
       fix: 'pass the content of the .pub file, such as "ssh-ed25519 AAAA… alice@laptop", not a path or a URL',
     });
   });
@@ -56,11 +64,9 @@ export const isSameGrant = (a: PublicKey, b: PublicKey): boolean =>
   a.fingerprint === b.fingerprint && a.options === b.options;
 
 /** A blob is a list of length-prefixed fields that starts with the type (RFC 4253 §6.6). This finds a truncated key. */
-function isWellFormed({ type, blob, line }: PublicKey): boolean {
+function isWellFormed({ type, blob }: PublicKey): boolean {
   let offset = 0;
   while (offset + 4 <= blob.length) offset += 4 + blob.readUInt32BE(offset);
   const typeEnd = 4 + type.length;
-  return (
-    offset === blob.length && offset > typeEnd && blob.toString('latin1', 4, typeEnd) === type && !/[\r\0]/.test(line)
-  );
+  return offset === blob.length && offset > typeEnd && blob.toString('latin1', 4, typeEnd) === type;
 }

@@ -21,7 +21,7 @@ export function parseValues(what: string, values: unknown): ParsedValues {
       fix: 'give a map of strings, finite numbers, booleans, null, lists, maps and Secrets',
     });
   const convert = (value: unknown, path: readonly string[]): unknown => {
-    if (path.length > maxDepth) throw reject(path, 'is circular or nested too deeply');
+    if (path.length > maxDepth) throw reject(path, `is circular or nested too deeply (more than ${maxDepth} levels)`);
     if (isSecret(value)) {
       secretPaths.push(path);
       return convert(reveal(value), path);

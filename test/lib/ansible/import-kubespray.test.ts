@@ -105,6 +105,30 @@ it('writes nothing without --into, and never writes passwords', async () => {
   );
 });
 
+const oneNode = '[kube_control_plane]\nc ip=192.168.10.11\n[kube_node]\nc\n';
+
+it.each([
+  ['all.yml', 'kube_version: 1.34.3\nfoo: a: b', 'all.yml:2:6  Nested mappings'],
+  ['all.yml', 'foo:\u00A0a\nkube_version: 1.34.3', 'no-break space'],
+  ['all.yml', 'kube_version\u00A0: 1.34.3', 'no-break space'],
+  ['all.yml', 'kube_network_plugin: “calico”', 'typographic quote'],
+  ['all.yml', '```\nkube_version: 1.34.3\n```', 'code fence'],
+  ['/host_vars/c.yml', '$ANSIBLE_VAULT;1.1;AES256\n3132\n', 'ansible-vault'],
+  ['/hosts.yaml', 'all: a: b', 'hosts.yaml:1'],
+])('writes nothing if %s is %j', async (name, text, cause) => {
+  const source = createInventoryFolder({ '/inventory.ini': oneNode, [name]: text });
+  const result = await runImport(source, '--into', join(source, 'out'));
+  expect(result).toMatchObject({ code: 3, stdout: '', stderr: expect.stringContaining(cause) });
+  expect(existsSync(join(source, 'out'))).toBe(false);
+});
+
+it('continues after a secret that it cannot read, and reports a plugin in the wrong case', async () => {
+  const vars = 'a: !env KONVERGE_TEST_UNSET\nb: !vault x\nc: “d”\nkube_network_plugin: Calico';
+  const { code, stdout } = await runImport(createInventoryFolder({ '/inventory.ini': oneNode, 'all.yml': vars }));
+  expect(code).toBe(0);
+  expect(stdout).toContain('Settings that cannot be converted\n  kube_network_plugin: Calico');
+});
+
 describe('arguments', () => {
   it.each([
     [[], 'missing argument DIR', 'npx konverge import-kubespray inventory/mycluster'],

@@ -63,3 +63,9 @@ test('reads extensions in any case, and names the files that it skips', async ()
   expect(objects).toMatchObject([{ data: { title: 'b' } }]);
   expect(notes).toEqual([expect.stringContaining('skipped c.yaml.txt;')]);
 });
+
+test('notes a confusing character at any depth, and applies the manifest as kubectl would', async () => {
+  const { objects, notes } = await load({ 'a.yaml': configMap('“b”') });
+  expect(objects).toMatchObject([{ data: { title: '“b”' } }]);
+  expect(notes).toEqual([expect.stringContaining('a.yaml: line 5 contains a typographic quote')]);
+});

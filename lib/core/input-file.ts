@@ -1,17 +1,23 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import { errorMessage } from '../core/errors.ts';
-import type { TextProblem } from '../core/text.ts';
+import { errorMessage } from './errors.ts';
+import { type DecodedText, decodeText, type TextProblem } from './text.ts';
 
-/** Parsing takes about 70 MB of memory per MB of YAML. An inventory of 5,000 hosts has about 1 MB. */
-const maxMebibytes = 16;
+/** An inventory of 5,000 hosts has about 1 MB. */
+const defaultLimit = 16;
 const chunkSize = 64 * 1024;
 
-/** Reads a vars file or an inventory, which may be a pipe. Stops at the size limit. */
-export function readInputFile(path: string): Buffer | TextProblem {
+/** Reads and decodes a file that the user wrote. */
+export function readTextFile(path: string, decode: (bytes: Buffer) => DecodedText = decodeText): DecodedText {
+  const bytes = readInputFile(path);
+  return Buffer.isBuffer(bytes) ? decode(bytes) : bytes;
+}
+
+/** Reads a file that the user wrote, which may be a pipe. Stops at the size limit. */
+export function readInputFile(path: string, maxMebibytes: number = defaultLimit): Buffer | TextProblem {
   try {
     const descriptor = openSync(path, 'r');
     try {
-      return readLimited(descriptor);
+      return readLimited(descriptor, maxMebibytes);
     } finally {
       closeSync(descriptor);
     }
@@ -20,7 +26,7 @@ export function readInputFile(path: string): Buffer | TextProblem {
   }
 }
 
-function readLimited(descriptor: number): Buffer | TextProblem {
+function readLimited(descriptor: number, maxMebibytes: number): Buffer | TextProblem {
   const chunks: Buffer[] = [];
   for (let size = 0; size <= maxMebibytes * 2 ** 20; ) {
     const chunk = Buffer.allocUnsafe(chunkSize);

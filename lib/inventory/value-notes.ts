@@ -1,0 +1,39 @@
+// Finds values that are valid, but probably not what their author meant.
+
+import type { Diagnostic } from '../core/errors.ts';
+import { findYamlCharacter } from '../core/yaml-characters.ts';
+import { isFreeForm } from './free-form.ts';
+import type { LocatedNote } from './problems.ts';
+import { type LeafTree, untaggedText, type VarPath, type VarTree } from './tree.ts';
+
+/** Starts with a name, unlike Go's `{{ .Values.a }}` and `{{ $labels.a }}`, and not with a keyword or function of Go. */
+const jinja =
+  /\{%[-+]?\s*(?:if|for|set|raw)\b|\{\{-?\s*(?!(?:if|else|range|with|end|break|continue)\b|\w+\s+[.$"`(])(?:\(\s*)?[a-z_]/i;
+
+/** Grafana, Argo CD and others use `{{ name }}` too, so in the values of a chart only Ansible's own names count. */
+const ansibleJinja = /\{\{-?\s*(?:ansible_|vault_|inventory_hostname|hostvars\b|groups[.[]|lookup\(')/;
+
+/** Returns notes on Jinja expressions, and on confusing characters in YAML that `!file` has read. */
+export function findSuspiciousValues(tree: VarTree, schema: unknown, path: VarPath = []): readonly LocatedNote[] {
+  if (tree.kind === 'leaf') {
+    const found = checkJinja(tree, schema, path) ?? checkYamlFile(tree);
+    return found === undefined ? [] : [{ origin: tree.origin, path, ...found }];
+  }
+  const children = tree.kind === 'list' ? [...tree.items.entries()] : [...tree.entries];
+  return children.flatMap(([key, child]) => findSuspiciousValues(child, schema, [...path, key]));
+}
+
+function checkJinja(leaf: LeafTree, schema: unknown, path: VarPath): Diagnostic | undefined {
+  const text = untaggedText(leaf) ?? '';
+  if (!jinja.test(text)) return undefined;
+  if (!ansibleJinja.test(text) && path.some((_, depth) => isFreeForm(schema, path.slice(0, depth)))) return undefined;
+  return {
+    message: 'looks like a Jinja expression, but is used as it is written',
+    fix: 'write the value itself, or compute it in the playbook; if the braces are text, write !unsafe before it',
+  };
+}
+
+function checkYamlFile({ file = '', value }: LeafTree): Diagnostic | undefined {
+  const found = /\.(?:ya?ml|json)$/i.test(file) && typeof value === 'string' ? findYamlCharacter(value) : undefined;
+  return found && { message: `line ${found.line} of ${file} ${found.message}`, fix: found.fix };
+}

@@ -12,6 +12,8 @@ import {
 import { join } from 'node:path';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
+import { requireText } from '../core/text.ts';
 import { type LocalPath, resolveSource } from './role-files.ts';
 
 /** A regular file on the controller. Its stream fails if the content no longer has the checksum. */
@@ -54,7 +56,7 @@ export function isLocalDirectory(what: string, from: LocalPath): boolean {
 /** Returns the text of the file `name` in a directory, if it exists. @throws BadInput if it cannot be read */
 export function readOptionalFile(what: string, directory: LocalPath, name: string): string | undefined {
   const path = join(resolveSource(what, directory), name);
-  return existsSync(path) ? readingSource(what, path, () => readFileSync(path, 'utf8')) : undefined;
+  return existsSync(path) ? requireText(`${what}: ${path}`, readTextFile(path)) : undefined;
 }
 
 /** Turns a file system error of `read` into BadInput. */

@@ -1,8 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
+import { decodeWholeText, requireText } from '../core/text.ts';
 
 const compiled = new Map<string, ejs.TemplateFunction>();
 
@@ -49,16 +51,10 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
 
 /** Removes what Windows editors and Git for Windows add: after CR or a byte order mark, `#!/bin/sh` names no program. */
 function readTemplate(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-      .replace(/^\uFEFF/, '')
-      .replaceAll('\r\n', '\n');
-  } catch (error) {
-    throw badInput(`template ${path} cannot be read`, {
-      cause: error,
-      fix: "put the file in the role's templates/ directory and set `dir` in defineRole",
-    });
-  }
+  if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decodeWholeText));
+  throw badInput(`template ${path} cannot be read`, {
+    fix: "put the file in the role's templates/ directory and set `dir` in defineRole",
+  });
 }
 
 // By default EJS escapes for HTML and prints undefined as an empty string. Both are wrong for configuration files.

@@ -1,8 +1,10 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
 import { type Secret, secret } from '../core/secret.ts';
+import { requireText } from '../core/text.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -54,12 +56,5 @@ function readIdentityFile(file: string, isConfigured: boolean): string {
       fix: `chmod 600 ${file}`,
     });
   }
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw badInput(`the age identity ${file} cannot be read`, {
-      cause: error,
-      fix: `check its permissions: ls -l ${file}`,
-    });
-  }
+  return requireText(`the age identity ${file}`, readTextFile(file));
 }

@@ -1,6 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
+import { readTextFile } from '../core/input-file.ts';
+import { requireText } from '../core/text.ts';
 import { isValidRecipient } from './age.ts';
 
 /** The recipients file next to package.json: one public key per line, and `#` comments. */
@@ -27,7 +29,7 @@ export async function findRecipients(requested: readonly string[], root: string)
 
 function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
   if (!existsSync(file)) return [];
-  return readFileSync(file, 'utf8')
+  return requireText(file, readTextFile(file))
     .split('\n')
     .map((line, index) => ({ recipient: (line.split('#', 1)[0] ?? '').trim(), source: `${file}:${index + 1}` }))
     .filter(({ recipient }) => recipient !== '');

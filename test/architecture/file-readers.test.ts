@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { read, sourceDirs, sources } from './imports.ts';
+
+/** The files that may read a local file without lib/core/input-file.ts, by what they read. */
+const exceptions: Readonly<Record<string, RegExp>> = {
+  "konverge's own files and stored formats": /^lib\/(?:state\/|bundle\/|core\/(?:package-version|stack|paths)\.ts)/,
+  'the starter, to copy it or to compare with it': /^lib\/cli\/(?:init|import-kubespray)\.ts/,
+  downloads: /^lib\/lock\/(?:chart-registry|chart-repository|http|network)\.ts/,
+  "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,
+  'bytes that are copied unchanged': /^lib\/local\/sources\.ts/,
+  'bytes that may be encrypted, and are decoded later': /^lib\/cli\/secrets\/(?:arguments|edit|rekey)\.ts/,
+  'hosts.ts, for line numbers': /^lib\/inventory\/locations\.ts/,
+  '.gitignore, to append to it': /^cluster\/kubeconfig\/local-file\.ts/,
+};
+
+test("users' files are read through lib/core/input-file.ts", () => {
+  const readers = sources(sourceDirs).filter((file) =>
+    /(?<![.\w])(?:readFileSync|tryReadFile)\(|import \{[^}]*\breadFile\b/.test(read(file)),
+  );
+  const patterns = Object.values(exceptions);
+  expect(readers.filter((file) => !patterns.some((pattern) => pattern.test(file)))).toEqual([]);
+  expect(patterns.filter((pattern) => !readers.some((file) => pattern.test(file)))).toEqual([]);
+});

@@ -1,0 +1,81 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readLocal } from '../../../cluster/kubeconfig/local-file.ts';
+import { readNetworkManifest } from '../../../cluster/network/local-path.ts';
+import { listPrivilegedNamespaces } from '../../../cluster/security/privileged-namespaces.ts';
+import { commonFlags, parseArguments } from '../../../lib/cli/arguments.ts';
+import { reveal } from '../../../lib/core/secret.ts';
+import { parseLockFile } from '../../../lib/inventory/lock-file.ts';
+import { readKustomizations } from '../../../lib/kubernetes/addons/kustomization-inputs.ts';
+import { renderTemplate } from '../../../lib/play/template.ts';
+import { parsePublicKeys } from '../../../lib/resources/accounts/public-keys.ts';
+import { findIdentities } from '../../../lib/secrets/identity.ts';
+import { findRecipients } from '../../../lib/secrets/recipients.ts';
+import { createTestIdentity } from '../../support/age-identities.ts';
+import { baseVars, createInventoryFolder, loadFixture, thrownMessage } from '../../support/inventory.ts';
+import { publicKey } from '../../support/public-key.ts';
+import { savedForms } from '../../support/saved-files.ts';
+
+const { key, recipient } = await createTestIdentity();
+
+function createWriter() {
+  const folder = createInventoryFolder({ '/templates/.keep': '' });
+  const write = (name: string, bytes: Buffer | string): string => {
+    writeFileSync(join(folder, name), bytes, { mode: 0o600 });
+    return join(folder, name);
+  };
+  return { folder, write };
+}
+
+test.each(savedForms)('%s is read in templates, manifests, identities and recipients', async (_, save) => {
+  const { folder, write } = createWriter();
+  write('templates/t', save('# Büro\n<%= a %>\n'));
+  write('kustomization.yaml', save('# c\nnamespace: a\n'));
+  write('.age-recipients', save(`# c\n${recipient}\n`));
+  const env = { KONVERGE_AGE_IDENTITY_FILE: write('key', save(`# c\n${key}\n`)) };
+  expect(renderTemplate(folder, 't', { a: 1 })).toBe('# Büro\n1\n');
+  expect(readKustomizations(folder)).toMatchObject([{ fields: { namespace: 'a' } }]);
+  expect(readNetworkManifest({ checksums: {} }, write('m.yaml', save('a: Büro\n')))).toBe('a: Büro\n');
+  expect(await findRecipients([], folder)).toEqual([recipient]);
+  expect(findIdentities(env).map((identity) => reveal(identity))).toEqual([key]);
+});
+
+test('Latin-1 is refused where it would be stored changed, and a carriage return in a script stays', () => {
+  const { folder, write } = createWriter();
+  const path = write('templates/t', Buffer.from('a: 1\nb: Büro\n', 'latin1'));
+  write('templates/sed', 'sed s/\r//\r\n');
+  expect(() => renderTemplate(folder, 't', {})).toThrow('t:2 is not valid UTF-8');
+  expect(() => readLocal(path)).toThrow('is not valid UTF-8');
+  expect(() => readNetworkManifest({ checksums: {} }, path)).toThrow('line 2 of the manifest contains bytes');
+  expect(renderTemplate(folder, 'sed', {})).toBe('sed s/\r//\n');
+});
+
+test('the namespaces of a network manifest beside the inventory are privileged', async () => {
+  const all = baseVars.replace(/^calico:[^]*|^ {2}calico:.*\n/gm, '');
+  const { hosts } = await loadFixture({
+    files: {
+      'all.yaml': `${all}network: { plugin: manifest, manifest: { file: net.yaml } }`,
+      '/net.yaml': 'apiVersion: apps/v1\nkind: DaemonSet\nmetadata: { name: a, namespace: net }\n',
+    },
+  });
+  expect(hosts.slice(0, 1).flatMap(({ vars }) => listPrivilegedNamespaces(vars))).toEqual(['kube-system', 'net']);
+});
+
+test('public keys may have CR line ends, and other forms are refused with the cause', () => {
+  const refusal = (text: string): string => thrownMessage(() => parsePublicKeys('keys', [text]));
+  expect(parsePublicKeys('keys', [`${publicKey('a')}\r${publicKey('b')}\r`])).toHaveLength(2);
+  expect(refusal(Buffer.from(publicKey('a'), 'utf16le').toString())).toContain('UTF-16');
+  expect(refusal(publicKey('a').replace(' ', '\u00A0'))).toContain('no-break space');
+});
+
+test.each(['files:\u00A0{}', 'files\u00A0: {}'])('the line %j of a lock file is refused with the cause', (line) => {
+  const bytes = Buffer.from(`konvergeLock: 1\n${line}\n`);
+  expect(() => parseLockFile(bytes, 'l')).toThrow('l:2: the lock file contains a no-break space');
+});
+
+test('--dry-run points to --check', () => {
+  expect(() => parseArguments(['--dry-run'], { ...commonFlags, check: { type: 'boolean' } })).toThrow(
+    expect.objectContaining({ details: expect.objectContaining({ fix: 'use --check' }) }),
+  );
+});

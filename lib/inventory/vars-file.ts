@@ -17,8 +17,9 @@ export const vaultMessage = 'is encrypted with ansible-vault, which is not suppo
 export function parseVarsFile(bytes: Buffer | TextProblem, { file, env, ...options }: VarsFileContext): ParsedVars {
   if (!Buffer.isBuffer(bytes)) return fileProblem(file, bytes);
   const decoded = decodeText(bytes);
-  // An armored file is text, which an editor may have saved in another encoding.
-  const ciphertext = decoded.text?.trimStart().startsWith('-----') === true ? Buffer.from(decoded.text) : bytes;
+  // An armored file is text, which an editor may have saved in another encoding or with trailing spaces.
+  const lines = decoded.text?.trimStart().startsWith('-----') === true ? decoded.text.split('\n') : undefined;
+  const ciphertext = lines === undefined ? bytes : Buffer.from(lines.map((line) => line.trimEnd()).join('\n'));
   if (isAgeFile(ciphertext)) {
     const content = options.decrypt(ciphertext, 'file');
     if (content === undefined) return { tree: undefined, problems: [] };

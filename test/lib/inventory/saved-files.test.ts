@@ -35,6 +35,11 @@ async function expectOneProblem(work: Promise<unknown>, cause: string): Promise<
 const text = '# comment\nname: |\n  Grüße\n  家\n';
 const expected = { name: 'Grüße\n家\n' };
 
+test('an armored file is read with trailing spaces', async () => {
+  const armored = (await identity.encrypt(text)).replaceAll('\n', '  \n');
+  expect((await load({ 'web.yaml.age': armored })).hosts[0]?.vars).toEqual(expected);
+});
+
 test.each(savedForms)('%s is read in group_vars, host_vars, -e @file and around encryption', async (_, save) => {
   const armored = await identity.encrypt(text);
   const files = [{ 'web.yaml': save(text) }, { '../host_vars/a.yml': save(text) }, { 'web.yaml.age': save(armored) }];

@@ -79,7 +79,7 @@ describe('invalid input', () => {
     ['a: [1,\n', 'v.yaml:2:1', 'align it with its siblings, and close every bracket'],
     ['a: 1\n---\nb: 2\n', 'v.yaml:2:1', 'remove the second ---; a vars file holds one document'],
     ['a: @x\n', 'v.yaml:1:4', 'quote a value that starts with @ or `'],
-    ['a: !secret x\n', 'v.yaml:1:4', 'use only the tags !env NAME, !file PATH and !age'],
+    ['a: !secret x\n', 'v.yaml:1:4', 'use only the tags !env NAME, !file PATH, !age and !unsafe'],
   ])('locates the syntax error in %j and suggests a fix', (text, location, fix) => {
     const [first] = listProblems(text);
     expect(first?.[0]).toBe(location);

@@ -31,7 +31,7 @@ export {
   KonvergeError,
   refused,
 } from './core/errors.ts';
-export { isSecret, redact, reveal, type Secret, secret } from './core/secret.ts';
+export { isSecret, redact, reveal, type Secret, secret, secretText } from './core/secret.ts';
 export { firstHost, hostSet } from './inventory/cluster.ts';
 export { defineInventory, groupVars, type TypedHostEntry, type VarsPatch } from './inventory/define.ts';
 export { hostVars } from './inventory/host-vars.ts';

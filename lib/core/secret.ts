@@ -4,6 +4,8 @@ import { visibleText } from './terminal.ts';
 import { hasUrlCredentials, maskUrlCredentials, parseUrlCredentials } from './url-credentials.ts';
 
 const mask = '•••••';
+/** What a secret converts to. The invisible separator tells it from bullets that a user wrote; `redact` removes it. */
+export const convertedSecret = `${mask}\u2063`;
 /** Masking shorter values would hide unrelated text throughout the output. */
 const minRedactedLength = 6;
 
@@ -30,6 +32,22 @@ export function composedSecret(text: string): Secret<string> {
   return wrap(text);
 }
 
+/**
+ * A template tag for text that contains secrets: secretText`PASSWORD=${password}`. Nothing is quoted or escaped.
+ * @throws TypeError for a missing value that escaped the type check
+ */
+export function secretText(
+  parts: TemplateStringsArray,
+  ...values: readonly (string | number | Secret<string | number>)[]
+): Secret<string> {
+  const texts = values.map((value, i) => {
+    const plain: unknown = isSecret(value) ? reveal(value) : value;
+    if (typeof plain === 'string' || Number.isFinite(plain)) return String(plain);
+    throw new TypeError(`secretText: value ${i + 1} is not a string, a number or a secret of one`);
+  });
+  return composedSecret(String.raw({ raw: parts }, ...texts));
+}
+
 /** Makes `redact` mask the password of a URL also where it appears alone or encoded, as in an HTTP header. */
 export function registerUrlPassword(url: string): void {
   const credentials = parseUrlCredentials(url);
@@ -46,7 +64,7 @@ export const protectUrlCredentials = (
   hasUrlCredentials(text) ? { content: composedSecret(text), mode: 0o600 } : { content: text };
 
 function wrap<T>(value: T): Secret<T> {
-  const hidden = { toString: () => mask, toJSON: () => mask, [inspect.custom]: () => mask };
+  const hidden = { toString: () => convertedSecret, toJSON: () => convertedSecret, [inspect.custom]: () => mask };
   const wrapper: object = Object.freeze(hidden);
   values.set(wrapper, value);
   if (!isSecret<T>(wrapper)) throw new TypeError('internal error: a secret was not stored');
@@ -77,7 +95,7 @@ export function redact(text: string): string {
 }
 
 function maskSecrets(text: string): string {
-  let clean = text;
+  let clean = text.replaceAll(convertedSecret, mask);
   for (const { anchors, pattern } of matchers) {
     if (anchors.some((anchor) => clean.includes(anchor))) clean = clean.replaceAll(pattern(), mask);
   }

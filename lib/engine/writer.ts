@@ -1,3 +1,4 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import type { Session } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
@@ -33,6 +34,7 @@ export function createWriter(
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
     async run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
       const command = options.what ?? firstLine(script);
+      assertNoMask(`the input of ${command}`, options.stdin);
       hasWritten = true;
       const [result, ...rest] = await session.run([script, ...probes], {
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,

@@ -120,8 +120,9 @@ function prepare<S extends ZodType, F extends OsFamily>(
   if (diagnostics.length > 0) throw invalidVars(diagnostics, { host: host.name, role: name });
   return {
     vars,
-    run: async (context) =>
-      withRoleFiles(definition.dir, () => definition.run(requireFamily(context, name, definition.families), vars)),
+    async run(context) {
+      await withRoleFiles(definition.dir, () => definition.run(requireFamily(context, name, definition.families), vars));
+    },
   };
 }
 

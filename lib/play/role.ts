@@ -79,7 +79,7 @@ export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily
    * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`:
    * put work on the controller in `locally`. An early pass may be abandoned at any `await`, without running `finally`.
    */
-  readonly run: (context: FamilyContext<F>, vars: Output<S>) => Promise<void>;
+  readonly run: (context: FamilyContext<F>, vars: Output<S>) => Promise<unknown>;
 }
 
 /** A role with its vars bound, for use in a play. */

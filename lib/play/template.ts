@@ -1,3 +1,4 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
@@ -22,14 +23,17 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
   const key = `${escape.name} ${path}`;
   const template = compiled.get(key) ?? compile(path, name, escape);
   compiled.set(key, template);
+  let text: string;
   try {
-    return template(data);
+    text = template(data);
   } catch (error) {
     throw badInput(`template ${name}: ${describeRenderError(error)}`, {
       fix: `correct ${path} or the vars it uses`,
       cause: error,
     });
   }
+  assertNoMask(`template ${name}`, text, 'print the secret by itself, as <%= password %>, and render with secretTemplate');
+  return text;
 }
 
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {

@@ -1,3 +1,4 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
 import type { AnyResource, Ensurable } from './contract.ts';
 
@@ -9,7 +10,10 @@ export function listResources(items: readonly Ensurable[]): readonly AnyResource
     if (isList(item)) return listResources(item);
     if (!item) return [];
     // Playbooks run without a type check.
-    if (typeof item.diff === 'function') return [item];
+    if (typeof item.diff === 'function') {
+      assertNoMask(`${item.kind} ${item.id}: the name`, String(item.id));
+      return [item];
+    }
     throw badInput(
       `expected a resource, but got ${item instanceof Promise ? 'a promise' : `a different ${typeof item}`}`,
       {

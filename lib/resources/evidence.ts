@@ -1,11 +1,13 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import { createHash } from 'node:crypto';
 import type { RestartTrigger } from './contract.ts';
 
-/** Builds the restart trigger for a desired state. A Secret in it serializes as its mask, so the digest reveals nothing. */
-export const evidenceOf = (desired: unknown, paths: readonly string[] = []): RestartTrigger => ({
-  paths,
-  digest: createHash('sha256').update(JSON.stringify(desired)).digest('hex'),
-});
+/** Builds the restart trigger for a desired state. @throws BadInput if that contains a Secret or its mask */
+export function evidenceOf(desired: unknown, paths: readonly string[] = []): RestartTrigger {
+  const json = JSON.stringify(desired);
+  assertNoMask('an option of a resource', json);
+  return { paths, digest: createHash('sha256').update(json).digest('hex') };
+}
 
 /** Builds `Resource.manages` from the properties of one subject, such as `user ada`. It leaves out undefined ones. */
 export const settingsOf = (

@@ -1,3 +1,4 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
@@ -28,6 +29,8 @@ export interface Execution {
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
 export function execution(title: string, { user, cwd, env = {}, stdin }: ExecOptions): Execution {
+  assertNoMask(`${title}: env`, env);
+  assertNoMask(`${title}: stdin`, stdin);
   if (user !== undefined) checkAccountName(title, user);
   const variables = Object.entries(env).map(([name, value]) => parseVariable(title, name, value));
   const secrets = variables.filter(({ isHidden }) => isHidden);

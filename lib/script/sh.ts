@@ -1,3 +1,4 @@
+import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
 import { findQuotingContexts, type QuotingContext } from './quoting-context.ts';
 
@@ -116,7 +117,10 @@ function render(value: ShellValue | undefined, before: string): string {
 }
 
 function renderWord(word: unknown, before: string): string {
-  if (typeof word === 'string') return quote(word);
+  if (typeof word === 'string') {
+    assertNoMask('sh: a value', word);
+    return quote(word);
+  }
   if (typeof word !== 'number')
     throw new TypeError(
       `sh: the list after '${tail(before)}' contains ${String(word)}, which is not a string or number`,

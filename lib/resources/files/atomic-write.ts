@@ -1,3 +1,4 @@
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { createHash, randomBytes } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
@@ -42,6 +43,7 @@ export const writtenContent = (script: Script): WrittenContent | undefined => wr
 export const transferTimeout = (size: number): number => Math.min(300 + Math.floor(size / 50_000), 86_400);
 
 export const contentToBuffer = (content: Content): Buffer => {
+  assertNoMask('the content of a file', content);
   if (isSecret<string>(content)) return Buffer.from(reveal(content));
   return typeof content === 'string' ? Buffer.from(content) : content;
 };

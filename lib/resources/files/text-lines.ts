@@ -1,8 +1,14 @@
+import { assertNoMask } from '../../core/secret-mask.ts';
+
 /**
  * Converts text to a byte string, which has one character per byte. Files are edited as byte strings so that content
  * that is not valid UTF-8 is preserved.
  */
-export const toByteString = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+export function toByteString(text: string): string {
+  assertNoMask('the text for a file', text);
+  return Buffer.from(text, 'utf8').toString('latin1');
+}
+
 export const fromByteString = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('utf8');
 
 /** A line and its ending, which is `''` for an unterminated last line. */

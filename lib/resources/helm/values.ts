@@ -1,3 +1,4 @@
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../core/errors.ts';
 import { getOwn, isObject } from '../../core/objects.ts';
@@ -38,6 +39,7 @@ export function parseValues(what: string, values: unknown): ParsedValues {
   };
   const data = convert(values, []);
   if (!isRecord(data)) throw reject([], 'is not a map');
+  assertNoMask(`${what}: values`, data);
   return { data, secretPaths };
 }
 

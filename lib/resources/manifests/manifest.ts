@@ -1,3 +1,5 @@
+import { revealAll } from '../../core/objects.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { badInput } from '../../core/errors.ts';
 import type { Change, Resource } from '../contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
@@ -24,7 +26,9 @@ export function manifest(
   id: string,
   { kubeconfig, documents, owned = true }: ManifestOptions,
 ): Resource<ManifestState> {
-  const objects = parseKubeObjects(documents).map(prepareForApply);
+  const parsed = parseKubeObjects(documents).map(revealSecretData);
+  assertNoMask(`manifest ${id}`, JSON.stringify(parsed), maskFix);
+  const objects = parsed.map(prepareForApply);
   if (objects.length === 0)
     throw badInput(`manifest ${id} contains no objects`, { fix: 'check the source of its documents' });
   // Objects with the same title are distinct if their API groups differ.
@@ -44,6 +48,14 @@ export function manifest(
         : [{ path: `apply ${objects.length} objects (${state.problem})`, dependsOn: 'the cluster state' }],
     apply: (host, state) => applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects),
   };
+}
+
+const maskFix = 'pass a Secret, or secretText`…`, as a value in the stringData of an object of kind Secret';
+
+/** Only the data of a Secret object is kept out of diffs, so no other field may hold a secret. */
+function revealSecretData(object: KubeObject): KubeObject {
+  const fields = object.kind === 'Secret' ? ['data', 'stringData'].filter((field) => field in object) : [];
+  return { ...object, ...Object.fromEntries(fields.map((field) => [field, revealAll(object[field])])) };
 }
 
 /** Limits the differences that are reported per object. */

@@ -96,6 +96,14 @@ const wrongPassword = { message: 'sudo rejected the password', fix: 'correct bec
 const installSudo = 'log in as root, or install sudo on the host; doas is not supported';
 
 const sudoErrors: readonly (readonly [RegExp, Diagnostic])[] = [
+  // From sshd, PAM or sudo. It comes first, because sudo's message ends with "try again".
+  [
+    /password (has |is )?expired|password change required|required to change your password/i,
+    {
+      message: 'the password of the login user has expired',
+      fix: 'log in with `ssh HOST` and set a new password, or turn off its expiry as root: `chage -M -1 -d "$(date +%F)" USER`',
+    },
+  ],
   [
     /a password is required|interactive authentication is required/,
     {

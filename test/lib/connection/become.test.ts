@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../../lib/connection/index.ts';
 import { asKonvergeError, isUnreachable } from '../../../lib/core/errors.ts';
@@ -76,6 +77,17 @@ describe('a login without a root shell', () => {
     await server.remove();
     expect(isUnreachable(error, 'n1')).toBe(true);
     expect(error).toMatchObject({ details: { ...details, touched: false } });
+  });
+
+  it('names an expired password', async () => {
+    const user = 'kv-expired';
+    execFileSync('sh', ['-c', `id ${user} || useradd -m -p '*' ${user}; chage -d 0 ${user}`], { stdio: 'ignore' });
+    const sshd = await startSshd({ config: 'UsePAM yes' });
+    onTestFinished(() => sshd.remove());
+    await expect(connect(sshd.target({ user }))).rejects.toMatchObject({
+      message: 'n1: the password of the login user has expired',
+      details: { fix: expect.stringContaining('set a new password') },
+    });
   });
 
   it('times out if sudo does not respond', async () => {

@@ -1,18 +1,31 @@
-import { commandFailed } from '../core/errors.ts';
+import { z } from 'zod';
+import { badInput, commandFailed, KonvergeError } from '../core/errors.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { secret as registerSecret } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
-import type { Change, Probe, Resource, RestartTrigger } from './contract.ts';
+import type { Change, CommandResult, Resource, RestartTrigger, WriteOptions, Writer } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
-import { type ExecOptions, execution } from './exec-options.ts';
+import { type ExecOptions, type Execution, execution } from './exec-options.ts';
 import { parseOrThrow } from './parse.ts';
+import { type ConditionState, cannotRunError, unlessProbe, withCheckOutput } from './unless.ts';
 
-export interface CommandOptions extends ExecOptions {
+interface RunOptions extends ExecOptions {
   readonly run: Script;
+  /** A read-only check that exits 0 if there is nothing to do. Without it, `run` runs every time. */
+  readonly unless?: Script;
+  /** Timeout of each attempt in seconds. Default: 300. */
+  readonly timeout?: number;
+  /** The exit codes of `run` that count as success. Default: [0]. */
+  readonly okCodes?: readonly number[];
+  /** How often `run` is repeated after another exit code. Default: 0. */
+  readonly retries?: number;
+  /** The seconds before each retry. Default: 5. */
+  readonly delay?: number;
+}
+
+export interface CommandOptions extends RunOptions {
   /** A read-only check that exits 0 if there is nothing to do. It also runs after `run` and must pass then. */
   readonly unless: Script;
-  /** Timeout in seconds. Default: 300. */
-  readonly timeout?: number;
   /** Describes the action in change lines, live output and errors, such as `start etcd`. */
   readonly what?: string;
   /** The changes to report. Default: one change that reads `what`. */
@@ -21,15 +34,16 @@ export interface CommandOptions extends ExecOptions {
 
 /** Runs `run` unless the `unless` check passes. Use it when no other resource fits. */
 export function command(id: string, options: CommandOptions): Resource<ConditionState> {
-  const { run, unless, timeout, what = id, changes = [{ path: options.what ?? 'run command' }] } = options;
+  const { unless, what = id, changes = [{ path: options.what ?? 'run command' }] } = options;
   const exec = execution(`command ${id}`, options);
+  const runCommand = createRunner(`command ${id}`, exec, options);
   return {
     kind: 'command',
     id,
-    probe: conditionProbe(exec.readOnly(unless)),
-    diff: (state) => (state.satisfied ? [] : changes),
-    async apply(host) {
-      await host.run(exec.command(run), { what, ...exec.input, ...omitUndefined({ timeout }) });
+    probe: unlessProbe(exec.readOnly(unless)),
+    diff: (state) => (state.satisfied ? [] : qualify(changes, state)),
+    async apply(host, state) {
+      await runCommand(host, state, { what });
     },
     evidence: commandEvidence(id),
   };
@@ -38,25 +52,50 @@ export function command(id: string, options: CommandOptions): Resource<Condition
 /** The digest leaves the scripts out, because editing them does not change the host unless the command then runs. */
 const commandEvidence = (id: string): RestartTrigger => evidenceOf(id);
 
-/** Whether a read-only check exited 0. */
-export interface ConditionState {
-  readonly satisfied: boolean;
+/** Under `--check`, an earlier step that installs the program of the check has not been applied. */
+const qualify = (pending: readonly Change[], { cannotRun }: ConditionState): readonly Change[] =>
+  cannotRun === undefined
+    ? pending
+    : pending.map((change) => ({ ...change, dependsOn: 'an `unless` check that cannot run yet' }));
+
+/** Validates the options and returns the function that runs the command. @throws BadInput */
+function createRunner(
+  title: string,
+  exec: Execution,
+  { run, unless, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
+): (host: Writer, state: ConditionState, options: WriteOptions) => Promise<CommandResult> {
+  if (!runLimits.safeParse({ okCodes, retries, delay }).success) {
+    throw badInput(`${title}: okCodes, retries or delay is not valid`, {
+      fix: 'give okCodes as a list of exit codes from 0 to 255, retries as a whole number, and delay as 0 to 86400 seconds',
+    });
+  }
+  return async (host, state, options) => {
+    if (unless !== undefined && state.cannotRun !== undefined) throw cannotRunError(unless, state);
+    for (let retry = 1; ; retry++) {
+      try {
+        return await host.run(exec.command(run), { ...options, ...exec.input, ...omitUndefined({ timeout, okCodes }) });
+      } catch (error) {
+        if (!(error instanceof KonvergeError) || error.code !== 'CommandFailed') throw error;
+        if (retry > retries) throw error.with({ said: withCheckOutput(error.details.said ?? '', state) });
+      }
+      // The host waits, so that an interrupt ends the delay like any command.
+      await host.run(sh`echo ${`failed; retry ${retry} of ${retries} in ${delay} s`}; sleep ${delay}`, {
+        ...options,
+        timeout: delay + 60,
+      });
+    }
+  };
 }
 
-export const conditionProbe = (script: Script): Probe<ConditionState> => ({
-  script: sh`if ( ${script}
-) >/dev/null 2>&1 </dev/null; then echo yes; else echo no; fi`,
-  parse: (out) => ({ satisfied: out.toString('latin1').trim() === 'yes' }),
+const runLimits = z.object({
+  okCodes: z.array(z.int().min(0).max(255)).min(1).optional(),
+  retries: z.int().min(0),
+  delay: z.number().min(0).max(86_400),
 });
 
-export interface OutputOptions<Out> extends ExecOptions {
-  readonly run: Script;
-  /** A read-only check that exits 0 if there is nothing to do. Without it, `run` runs every time. */
-  readonly unless?: Script;
+export interface OutputOptions<Out> extends RunOptions {
   /** Converts stdout to the outcome's `out`. It should return a Secret if `secret` is set. */
   readonly parse: (stdout: string) => Out;
-  /** Timeout in seconds. Default: 300. */
-  readonly timeout?: number;
   /** Hides stdout from live output, and redacts each of its lines wherever it appears later. */
   readonly secret?: boolean;
 }
@@ -66,17 +105,17 @@ export interface OutputOptions<Out> extends ExecOptions {
  * `parse` throws, `apply` throws CommandFailed.
  */
 export function output<Out>(id: string, options: OutputOptions<Out>): Resource<ConditionState, Out> {
-  const { run, unless, parse, timeout, secret = false } = options;
+  const { run, unless, parse, secret = false } = options;
   const exec = execution(`output ${id}`, options);
+  const runCommand = createRunner(`output ${id}`, exec, options);
   const self: Resource<ConditionState, Out> = {
     kind: 'output',
     id,
-    probe: conditionProbe(unless === undefined ? sh`false` : exec.readOnly(unless)),
+    probe: unlessProbe(unless === undefined ? sh`false` : exec.readOnly(unless)),
     // Without `unless`, the only sign that the command has run is that this resource changed.
-    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : [{ path: 'run command' }]),
-    async apply(host) {
-      const runOptions = { what: id, ...exec.input, ...omitUndefined({ timeout, secret: options.secret }) };
-      const { stdout } = await host.run(exec.command(run), runOptions);
+    diff: (state, prior) => (state.satisfied || prior.changed(self) ? [] : qualify([{ path: 'run command' }], state)),
+    async apply(host, state) {
+      const { stdout } = await runCommand(host, state, { what: id, ...omitUndefined({ secret: options.secret }) });
       const text = stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(

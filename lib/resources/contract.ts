@@ -32,6 +32,8 @@ export interface Probe<State> {
   parse(out: Buffer): State;
   /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
   readonly assumed?: State;
+  /** Identifies the resource in the state of its handlers, along with its kind and id. Default: the script's text. */
+  readonly key?: string;
 }
 
 export interface CommandResult {

@@ -1,6 +1,6 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
 import { checkAccountName } from './accounts/names.ts';
 import type { WriteOptions } from './contract.ts';
@@ -10,6 +10,8 @@ import { absolutePath } from './files/paths.ts';
 export interface ExecOptions {
   /** Runs the command as this user, with the user's groups and HOME, but without a login shell. Default: root. */
   readonly user?: string;
+  /** The program that runs the scripts, such as `bash`. It must read POSIX sh syntax. Default: the host's sh. */
+  readonly shell?: string;
   /** The working directory. Default: `/`. */
   readonly cwd?: string;
   /** Additional environment variables. A Secret is sent on stdin, so read-only checks do not get it. */
@@ -28,10 +30,16 @@ export interface Execution {
 }
 
 /** Validates the options of the resource `title`. Without options, scripts are left as they are. @throws BadInput */
-export function execution(title: string, { user, cwd, env = {}, stdin }: ExecOptions): Execution {
+export function execution(title: string, { user, shell, cwd, env = {}, stdin }: ExecOptions): Execution {
   assertNoMask(`${title}: env`, env);
   assertNoMask(`${title}: stdin`, stdin);
   if (user !== undefined) checkAccountName(title, user);
+  if (shell !== undefined && !/^[\w/][\w./+-]*$/.test(shell)) {
+    throw badInput(`${title}: shell is not the name or path of a program`, {
+      fix: "write shell: 'bash', and set options in the script: set -o pipefail",
+    });
+  }
+  const inShell = (script: Script): Script => (shell === undefined ? script : sh`${shell} -c ${` ${script.text}`}`);
   const variables = Object.entries(env).map(([name, value]) => parseVariable(title, name, value));
   const secrets = variables.filter(({ isHidden }) => isHidden);
   const setup = [
@@ -41,9 +49,9 @@ export function execution(title: string, { user, cwd, env = {}, stdin }: ExecOpt
   // The setup follows the change of user, so that root never runs a program from a PATH that is meant for the user.
   const asOwner = (script: Script): Script => (user === undefined ? script : asUser(user, script));
   return {
-    command: (run) => asOwner(lines(...secrets.map(({ name }) => readVariable(name)), ...setup, run)),
+    command: (run) => asOwner(lines(...secrets.map(({ name }) => readVariable(name)), ...setup, inShell(run))),
     input: buildInput(secrets, stdin),
-    readOnly: (check) => asOwner(lines(...setup, check)),
+    readOnly: (check) => asOwner(lines(...setup, inShell(check))),
   };
 }
 

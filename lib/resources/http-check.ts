@@ -2,10 +2,10 @@ import { badInput, type KonvergeError } from '../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
 import { hasUrlCredentials } from '../core/url-credentials.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
-import type { ConditionState } from './command.ts';
 import type { Resource } from './contract.ts';
 import { runWithExitCodes } from './exit-codes.ts';
 import { absolutePath } from './files/paths.ts';
+import type { ConditionState } from './unless.ts';
 import { waitFor } from './wait-for.ts';
 
 export interface HttpCheckOptions {

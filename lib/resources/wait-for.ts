@@ -4,9 +4,9 @@ import { redact } from '../core/secret.ts';
 import { concurrentProbe } from '../script/batch.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { scaledTimeout } from '../script/timeout.ts';
-import { type ConditionState, conditionProbe } from './command.ts';
 import type { Resource } from './contract.ts';
 import { type ExecOptions, execution } from './exec-options.ts';
+import { type ConditionState, conditionProbe } from './unless.ts';
 
 export type WaitForOptions = RequiredFix &
   Omit<ExecOptions, 'stdin'> & {

@@ -13,7 +13,7 @@ export const shortHash = (...parts: readonly string[]): string =>
 /** Identifies a resource across runs. Two roles may give their commands the same id, so the probe counts too. */
 export function resourceKey({ kind, id, evidence, probe }: AnyResource): string {
   const hasFreeId = evidence === undefined || kind === 'command' || kind === 'output';
-  return shortHash(kind, id, hasFreeId ? probe.script.text : '');
+  return shortHash(kind, id, hasFreeId ? (probe.key ?? probe.script.text) : '');
 }
 
 /** The file that gets a new random content before each change of a watched resource. */

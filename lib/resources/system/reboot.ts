@@ -2,12 +2,12 @@ import { badInput, refused } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { scaledTimeout } from '../../script/timeout.ts';
 import { parseLogin, printLogin } from '../accounts/login.ts';
-import { conditionProbe } from '../command.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
 import { shortHash, stampPath } from '../handlers/watch.ts';
 import { withQuery } from '../query.ts';
+import { conditionProbe } from '../unless.ts';
 import { readBoot, rebootAndWait } from './reboot-apply.ts';
 
 /** The host reboots if any condition holds. Without one, it reboots if its packages ask for that. */

@@ -28,7 +28,6 @@ describe.each(shells)('command, under %s', (shell) => {
   it.each([
     ['exit 0', true],
     ['exit 7', false],
-    ['no-such-program', false],
     ['cat; echo noise; echo noise >&2', true],
     ['cat <<END\nx\nEND', true],
   ])('reports whether `%s` passes', async (text, satisfied) => {

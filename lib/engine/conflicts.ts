@@ -3,11 +3,14 @@
 import { didNotConverge } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { editKinds, fileKinds } from '../resources/file-kinds.ts';
+import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
 
 export interface EnsuredResource {
   readonly resource: AnyResource;
   readonly role: string;
+  /** Set once a later call of the role has failed. Undoing the resource is then a rollback, not a conflict. */
+  isRevocable?: boolean;
 }
 
 /** Returns those of the resources that differ from their desired state now. */
@@ -38,9 +41,15 @@ export function createConflictTracker(
   changes: EnsuredResource[],
   role: string,
   note: (text: string) => void,
+  failures: Pick<FailureLog, 'subscribe'>,
 ): ConflictTracker {
   const unchanged: { readonly entry: EnsuredResource; readonly position: number }[] = [];
   const suspects: Suspect[] = [];
+  const recorded: EnsuredResource[] = [];
+  failures.subscribe(() => {
+    suspects.length = 0;
+    for (const entry of recorded.splice(0)) entry.isRevocable = true;
+  });
   return {
     predict(resource) {
       const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role));
@@ -50,16 +59,19 @@ export function createConflictTracker(
       ];
     },
     record(resource, isChanged) {
+      const current = { resource, role };
+      recorded.push(current);
       if (!isChanged) {
-        unchanged.push({ entry: { resource, role }, position: changes.length });
+        unchanged.push({ entry: current, position: changes.length });
         return;
       }
       const candidates = [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged];
       for (const { entry, position } of candidates) {
+        if (entry.isRevocable === true) continue;
         if (overlaps(entry.resource, resource) && !isSequence(entry.resource, changes.slice(position), resource))
           suspects.push({ earlier: entry, later: resource });
       }
-      changes.push({ resource, role });
+      changes.push(current);
     },
     async verify(call, findDiffering) {
       const pairs = suspects.splice(0);

@@ -9,6 +9,7 @@ import { type Caller, captureCaller } from './caller.ts';
 import { createConflictTracker } from './conflicts.ts';
 import type { Emit } from './emit.ts';
 import { type EnsureContext, ensureAll } from './ensure.ts';
+import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { historyOf, type RunHistory } from './history.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
@@ -101,36 +102,44 @@ interface RoleExecution {
   readonly host: string;
   readonly probes: ProbeSource;
   readonly calls: CallTracker;
+  readonly failures: FailureLog;
   readonly watches: Watches | undefined;
 }
 
-/** Creates the context in which a role acts on real hosts, and the tracker of its calls. */
+/** Creates the context in which a role acts on real hosts, with the records of its calls and their failures. */
 export function createLiveContext(
   run: RunState,
   connected: ConnectedHost,
   step: { readonly role: string; readonly dir: string | undefined; readonly watches?: Watches },
   probes: ProbeSource = liveProbes,
-): { readonly context: Context; readonly calls: CallTracker } {
+): { readonly context: Context; readonly calls: CallTracker; readonly failures: FailureLog } {
   const { role, watches } = step;
   const host = connected.host.name;
   const calls = createCallTracker();
+  const failures = createFailureLog();
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, host, probes, calls, watches });
+    createHandle(run, target, { role, host, probes, calls, failures, watches });
   const context = buildContext(run, step, {
     ...toHandle(connected),
-    on: (name) => calls.track({ kind: 'on', host: name }, async () => toHandle(await run.pool.open(name))),
+    on: (name) =>
+      calls.track({ kind: 'on', host: name }, () =>
+        run.pool.open(name).then(toHandle, (error: unknown) => {
+          failures.record();
+          throw error;
+        }),
+      ),
     factsOfAll: (hosts = run.inventory) =>
       calls.track({ kind: 'factsOfAll', host }, () => gatherAllFacts(run.pool, hosts)),
     note: (text, options) => run.emit({ type: options?.summary ? 'summary' : 'note', host, role, text }),
   });
-  return { context, calls };
+  return { context, calls, failures };
 }
 
 function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecution): HostHandle {
-  const { role, probes, calls } = execution;
+  const { role, probes, calls, failures } = execution;
   const host = target.host.name;
   const ensureContext = createEnsureContext(run, target, execution);
-  const assertNoConflicts = createConflictCheck();
+  const assertNoConflicts = createConflictCheck(failures);
   const locate = (error: unknown, caller?: Caller): KonvergeError =>
     asKonvergeError(error).at({ host, role, ...omitUndefined({ at: caller?.() }) });
   return {
@@ -142,8 +151,10 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
         try {
           assertNoConflicts(resources);
           return await ensureAll(ensureContext, resources);
-        } catch (error) {
-          throw locate(error, caller);
+        } catch (thrown) {
+          const error = locate(thrown, caller);
+          failures.record(error);
+          throw error;
         }
       });
     }),
@@ -152,14 +163,17 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
         probes
           .read(target, probe.script)
           .then((result) => parseProbeResult(probe, result, 'read'))
-          .catch((error: unknown) => Promise.reject(locate(error))),
+          .catch((error: unknown) => {
+            failures.record();
+            throw locate(error);
+          }),
       ),
   };
 }
 
 function createEnsureContext(run: RunState, target: ConnectedHost, execution: RoleExecution): EnsureContext {
-  const { role, host, probes, watches } = execution;
-  const { changed, changes: earlierChanges } = historyOf(run.history, host, target.host.name);
+  const { role, host, probes, failures, watches } = execution;
+  const { changed, changes: earlierChanges, applyQueue } = historyOf(run.history, host, target.host.name);
   const note = (text: string): void => run.emit({ type: 'note', host, role, text });
   const on = target.host.name === host ? {} : { on: target.host.name };
   return {
@@ -171,9 +185,10 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       run.probeCache.recordWrite(host, target.host.name);
     },
     afterApply: () => run.probeCache.recordWrite(host, target.host.name),
+    applyQueue,
     changed,
     watches,
-    conflicts: createConflictTracker(earlierChanges, role, note),
+    conflicts: createConflictTracker(earlierChanges, role, note, failures),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }) => run.assertPlanned?.({ host, role, ...on, kind, id }),

@@ -4,7 +4,9 @@ import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/err
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
 import { prepareChange } from '../resources/handlers/watch.ts';
+import { withCheckOutput } from '../resources/unless.ts';
 import type { Script } from '../script/sh.ts';
+import type { ApplyQueue } from './apply-queue.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
 import { collectWatches, type Watches } from './watches.ts';
@@ -19,6 +21,8 @@ export interface EnsureContext {
   /** Resolves when the apply may start, and invalidates the host's cached probe results. */
   beforeApply(): Promise<void>;
   afterApply(): void;
+  /** Shared with the roles of other hosts that act on this one. */
+  readonly applyQueue?: ApplyQueue;
   /** The resources that have changed in this run, or would have with `--check`. */
   readonly changed: WeakSet<AnyResource>;
   /** The watches of handlers in the role's other `ensure` calls. */
@@ -36,7 +40,8 @@ export interface EnsureContext {
 /**
  * Probes all resources in one round trip and, unless `--check` is set, applies those that differ, in order. An apply may
  * affect later resources, so everything up to the next difference is probed again in the same round trip as the apply.
- * A resource's diff must be empty after its apply.
+ * A resource's diff must be empty after its apply. If the role of another host has changed this host in the meantime,
+ * the remaining resources are probed again before an apply.
  * @throws KonvergeError Refused, ProbeFailed, CommandFailed, DidNotConverge, ConnectionLost, TimedOut, Interrupted
  */
 export async function ensureAll(
@@ -45,6 +50,8 @@ export async function ensureAll(
 ): Promise<readonly Outcome<unknown>[]> {
   context.throwIfInterrupted();
   const prior: PriorChanges = { changed: (resource) => context.changed.has(resource), check: context.check };
+  const { applyQueue } = context;
+  let knownApplies = applyQueue?.completed() ?? 0;
   const states = await probeStates(context, resources);
   for (const [i, resource] of resources.entries()) refuseLegacyApply(resource, { state: states[i] });
   for (const [i, resource] of resources.entries()) throwIfRefused(context, resource, states[i]);
@@ -52,13 +59,30 @@ export async function ensureAll(
   for (const [i, resource] of resources.entries()) {
     const startedAt = performance.now();
     throwIfRefused(context, resource, states[i]);
-    try {
-      const found = listChanges(context, resource, states[i], prior);
+    const finish = async (found: readonly Change[]): Promise<void> => {
       const changes = found.length === 0 ? found : await explainChanges(context, resource, found);
       outcomes.push(await converge(context, resources, states, i, changes, prior));
       if (resource.gate !== true && changes.length > 0) context.changed.add(resource);
       if (resource.gate !== true) context.conflicts?.record(resource, changes.length > 0);
       context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
+    };
+    try {
+      const found = listChanges(context, resource, states[i], prior);
+      if (applyQueue === undefined || context.check || found.length === 0 || !writesToHost(resource)) {
+        await finish(found);
+        continue;
+      }
+      // A pass on cached probes ends here, before it can block the queue.
+      await context.beforeApply();
+      await applyQueue.run(async () => {
+        const isOutdated = applyQueue.completed() !== knownApplies;
+        knownApplies = applyQueue.completed() + 1;
+        if (!isOutdated) return finish(found);
+        states.splice(i, states.length, ...(await reprobe(context, resources.slice(i))));
+        const refusal = resource.refuse?.(states[i]);
+        if (refusal !== undefined) throw refusal;
+        return finish(listChanges(context, resource, states[i], prior));
+      });
     } catch (error) {
       context.report(resource, 'failed', [], performance.now() - startedAt);
       throw asKonvergeError(error).at({ resource: resourceTitle(resource) });
@@ -67,6 +91,9 @@ export async function ensureAll(
   if (!context.check) await context.conflicts?.verify(resources, (earlier) => findDiffering(context, earlier, prior));
   return outcomes;
 }
+
+/** Waits and work on the controller must not delay the changes of other hosts, on which they may depend. */
+const writesToHost = ({ gate, kind }: AnyResource): boolean => gate !== true && kind !== 'locally';
 
 function listChanges(
   context: EnsureContext,
@@ -149,7 +176,7 @@ async function converge(
   const applied = await apply(context, resource, states[i], prior, toReprobe).finally(() => context.afterApply());
   for (const [k, state] of applied.states.entries()) states[i + k] = state;
   const remaining = resource.diff(states[i], afterApply);
-  if (remaining.length > 0) throw convergenceError(resource, remaining, applied.output);
+  if (remaining.length > 0) throw convergenceError(resource, remaining, applied.output, states[i]);
   if (resource.invalidatesFacts === true) await context.refreshFacts?.();
   return applied.outcome;
 }
@@ -214,8 +241,14 @@ async function reprobe({ session }: EnsureContext, resources: readonly AnyResour
   return parseStates(resources, await session.run(probeScripts(resources), { repeatable: true }));
 }
 
-function convergenceError(resource: AnyResource, remaining: readonly Change[], output: string): KonvergeError {
-  const details = { ...(output === '' ? {} : { said: output }), place: { resource: resourceTitle(resource) } };
+function convergenceError(
+  resource: AnyResource,
+  remaining: readonly Change[],
+  output: string,
+  state: unknown,
+): KonvergeError {
+  const said = withCheckOutput(output, state);
+  const details = { ...(said === '' ? {} : { said }), place: { resource: resourceTitle(resource) } };
   if (resource.kind === 'command') {
     return didNotConverge('the command exited 0, but its `unless` check still fails', {
       ...details,

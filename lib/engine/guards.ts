@@ -3,6 +3,7 @@
 import { badInput, KonvergeError } from '../core/errors.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import type { Caller } from './caller.ts';
+import type { FailureLog } from './failures.ts';
 import { resourceTitle } from './results.ts';
 
 /** Tracks the calls that a role has started and that have not settled yet. */
@@ -63,10 +64,13 @@ const contentKinds: ReadonlySet<string> = new Set([
 
 /**
  * Returns a check to call on each `ensure` of one role on one host. Two different contents for one file would overwrite
- * each other and report a change in every run. @throws BadInput
+ * each other and report a change in every run. After a failure, the role may restore a file. @throws BadInput
  */
-export function createConflictCheck(): (resources: readonly AnyResource[]) => void {
+export function createConflictCheck(
+  failures: Pick<FailureLog, 'subscribe'>,
+): (resources: readonly AnyResource[]) => void {
   const digests = new Map<string, string>();
+  failures.subscribe(() => digests.clear());
   return (resources) => {
     for (const resource of resources) {
       const digest = resource.evidence?.digest;

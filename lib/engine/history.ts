@@ -1,4 +1,5 @@
 import type { AnyResource } from '../resources/contract.ts';
+import { type ApplyQueue, createApplyQueue } from './apply-queue.ts';
 import type { EnsuredResource } from './conflicts.ts';
 
 /** What has changed so far in a run, or would have with `--check`, by host name. */
@@ -9,14 +10,16 @@ interface HostHistory {
   readonly changed: WeakSet<AnyResource>;
   /** The changes on this host, by the roles of any host, in order. */
   readonly changes: EnsuredResource[];
+  /** Orders those changes. */
+  readonly applyQueue: ApplyQueue;
 }
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
 export function historyOf(history: RunHistory, host: string, target: string): HostHistory {
   const get = (name: string): HostHistory => {
-    const entry = history.get(name) ?? { changed: new WeakSet(), changes: [] };
+    const entry = history.get(name) ?? { changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() };
     history.set(name, entry);
     return entry;
   };
-  return { changed: get(host).changed, changes: get(target).changes };
+  return { ...get(target), changed: get(host).changed };
 }

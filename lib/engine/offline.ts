@@ -9,6 +9,7 @@ import type { AnyResource, Probe } from '../resources/contract.ts';
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
 import { captureCaller } from './caller.ts';
 import { buildContext, createEnsure } from './context.ts';
+import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { collectWatches, type Watches } from './watches.ts';
 
@@ -75,7 +76,6 @@ function familyError(thrown: unknown, family: OsFamily): KonvergeError {
 
 // A shared instance, because capturing a stack trace takes longer than running a small role.
 const needsRealHost = new Error('the offline run ends here');
-const stop = (): Promise<never> => Promise.reject(needsRealHost);
 
 /** The assumed state may be undefined, as for a path that does not exist. */
 const hasAssumedState = <State>(probe: Probe<State>): probe is Probe<State> & { readonly assumed: State } =>
@@ -93,11 +93,17 @@ export async function runOffline(
   const notes: string[] = [];
   const accessed = new Set<PropertyKey>();
   const calls = createCallTracker();
+  const failures = createFailureLog();
+  // A `catch` of the role takes this for a failure, and may restore a file.
+  const stop = (): Promise<never> => {
+    failures.record();
+    return Promise.reject(needsRealHost);
+  };
   const run = { check: true, inventory, failedHosts: new Set<string>() };
   const operations = {
     host,
     facts: trackAccess(facts, accessed),
-    ensure: createCollectingEnsure(resources, host.name, calls),
+    ensure: createCollectingEnsure(resources, host.name, calls, failures),
     read: <State>(probe: Probe<State>) => (hasAssumedState(probe) ? Promise.resolve(probe.assumed) : stop()),
     on: stop,
     factsOfAll: stop,
@@ -124,8 +130,13 @@ const trackAccess = <T extends object>(object: T, accessed: Set<PropertyKey>): T
     },
   });
 
-function createCollectingEnsure(collected: AnyResource[], host: string, calls: CallTracker): HostHandle['ensure'] {
-  const assertNoConflicts = createConflictCheck();
+function createCollectingEnsure(
+  collected: AnyResource[],
+  host: string,
+  calls: CallTracker,
+  failures: FailureLog,
+): HostHandle['ensure'] {
+  const assertNoConflicts = createConflictCheck(failures);
   return createEnsure((resources, ensure) =>
     calls.track({ kind: 'ensure', host, caller: captureCaller(ensure) }, async () => {
       assertNoConflicts(resources);

@@ -14,7 +14,7 @@ export function createRecapCounter(): RecapCounter {
   const rows = new Map<string, Row>();
   const roleStartTimes = new Map<string, number>();
   const getRow = (host: string): Row => {
-    const row = rows.get(host) ?? { ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, ms: 0 };
+    const row = rows.get(host) ?? { ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 };
     rows.set(host, row);
     return row;
   };
@@ -25,6 +25,7 @@ export function createRecapCounter(): RecapCounter {
       const row = getRow(event.type === 'resource' ? (event.on ?? event.host) : event.host);
       if (event.type === 'resource' && event.status === 'ok') row.ok += 1;
       if (event.type === 'resource' && isChange(event)) row.changed += 1;
+      if (event.type === 'rescued') row.rescued += 1;
       if (event.type === 'role-start') roleStartTimes.set(event.host, event.at);
       if (event.type === 'role-end') row.ms += event.ms;
       if (event.type === 'host-failed') {

@@ -155,14 +155,20 @@ function blame(run: Run, { play, blamed }: RunningPlay, host: string, error: Kon
 
 /** @throws the role's error, with its location */
 async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, probes?: ProbeSource): Promise<void> {
-  const { context, calls } = createLiveContext(run, connected, step, probes);
+  const { context, calls, failures } = createLiveContext(run, connected, step, probes);
+  const place = { host: connected.host.name, role: step.role };
+  const reportRescued = (thrown?: KonvergeError): void => {
+    for (const error of failures.rescued(thrown)) run.emit({ type: 'rescued', ...place, error });
+  };
   try {
     await step.prepared.run(context);
     await calls.finish();
   } catch (error) {
     await calls.finish().catch(() => undefined);
-    throw withSourceLocation(asKonvergeError(error).at({ host: connected.host.name, role: step.role }));
+    reportRescued(asKonvergeError(error));
+    throw withSourceLocation(asKonvergeError(error).at(place));
   }
+  reportRescued();
 }
 
 /**

@@ -1,7 +1,7 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import type { Session } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../core/secret.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';

@@ -2,7 +2,7 @@ import { formatCount } from '../core/count.ts';
 import { findDependency, summarizeChanges } from './changes.ts';
 import { createDiffBuffer } from './diffs.ts';
 import { type EventOfType, isChange, type RunEvent } from './events.ts';
-import { formatFailureLine } from './failure.ts';
+import { formatFailure, formatFailureLine } from './failure.ts';
 import { formatDuration } from './format.ts';
 import type { Paint } from './paint.ts';
 import { oneLine } from './printable.ts';
@@ -12,7 +12,7 @@ export interface LineFormatterOptions {
   /** Also prints unchanged resources, connections and live output. */
   readonly verbose: boolean;
   readonly diff: boolean;
-  /** If false, prints only notes and interrupt notices, for a view that shows the rest itself. Defaults to true. */
+  /** If false, prints only notes, rescued failures and interrupt notices, for a view that shows the rest itself. Defaults to true. */
   readonly changes?: boolean;
 }
 
@@ -25,7 +25,7 @@ export function createLineFormatter(options: LineFormatterOptions): (event: RunE
     if (event.type === 'play-start') startedRoles.clear();
     const isNewRole = event.type === 'role-start' && !startedRoles.has(event.role);
     if (event.type === 'role-start') startedRoles.add(event.role);
-    const isPrinted = changes || event.type === 'note' || event.type === 'stopping';
+    const isPrinted = changes || ['note', 'rescued', 'stopping'].includes(event.type);
     return [...(isPrinted ? formatEvent(event, isNewRole, options) : []), ...(diffBuffer?.(event) ?? [])];
   };
 }
@@ -54,6 +54,8 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
       return verbose
         ? [paint('dim', `  ${formatOrigin(event)} · ${oneLine(event.what)} | ${oneLine(event.line)}`)]
         : [];
+    case 'rescued':
+      return formatFailure(event.error, { verbose, paint, isRescued: true }).split('\n');
     case 'host-failed':
       return [paint('red', `✖ ${formatFailureLine(event.error.at({ host: event.host }))}`)];
     default:
@@ -61,7 +63,7 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
   }
 }
 
-/** Prints nothing for a failed resource, because the `host-failed` event that follows has the details. */
+/** Prints nothing for a failed resource, because the `host-failed` or `rescued` event that follows has the details. */
 function formatResource(event: EventOfType<'resource'>, options: LineFormatterOptions): readonly string[] {
   const { paint, verbose, diff } = options;
   const { status, kind, id, changes, ms } = event;

@@ -34,6 +34,8 @@ export type RunEvent =
   | { type: 'summary'; host: string; role: string; text: string; at: number }
   /** A line of live output from a long-running command. */
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
+  /** An `ensure` failed and the role caught the error. Emitted when the role ends. */
+  | { type: 'rescued'; host: string; role: string; error: KonvergeError; at: number }
   | { type: 'role-end'; host: string; play: string; role: string; ms: number; trips: number; at: number }
   | { type: 'host-failed'; host: string; play?: string; error: KonvergeError; at: number }
   | { type: 'play-end'; play: string; ms: number; at: number }
@@ -53,6 +55,8 @@ export interface Recap {
   readonly unreachable: boolean;
   /** Roles not run because the host had failed, the operator declined (`--step`) or they were done (`--resume`). */
   readonly skipped: number;
+  /** Failures that a role caught. */
+  readonly rescued: number;
   readonly ms: number;
   /** Round trips to the host. */
   readonly trips: number;

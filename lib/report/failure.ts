@@ -10,6 +10,8 @@ export interface FailureOptions {
   readonly paint?: Paint;
   /** Replaces the host name when several hosts failed in the same way. */
   readonly hosts?: string;
+  /** Set if the role caught the failure. */
+  readonly isRescued?: boolean;
 }
 
 const labelWidth = 'command:'.length;
@@ -17,12 +19,13 @@ const maxCommandLength = 160;
 
 /** Formats a failure: location and message, then the command, its relevant output and the fix. No trailing newline. */
 export function formatFailure(error: KonvergeError, options: FailureOptions = {}): string {
-  const { verbose = false, paint = noPaint, hosts } = options;
+  const { verbose = false, paint = noPaint, hosts, isRescued = false } = options;
   const { ran: script, said: output, fix, place } = error.details;
   // A message may list several problems, one per line.
   const [firstLine = '', ...otherLines] = toLines(error.message);
+  const headline = formatHeadline(error, firstLine, hosts);
   return [
-    paint('red', `✖ ${formatHeadline(error, firstLine, hosts)}`),
+    isRescued ? paint('yellow', `! rescued: ${headline}`) : paint('red', `✖ ${headline}`),
     ...otherLines,
     ...formatField('command', toLines(formatCommand(error.details, verbose ? 'below' : 'see --verbose')), paint),
     ...formatField('output', verbose ? toLines(output) : selectRelevantLines(toLines(output)), paint),

@@ -12,12 +12,13 @@ interface TestCase {
   failed: boolean;
   error?: KonvergeError;
   unreachable?: boolean;
-  readonly output?: string | undefined;
+  output?: string | undefined;
 }
 
 /**
- * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change is a
- * passed case with output. An unreachable host is an `<error>`; any other problem is a `<failure>`.
+ * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change or a
+ * rescued failure is a passed case with output. An unreachable host is an `<error>`; any other problem is a
+ * `<failure>`.
  */
 export function createJunitDocument(startedAt = new Date()): ReportDocument {
   const casesByHost = new Map<string, TestCase[]>();
@@ -34,6 +35,7 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
       if (event.type === 'run-start') name = event.playbook;
       if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
       if (event.type === 'resource') getCases(event.host).push(toTestCase(event));
+      if (event.type === 'rescued') recordRescue(getCases(event.host), event);
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
     },
     text() {
@@ -51,6 +53,15 @@ export function createJunitDocument(startedAt = new Date()): ReportDocument {
 function toTestCase({ role, kind, id, ms, status, changes }: EventOfType<'resource'>): TestCase {
   const output = isChange({ status }) ? `${status}: ${formatChanges(changes)}` : undefined;
   return { name: `${kind} ${id}`, role, ms, failed: status === 'failed', output };
+}
+
+/** Lets the failed resource's case pass, or adds a case if the call failed outside a resource. */
+function recordRescue(cases: TestCase[], { error, role }: EventOfType<'rescued'>): void {
+  const name = error.details.place?.resource ?? error.code;
+  const result = { failed: false, output: formatFailure(error, { isRescued: true }) };
+  const failedCase = cases.find((testCase) => testCase.failed && testCase.name === name);
+  if (failedCase === undefined) cases.push({ name, role, ms: 0, ...result });
+  else Object.assign(failedCase, result);
 }
 
 /** Attaches the error to the failed resource's case, or adds a case if the host failed outside a resource. */

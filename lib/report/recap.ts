@@ -68,22 +68,25 @@ export function formatRecap(run: RunResult, { verbose, paint }: RecapOptions): s
 
 const stripDuration = (text: string): string => text.replace(/(?<=\(exit \d+), [\d.]+ s(?=\))/, '');
 
-/** Returns the column headers of the host table. */
-export function recapColumns(check: boolean): readonly string[] {
-  return ['host', 'ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped', 'time', 'round trips'];
+/** Returns the column headers of the host table. `rescued` appears only in a run that has such a failure. */
+export function recapColumns(check: boolean, hasRescued: boolean): readonly string[] {
+  const counts = ['ok', check ? 'would change' : 'changed', 'failed', 'unreachable', 'skipped'];
+  return ['host', ...counts, ...(hasRescued ? ['rescued'] : []), 'time', 'round trips'];
 }
 
 function formatHostTable({ recap, check, ms }: RunResult, paint: Paint): readonly string[] {
   if (recap.length === 0) return [];
-  const headers = recapColumns(check).map((text): Segment => ({ text, style: 'dim' }));
+  const sums = sumRecaps(recap);
+  const hasRescued = sums.rescued > 0;
+  const headers = recapColumns(check, hasRescued).map((text): Segment => ({ text, style: 'dim' }));
   // The total row shows the duration of the run, not the sum over hosts.
-  const total = recap.length > 1 ? [buildRow({ ...sumRecaps(recap), host: 'total', ms }, 'dim')] : [];
-  return table([headers, ...recap.map((host) => buildRow(host, hostStyle(host))), ...total], paint);
+  const total = recap.length > 1 ? [buildRow({ ...sums, host: 'total', ms }, 'dim', hasRescued)] : [];
+  return table([headers, ...recap.map((host) => buildRow(host, hostStyle(host), hasRescued)), ...total], paint);
 }
 
 type TableRow = Omit<Recap, 'unreachable'> & { readonly unreachable: boolean | number };
 
-function buildRow(row: TableRow, style: Style): readonly Segment[] {
+function buildRow(row: TableRow, style: Style, hasRescued: boolean): readonly Segment[] {
   return [
     { text: row.host, style },
     countCell(row.ok, 'green'),
@@ -91,6 +94,7 @@ function buildRow(row: TableRow, style: Style): readonly Segment[] {
     countCell(row.failed, 'red'),
     countCell(Number(row.unreachable), 'red'),
     countCell(row.skipped, 'cyan'),
+    ...(hasRescued ? [countCell(row.rescued, 'yellow')] : []),
     { text: formatDuration(row.ms) },
     { text: String(row.trips) },
   ];
@@ -112,6 +116,7 @@ export function sumRecaps(recap: readonly Recap[]): Readonly<Record<Counter, num
     failed: sum('failed'),
     unreachable: sum('unreachable'),
     skipped: sum('skipped'),
+    rescued: sum('rescued'),
     trips: sum('trips'),
   };
 }
@@ -124,7 +129,7 @@ function formatResultLine({ recap, check, exitCode, ms, summary = [] }: RunResul
   const hosts = formatCount(recap.length, 'host');
   const failed = recap.filter((host) => host.failed > 0 || host.unreachable).map(({ host }) => host);
   const changedHosts = recap.filter((host) => host.changed > 0).length;
-  const { changed } = sumRecaps(recap);
+  const { changed, rescued } = sumRecaps(recap);
   const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}`;
   const time = formatDuration(ms);
   if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
@@ -135,6 +140,7 @@ function formatResultLine({ recap, check, exitCode, ms, summary = [] }: RunResul
   if (exitCode !== 0 && exitCode !== 5) {
     return paint('red', `The run failed (exit code ${exitCode}), ${changes}, in ${time}.`);
   }
+  if (rescued > 0) return paint('yellow', `${changes}, ${formatCount(rescued, 'failure')} rescued, in ${time}.`);
   if (changed > 0) return paint('yellow', `${changes}, in ${time}.`);
   if (summary.length > 0) return [`Checked ${hosts} in ${time}.`, ...summary.map(oneLine)].join('\n');
   return paint('green', `Nothing to do: ${recap.length === 1 ? hosts : `all ${hosts}`} up to date, in ${time}.`);

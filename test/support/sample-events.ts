@@ -35,6 +35,7 @@ export const hostRecap = (host: string, overrides: Partial<Recap> = {}): Recap =
   unreachable: false,
   skipped: 0,
   ms: 2345,
+  rescued: 0,
   trips: 7,
   ...overrides,
 });

@@ -3,6 +3,7 @@ import { groupBy } from '../../core/objects.ts';
 import { formatChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import { type EventOfType, isChange, type Recap, type RunEvent } from '../events.ts';
+import { formatFailureLine } from '../failure.ts';
 import { findSlowest } from '../profile.ts';
 
 type ResourceEvent = EventOfType<'resource'>;
@@ -66,6 +67,8 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
       if (event.type === 'play-start') plays.push({ play: event.play, from: event.at, to: event.at });
       if (event.type === 'play-end') endPlay(plays, event);
       if (event.type === 'note') notes.push(event);
+      if (event.type === 'rescued')
+        notes.push({ ...event, type: 'note', text: `rescued: ${formatFailureLine(event.error)}` });
       if (event.type === 'resource') resources.push(event);
       if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
       if (event.type === 'run-end') Object.assign(run, { recap: event.recap, exitCode: event.exitCode });

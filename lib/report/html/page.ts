@@ -52,11 +52,13 @@ ${sections.flatMap((render) => render(model) ?? [])}
 }
 
 function describeResult({ exitCode, failures, recap, check }: Model): { tone: Bar['status']; text: string } {
-  const { changed } = sumRecaps(recap);
+  const { changed, rescued } = sumRecaps(recap);
   if (exitCode === undefined) return { tone: 'failed', text: '✖ The run did not finish' };
   if (exitCode === 130) return { tone: 'failed', text: '✖ Interrupted' };
   if (failures.length > 0) return { tone: 'failed', text: `✖ ${formatCount(failures.length, 'failure')}` };
   if (exitCode !== 0 && exitCode !== 5) return { tone: 'failed', text: `✖ Failed (exit code ${exitCode})` };
+  if (rescued > 0)
+    return { tone: 'changed', text: `± ${formatCount(changed, 'change')}, ${formatCount(rescued, 'failure')} rescued` };
   if (changed === 0) return { tone: 'ok', text: '✔ Nothing to do: all hosts are up to date' };
   return { tone: 'changed', text: `± ${formatCount(changed, 'change')}${check ? ' to be made' : ''}` };
 }

@@ -3,7 +3,7 @@ import { groupBy } from '../../core/objects.ts';
 import { formatCommand, formatFailureLine, isScript } from '../failure.ts';
 import { formatDuration, sumBy } from '../format.ts';
 import { printable } from '../printable.ts';
-import { recapColumns } from '../recap.ts';
+import { recapColumns, sumRecaps } from '../recap.ts';
 import { html, type Markup } from './markup.ts';
 import type { ChangeGroup, Model } from './model.ts';
 
@@ -49,12 +49,13 @@ function renderDiffLine(line: string): Markup {
 
 export function renderHosts({ recap, check }: Model): Markup | undefined {
   if (recap.length === 0) return undefined;
+  const hasRescued = sumRecaps(recap).rescued > 0;
   const rows = recap.map(
     (row) => html`<tr class="${row.failed > 0 || row.unreachable ? 'failed' : row.changed > 0 ? 'changed' : 'ok'}">
 <th scope="row">${row.host}</th><td>${row.ok}</td><td>${row.changed}</td><td>${row.failed}</td>
-<td>${row.unreachable ? 'yes' : 'no'}</td><td>${row.skipped}</td><td>${formatDuration(row.ms)}</td><td>${row.trips}</td></tr>`,
+<td>${row.unreachable ? 'yes' : 'no'}</td><td>${row.skipped}</td>${hasRescued ? html`<td>${row.rescued}</td>` : undefined}<td>${formatDuration(row.ms)}</td><td>${row.trips}</td></tr>`,
   );
-  return html`<section id="hosts"><h2>Hosts</h2>${renderTable(recapColumns(check), rows)}</section>`;
+  return html`<section id="hosts"><h2>Hosts</h2>${renderTable(recapColumns(check, hasRescued), rows)}</section>`;
 }
 
 export function renderNotes({ notes }: Model): Markup | undefined {

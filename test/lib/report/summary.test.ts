@@ -6,7 +6,7 @@ function recapAfter(roles: readonly string[]): string {
   const recap = ['a', 'b'].map((host) => {
     for (const role of roles) format({ type: 'role-start', host, play: 'p', role, at: 0 });
     format({ type: 'summary', host, role: 'verify', text: 'Verified: DNS', at: 0 });
-    return { host, ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, ms: 1, trips: 1 };
+    return { host, ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 1, trips: 1 };
   });
   return format({ type: 'run-end', recap, exitCode: 0, ms: 5, at: 5 });
 }

@@ -10,7 +10,7 @@ export default defineConfig({
       'test/{architecture,cluster,scripts}/**/*.test.ts',
       'test/lib/{ansible,core,inventory,schema,select,testing}/**/*.test.ts',
       'test/docs/markdown.test.ts',
-      'test/fuzz/{bundle,lock,command-line}.test.ts',
+      'test/fuzz/{bundle,lock,command-line,secret-options}.test.ts',
       'test/lib/bundle/{local-archives,workload-images}.test.ts',
       'test/lib/cli/{adhoc/exec-flags,parse-flags,validate}.test.ts',
       'test/lib/engine/{many-hosts,prepare,schedule}.test.ts',

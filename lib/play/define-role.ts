@@ -121,7 +121,9 @@ function prepare<S extends ZodType, F extends OsFamily>(
   return {
     vars,
     async run(context) {
-      await withRoleFiles(definition.dir, () => definition.run(requireFamily(context, name, definition.families), vars));
+      await withRoleFiles(definition.dir, () =>
+        definition.run(requireFamily(context, name, definition.families), vars),
+      );
     },
   };
 }

@@ -1,9 +1,9 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 
 const compiled = new Map<string, ejs.TemplateFunction>();
 
@@ -32,7 +32,11 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
       cause: error,
     });
   }
-  assertNoMask(`template ${name}`, text, 'print the secret by itself, as <%= password %>, and render with secretTemplate');
+  assertNoMask(
+    `template ${name}`,
+    text,
+    'print the secret by itself, as <%= password %>, and render with secretTemplate',
+  );
   return text;
 }
 

@@ -1,5 +1,5 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 import type { AnyResource, Ensurable } from './contract.ts';
 
 export const isList = (item: Ensurable): item is readonly Ensurable[] => Array.isArray(item);

@@ -1,5 +1,5 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import { createHash } from 'node:crypto';
+import { assertNoMask } from '../core/secret-mask.ts';
 import type { RestartTrigger } from './contract.ts';
 
 /** Builds the restart trigger for a desired state. @throws BadInput if that contains a Secret or its mask */

@@ -1,5 +1,5 @@
-import { assertNoMask } from '../core/secret-mask.ts';
 import { badInput } from '../core/errors.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 import { findQuotingContexts, type QuotingContext } from './quoting-context.ts';
 
 const scriptBrand: unique symbol = Symbol('script');

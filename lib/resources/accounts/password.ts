@@ -1,7 +1,7 @@
-import { assertNoMask } from '../../core/secret-mask.ts';
 import { badInput } from '../../core/errors.ts';
 import { memoize } from '../../core/memoize.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../../core/secret.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { lines, sh } from '../../script/sh.ts';
 import type { Change, Writer } from '../contract.ts';
 import { newSetting, sha512Crypt } from './sha512-crypt.ts';

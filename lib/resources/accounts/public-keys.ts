@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 
 /** A line of an authorized_keys file (sshd(8)). */
 export interface PublicKey {
@@ -37,6 +38,7 @@ export function parsePublicKey(text: string): PublicKey | undefined {
  * @throws BadInput, which does not quote the text, because it may be a private key
  */
 export function parsePublicKeys(title: string, texts: readonly string[]): readonly PublicKey[] {
+  assertNoMask(`${title}: a key`, texts);
   const keys = texts.flatMap((text, index) => {
     const parsed = typeof text === 'string' ? text.split('\n').filter((line) => !isBlankOrComment(line)) : [];
     const valid = parsed

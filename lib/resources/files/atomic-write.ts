@@ -1,7 +1,7 @@
-import { assertNoMask } from '../../core/secret-mask.ts';
 import { createHash, randomBytes } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';

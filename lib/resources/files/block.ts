@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import type { Resource } from '../contract.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState } from './edit.ts';
@@ -31,6 +32,7 @@ export interface BlockOptions {
  * @throws BadInput if the name contains a line break or the content contains a marker
  */
 export function block(path: string, options: BlockOptions): Resource<TextState> {
+  assertNoMask(`block ${path}: content`, options.content);
   const { name, mode, above, validate } = options;
   validateOwnership({ mode });
   if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content)) {

@@ -1,4 +1,5 @@
 import { badInput } from '../../core/errors.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { isSha256 } from '../../schema/fields.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
@@ -10,6 +11,7 @@ export const fetchTimeout = 3600;
 
 /** @throws BadInput unless there is at least one http(s) URL and a full sha256 */
 export function checkSource(what: string, { urls, sha256 }: Source): void {
+  assertNoMask(`${what}: urls`, urls);
   if (urls.length === 0) throw badInput(`${what}: urls is empty`, { fix: 'set at least one URL' });
   const invalid = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
   if (invalid !== undefined)

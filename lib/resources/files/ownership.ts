@@ -1,4 +1,5 @@
 import { badInput } from '../../core/errors.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change } from '../contract.ts';
 
@@ -30,6 +31,7 @@ export function resolveOwnership(options: OwnershipOptions, mode: number): Owner
 
 /** @throws BadInput for a mode that is invalid for chmod(2) or was meant to be octal, and for an impossible name */
 export function validateOwnership({ mode, owner, group }: OwnershipOptions): void {
+  assertNoMask('an owner or group', [owner, group]);
   if (mode !== undefined) validateMode(mode);
   for (const name of [owner, group]) {
     if (name === undefined || /^[^-:\n\0][^:\n\0]*$/.test(name)) continue;

@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { badInput } from '../../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { withoutCredentials } from '../../core/url-credentials.ts';
 import { localTree } from '../../local/local-tree.ts';
 import { type LocalPath, resolveSource } from '../../local/role-files.ts';
@@ -88,6 +89,7 @@ export function resolveChart(what: string, source: ChartSource): Chart {
 const lastSegment = (path: string): string => path.replace(/[?#].*|\/+$/, '').replace(/.*\//, '');
 
 function checkAccess(what: string, source: RemoteChart): void {
+  assertNoMask(`${what}: chart`, source);
   const urls = urlsOf(source);
   const [pattern, schemes] =
     'repository' in source

@@ -1,8 +1,8 @@
-import { assertNoMask } from '../../core/secret-mask.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../core/errors.ts';
 import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { isRecord } from '../manifests/kube-object.ts';
 import { toYamlLine } from './objects.ts';
 

@@ -1,6 +1,6 @@
+import { badInput } from '../../core/errors.ts';
 import { revealAll } from '../../core/objects.ts';
 import { assertNoMask } from '../../core/secret-mask.ts';
-import { badInput } from '../../core/errors.ts';
 import type { Change, Resource } from '../contract.ts';
 import { compareObjects, type FieldDifference } from './kube-compare.ts';
 import { apiGroup, describeObject, isSameObject, type KubeObject, parseKubeObjects } from './kube-object.ts';

@@ -1,4 +1,5 @@
 import { badInput, refused } from '../../core/errors.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import type { PackageRepoOptions } from '../needs.ts';
@@ -73,6 +74,7 @@ const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
   expiry !== undefined && [...expiry.imported.values()].some((keys) => isRenewalDue(keys, expiry.now));
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
+  assertNoMask(`package repository ${name}`, { deb, rpm });
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
     throw badInput(`'${name}' is not a valid package repository name`, { fix: 'use letters, digits and ._-' });
   if (deb === undefined && rpm === undefined)

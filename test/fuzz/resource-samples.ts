@@ -1,0 +1,93 @@
+import { secret, sh } from '../../lib/index.ts';
+
+const path = '/etc/demo';
+const owned = { owner: 'root', group: 'root' };
+const source = { urls: ['https://example.test/a.tar.gz'], sha256: 'a'.repeat(64) };
+const job = { run: sh`:`, user: 'root', cwd: '/srv', env: { NAME: 'value' } };
+const exec = { ...job, shell: 'bash', stdin: 'input' };
+const key = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ada';
+const release = { kubeconfig: path, namespace: 'demo' };
+const access = { sha256: source.sha256, username: 'ada', password: 'text', ca: '-----BEGIN CERTIFICATE-----' };
+const repoKey = { url: 'https://example.test/key', sha256: source.sha256 };
+const object = { apiVersion: 'v1', metadata: { name: 'demo' } };
+
+/** Valid arguments for each export of lib/resources. Every string in them is replaced with a secret in turn. */
+export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> = {
+  absent: [[path, {}]],
+  archive: [[path, { ...source, name: 'demo', members: { 'bin/demo': 'demo' } }]],
+  attributes: [[path, owned]],
+  authorizedKeys: [['root', [key], { path }]],
+  authorizedKeysAbsent: [['root', [key], { path }]],
+  block: [[path, { name: 'demo', content: 'text' }]],
+  blockAbsent: [[path, 'demo', {}]],
+  command: [['demo', { ...exec, unless: sh`false`, what: 'start' }]],
+  cronJob: [['demo', { ...job, schedule: '0 1 * * *', mailTo: 'root' }]],
+  cronJobAbsent: [['demo']],
+  directory: [[path, owned]],
+  download: [[path, source]],
+  edit: [[path, { name: 'demo', each: String }]],
+  fetch: [[path, { to: '/nonexistent/demo' }]],
+  file: [[path, { ...owned, content: 'text' }]],
+  fileContent: [[path]],
+  find: [[path, { name: 'demo' }]],
+  git: [[path, { repo: 'https://example.test/a.git', ref: 'main', user: 'root', env: { NAME: 'value' } }]],
+  group: [['demo', {}]],
+  groupAbsent: [['demo']],
+  groupInfo: [['demo']],
+  helmRelease: [
+    ['demo', { ...release, chart: { ...access, url: source.urls[0] }, values: { a: { b: ['value'] } } }],
+    ['demo', { ...release, chart: { ...access, repository: 'https://example.test', name: 'a', version: '1.0.0' } }],
+  ],
+  helmReleaseAbsent: [['demo', release]],
+  hostname: [['demo']],
+  httpCheck: [['https://example.test/', { contains: 'ok', headers: { Token: 'value' }, caFile: path }]],
+  image: [['example.test/demo:1', { namespace: 'demo' }]],
+  ini: [[path, { section: 'main', values: { key: 'value', list: ['value'] } }]],
+  iniSectionAbsent: [[path, 'main', {}]],
+  kernelModule: [[['demo'], { persist: 'demo' }]],
+  line: [[path, { line: 'text' }]],
+  locally: [['demo', () => undefined]],
+  manifest: [
+    ['demo', { kubeconfig: path, documents: [{ ...object, kind: 'Secret', stringData: { key: 'value' } }] }],
+    ['demo', { kubeconfig: path, documents: [{ ...object, kind: 'ConfigMap', data: { key: 'value' } }] }],
+    ['demo', { kubeconfig: path, documents: 'apiVersion: v1\nkind: Secret\nmetadata:\n  name: demo' }],
+  ],
+  mount: [[path, { source: 'tmpfs', type: 'tmpfs', options: ['size=1m'] }]],
+  mountAbsent: [[path]],
+  noConflictingPackages: [[['demo'], 'reason']],
+  onChange: [['demo', { ...exec, of: [] }]],
+  output: [['demo', { ...exec, parse: String }]],
+  packageRepo: [
+    ['demo', { deb: { uri: 'https://example.test', suite: 'stable', components: ['main'], key: repoKey } }],
+    ['demo', { rpm: { baseurl: 'https://example.test', exclude: ['demo'], key: repoKey } }],
+  ],
+  packageVersion: [['demo']],
+  pkg: [[['demo'], { version: '1.0' }]],
+  pkgAbsent: [[['demo'], {}]],
+  pkgFile: [['/srv/demo.deb', {}]],
+  pkgUpgrade: [[]],
+  precondition: [['demo', 'demo', { probe: { script: sh`:`, parse: String }, refuse: () => undefined }]],
+  reboot: [[{ once: 'demo' }]],
+  secretFileContent: [[path]],
+  service: [['demo', { running: true }]],
+  stat: [[path, {}]],
+  swapOff: [[]],
+  symlink: [[path, 'target']],
+  sysctls: [['demo.conf', { 'kernel.domainname': 'value' }]],
+  timer: [['demo', { ...job, onCalendar: 'daily', envFile: path }]],
+  timerAbsent: [['demo']],
+  timezone: [['Etc/UTC']],
+  tree: [[path, { ...owned, from: `${import.meta.dirname}/../types`, exclude: ['demo'] }]],
+  unarchive: [
+    [path, { ...owned, ...source, name: 'demo', creates: 'demo' }],
+    [path, { onHost: '/srv/a.tar' }],
+  ],
+  unit: [['demo.service', { content: '[Unit]\n', dropIn: 'demo.conf' }]],
+  user: [
+    ['demo', { group: 'root', groups: ['root'], home: '/srv', shell: '/bin/sh', comment: 'a', passwordHash: '$6$a$b' }],
+    ['demo', { password: secret('sample-password') }],
+  ],
+  userAbsent: [['demo', {}]],
+  userInfo: [['demo']],
+  waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait' }]],
+};

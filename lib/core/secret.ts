@@ -38,9 +38,9 @@ export function composedSecret(text: string): Secret<string> {
  */
 export function secretText(
   parts: TemplateStringsArray,
-  ...values: readonly (string | number | Secret<string | number>)[]
+  ...inserted: readonly (string | number | Secret<string | number>)[]
 ): Secret<string> {
-  const texts = values.map((value, i) => {
+  const texts = inserted.map((value, i) => {
     const plain: unknown = isSecret(value) ? reveal(value) : value;
     if (typeof plain === 'string' || Number.isFinite(plain)) return String(plain);
     throw new TypeError(`secretText: value ${i + 1} is not a string, a number or a secret of one`);

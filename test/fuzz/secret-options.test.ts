@@ -57,12 +57,12 @@ function unlistedOptions(create: (args: unknown) => unknown, args: readonly unkn
     if (typeof key === 'string' && !(key in target)) keys.add(key);
     return Reflect.get(target, key);
   };
-  create(args.with(-1, new Proxy(options, { get })));
+  create(args.with(args.length - 1, new Proxy(options, { get })));
   return [...keys].flatMap((key) =>
     variants(['text', ['text'], { key: 'text' }], '').map(
       ({ build }, i): Variant => ({
         place: key,
-        build: (to) => args.with(-1, { ...options, [key]: Reflect.get(Object(build(to)), i) }),
+        build: (to) => args.with(args.length - 1, { ...options, [key]: Reflect.get(Object(build(to)), i) }),
       }),
     ),
   );

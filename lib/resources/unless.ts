@@ -24,7 +24,7 @@ export const conditionProbe = (script: Script): Probe<ConditionState> => ({
 export const unlessProbe = (script: Script): Probe<ConditionState> => ({
   script: sh`if check_output=$( ( ${script}
 ) 2>&1 >/dev/null </dev/null); then echo yes; else
-  echo "no $?"; [ -z "$check_output" ] || printf '%s\n' "$check_output" | tail -n 20
+  echo no $?; [ -z "$check_output" ] || printf '%s\n' "$check_output" | tail -n 20
 fi`,
   // Hosts have handler state under the text of this script.
   key: conditionProbe(script).script.text,

@@ -35,13 +35,19 @@ describe.each(shells)('under %s', (shell) => {
     expect(sent).not.toContain('hunter');
   });
 
-  it.each<[ExecOptions, boolean]>([
-    [{ user: 'daemon', cwd: '/usr', env: { A: 'a' } }, true],
-    [{ user: 'no-such-user', cwd: '/usr', env: { A: 'a' } }, false],
-    [{ user: 'daemon', cwd: '/no/such', env: { A: 'a' } }, false],
-  ])('runs `unless` with %j', async (options, satisfied) => {
+  it.each<[ExecOptions, object]>([
+    [{ user: 'daemon', cwd: '/usr', env: { A: 'a' } }, { satisfied: true }],
+    [
+      { user: 'no-such-user', cwd: '/usr', env: { A: 'a' } },
+      { satisfied: false, checkOutput: 'user no-such-user does not exist' },
+    ],
+    [
+      { user: 'daemon', cwd: '/no/such', env: { A: 'a' } },
+      { satisfied: false, checkOutput: expect.stringContaining('/no/such') },
+    ],
+  ])('runs `unless` with %j', async (options, state) => {
     const unless = sh`[ "$(id -un) $PWD $A" = 'daemon /usr a' ]`;
-    expect(await probeOn(shell, command('x', { run: sh`:`, unless, ...options }))).toEqual({ satisfied });
+    expect(await probeOn(shell, command('x', { run: sh`:`, unless, ...options }))).toEqual(state);
   });
 });
 

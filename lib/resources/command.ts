@@ -63,14 +63,14 @@ function createRunner(
   title: string,
   exec: Execution,
   { run, unless, timeout, okCodes, retries = 0, delay = 5 }: RunOptions,
-): (host: Writer, state: ConditionState, options: WriteOptions) => Promise<CommandResult> {
+): (host: Writer, state: ConditionState | undefined, options: WriteOptions) => Promise<CommandResult> {
   if (!runLimits.safeParse({ okCodes, retries, delay }).success) {
     throw badInput(`${title}: okCodes, retries or delay is not valid`, {
       fix: 'give okCodes as a list of exit codes from 0 to 255, retries as a whole number, and delay as 0 to 86400 seconds',
     });
   }
   return async (host, state, options) => {
-    if (unless !== undefined && state.cannotRun !== undefined) throw cannotRunError(unless, state);
+    if (unless !== undefined && state?.cannotRun !== undefined) throw cannotRunError(unless, state);
     for (let retry = 1; ; retry++) {
       try {
         return await host.run(exec.command(run), { ...options, ...exec.input, ...omitUndefined({ timeout, okCodes }) });

@@ -4,6 +4,7 @@ import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
+import { assertNoMask } from '../core/secret-mask.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
 
 const compiled = new Map<string, ejs.TemplateFunction>();
@@ -24,14 +25,21 @@ function render(dir: string, name: string, data: object, escape: (value: unknown
   const key = `${escape.name} ${path}`;
   const template = compiled.get(key) ?? compile(path, name, escape);
   compiled.set(key, template);
+  let text: string;
   try {
-    return template(data);
+    text = template(data);
   } catch (error) {
     throw badInput(`template ${name}: ${describeRenderError(error)}`, {
       fix: `correct ${path} or the vars it uses`,
       cause: error,
     });
   }
+  assertNoMask(
+    `template ${name}`,
+    text,
+    'print the secret by itself, as <%= password %>, and render with secretTemplate',
+  );
+  return text;
 }
 
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {

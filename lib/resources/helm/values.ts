@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { badInput } from '../../core/errors.ts';
 import { getOwn, isObject } from '../../core/objects.ts';
 import { isSecret, reveal } from '../../core/secret.ts';
+import { assertNoMask } from '../../core/secret-mask.ts';
 import { isRecord } from '../manifests/kube-object.ts';
 import { toYamlLine } from './objects.ts';
 
@@ -38,6 +39,7 @@ export function parseValues(what: string, values: unknown): ParsedValues {
   };
   const data = convert(values, []);
   if (!isRecord(data)) throw reject([], 'is not a map');
+  assertNoMask(`${what}: values`, data);
   return { data, secretPaths };
 }
 

@@ -92,8 +92,8 @@ export async function ensureAll(
   return outcomes;
 }
 
-/** Waits and work on the controller must not delay the changes of other hosts, on which they may depend. */
-const writesToHost = ({ gate, kind }: AnyResource): boolean => gate !== true && kind !== 'locally';
+/** A resource that waits must not delay the changes of other hosts, on which it may depend. */
+const writesToHost = ({ gate, concurrent }: AnyResource): boolean => gate !== true && concurrent !== true;
 
 function listChanges(
   context: EnsureContext,

@@ -138,6 +138,8 @@ export interface Resource<State, Out = void> {
    * counts as a change and is skipped under `--check`.
    */
   readonly gate?: boolean;
+  /** Set if `apply` changes nothing on the host itself, so that changes which other hosts make there need not wait. */
+  readonly concurrent?: boolean;
   /** The artifacts that `apply` may download. */
   readonly needs?: Needs;
 }

@@ -12,6 +12,7 @@ export function locally<Out>(name: string, work: () => Out | Promise<Out>): Reso
     throw badInput(`locally ${name}: expected a function`, { fix: 'write locally(name, async () => { … })' });
   const self: Resource<undefined, Out> = {
     kind: 'locally',
+    concurrent: true,
     id: name,
     probe: { script: sh`:`, parse: () => undefined },
     diff: (_state, prior) => (prior.changed(self) ? [] : [{ path: 'run on the controller' }]),

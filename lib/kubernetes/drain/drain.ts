@@ -39,6 +39,8 @@ type DrainState =
 export function drainedNode(node: string, via: ApiServer, options: DrainOptions): Resource<DrainState> {
   return {
     kind: 'drain',
+    // A disruption budget may block this drain until another node has been uncordoned through the same host.
+    concurrent: true,
     id: node,
     ...guardUnmanagedPods(node, via, options),
     diff: (state) => planChanges(state, options.why),

@@ -26,3 +26,19 @@ test('several hosts edit one file of another host, and a command that they share
   );
   expect(await statuses()).toEqual([]);
 });
+
+test('a concurrent resource does not delay the change of another host, on which it depends', async () => {
+  const folder = await tempDir();
+  const [started, released] = [join(folder, 'started'), join(folder, 'released')];
+  const wait = (path: string) => sh`for _ in $(seq 100); do [ -e ${path} ] && exit 0; sleep 0.1; done; exit 1`;
+  const step = tasks('drain', async ({ host, on, ensure }) => {
+    const shared = await on('shared');
+    if (host.name === 'web1') {
+      const drain = command('drain', { run: sh`: >${started}; ${wait(released)}`, unless: sh`[ -e ${released} ]` });
+      return void (await shared.ensure({ ...drain, concurrent: true }));
+    }
+    await ensure(command('wait', { run: wait(started), unless: sh`[ -e ${started} ]` }));
+    await shared.ensure(command('uncordon', { run: sh`: >${released}`, unless: sh`[ -e ${released} ]` }));
+  });
+  expect((await runLocalPlay(step, 2)).filter(({ type }) => type === 'host-failed')).toEqual([]);
+});

@@ -12,6 +12,8 @@ import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
 const defaultTimeoutMs = 300_000;
+/** The longest delay that setTimeout accepts, about 24 days. A longer one would fire at once. */
+const maxTimeoutMs = 2 ** 31 - 1;
 /** The upload timeout assumes at least 50 kB/s. */
 const minUploadBytesPerMs = 50;
 /** Limits the attempts per call, so that a script that kills its own shell cannot loop forever. */
@@ -105,7 +107,7 @@ export class HostSession implements Session {
   /** Runs calls one at a time, in order. Time spent in the queue does not count towards the timeout. */
   #enqueue<T>(baseTimeoutMs: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const place = { host: this.host };
-    const timeoutMs = baseTimeoutMs * this.#timeoutMultiplier;
+    const timeoutMs = Math.min(baseTimeoutMs * this.#timeoutMultiplier, maxTimeoutMs);
     const result = this.#queue.then(async () => {
       if (this.#isClosed) throw connectionLost(`${this.host}: the session is closed`, { place, touched: false });
       const controller = new AbortController();

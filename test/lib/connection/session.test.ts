@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { maxTimeoutMs } from '../../../lib/cli/adhoc/exec-flags.ts';
 import { connect, type Session } from '../../../lib/connection/index.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { quote, sh } from '../../../lib/script/sh.ts';
@@ -56,6 +57,13 @@ describe('a session over a real sshd', () => {
     const [limit] = await slow.run([sh`sleep 0.5; echo ${scaledTimeout(15)}`], { timeoutMs: 200 });
     await slow.close();
     expect(String(limit?.stdout)).toBe('150\n');
+  });
+
+  it('lets a command finish if timeoutMultiplier takes its timeout past the limit of setTimeout', async () => {
+    const slow = await connect({ ...sshd.target(), timeoutMultiplier: 2 });
+    const [result] = await slow.run([sh`sleep 0.1; echo done`], { timeoutMs: maxTimeoutMs });
+    await slow.close();
+    expect(String(result?.stdout)).toBe('done\n');
   });
 
   it('runs nothing and makes no round trip for an empty list', async () => {

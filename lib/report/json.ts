@@ -1,3 +1,4 @@
+import { withFormerValues } from '../compat/change-values.ts';
 import { KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';
@@ -15,7 +16,8 @@ export function createJsonView(writer: OutputWriter): View {
 
 /** Serializes an event. Strings are redacted individually, because a JSON-escaped secret would no longer match. */
 export function serializeEvent(event: RunEvent | ExecEvent): string {
-  const json = JSON.stringify({ v: eventSchemaVersion, ...event }, (_key, value: unknown) => {
+  const former = event.type === 'resource' && { changes: event.changes.map((each) => withFormerValues(event, each)) };
+  const json = JSON.stringify({ v: eventSchemaVersion, ...event, ...former }, (_key, value: unknown) => {
     if (value instanceof KonvergeError) return serializeError(value);
     return typeof value === 'string' ? redact(value) : value;
   });

@@ -38,8 +38,7 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
     if (!drift.has(change.host)) drift.set(change.host, planError(plan, message, { place }));
   };
   const isSame = (planned: PlannedChange, current: PlannedChange): boolean =>
-    describe(planned) === describe(current) ||
-    (plan.konverge === undefined && matchesLegacyChanges(planned.changes, current.changes));
+    describe(planned) === describe(current) || (plan.konverge === undefined && matchesLegacyChanges(planned, current));
   for (const planned of plan.changes) {
     const current = currentChanges.find((change) => toKey(change) === toKey(planned));
     if (current === undefined) addDrift(planned, describe(planned), 'no change');

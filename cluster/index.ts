@@ -29,6 +29,7 @@ export {
   clusterVars,
   hasKubeletConfig,
   hasNetworkPlugin,
+  usesHelm,
   usesServerTlsBootstrap,
 } from './schema/index.ts';
 export { formatMetrics, formatStatus, getStatus, type Status, statusSchema } from './status/index.ts';

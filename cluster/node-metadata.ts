@@ -1,3 +1,4 @@
+import { builtInVars } from '../lib/compat/redefined-vars.ts';
 import { clusterShape } from '../lib/kubernetes/internal.ts';
 import type { Taint } from '../roles/node-metadata/vars.ts';
 import type { ClusterVars } from './schema/index.ts';
@@ -18,8 +19,8 @@ export const splitTaints = (key: string, texts: string | readonly string[] | nul
   });
 
 /** Returns the taints of `node.taints` that have a valid effect; `checkNodeMetadata` refuses the others. */
-export const listTaints = ({ node }: NodeVars): Taint[] =>
-  Object.entries(node?.taints ?? {})
+export const listTaints = (vars: NodeVars): Taint[] =>
+  Object.entries(builtInVars(vars).node?.taints ?? {})
     .flatMap(([key, texts]) => splitTaints(key, texts))
     .flatMap((taint) => clusterShape.taints.unwrap().element.safeParse(taint).data ?? []);
 

@@ -1,10 +1,11 @@
+import { builtInVars } from '../lib/compat/redefined-vars.ts';
 import { type HostSet, hostSet, type Play, type PlayOptions, type Problem, play, type Step } from '../lib/index.ts';
 import { getOwn } from '../lib/internal.ts';
 import type { ClusterVars } from './schema/index.ts';
 import { type ClusterHost, isWorker } from './topology.ts';
 
 const getLabel = ({ vars }: ClusterHost, key: string): string | undefined =>
-  getOwn(vars.node?.labels ?? {}, key) ?? undefined;
+  getOwn(builtInVars(vars).node?.labels ?? {}, key) ?? undefined;
 
 const toOptions = (batch: number | string): PlayOptions => ({
   serial: typeof batch === 'number' ? batch : `${Number.parseInt(batch, 10)}%`,

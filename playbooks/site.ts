@@ -23,6 +23,7 @@ import {
   roleVars,
   usesDualStack,
   usesExternalEtcd,
+  usesHelm,
   usesKubeProxy,
   usesServerTlsBootstrap,
 } from 'konverge/cluster';
@@ -169,7 +170,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
-        helm.for(vars.helm, { when: (host) => host.vars.helm.enabled }),
+        helm.for(vars.helm).when(usesHelm),
         backupSchedule.for(vars.backupSchedule),
         certificateSchedule.for(vars.certificateSchedule),
       ]),

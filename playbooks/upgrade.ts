@@ -18,6 +18,7 @@ import {
   roleVars,
   upgradeStages,
   usesExternalEtcd,
+  usesHelm,
   usesKubeProxy,
   workerPlays,
 } from 'konverge/cluster';
@@ -127,7 +128,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ...cisPlays(group),
       play('Install admin kubeconfig and backup timer', group('controlPlane'), [
         kubeconfig.for(vars.kubeconfig),
-        helm.for(vars.helm, { when: (host) => host.vars.helm.enabled }),
+        helm.for(vars.helm).when(usesHelm),
         backupSchedule.for(vars.backupSchedule),
       ]),
       play('Upgrade the network plugin', group('controlPlane'), [

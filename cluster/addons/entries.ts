@@ -1,5 +1,6 @@
 // Lists the entries of the var `addons` in the order of their installation.
 
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { type AddonPreset, type AddonVars, type PresetInput, resolveVersion } from './preset.ts';
 import { presets } from './presets/index.ts';
 import { type AddonSettings, hasSource } from './settings.ts';
@@ -21,15 +22,15 @@ function findPreset(name: string, settings: AddonSettings): AddonPreset | undefi
 }
 
 /** Lists the add-ons that are not `false`, as written. */
-export const listAddons = ({ addons = {} }: Pick<AddonVars, 'addons'>): readonly AddonEntry[] =>
-  Object.entries(addons).flatMap(([name, value]) => {
+export const listAddons = (vars: Pick<AddonVars, 'addons'>): readonly AddonEntry[] =>
+  Object.entries(builtInVars(vars).addons ?? {}).flatMap(([name, value]) => {
     if (value === false) return [];
     const settings = value === true ? {} : value;
     return [{ name, settings, preset: findPreset(name, settings) }];
   });
 
 export const toPresetInput = (preset: AddonPreset, settings: AddonSettings, vars: AddonVars): PresetInput => ({
-  vars,
+  vars: builtInVars(vars),
   settings,
   version: resolveVersion(preset, settings, vars),
 });

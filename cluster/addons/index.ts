@@ -1,5 +1,6 @@
 // The steps of the var `addons`.
 
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { HostSet, Step } from '../../lib/index.ts';
 import { getWaitSeconds } from '../../roles/verify/vars.ts';
 import { chooseControlPlaneTaint } from '../control-plane-taint.ts';
@@ -33,7 +34,7 @@ export function addonSteps(
 ): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
-  if (vars?.addons === undefined)
+  if (vars === undefined || builtInVars(vars).addons === undefined)
     return { install: [], stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] }, verify: [] };
   const { ordered } = orderAddons(listAddons(vars));
   const present = ordered.filter((entry) => !isAbsent(entry));

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { HostView } from '../../lib/index.ts';
 import type { BundleSources, DebianArchives } from '../../lib/internal.ts';
 import { dockerHub, listEndpoints, resolveRegistries, urlAddress } from '../../roles/containerd/registries.ts';
@@ -38,7 +39,7 @@ export function bundleSources(
     { ...upstream, packageMirror: { rocky: rockyLinux, ...localArchives } },
     ...Object.values(others),
   ];
-  const allVars = [...new Set(hosts.map(({ vars }) => vars))];
+  const allVars = [...new Set(hosts.map(({ vars }) => vars))].map(builtInVars);
   const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
   return {
     override: `mirror=${bundleUrl}`,

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { hostSet, type Play, play } from '../../lib/index.ts';
 import { cisFiles } from '../../roles/cis-files/index.ts';
 import { kubeletServing } from '../../roles/kubelet-serving/index.ts';
@@ -12,7 +13,7 @@ import { type ClusterHost, isWorker } from '../topology.ts';
  */
 export function cisPlays(group: GroupLookup): readonly Play<ClusterVars>[] {
   const nodes = [...group('controlPlane').hosts, ...group('workers').hosts.filter(isWorker)];
-  const hosts = nodes.filter(({ vars }) => vars.security?.profile === 'cis');
+  const hosts = nodes.filter(({ vars }) => builtInVars(vars).security?.profile === 'cis');
   if (hosts.length === 0) return [];
   const ownCertificate = (host: ClusterHost) => ({
     apiPort: host.vars.cluster.apiPort,

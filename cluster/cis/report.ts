@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { badInput, type ReadContext } from '../../lib/index.ts';
 import { getOwn, groupBy } from '../../lib/internal.ts';
 import type { ClusterVars } from '../schema/index.ts';
@@ -51,7 +52,7 @@ export function buildReport(inspections: readonly Inspection[], at: Date): CisRe
 function assess({ id, test }: Control, inspection: Inspection): Verdict {
   if ('error' in inspection) return unverified('the host could not be inspected');
   const verdict = test(inspection.facts);
-  const exception = getOwn(inspection.host.vars.security?.cisExceptions ?? {}, id);
+  const exception = getOwn(builtInVars(inspection.host.vars).security?.cisExceptions ?? {}, id);
   const isCovered = exception !== undefined && verdict.status === 'fail' && verdict.unverified === undefined;
   return isCovered ? { ...verdict, exception } : verdict;
 }

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { badInput } from '../../lib/index.ts';
 import type { ClusterVars } from '../schema/index.ts';
 import { listIssuers } from '../security/oidc.ts';
@@ -5,7 +6,7 @@ import type { Identity } from './identity.ts';
 
 /** Anyone who logs in at an issuer of `security.oidc`. The file contains no credentials. @throws BadInput */
 export function oidcUser(vars: ClusterVars, url: string | undefined): Identity {
-  const issuers = listIssuers(vars.security?.oidc);
+  const issuers = listIssuers(builtInVars(vars).security?.oidc);
   if (issuers.length === 0) throw badInput('--oidc: the vars name no issuer', { fix: 'set security.oidc' });
   const [selected, ...others] = issuers.filter(({ issuer }) => issuer === (url ?? issuer));
   if (selected === undefined || others.length > 0) {

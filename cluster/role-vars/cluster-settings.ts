@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { getEndpoint, shutdownDelayFlags } from '../endpoint/index.ts';
@@ -8,7 +9,7 @@ import { type ClusterHost, externalEtcd } from '../topology.ts';
 
 /** Returns the vars builders of the roles for CoreDNS, the removal of kube-proxy and the renewal timer. */
 export const clusterSettingsRoleVars = (etcd: HostSet<ClusterVars>) => ({
-  coredns: ({ vars }: ClusterHost) => ({ ...vars.coredns, apiPort: vars.cluster.apiPort }),
+  coredns: ({ vars }: ClusterHost) => ({ ...builtInVars(vars).coredns, apiPort: vars.cluster.apiPort }),
   kubeProxyRemoval: ({ vars }: ClusterHost) => ({ apiPort: vars.cluster.apiPort, ...networkPlugin(vars).ready(vars) }),
   certificateSchedule: ({ vars }: ClusterHost) => ({
     schedule: vars.certificates.schedule,

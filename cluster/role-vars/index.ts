@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { artifactSources } from '../artifacts/sources.ts';
@@ -56,7 +57,7 @@ export function roleVars(group: GroupLookup, folder = '.', leaving?: HostSet<Clu
     kubeadmJoin: kubeadm,
     controlPlaneConfig: (host: ClusterHost) => ({
       ...kubeadm(host),
-      ...(host.vars.security?.encryption === false && { decrypts: true }),
+      ...(builtInVars(host.vars).security?.encryption === false && { decrypts: true }),
     }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),

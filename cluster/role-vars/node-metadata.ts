@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { type Cluster, hostSet, type Play, play } from '../../lib/index.ts';
 import { nodeMetadata } from '../../roles/node-metadata/index.ts';
 import { controlPlaneTaint, type DesiredNode, type Taint } from '../../roles/node-metadata/vars.ts';
@@ -15,7 +16,7 @@ export function registrationTaints(host: ClusterHost, hasWorkers: boolean): { ta
 }
 
 function describeNode(host: ClusterHost, hasWorkers: boolean): DesiredNode {
-  const { node } = host.vars;
+  const { node } = builtInVars(host.vars);
   const choice = isControlPlane(host) ? chooseControlPlaneTaint(host, hasWorkers) : undefined;
   return {
     name: host.name,

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { componentFilesRoot } from '../../lib/kubernetes/internal.ts';
 import { getRequiredMtu } from '../../roles/calico/network.ts';
@@ -29,7 +30,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     modules: [...getRequirements(host, controlPlane).modules],
     tunnelModule: hasCalico ? cluster.calico.encapsulation : needs.tunnelModule,
     ...omitUndefined({ pluginKernel: needs.kernel, cniConfig: needs.cniConfig }),
-    ...((cluster.coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
+    ...((builtInVars(cluster).coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
     minimumMtu: hasCalico ? getRequiredMtu({ ...cluster.calico, podSubnet: vars.cluster.podSubnet }) : undefined,
     kubeProxyMode: usesKubeProxy(cluster) ? asText(cluster.kubeadm.kubeProxy['mode']) : 'none',
     // A new host does not have a file of `componentFiles` yet.

@@ -1,7 +1,7 @@
 import { getAtPath, sysctlKey } from '../../lib/internal.ts';
 import { getPluginNeeds } from '../network/index.ts';
 import { kubeProxyMode } from '../network/kube-proxy.ts';
-import type { ClusterVars } from '../schema/index.ts';
+import { type ClusterVars, listedKernelModules } from '../schema/index.ts';
 import { effectiveKubeadm } from '../security/components.ts';
 import { type ClusterHost, isNode } from '../topology.ts';
 import { usesDualStack } from './addresses.ts';
@@ -135,7 +135,8 @@ function nodePortsToReserve(host: ClusterHost, controlPlane: ClusterHost): strin
 export function buildKernelConfig(host: ClusterHost, controlPlane: ClusterHost = host) {
   const { vars } = host;
   const { modules, sysctls } = getRequirements(host, controlPlane);
-  const listed = new Set(vars.kernelModules.map((name) => name.replaceAll('-', '_')));
+  const own = listedKernelModules(vars);
+  const listed = new Set(own.map((name) => name.replaceAll('-', '_')));
   const settings = { ...vars.sysctl };
   for (const { key, value } of sysctls) if (findSysctl(vars, key) === undefined) settings[key] = value;
   const nodePorts = nodePortsToReserve(host, controlPlane);
@@ -144,7 +145,7 @@ export function buildKernelConfig(host: ClusterHost, controlPlane: ClusterHost =
     const ranges = new Set([...(reserved?.value.split(',') ?? []), nodePorts]);
     settings[reserved?.name ?? reservedPortsKey] = [...ranges].join(',');
   }
-  return { modules: [...vars.kernelModules, ...modules.filter((name) => !listed.has(name))], settings };
+  return { modules: [...own, ...modules.filter((name) => !listed.has(name))], settings };
 }
 
 interface KernelSetting {

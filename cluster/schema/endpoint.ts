@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { extensible } from '../../lib/compat/extensible.ts';
 import { fields } from '../../lib/index.ts';
 
 /** An empty string removes the value of an earlier vars file. */
@@ -7,8 +8,8 @@ const none = z.literal('');
 const defaultPort = (vip: string): number => (vip === '' ? 6443 : 8443);
 
 /** How nodes reach the API. Only cluster/endpoint interprets these values. */
-export const endpoint = z
-  .strictObject({
+export const endpoint = extensible(
+  z.strictObject({
     vip: fields.address
       .or(none)
       .default('')
@@ -23,7 +24,10 @@ export const endpoint = z
       .describe(
         'name of the endpoint in /etc/hosts, certificates and kubeconfigs; default: vip, host, or k8s-api.internal without them',
       ),
-  })
-  .transform((settings) => ({ ...settings, port: settings.port ?? defaultPort(settings.vip) }))
-  .prefault({})
-  .describe('how nodes reach the API: a virtual IP, an external load balancer, or haproxy on every node');
+  }),
+  (object) =>
+    object
+      .transform((settings) => ({ ...settings, port: settings.port ?? defaultPort(settings.vip) }))
+      .prefault({})
+      .describe('how nodes reach the API: a virtual IP, an external load balancer, or haproxy on every node'),
+);

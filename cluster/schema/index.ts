@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { type PluginChoice, pluginName } from '../../lib/compat/calico-enabled.ts';
 import { renamedVar } from '../../lib/compat/deprecation.ts';
+import { extensible } from '../../lib/compat/extensible.ts';
+import { builtInVars, newerVar } from '../../lib/compat/redefined-vars.ts';
 import { fields } from '../../lib/index.ts';
 import { backupSettings } from '../../roles/backup/index.ts';
 import { buildkitSettings } from '../../roles/buildkit/index.ts';
@@ -45,18 +47,21 @@ import { upgradePath } from './upgrade-path.ts';
 import { verify } from './verify.ts';
 import { versions } from './versions.ts';
 
+/** The var holds this very array when it is not set, which tells the default from the same list in a vars file. */
+const defaultKernelModules = kernelModules.parse(undefined);
+
 /**
  * The schema of all cluster vars: the cluster-wide settings and the settings of each role. It validates group_vars,
  * hosts.ts and `-e`, and rejects unknown keys.
  */
 export const clusterVars = z.strictObject({
-  cluster: cluster.prefault({}),
+  cluster: extensible(cluster, (object) => object.prefault({})),
   versions,
   upgradePath,
   mirror,
   kubernetesKeyUrl,
   checksums,
-  bundle,
+  bundle: newerVar('bundle', bundle),
   proxy,
   trustedCAs,
   authorities: renamedVar(trustedCAs.unwrap(), 'authorities', 'trustedCAs').optional(),
@@ -73,8 +78,8 @@ export const clusterVars = z.strictObject({
   chrony,
   kernelModules: kernelModules
     .unwrap()
-    .default([])
-    .describe('kernel modules to load in addition to those a node requires'),
+    .default(() => defaultKernelModules)
+    .describe('kernel modules to load in addition to those a node requires; the default applies only to nodes'),
   sysctl: kernelSettings.describe(
     'sysctls to set in addition to those a node requires; write several numbers as one string',
   ),
@@ -88,20 +93,20 @@ export const clusterVars = z.strictObject({
   cniPlugins: cniPluginsSettings.prefault({}),
   nerdctl: nerdctlSettings.prefault({}),
   buildkit: buildkitSettings.prefault({}),
-  helm: helmSettings.prefault({}),
+  helm: newerVar('helm', helmSettings.prefault({})),
   keepalived: keepalivedSettings.extend({ priority: keepalivedPriority }).prefault({}),
   haproxy: haproxySettings.prefault({}),
   images: kubeImagesSettings.prefault({}),
   kubeadm,
   componentFiles,
-  security,
-  node,
+  security: newerVar('security', security),
+  node: newerVar('node', node),
   kubeconfig: kubeconfigSettings.prefault({}),
   calico,
-  coredns: corednsSettings.optional().describe('name servers of the cluster DNS'),
-  addons,
+  coredns: newerVar('coredns', corednsSettings.optional().describe('name servers of the cluster DNS')),
+  addons: newerVar('addons', addons),
   drain,
-  patch: patchSettings.optional().describe('operating system updates with `konverge patch`'),
+  patch: newerVar('patch', patchSettings.optional().describe('operating system updates with `konverge patch`')),
   certificates,
   verify,
   backup: backupSettings.prefault({}),
@@ -109,6 +114,14 @@ export const clusterVars = z.strictObject({
 });
 
 export type ClusterVars = z.output<typeof clusterVars>;
+
+/** Returns the kernel modules that the operator has listed. */
+export const listedKernelModules = (vars: Pick<ClusterVars, 'kernelModules'>): readonly string[] =>
+  vars.kernelModules === defaultKernelModules ? [] : vars.kernelModules;
+
+/** Whether the vars ask for the program `helm` on the control-plane nodes. */
+export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> }): boolean =>
+  builtInVars(vars).helm.enabled;
 
 type Configured = { readonly vars: Pick<ClusterVars, 'kubeadm'> | SecurityVars };
 

@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import { extensible } from '../../lib/compat/extensible.ts';
 import { kubeadmSettings } from '../../lib/kubernetes/internal.ts';
 
 /** The settings in which the operator wrote `taintControlPlanes`, kept beside them so that the parsed var stays a boolean. */
@@ -7,18 +8,19 @@ const withExplicitTaint = new WeakSet<object>();
 export const hasExplicitTaint = (settings: z.output<typeof kubeadmSettings>): boolean =>
   withExplicitTaint.has(settings);
 
-export const kubeadm = kubeadmSettings
-  .extend({
+export const kubeadm = extensible(
+  kubeadmSettings.extend({
     taintControlPlanes: kubeadmSettings.shape.taintControlPlanes
       .unwrap()
       .optional()
       .describe(
         'false lets control-plane nodes run your pods; default: a new control-plane node is tainted if there are workers',
       ),
-  })
-  .transform((input): z.output<typeof kubeadmSettings> => {
-    const settings = { ...input, taintControlPlanes: input.taintControlPlanes ?? true };
-    if (input.taintControlPlanes !== undefined) withExplicitTaint.add(settings);
-    return settings;
-  })
-  .prefault({});
+  }),
+  (object) =>
+    object.transform((input): z.output<typeof kubeadmSettings> => {
+      const settings = { ...input, taintControlPlanes: input.taintControlPlanes ?? true };
+      if (input.taintControlPlanes !== undefined) withExplicitTaint.add(settings);
+      return settings;
+    }),
+).prefault({});

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { calicoEnabled } from '../../lib/compat/calico-enabled.ts';
+import { extensible } from '../../lib/compat/extensible.ts';
 import { fields } from '../../lib/index.ts';
 import { calicoSettings, defaultTyphaReplicas } from '../../roles/calico/vars.ts';
 
@@ -10,21 +11,22 @@ export const hasExplicitReplicas = (settings: Calico): boolean => withExplicitRe
 
 const replicas = calicoSettings.shape.typhaReplicas;
 
-export const calico = calicoSettings
-  .extend({
+export const calico = extensible(
+  calicoSettings.extend({
     typhaReplicas: replicas
       .unwrap()
       .optional()
       .meta({ ...replicas.meta(), default: defaultTyphaReplicas }),
     enabled: calicoEnabled,
     timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
-  })
-  .transform((input) => {
-    const settings = { ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas };
-    if (input.typhaReplicas !== undefined) withExplicitReplicas.add(settings);
-    return settings;
-  })
-  .prefault({});
+  }),
+  (object) =>
+    object.transform((input) => {
+      const settings = { ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas };
+      if (input.typhaReplicas !== undefined) withExplicitReplicas.add(settings);
+      return settings;
+    }),
+).prefault({});
 
 export type Calico = z.output<typeof calico>;
 

@@ -1,5 +1,6 @@
 // The settings of each component: the operator's own in `kubeadm`, with what `security` and `componentFiles` add.
 
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { isPlainMap } from '../../lib/internal.ts';
 import {
   type ComponentFiles,
@@ -24,7 +25,7 @@ interface Components {
 const componentsByVars = new WeakMap<SecurityVars, Components>();
 
 function getComponents(vars: SecurityVars): Components {
-  const components = componentsByVars.get(vars) ?? buildComponents(vars);
+  const components = componentsByVars.get(vars) ?? buildComponents(builtInVars(vars));
   componentsByVars.set(vars, components);
   return components;
 }

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { Problem } from '../../lib/index.ts';
 import type { AddonVars } from '../addons/preset.ts';
 import { audit } from './audit.ts';
@@ -22,7 +23,8 @@ export interface Source {
 }
 
 /** Lists the features that are set, followed by the operator's own files. */
-export function listSources(vars: SecurityVars): readonly Source[] {
+export function listSources(given: SecurityVars): readonly Source[] {
+  const vars = builtInVars(given);
   const context = { vars, profile: vars.security?.profile };
   function source<Setting>(name: string, feature: Feature<Setting>, setting: Setting | true | undefined): Source[] {
     if (setting === undefined) return [];

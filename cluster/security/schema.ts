@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import { auditSetting } from './audit.ts';
 import { encryptionSetting } from './encryption.ts';
 import { oidcSetting } from './oidc.ts';
@@ -24,5 +25,6 @@ export function getSecuritySetting<Name extends 'encryption' | 'audit' | 'podSec
   vars: { readonly security?: Security | undefined },
   name: Name,
 ): Security[Name] | true | undefined {
-  return vars.security?.[name] ?? (vars.security?.profile === undefined ? undefined : true);
+  const settings = builtInVars(vars).security;
+  return settings?.[name] ?? (settings?.profile === undefined ? undefined : true);
 }

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { ReadContext } from '../../lib/index.ts';
 import { formatCount, omitUndefined } from '../../lib/internal.ts';
 import { type AddonHealth, type AddonRecord, addonRecordsProbe, checkAddon } from '../../lib/kubernetes/internal.ts';
@@ -20,8 +21,8 @@ export interface AddonState {
 }
 
 /** Whether the cluster can have add-ons. All network plugins but these are installed as one. */
-export const usesAddons = ({ addons, network }: ClusterVars): boolean =>
-  addons !== undefined || !['calico', 'manifest', 'none'].includes(network.plugin);
+export const usesAddons = (vars: ClusterVars): boolean =>
+  builtInVars(vars).addons !== undefined || !['calico', 'manifest', 'none'].includes(vars.network.plugin);
 
 const isNetworkPlugin = ({ entry, record }: AddonState): boolean => entry === undefined && record?.listed !== true;
 

@@ -1,3 +1,4 @@
+import { builtInVars } from '../../lib/compat/redefined-vars.ts';
 import type { ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { findLeader, raftLag } from '../../lib/kubernetes/internal.ts';
@@ -47,7 +48,7 @@ export function buildStatus(snapshot: ClusterSnapshot): Status {
     images: Object.fromEntries([...(state?.images ?? [])].map(([host, images]) => [host, { ...images }])),
     ...buildEtcdSection(snapshot),
     ...buildDataPlaneSection(snapshot),
-    ...(hosts.some(({ vars }) => vars.addons !== undefined) &&
+    ...(hosts.some(({ vars }) => builtInVars(vars).addons !== undefined) &&
       addons &&
       'value' in addons && { addons: toAddonsSection(addons.value) }),
     ...omitUndefined({

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { missingFix } from '../compat/faults.ts';
 import { readFix } from '../compat/fix-option.ts';
+import { attachRedefinedVars } from '../compat/redefined-vars.ts';
 import { attachFolder } from '../core/inventory-folder.ts';
 import { getAtPath } from '../core/objects.ts';
 import { attachPins, type Pins } from '../core/pins.ts';
@@ -74,6 +75,7 @@ export async function loadInventory<G extends string, V>(
   for (const { host } of loaded) {
     attachPins(host.vars, pins);
     attachFolder(host.vars, dirname(file));
+    attachRedefinedVars(host.vars, definition.vars.schema);
   }
   const hostCount = Object.keys(definition.hosts).length;
   // Cross-host checks would report false problems if a host were missing.

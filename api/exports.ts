@@ -16,21 +16,14 @@ import type { Item } from './items.ts';
 /** Types that users return or implement. For all other types a new field is an addition, unless a function takes the type. */
 const implemented = new Set(['Change', 'Context', 'Fault', 'HostEntry', 'Probe', 'Problem', 'Resource', 'Step']);
 
-interface Reader {
-  readonly checker: Checker;
-  /** They take most of the time, and only the report shows them. */
-  readonly signatures: boolean;
-}
-
 /** Every export of every entry point, with its signature, parameters and fields. */
-export function exportItems({ signatures }: Pick<Reader, 'signatures'>): readonly Item[] {
+export function exportItems(): readonly Item[] {
   const api = new API({ cwd: root });
   try {
     const config = join(root, 'tsconfig.source.json');
     const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
     if (project === undefined) throw new Error(`TypeScript cannot open ${config}`);
     const { program, checker } = project;
-    const reader = { checker, signatures };
     return entryPoints().flatMap(({ specifier, file }) => {
       const source = program.getSourceFile(file);
       const module = source && checker.getSymbolAtLocation(source);
@@ -38,7 +31,7 @@ export function exportItems({ signatures }: Pick<Reader, 'signatures'>): readonl
       const exported = checker.getExportsOfModule(module);
       // It only re-exports konverge/roles/NAME, where the details are listed.
       const details = specifier !== 'konverge/roles';
-      const items = exported.flatMap((symbol) => itemsOf(reader, `${specifier} ${symbol.name}`, symbol, details));
+      const items = exported.flatMap((symbol) => itemsOf(checker, `${specifier} ${symbol.name}`, symbol, details));
       return [{ name: `entry ${specifier}` }, ...items];
     });
   } finally {
@@ -46,8 +39,7 @@ export function exportItems({ signatures }: Pick<Reader, 'signatures'>): readonl
   }
 }
 
-function itemsOf(reader: Reader, path: string, exported: TypeSymbol, details: boolean): readonly Item[] {
-  const { checker } = reader;
+function itemsOf(checker: Checker, path: string, exported: TypeSymbol, details: boolean): readonly Item[] {
   const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
   if (checker.isUnknownSymbol(symbol)) return [];
   const wanted = details && isOurs(symbol);
@@ -55,20 +47,19 @@ function itemsOf(reader: Reader, path: string, exported: TypeSymbol, details: bo
   if (symbol.flags & SymbolFlags.Value) {
     const name = `export ${path}`;
     const type = wanted ? checker.getTypeOfSymbol(symbol) : undefined;
-    items.push(...(type === undefined ? [{ name }] : valueItems(reader, name, type)));
+    items.push(...(type === undefined ? [{ name }] : valueItems(checker, name, type)));
   }
   if (symbol.flags & SymbolFlags.Type) {
     const name = `type ${path}`;
     const fields = wanted
-      ? fieldsOf(reader, name, checker.getDeclaredTypeOfSymbol(symbol), implemented.has(symbol.name))
+      ? fieldsOf(checker, name, checker.getDeclaredTypeOfSymbol(symbol), implemented.has(symbol.name))
       : [];
     items.push({ name }, ...fields);
   }
   return items;
 }
 
-function valueItems(reader: Reader, name: string, type: Type): readonly Item[] {
-  const { checker } = reader;
+function valueItems(checker: Checker, name: string, type: Type): readonly Item[] {
   const signatures = [SignatureKind.Call, SignatureKind.Construct].flatMap((kind) =>
     checker.getSignaturesOfType(type, kind),
   );
@@ -79,13 +70,13 @@ function valueItems(reader: Reader, name: string, type: Type): readonly Item[] {
       const taken = checker.getTypeOfSymbol(parameter);
       const given = taken && checker.getNonNullableType(taken);
       return [
-        { name: own, parent: name, presence: isOptional ? 'optional' : 'required', signature: textOf(reader, taken) },
-        ...(given === undefined ? [] : fieldsOf(reader, own, given, true)),
+        { name: own, parent: name, presence: isOptional ? 'optional' : 'required', signature: textOf(checker, taken) },
+        ...(given === undefined ? [] : fieldsOf(checker, own, given, true)),
       ];
     }),
   );
-  const members = signatures.length === 0 ? fieldsOf(reader, name, type, false) : [];
-  return [{ name, signature: textOf(reader, type) }, ...parameters, ...members];
+  const members = signatures.length === 0 ? fieldsOf(checker, name, type, false) : [];
+  return [{ name, signature: textOf(checker, type) }, ...parameters, ...members];
 }
 
 function isOmittable(parameter: TypeSymbol | undefined): boolean {
@@ -95,8 +86,7 @@ function isOmittable(parameter: TypeSymbol | undefined): boolean {
 }
 
 /** `isInput`: callers supply it, so it matters which fields are required. */
-function fieldsOf(reader: Reader, parent: string, type: Type, isInput: boolean): readonly Item[] {
-  const { checker } = reader;
+function fieldsOf(checker: Checker, parent: string, type: Type, isInput: boolean): readonly Item[] {
   // The name of a field whose key is a symbol holds a number that differs between runs.
   const fields = checker.getPropertiesOfType(type).filter((field) => isOurs(field) && !field.name.includes('@'));
   return fields
@@ -105,7 +95,7 @@ function fieldsOf(reader: Reader, parent: string, type: Type, isInput: boolean):
       name: `${parent}.${field.name}`,
       parent,
       presence: isInput ? (field.flags & SymbolFlags.Optional ? 'optional' : 'required') : '',
-      signature: reader.signatures ? textOf(reader, checker.getTypeOfSymbol(field)) : '',
+      signature: textOf(checker, checker.getTypeOfSymbol(field)),
     }));
 }
 
@@ -119,5 +109,5 @@ const isInferred = ({ declarations: [first] }: TypeSymbol): boolean =>
   first?.kind === SyntaxKind.PropertyAssignment || first?.kind === SyntaxKind.ShorthandPropertyAssignment;
 
 /** The compiler abbreviates long types. */
-const textOf = ({ checker, signatures }: Reader, type: Type | undefined): string =>
-  type === undefined || !signatures ? '' : checker.typeToString(type).replaceAll(root, '.').replaceAll(/\s+/g, ' ');
+const textOf = (checker: Checker, type: Type | undefined): string =>
+  type === undefined ? '' : checker.typeToString(type).replaceAll(root, '.').replaceAll(/\s+/g, ' ');

@@ -8,7 +8,7 @@ export interface Item {
   readonly presence?: Presence;
   /** the name of the item that it is a field or parameter of */
   readonly parent?: string;
-  /** for reviewers; it is not compared */
+  /** the type of an export, or `= JSON` for the default of a var */
   readonly signature?: string;
 }
 
@@ -27,10 +27,30 @@ export const reportOf = (items: readonly Item[]): string =>
     .map(({ name, presence = '', signature = '' }) => `${`${name}\t${presence}\t${signature}`.trimEnd()}\n`)
     .join('');
 
+const parseRows = (report: string): readonly (readonly string[])[] =>
+  report.split(/\r?\n/).flatMap((line) => (line === '' ? [] : [line.split('\t')]));
+
+const isDefault = (signature: string): boolean => signature.startsWith('= ');
+
+function listChanged(report: string, items: readonly Item[], isCompared: (old: string) => boolean): readonly string[] {
+  const now = new Map(distinct(items).map(({ name, signature = '' }) => [name, signature.trimEnd()]));
+  return parseRows(report).flatMap(([name = '', , old = '']) =>
+    isCompared(old) && (now.get(name) ?? old) !== old
+      ? [`changed: ${name} from \`${old}\` to \`${now.get(name)}\``]
+      : [],
+  );
+}
+
+/**
+ * The types that differ from `report`. Their text does not tell a wider type from a narrower one, so each needs a review.
+ * A type that the compiler has abbreviated is not compared.
+ */
+export const changedSignatures = (report: string, items: readonly Item[]): readonly string[] =>
+  listChanged(report, items, (old) => old !== '' && !isDefault(old) && !/\.\.\.(?!\w)/.test(old));
+
 /** What breaks a program that was written against `report`. Additions do not, unless callers must now supply them. */
 export function breakingChanges(report: string, items: readonly Item[]): readonly string[] {
-  const rows = report.split(/\r?\n/).filter((line) => line !== '');
-  const before = new Map(rows.map((row) => row.split('\t')).map(([name = '', presence = '']) => [name, presence]));
+  const before = new Map(parseRows(report).map(([name = '', presence = '']) => [name, presence]));
   const now = distinct(items);
   const names = new Set(now.map(({ name }) => name));
   const isNewlyRequired = ({ name, presence, parent = '' }: Item): boolean =>
@@ -40,5 +60,6 @@ export function breakingChanges(report: string, items: readonly Item[]): readonl
   return [
     ...[...before.keys()].filter((name) => !names.has(name)).map((name) => `removed: ${name}`),
     ...now.filter(isNewlyRequired).map(({ name }) => `newly required: ${name}`),
+    ...listChanged(report, items, isDefault),
   ];
 }

@@ -41,6 +41,7 @@ export function schemaItems(name: string, top: Schema): readonly Item[] {
           name: `${path}.${key}`,
           parent: path,
           presence: node.required?.includes(key) === true ? required : 'optional',
+          signature: typeof child === 'object' && 'default' in child ? `= ${JSON.stringify(child.default)}` : '',
         },
         ...walk(child, `${path}.${key}`, inside),
       ]),

@@ -5,19 +5,30 @@ import { z } from 'zod';
 import { root } from '../../api/entry-points.ts';
 import { exportItems } from '../../api/exports.ts';
 import { flagItems } from '../../api/flags.ts';
-import { breakingChanges, reportOf } from '../../api/items.ts';
+import { breakingChanges, changedSignatures, reportOf } from '../../api/items.ts';
 import { schemaItems, varItems } from '../../api/vars.ts';
 
-test('nothing in api/report.tsv is removed or newly required', { timeout: 300_000 }, async () => {
+test('nothing in api/report.tsv is removed, newly required or changed', { timeout: 300_000 }, async () => {
   const report = readFileSync(join(root, 'api/report.tsv'), 'utf8');
   expect(report).toMatch(/^export konverge defineRole\t/m);
-  const items = [...exportItems({ signatures: false }), ...varItems(), ...(await flagItems())];
+  const items = [...exportItems(), ...varItems(), ...(await flagItems())];
   expect(breakingChanges(report, items), 'keep the old form as a deprecated alias: api/README.md').toEqual([]);
+  expect(changedSignatures(report, items), 'if old programs still compile, run `npm run api`').toEqual([]);
+});
+
+test('a changed signature is listed, unless the compiler abbreviated it', () => {
+  const items = (type: string) => [
+    { name: 'export konverge f', signature: `(...values: ${type}[]) => void` },
+    { name: 'export konverge g', signature: `{ a: ${type}; ... 9 more ...; }` },
+  ];
+  expect(changedSignatures(reportOf(items('string')), items('number'))).toEqual([
+    'changed: export konverge f from `(...values: string[]) => void` to `(...values: number[]) => void`',
+  ]);
 });
 
 describe('what counts as a breaking change', () => {
   const itemsOf = (shape: z.ZodRawShape) => schemaItems('role r', z.toJSONSchema(z.object(shape), { io: 'input' }));
-  const vars = { name: z.string(), port: z.int().default(1), mode: z.enum(['a', 'b']) };
+  const vars = { name: z.string(), port: z.int().default(1), mode: z.enum(['a', 'b']), note: z.string().optional() };
   const report = reportOf(itemsOf(vars));
 
   test.each([
@@ -31,9 +42,10 @@ describe('what counts as a breaking change', () => {
   });
 
   test.each([
-    ['removed: role r.port', { name: vars.name, mode: vars.mode }],
+    ['removed: role r.port', { name: vars.name, mode: vars.mode, note: vars.note }],
     ['removed: role r.mode=b', { ...vars, mode: z.enum(['a']) }],
-    ['newly required: role r.port', { ...vars, port: z.int() }],
+    ['changed: role r.port from `= 1` to `= 2`', { ...vars, port: z.int().default(2) }],
+    ['newly required: role r.note', { ...vars, note: z.string() }],
     ['newly required: role r.extra', { ...vars, extra: z.string() }],
   ])('%s', (change, shape) => {
     expect(breakingChanges(report, itemsOf(shape))).toEqual([change]);

@@ -8,3 +8,10 @@ export const testIdentity = (): string => readFileSync(fixture('4f2525c/test-ide
 
 export const plainBackup = fixture('c4248c2/lab-2026-12-26T010844Z.tgz');
 export const encryptedBackup = fixture('c4248c2/lab-2026-12-26T010845Z.tgz.age');
+
+/** Lists every field of a JSON value as `PATH: TYPE`. All items of a list share one path. */
+export function listFields(value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) return [`${path}: array`, ...value.flatMap((item) => listFields(item, `${path}[]`))];
+  if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`];
+  return [`${path}: object`, ...Object.entries(value).flatMap(([key, item]) => listFields(item, `${path}.${key}`))];
+}

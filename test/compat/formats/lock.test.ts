@@ -6,10 +6,10 @@ import { sha256 } from '../../lib/lock/project.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 import { fixture } from './fixtures.ts';
 
-test('every pin in a lock file of 0.5.0 is found under its source', async () => {
+test.each(['0.5.0', '982a50a9'])('every pin in a lock file of %s is found under its source', async (release) => {
   const files = {
     'all.yaml': baseVars.replace('1.1.12', '1.1.99').replace('3.28.0', '3.28.99'),
-    '/konverge.lock': readFileSync(fixture('0.5.0/konverge.lock'), 'utf8'),
+    '/konverge.lock': readFileSync(fixture(`${release}/konverge.lock`), 'utf8'),
   };
   const { hosts } = await loadFixture({ files });
   const app = { name: 'app', version: '1.2.3' };

@@ -3,16 +3,9 @@ import { expect, test } from 'vitest';
 import { statusSchema } from '../../../cluster/index.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { statusWith } from '../../cluster/status/snapshot.ts';
-import { fixture } from './fixtures.ts';
+import { fixture, listFields } from './fixtures.ts';
 
 const released: unknown = JSON.parse(readFileSync(fixture('c4248c2/status.json'), 'utf8'));
-
-/** Lists every field of a JSON value as `PATH: TYPE`. All items of a list share one path. */
-function listFields(value: unknown, path = ''): string[] {
-  if (Array.isArray(value)) return [`${path}: array`, ...value.flatMap((item) => listFields(item, `${path}[]`))];
-  if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`];
-  return [`${path}: object`, ...Object.entries(value).flatMap(([key, item]) => listFields(item, `${path}.${key}`))];
-}
 
 test('status --json still has every field of c4248c2 with the same type', async () => {
   // The same cluster state as in the fixture.

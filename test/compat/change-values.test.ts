@@ -8,7 +8,7 @@ function inJson(kind: string, change: Change): unknown {
   return JSON.parse(serializeEvent({ ...event, kind, changes: [change] })).changes[0];
 }
 
-// The values are those of c4248c2. behavior.slow.test.ts covers the kinds that can run in a temporary directory.
+// The values are those of c4248c2. The tests in behavior/ cover the kinds that can run in a temporary directory.
 test.each([
   ['service', 'restart to load /etc/a', 'restarted'],
   ['service', 'start (currently failed)', 'active'],

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { installIn } from '../support/install-package.ts';
 const folder = mkdtempSync(join(tmpdir(), 'konverge-compat-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 cpSync(join(import.meta.dirname, 'projects'), folder, { recursive: true });
-const releases = readdirSync(folder);
+const releases = readdirSync(folder).filter((release) => existsSync(join(folder, release, 'guides')));
 installIn(folder);
 
 function node(cwd: string, ...args: string[]) {

@@ -4,10 +4,10 @@ import { join, resolve } from 'node:path';
 const root = resolve(import.meta.dirname, '../..');
 
 /** Turns the folder into a user's project, with konverge and its tooling linked into node_modules. */
-export function installIn(folder: string): void {
+export function installIn(folder: string, konverge = root): void {
   writeFileSync(join(folder, 'package.json'), '{ "name": "mine", "type": "module" }\n');
   const modules = join(folder, 'node_modules');
   mkdirSync(modules);
-  symlinkSync(root, join(modules, 'konverge'));
+  symlinkSync(konverge, join(modules, 'konverge'));
   for (const name of ['zod', 'tsx', '@types']) symlinkSync(join(root, 'node_modules', name), join(modules, name));
 }

@@ -40,8 +40,18 @@ async function listResources(step, host) {
   };
   const read = (probe) => ('assumed' in probe ? Promise.resolve(probe.assumed) : stop());
   const context = {
-    ...{ host, facts: factsOf(host), check: true, inventory: loaded.hosts, lost: new Set(), note: () => {} },
-    ...{ ensure, read, on: stop, factsOfAll: stop, template: () => 'stub\n', secretTemplate: () => secret('stub\n') },
+    host,
+    facts: factsOf(host),
+    check: true,
+    inventory: loaded.hosts,
+    lost: new Set(),
+    note: () => {},
+    ensure,
+    read,
+    on: stop,
+    factsOfAll: stop,
+    template: () => 'stub\n',
+    secretTemplate: () => secret('stub\n'),
   };
   try {
     await step.prepare(host, loaded.hosts).run(context);

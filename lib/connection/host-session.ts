@@ -50,9 +50,9 @@ export class HostSession implements Session {
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
     if (scripts.length === 0) return Promise.resolve([]);
-    const { stdin, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
+    const { stdin, prelude, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
     const job = (): Job => ({
-      scripts: scripts.map(({ text }) => text),
+      scripts: scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text)),
       buffered: isProbe(options) && scripts.reduce((sum, { text }) => sum + text.length, 0) > minBufferedLength,
       stdin: toJobInput(stdin),
       onStdout: options.onStdout,

@@ -14,6 +14,8 @@ export interface RunOptions {
    * script without affecting their results.
    */
   readonly repeatable?: boolean;
+  /** Runs directly before the first script. It must neither read stdin nor print, and its exit code is ignored. */
+  readonly prelude?: Script;
   /** Receives each complete, redacted line of the first script's output as it arrives. */
   onLine?(line: string, stream: StreamName): void;
   /** Receives the first script's stdout as it arrives, instead of `onLine` and the result. It must not throw. */

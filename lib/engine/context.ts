@@ -174,6 +174,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     changed,
     watches,
     conflicts: createConflictTracker(earlierChanges, role, note),
+    note: (text) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`),
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }) => run.assertPlanned?.({ host, role, ...on, kind, id }),

@@ -3,7 +3,7 @@ import type { Session } from '../connection/session.ts';
 import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import type { AnyResource, Change, CommandResult, Outcome, PriorChanges } from '../resources/contract.ts';
-import { prepareChange } from '../resources/handlers/watch.ts';
+import { prepareChange, touchStamp } from '../resources/handlers/watch.ts';
 import type { Script } from '../script/sh.ts';
 import type { ConflictTracker } from './conflicts.ts';
 import { describeChanges, parseStates, resourceTitle } from './results.ts';
@@ -24,6 +24,7 @@ export interface EnsureContext {
   /** The watches of handlers in the role's other `ensure` calls. */
   readonly watches?: Watches | undefined;
   readonly conflicts?: ConflictTracker;
+  note?(text: string): void;
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;
@@ -55,8 +56,10 @@ export async function ensureAll(
     try {
       const found = listChanges(context, resource, states[i], prior);
       const changes = found.length === 0 ? found : await explainChanges(context, resource, found);
+      const isNotifying = changes.length > 0 && notifies(resource, states[i], prior);
+      if (changes.length === 0) for (const text of resource.notes?.(states[i]) ?? []) context.note?.(text);
       outcomes.push(await converge(context, resources, states, i, changes, prior));
-      if (resource.gate !== true && changes.length > 0) context.changed.add(resource);
+      if (resource.gate !== true && isNotifying) context.changed.add(resource);
       if (resource.gate !== true) context.conflicts?.record(resource, changes.length > 0);
       context.report(resource, resourceStatus(context, resource, changes), changes, performance.now() - startedAt);
     } catch (error) {
@@ -67,6 +70,9 @@ export async function ensureAll(
   if (!context.check) await context.conflicts?.verify(resources, (earlier) => findDiffering(context, earlier, prior));
   return outcomes;
 }
+
+const notifies = (resource: AnyResource, state: unknown, prior: PriorChanges): boolean =>
+  resource.notifies?.(state, prior) ?? true;
 
 function listChanges(
   context: EnsureContext,
@@ -142,7 +148,7 @@ async function converge(
   context.throwIfInterrupted();
   await context.beforeApply();
   if (resource.gate !== true) context.assertPlanned(resource);
-  await notifyHandlers(context, resource, resources);
+  if (notifies(resource, states[i], prior)) await notifyHandlers(context, resource, resources);
   const afterApply: PriorChanges = { changed: (other) => other === resource || prior.changed(other) };
   const next = resources.findIndex((later, k) => k > i && later.diff(states[k], afterApply).length > 0);
   const toReprobe = resources.slice(i, next === -1 ? resources.length : next + 1);
@@ -189,7 +195,8 @@ async function apply(
   toReprobe: readonly AnyResource[],
   isRetry = false,
 ): Promise<ApplyResult> {
-  const writer = createWriter(context.session, toReprobe, (command, line) => context.reportOutput(command, line));
+  const stamp = notifies(resource, state, prior) ? touchStamp(resource) : undefined;
+  const writer = createWriter(context.session, toReprobe, (what, line) => context.reportOutput(what, line), stamp);
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     const states = writer.states() ?? (await reprobe(context, toReprobe));

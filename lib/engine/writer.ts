@@ -17,10 +17,12 @@ export interface ProbingWriter extends Writer {
 
 const defaultTimeoutSeconds = 300;
 
+/** @param prelude - runs before each command, in the same round trip */
 export function createWriter(
   session: Session,
   toReprobe: readonly AnyResource[],
   onOutput: (command: string, line: string) => void,
+  prelude?: Script,
 ): ProbingWriter {
   let probed: readonly CommandResult[] | undefined;
   let hasWritten = false;
@@ -37,6 +39,7 @@ export function createWriter(
       const [result, ...rest] = await session.run([script, ...probes], {
         timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
         ...(options.secret === true ? {} : { onLine: (line: string) => onOutput(command, line) }),
+        ...(prelude === undefined ? {} : { prelude }),
         ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
         ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
       });

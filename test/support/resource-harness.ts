@@ -127,8 +127,10 @@ export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'lo
     get trips() {
       return trips;
     },
-    async run(scripts, { stdin = '', onStdout } = {}) {
+    async run(scripts, { stdin = '', onStdout, prelude } = {}) {
       trips += 1;
+      // The prelude writes to /var/lib, of which only a sandbox has its own copy.
+      if (prelude !== undefined && environment?.env?.['MEMORY'] !== undefined) await runOn(shell, prelude, environment);
       const results: CommandResult[] = [];
       for (const [i, script] of scripts.entries()) {
         results.push(await runOn(shell, script, environment, i === 0 ? stdin : ''));

@@ -3,20 +3,24 @@
 import { createHash } from 'node:crypto';
 import type { AnyResource, Ensurable, PriorChanges } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
-import { resourceKey, shortHash, stampPath } from '../handlers/watch.ts';
-import type { LoadedVersion, ServiceState } from './service-probe.ts';
+import { changedFiles, resourceKey, shortHash, stampPath } from '../handlers/watch.ts';
+import type { LoadedVersion, ServiceState, StartRecord } from './service-probe.ts';
 
 type Action = 'restart' | 'reload';
 
 /** A resource that the running process depends on. */
 interface Dependency {
   readonly resource: AnyResource;
-  /** Names the resource in the start record. */
-  readonly key: string;
   readonly digest: string;
-  /** Whether the engine must record its changes, because no modification time shows them. */
-  readonly isStamped: boolean;
-  /** The files whose modification times show a change. */
+  /** Its time shows that konverge has set out to change the resource. */
+  readonly stamp: Source;
+  /** Their times show that anyone has changed the resource. Undefined if only the stamp shows a change. */
+  readonly files: Source | undefined;
+}
+
+/** Files whose latest modification time has an entry in the start record. */
+interface Source {
+  readonly key: string;
   readonly paths: readonly string[];
 }
 
@@ -29,20 +33,21 @@ export interface Dependencies {
   readonly paths: readonly string[];
 }
 
-/** A removed file has no modification time, and the digest of `edit` cannot cover its function. */
-const stampedKinds: ReadonlySet<string> = new Set(['absent', 'tree', 'edit']);
-
 export function collectDependencies(action: Action, resources: readonly Ensurable[] = []): Dependencies {
   const items = listResources(resources).map((resource): Dependency => {
-    const { digest = '', paths = [] } = resource.evidence ?? {};
-    const isStamped = paths.length === 0 || stampedKinds.has(resource.kind);
     const key = shortHash(action, resourceKey(resource));
-    return { resource, key, digest, isStamped, paths: isStamped ? [stampPath(resource)] : paths };
+    const paths = changedFiles(resource);
+    const files = paths.length === 0 ? undefined : { key, paths };
+    const stamp = { key: files === undefined ? key : shortHash(key, 'stamp'), paths: [stampPath(resource)] };
+    return { resource, digest: resource.evidence?.digest ?? '', stamp, files };
   });
   const hash = createHash('sha256');
   for (const { digest } of items) hash.update(`${digest}\n`);
-  return { action, items, digest: hash.digest('hex'), paths: items.flatMap(({ paths }) => paths) };
+  return { action, items, digest: hash.digest('hex'), paths: items.flatMap(listSources).flatMap(({ paths }) => paths) };
 }
+
+const listSources = ({ stamp, files }: Dependency): readonly Source[] =>
+  files === undefined ? [stamp] : [files, stamp];
 
 /** A restart or reload that a running unit needs. */
 export interface PendingAction {
@@ -70,36 +75,52 @@ export function findPendingAction(all: readonly Dependencies[], view: UnitView):
   return pending.find(({ outdated }) => outdated.length > 0);
 }
 
-function isOutdated(
-  item: Dependency,
-  { action, digest }: Dependencies,
-  { state, prior, isApplied }: UnitView,
-): boolean {
-  const record = state.record?.invocation === state.invocation ? state.record : undefined;
-  const loaded = record?.loaded.get(item.key);
-  const current = currentVersion(item, state);
-  const isChanged = prior.changed(item.resource) && !isApplied;
-  const loadedAt = action === 'reload' && record !== undefined ? record.writtenAt : state.started;
-  const isNewer = loadedAt !== undefined && current.changedAt > loadedAt;
-  if (loaded === undefined) {
-    const recordedDigest = action === 'restart' ? record?.restartDigest : record?.reloadDigest;
-    const matchesOldRecord = !item.isStamped && record?.loaded.size === 0 && recordedDigest === digest;
-    return !matchesOldRecord && (isNewer || isChanged);
+/** Whether konverge has changed the resource, in this run or an earlier one, since the unit loaded it. */
+function isOutdated(item: Dependency, dependencies: Dependencies, { state, prior, isApplied }: UnitView): boolean {
+  const { stamp, files } = item;
+  const loaded = currentRecord(state)?.loaded;
+  const isStamped = isModified(stamp, dependencies.action, state);
+  const isWritten = files !== undefined && isModified(files, dependencies.action, state);
+  if (prior.changed(item.resource) && !isApplied) {
+    // Only the record can show that an earlier `service` of this run has loaded the change.
+    const isRecorded = prior.check !== true && modifiedAt(stamp, state) > 0 && loaded?.has(stamp.key) === true;
+    return !isRecorded || isStamped || isWritten;
   }
-  if (item.isStamped) {
-    // A stamp is written before each change, but not under `--check`.
-    const isUnrecorded = isChanged && (prior.check === true || current.changedAt === 0);
-    return isUnrecorded || loaded.changedAt !== current.changedAt;
-  }
-  if (loaded.digest !== current.digest) return true;
-  // The unit was started with this content, so reverting a manual edit needs no restart. A manual reload leaves no trace.
-  return action === 'reload' && (isChanged || (isNewer && loaded.changedAt !== current.changedAt));
+  if (files === undefined) return isStamped;
+  const isOtherContent = loaded?.has(files.key) === true && loaded.get(files.key)?.digest !== shortHash(item.digest);
+  // A stamp precedes the write, which may have failed or been rolled back.
+  if (isStamped && (isWritten || isOtherContent)) return true;
+  return (isWritten || isOtherContent) && isPendingWithoutStamp(item, dependencies, state);
 }
 
-const currentVersion = ({ digest, paths }: Dependency, { modified }: ServiceState): LoadedVersion => ({
-  digest: shortHash(digest),
-  changedAt: Math.max(0, ...paths.map((path) => modified.get(path) ?? 0)),
-});
+/** Earlier releases wrote no stamps for files, so other content in their record shows an interrupted run. */
+function isPendingWithoutStamp(item: Dependency, { action, digest }: Dependencies, { record }: ServiceState): boolean {
+  if (record === undefined || item.files === undefined || record.loaded.has(item.stamp.key)) return false;
+  if (record.loaded.size === 0) return digest !== (action === 'restart' ? record.restartDigest : record.reloadDigest);
+  const loaded = record.loaded.get(item.files.key);
+  return loaded !== undefined && loaded.digest !== shortHash(item.digest);
+}
+
+function isModified(source: Source, action: Action, state: ServiceState): boolean {
+  const record = currentRecord(state);
+  const loaded = record?.loaded.get(source.key);
+  if (loaded !== undefined) return loaded.changedAt !== modifiedAt(source, state);
+  const loadedAt = action === 'reload' && record !== undefined ? record.writtenAt : state.started;
+  return loadedAt !== undefined && modifiedAt(source, state) > loadedAt;
+}
+
+const currentRecord = ({ record, invocation }: ServiceState): StartRecord | undefined =>
+  record?.invocation === invocation ? record : undefined;
+
+const modifiedAt = ({ paths }: Source, { modified }: ServiceState): number =>
+  Math.max(0, ...paths.map((path) => modified.get(path) ?? 0));
+
+/** Returns the watched files that were modified after the unit's start and after konverge last reloaded it. */
+export function findNewerFiles(all: readonly Dependencies[], state: ServiceState): readonly string[] {
+  const loadedAt = currentRecord(state)?.writtenAt ?? state.started ?? Number.POSITIVE_INFINITY;
+  const paths = all.flatMap(({ items }) => items.flatMap(({ files }) => files?.paths ?? []));
+  return [...new Set(paths)].filter((path) => (state.modified.get(path) ?? 0) > loadedAt);
+}
 
 /**
  * Returns the versions that the unit has after it was started or reloaded. A reload keeps the entries of other roles. A
@@ -110,7 +131,13 @@ export function loadedVersions(
   state: ServiceState,
   isReload: boolean,
 ): ReadonlyMap<string, LoadedVersion> {
-  const kept = isReload && state.record?.invocation === state.invocation ? state.record.loaded : [];
-  const own = all.flatMap(({ items }) => items.map((item) => [item.key, currentVersion(item, state)] as const));
+  const kept = (isReload ? currentRecord(state)?.loaded : undefined) ?? [];
+  const own = all
+    .flatMap(({ items }) => items)
+    .flatMap((item) =>
+      listSources(item).map(
+        (source) => [source.key, { digest: shortHash(item.digest), changedAt: modifiedAt(source, state) }] as const,
+      ),
+    );
   return new Map([...kept, ...own]);
 }

@@ -2,7 +2,13 @@ import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Script } from '../../script/sh.ts';
 import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
-import { collectDependencies, type Dependencies, findPendingAction, loadedVersions } from './pending-restart.ts';
+import {
+  collectDependencies,
+  type Dependencies,
+  findNewerFiles,
+  findPendingAction,
+  loadedVersions,
+} from './pending-restart.ts';
 import { applyService, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
 
@@ -12,7 +18,7 @@ export interface ServiceOptions {
   /** The default, `any`, neither starts nor stops the unit, but still restarts a running one if needed. */
   readonly running?: boolean | 'any';
   readonly masked?: boolean;
-  /** Restarts the unit if it is running with an outdated version of these resources. */
+  /** Restarts a running unit if this run, or an interrupted one, has changed one of these resources. */
   readonly restartOn?: readonly Ensurable[];
   /** Like `restartOn`, for changes that only need a reload. */
   readonly reloadOn?: readonly Ensurable[];
@@ -27,7 +33,7 @@ export interface ServiceOptions {
  * Manages a systemd unit's state, checks that it stays up after starting, and restarts it when `restartOn` changes.
  *
  * A pending restart is derived from the host, so an interrupted run cannot lose it. A start record stores the version
- * of each resource that the current invocation has loaded. Without one, file mtimes and this run's changes decide.
+ * of each resource that the current invocation has loaded. Without one, stamps are compared with the start time.
  * @throws BadInput for contradictory options
  */
 export function service(unit: string, desired: ServiceOptions): Resource<ServiceState> {
@@ -58,6 +64,13 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     probe: serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)]),
     diff: (state, prior) =>
       describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
+    notes(state) {
+      const paths = isUp(state) ? findNewerFiles([restart, reload], state) : [];
+      if (paths.length === 0) return [];
+      return [
+        `${paths.join(', ')} changed after ${unit} was started, but not through a resource that it watches; restart or reload the unit if it has not loaded that change`,
+      ];
+    },
     refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
     apply(host, state, prior) {
       const plan = buildPlan(state, prior);
@@ -74,8 +87,8 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
 }
 
 const listWatches = (dependencies: Dependencies['items'], backup: boolean): readonly Watch[] =>
-  dependencies.flatMap(({ resource, isStamped }) =>
-    isStamped || backup ? [{ resource, stamp: isStamped, backup }] : [],
+  dependencies.flatMap(({ resource, files }) =>
+    files === undefined || backup ? [{ resource, stamp: files === undefined, backup }] : [],
   );
 
 function listSettings(unit: string, { enabled, running, masked }: ServiceOptions): Readonly<Record<string, string>> {

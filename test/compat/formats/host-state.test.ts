@@ -17,6 +17,7 @@ test('an archive receipt and a start record of 4f2525c cause no reinstall and no
   writeFileSync(join(box.memory, 'unit'), `${properties}ExecMainStartTimestamp=Thu 2020-01-02 00:00:00.000000 UTC\n`);
   await localWriter('dash', box.environment).run(sh`cd /var/lib && mkdir -p tool konverge/archives konverge/units
 echo 'tool 1' >tool/tool && chmod 755 tool/tool
+echo 'level = 1' >/etc/tool.conf && chmod 644 /etc/tool.conf
 printf %s ${receipt} >konverge/archives/tool
 printf %s ${record} >konverge/units/tool.service`);
 

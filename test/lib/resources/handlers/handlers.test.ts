@@ -68,16 +68,6 @@ test('roles that edit the same file reload once each', async () => {
   expect(await web.actions()).toEqual(['reload', 'reload']);
 });
 
-test('reverting a manual edit reloads, because the edit may have been loaded, but does not restart', async () => {
-  const web = await sandboxHost();
-  for (const option of ['restartOn', 'reloadOn'] as const) {
-    await web.run(site(option, '1', option));
-    await web.box.put(`/etc/web/${option}.conf`, 'edited');
-    await web.run(site(option, '1', option));
-  }
-  expect(await web.actions()).toEqual(['restart', 'reload', 'reload']);
-});
-
 const resources: [string, () => AnyResource][] = [
   ['file', () => file('/etc/web/a', { content: 'a' })],
   ['symlink', () => symlink('/etc/web/enabled', '/etc/web/available')],

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { AnyResource, Change, PriorChanges } from '../../../../lib/resources/contract.ts';
 import { file } from '../../../../lib/resources/files/file.ts';
-import { collectDependencies } from '../../../../lib/resources/services/pending-restart.ts';
+import { stampPath } from '../../../../lib/resources/handlers/watch.ts';
+import { collectDependencies, loadedVersions } from '../../../../lib/resources/services/pending-restart.ts';
 import { type ServiceOptions, service } from '../../../../lib/resources/services/service.ts';
 import { type ServiceState } from '../../../../lib/resources/services/service-probe.ts';
 import { unit as unitFile } from '../../../../lib/resources/services/unit.ts';
@@ -160,21 +161,52 @@ describe('pending restarts and reloads', () => {
   };
   const times = (confTime: number | undefined, keysTime: number) =>
     new Map([...(confTime === undefined ? [] : [[conf.id, confTime] as const]), [keys.id, keysTime]]);
+  /** Each file was written by konverge, directly after its stamp. */
+  const written = (confTime: number, keysTime: number) =>
+    new Map([...times(confTime, keysTime), [stampPath(conf), confTime], [stampPath(keys), keysTime]]);
+  /** The record of a release that wrote no stamps for files. */
+  const unstamped = (content: string, invocation: string) => {
+    const dependencies = collectDependencies('restart', [file(conf.id, { content })]);
+    const loaded = [...loadedVersions([dependencies], state({ modified: times(800, 800) }), false)].slice(0, 1);
+    return { ...matching, invocation, loaded: new Map(loaded) };
+  };
   const restart = ['restart to load /etc/chrony.conf'];
   const reload = ['reload to load /etc/chrony.keys'];
 
   test.each<[string, Partial<ServiceState>, readonly AnyResource[], readonly string[]]>([
     ['no record and no newer file', { modified: times(900, 900) }, [], []],
     ['changed in this run', { modified: times(900, 900) }, [conf], restart],
-    ['changed by a run that was interrupted', { modified: times(1001, 900) }, [], restart],
-    ['only a reload is needed', { modified: times(900, 1001) }, [], reload],
-    ['a restart includes the reload', { modified: times(1001, 1001) }, [keys], restart],
+    ['changed by a run that was interrupted', { modified: written(1001, 900) }, [], restart],
+    ['changed by someone else', { modified: times(1001, 1001) }, [], []],
+    [
+      'changed by konverge before the start, and by someone else after it',
+      { modified: new Map([...written(900, 900), ...times(1001, 1001)]) },
+      [],
+      [],
+    ],
+    ['a write that failed', { modified: new Map([...written(1001, 1001), ...times(900, 900)]) }, [], []],
+    [
+      'an interrupted run of an earlier release',
+      { modified: times(1001, 800), record: unstamped('old', 'one') },
+      [],
+      restart,
+    ],
+    ['the same after a reboot', { modified: times(1001, 800), record: unstamped('old', 'before') }, [], restart],
+    ['the same before a reboot', { modified: times(900, 800), record: unstamped('old', 'before') }, [], []],
+    [
+      'touched after a run of an earlier release',
+      { modified: times(1001, 800), record: unstamped('new', 'one') },
+      [],
+      [],
+    ],
+    ['only a reload is needed', { modified: written(900, 1001) }, [], reload],
+    ['a restart includes the reload', { modified: written(1001, 1001) }, [keys], restart],
     ['the file does not exist yet', { modified: times(undefined, 900) }, [conf], restart],
     [
       'matching record after a manual edit was reverted',
       { modified: times(2000, 2000), record: matching },
       [conf, keys],
-      [],
+      restart,
     ],
     [
       'outdated record under --check, before the file is written',
@@ -241,8 +273,8 @@ describe('pending restarts and reloads', () => {
   });
 
   test('acts only on the listed dependencies, and not when stopping', () => {
-    expect(diff(reloadOnly, { modified: times(900, 1001) })).toEqual(reload);
-    expect(diff({ running: false, restartOn: [conf] }, { active: 'active', modified: times(1001, 900) })).toEqual([
+    expect(diff(reloadOnly, { modified: written(900, 1001) })).toEqual(reload);
+    expect(diff({ running: false, restartOn: [conf] }, { active: 'active', modified: written(1001, 900) })).toEqual([
       'stop',
     ]);
   });
@@ -271,7 +303,9 @@ describe.each(shells)('service with a systemd stub, under %s', (shell) => {
     await converge(shell, with1, box.environment);
     await converge(shell, service('x', options(with1)), box.environment);
     expect(await log()).toBe('enable -- x.service\nreset-failed -- x\nstart -- x\n');
-    expect(await box.get('/var/lib/konverge/units/x')).toMatch(/^run\d+ [0-9a-f]{64} [0-9a-f]{64}\n\w+:\w+:\d+\n$/);
+    expect(await box.get('/var/lib/konverge/units/x')).toMatch(
+      /^run\d+ [0-9a-f]{64} [0-9a-f]{64}\n\w+:\w+:\d+ \w+:\w+:\d+\n$/,
+    );
 
     const with2 = file(path, { content: '2' });
     await converge(shell, with2, box.environment);
@@ -348,11 +382,8 @@ test.each([
   await fakeSystemd(box);
   await box.stub('sleep', 'echo "$1" >>"$MEMORY/sleeps"');
   await writeFile(join(box.memory, 'unit'), `Type=${type}\nActiveState=${active}\n`);
-  const chrony = service('chrony.service', { running: true, reloadOn: [file('/etc/chrony.keys', { content: 'k' })] });
-  await chrony.apply(
-    localWriter('dash', box.environment),
-    state({ active, modified: new Map([['/etc/chrony.keys', 1001]]) }),
-    noPriorChanges,
-  );
+  const keys = file('/etc/chrony.keys', { content: 'k' });
+  const chrony = service('chrony.service', { running: true, reloadOn: [keys] });
+  await chrony.apply(localWriter('dash', box.environment), state({ active }), changedOnly(keys));
   expect((await readFile(join(box.memory, 'sleeps'), 'utf8')).trim().split('\n')).toEqual(delays.split(' '));
 });

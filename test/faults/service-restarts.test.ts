@@ -33,6 +33,7 @@ function expectOnlyNote(path: string): void {
 }
 
 beforeAll(() => {
+  lab('up', host);
   lab('reset', host);
   ssh(
     host,

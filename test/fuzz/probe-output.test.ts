@@ -65,6 +65,7 @@ const all: readonly AnyResource[] = [
   resources.locally('a', () => 1),
   resources.mount('/mnt/a', { source: '/dev/a', type: 'ext4' }),
   resources.mountAbsent('/mnt/a'),
+  resources.packageRepoAbsent('a'),
   resources.onChange('a', { of: [conf], run: sh`a` }),
   resources.pkgFile('/a.deb'),
   resources.pkgUpgrade(),

@@ -17,6 +17,8 @@ interface CommonFileOptions extends OwnershipOptions {
   readonly validate?: Validator;
   /** Keeps the old content as `PATH.20240131T120000Z~`. */
   readonly backup?: boolean;
+  /** `false` only creates the file: existing content, or a symlink, stays. Default: true. */
+  readonly replace?: boolean;
 }
 
 export interface FileOptions extends CommonFileOptions {
@@ -44,6 +46,8 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   const { content, digest, shown } =
     options.content === undefined ? readSource(path, options, desired.mode) : describeContent(options.content);
   const isHidden = isSecret(content);
+  const keepsContent = (state: FileState): boolean =>
+    state.type === 'file' && (options.replace === false || state.sha256 === digest);
   return {
     kind: 'file',
     id: path,
@@ -58,9 +62,10 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
         if (isHidden) return [{ path: 'create file (secret)', to }];
         return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown) }];
       }
+      if (state.type === 'symlink' && options.replace === false) return [];
       if (state.type !== 'file') return [typeChange(state, 'file')];
       const attributeChanges = ownershipChanges(state, desired);
-      if (state.sha256 === digest) return attributeChanges;
+      if (keepsContent(state)) return attributeChanges;
       // A private file that becomes public held a secret that has been removed from it.
       const wasSecret = !isPublic(state.mode) && isPublic(desired.mode);
       if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges];
@@ -68,7 +73,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       return [{ path: 'content', ...checksums, ...diffText(state.content, shown) }, ...attributeChanges];
     },
     async apply(host, state) {
-      if (state.type === 'file' && state.sha256 === digest) await setOwnership(host, target, desired);
+      if (keepsContent(state)) await setOwnership(host, target, desired);
       else await atomicWrite(host, target, { ...options, ...desired, content });
     },
     evidence: { paths: [target], digest },

@@ -17,17 +17,32 @@ interface IniLine extends TextLine {
   readonly isHeader: boolean;
   /** Undefined for a header, comment or blank line. A line without `=` is a key without a value. */
   readonly key: string | undefined;
+  /** True for a further line of the value of `key`. */
+  readonly isContinuation: boolean;
+}
+
+const indentOf = (body: string): string => body.slice(0, Math.max(0, body.search(/[^ \t]/)));
+
+/** A value continues on a line that is indented further than its key, unless that line looks like `name = value`. */
+function continues(first: TextLine, previous: TextLine, { body }: TextLine): boolean {
+  const isIndented = indentOf(body).length > indentOf(first.body).length;
+  return isIndented && (previous.body.endsWith('\\') || !/^[\w.: \t-]+=/.test(body));
 }
 
 function parseLines(text: string): readonly IniLine[] {
   let section: string | undefined;
-  return splitLines(text).map((line) => {
+  let open: IniLine | undefined;
+  return splitLines(text).map((line, i, lines) => {
     const content = trim(line.body);
     const header = /^\[([^\]]*)\]/.exec(content)?.[1];
     if (header !== undefined) section = trim(header);
     const hasKey = header === undefined && /^[^#;]/.test(content);
+    if (hasKey && open !== undefined && continues(open, lines[i - 1] ?? open, line))
+      return { ...open, ...line, isContinuation: true };
     const key = hasKey ? trim(content.split('=', 1).join('')) : undefined;
-    return { ...line, section, isHeader: header !== undefined, key };
+    const parsed = { ...line, section, isHeader: header !== undefined, key, isContinuation: false };
+    if (!/^[#;]/.test(content)) open = hasKey ? parsed : undefined;
+    return parsed;
   });
 }
 
@@ -39,7 +54,7 @@ const afterMark = (text: string, edit: (text: string) => string): string =>
 export function withIniValues(
   text: string,
   section: string | undefined,
-  values: ReadonlyMap<string, readonly string[]>,
+  values: ReadonlyMap<string, Setting['list']>,
   separator: string,
 ): string {
   return afterMark(text, (rest) =>
@@ -49,7 +64,8 @@ export function withIniValues(
 
 interface Setting {
   readonly key: string;
-  readonly list: readonly string[];
+  /** `null` stands for the key without a value. */
+  readonly list: readonly (string | null)[];
   readonly separator: string;
 }
 
@@ -61,10 +77,12 @@ function withKey(text: string, section: string | undefined, setting: Setting): s
   let used = 0;
   const updated = lines.flatMap((line): readonly IniLine[] => {
     if (!isOwn(line)) return [line];
-    const value = list[used++];
+    const value = line.isContinuation ? undefined : list[used++];
+    if (value === null) return [{ ...line, body: indentOf(line.body) + key }];
     return value === undefined ? [] : [{ ...line, body: withValue(line.body, value, separator) }];
   });
-  const added = list.slice(used).map((value) => trim(key + separator + value));
+  const indent = indentOf(updated.findLast(isOwn)?.body ?? '');
+  const added = list.slice(used).map((value) => indent + (value === null ? key : trim(key + separator + value)));
   if (added.length === 0) return joinLines(updated);
   const anchor = used > 0 ? updated.findLastIndex(isOwn) : findEnd(updated, section);
   if (anchor !== -1 || section === undefined) return joinLines(insertLines(updated, anchor + 1, added));
@@ -79,7 +97,7 @@ const findEnd = (lines: readonly IniLine[], section: string | undefined): number
 /** Keeps the indentation and the spacing around `=`. */
 function withValue(body: string, value: string, separator: string): string {
   const equals = body.indexOf('=');
-  if (equals === -1) return body.slice(0, body.search(/[^ \t]/)) + trim(trim(body) + separator + value);
+  if (equals === -1) return indentOf(body) + trim(trim(body) + separator + value);
   const current = trim(body.slice(equals + 1));
   if (current === value) return body;
   const head = body.slice(0, equals + 1);

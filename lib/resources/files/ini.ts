@@ -16,6 +16,8 @@ export interface IniOptions {
   readonly section?: string;
   /** The keys to manage. A list repeats the key, `true` is written as `true`, and `null` removes the key. */
   readonly values: Readonly<Record<string, IniValue | readonly IniValue[] | null>>;
+  /** Keys to write without a value, such as `skip-name-resolve` in my.cnf. */
+  readonly bareKeys?: readonly string[];
   /** What stands between the key and the value in a new line. Default: ` = `. */
   readonly separator?: '=' | ' = ';
   /** Creates the file if it is missing. By default, a missing file is an error. */
@@ -32,20 +34,25 @@ export interface IniOptions {
  * @throws BadInput for a section, key or value that would not read back as written
  */
 export function ini(path: string, options: IniOptions): Resource<TextState> {
-  const { section, separator = ' = ', mode, validate } = options;
+  const { section, bareKeys = [], separator = ' = ', mode, validate } = options;
   if (section !== undefined) checkSection(path, section);
   if (separator.trim() !== '=') throw badInput(`ini ${path}: the separator is not =`, { fix: "use '=' or ' = '" });
   validateOwnership({ mode });
   const lists = Object.entries(options.values).map(
     ([key, value]) => [key, value === null ? [] : [value].flat()] as const,
   );
-  if (lists.length === 0) throw badInput(`ini ${path}: values is empty`, { fix: 'list at least one key' });
-  const values = new Map(
-    lists.map(([key, list]) => [formatKey(path, key), list.map((value) => formatValue(path, key, value))]),
-  );
+  const keys = [...Object.keys(options.values), ...bareKeys];
+  if (keys.length === 0) throw badInput(`ini ${path}: values is empty`, { fix: 'list at least one key' });
+  const repeated = keys.find((key, i) => keys.indexOf(key) !== i);
+  if (repeated !== undefined)
+    throw badInput(`ini ${path}: ${repeated} is listed twice`, { fix: 'list it once, in values or in bareKeys' });
+  const values = new Map<string, readonly (string | null)[]>([
+    ...lists.map(([key, list]) => [formatKey(path, key), list.map((value) => formatValue(path, key, value))] as const),
+    ...bareKeys.map((key) => [formatKey(path, key), [null]] as const),
+  ]);
   const hasSecret = lists.some(([, list]) => list.some((value) => isSecret(value)));
   const sectionBytes = section === undefined ? undefined : toByteString(section);
-  const name = `${section === undefined ? '' : `[${section}] `}${Object.keys(options.values).join(', ')}`;
+  const name = `${section === undefined ? '' : `[${section}] `}${keys.join(', ')}`;
   return {
     ...editResource('ini', path, name, {
       action: 'write keys',

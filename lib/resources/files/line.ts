@@ -3,6 +3,7 @@ import { badInput } from '../../core/errors.ts';
 import type { Resource } from '../contract.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState } from './edit.ts';
+import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { insertLines, joinLines, lineMatcher, splitLines, type TextLine, toByteString } from './text-lines.ts';
 
@@ -22,6 +23,10 @@ export interface LineOptions {
    * alone, even where it matches `match`.
    */
   readonly before?: RegExp;
+  /** Creates the file if it is missing. By default, a missing file is an error. */
+  readonly create?: boolean;
+  /** Default: the current mode, or 0644 for a new file. */
+  readonly mode?: number;
   /** Checks the edited content in a temporary file. A non-zero exit leaves the file unchanged. */
   readonly validate?: Validator;
 }
@@ -29,11 +34,12 @@ export interface LineOptions {
 /**
  * Ensures that the file contains `line` exactly once. Other lines, line endings (including CRLF), the owner and mode
  * are preserved. If `match` is set, no other line matches it, so it does not matter whether the program uses the first
- * or the last. A missing file or a symlink is refused.
+ * or the last. A symlink is refused.
  * @throws BadInput if `line` contains a line break
  */
 export function line(path: string, options: LineOptions): Resource<TextState> {
-  const desired = options.line;
+  const { line: desired, mode } = options;
+  validateOwnership({ mode });
   if (/[\r\n\0]/.test(desired))
     throw badInput(`line ${path}: ${JSON.stringify(desired)} is not a single line`, {
       fix: 'use block() for multiple lines',
@@ -49,6 +55,8 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     ...editResource('line', path, desired, {
       action: 'write line',
       edit: (before) => withLine(before, toByteString(desired), options),
+      create: options.create === true ? (mode ?? 0o644) : undefined,
+      mode,
       validate: options.validate,
     }),
     evidence: { paths: [absolutePath('line', path)], digest: createHash('sha256').update(desired).digest('hex') },

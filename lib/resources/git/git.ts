@@ -21,7 +21,7 @@ export interface GitOptions {
   readonly user?: string;
   /** Fetches only this many commits. */
   readonly depth?: number;
-  /** Discards changes to tracked files. By default, they are refused. */
+  /** Discards local commits and changes to tracked files. By default, they are refused. */
   readonly force?: boolean;
   /** Variables for git, such as GIT_SSH_COMMAND. */
   readonly env?: Readonly<Record<string, string>>;
@@ -34,6 +34,8 @@ export interface GitState {
   /** The commit that `ref` names, or undefined if the repository did not tell. */
   readonly target: string | undefined;
   readonly isModified: boolean;
+  /** True if HEAD has a commit that was not fetched, and is not the target. */
+  readonly hasLocalCommits: boolean;
   readonly isInterrupted: boolean;
 }
 
@@ -91,11 +93,13 @@ function parseGitState(out: Buffer, ref: string): GitState {
   // The order in which git fetch resolves a name (gitrevisions(7)).
   const names = [ref, `refs/${ref}`, `refs/tags/${ref}`, `refs/heads/${ref}`].flatMap((name) => [`${name}^{}`, name]);
   const [remote] = names.flatMap((name) => rows.find((row) => row.endsWith(`\t${name}`))?.split('\t')[0] ?? []);
+  const target = isCommit(ref) ? ref : remote;
   return {
     type,
     head: value('head'),
     origin: value('origin'),
-    target: isCommit(ref) ? ref : remote,
+    target,
+    hasLocalCommits: value('ahead') !== undefined && value('head') !== target,
     isModified: value('modified') !== undefined,
     isInterrupted: value('interrupted') !== undefined,
   };
@@ -112,12 +116,13 @@ function gitChanges(state: GitState, { repo, ref }: Checkout): readonly Change[]
     ...(origin === repo ? [] : [{ path: 'origin', from: withoutCredentials(origin ?? '') || undefined, to: repo }]),
     ...(isInterrupted ? [{ path: 'finish an interrupted checkout' }] : []),
     ...(isModified && !isInterrupted ? [{ path: 'discard local changes' }] : []),
+    ...(state.hasLocalCommits ? [{ path: 'discard local commits' }] : []),
     ...(head === target ? [] : [commit]),
   ];
 }
 
 function stateError(
-  { type, isModified, isInterrupted }: GitState,
+  { type, head, isModified, hasLocalCommits, isInterrupted }: GitState,
   { path, user, force }: Checkout,
 ): KonvergeError | undefined {
   if (type === 'other') {
@@ -126,6 +131,11 @@ function stateError(
     });
   }
   if (type === 'foreign') return refused(foreignOwner(path, user).message, foreignOwner(path, user));
+  if (hasLocalCommits && !force) {
+    return refused(`${path} has local commits: no fetched branch or tag contains ${head?.slice(0, 12)}`, {
+      fix: 'push them and run git fetch in the checkout, or set force: true to discard them',
+    });
+  }
   if (!isModified || isInterrupted || force) return undefined;
   return refused(`${path} has local changes to tracked files`, {
     fix: 'look at them with git status on the host; set force: true to discard them',

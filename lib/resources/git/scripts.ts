@@ -17,6 +17,13 @@ export const isCommit = (ref: string): boolean => /^[0-9a-f]{40}$/.test(ref);
 /** Exists while git changes the working tree. If it is left over, the differences are not somebody's edits. */
 const marker = '.git/konverge-checkout';
 
+/** Keeps the last commit that was checked out, which a forced push or a shallow fetch may leave in no other ref. */
+const checkedOutRef = 'refs/konverge/checkout';
+
+/** Prints a commit of HEAD that did not come from the repository. Earlier releases left only FETCH_HEAD. */
+const findLocalCommit = sh`git rev-list -n 1 --ignore-missing HEAD --not --remotes --tags ${checkedOutRef} \
+  $(cut -f 1 .git/FETCH_HEAD .git/shallow 2>/dev/null) --`;
+
 /** git must not ask for credentials, write during `status`, or find a repository above the directory. */
 const setup = sh`export GIT_TERMINAL_PROMPT=0 GIT_OPTIONAL_LOCKS=0 GIT_CEILING_DIRECTORIES="\${PWD%/*}/"`;
 
@@ -42,6 +49,7 @@ head=$(git rev-parse -q --verify HEAD 2>/dev/null) || exit 0
 echo "head $head"
 printf 'origin %s\n' "$(git config --get remote.origin.url)"
 if [ "$(git status --porcelain -uno)" ]; then echo 'modified yes'; fi
+if [ "$(${findLocalCommit})" ]; then echo 'ahead yes'; fi
 ${isCommit(checkout.ref) ? sh`` : sh`timeout 60 ${listRemote(checkout)} 2>/dev/null`}
 exit 0`)}`;
 
@@ -86,6 +94,7 @@ git checkout -q --detach $force "$commit" || { [ $? -gt 128 ] || [ "$force" ] ||
 if [ -f .gitmodules ]; then
   git submodule -q sync --recursive && git submodule -q update --init --recursive $force >&2 || exit 84
 fi
+git update-ref ${checkedOutRef} "$commit" || exit 84
 rm -f ${marker}
 echo "$commit"`;
 }

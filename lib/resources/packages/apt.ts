@@ -101,9 +101,10 @@ export async function aptInstall(host: Writer, names: readonly string[], desired
   await runTools(host, lines(aptEnvironment, installScript(what, specs, desired)), { what });
 }
 
-const installOptions = ({ allowDowngrade }: PackageOptions): readonly string[] => [
+const installOptions = ({ allowDowngrade, recommends }: PackageOptions): readonly string[] => [
   '--allow-change-held-packages',
   ...(allowDowngrade === true ? ['--allow-downgrades'] : []),
+  ...(recommends === true ? ['--install-recommends'] : []),
 ];
 
 const refreshOrFail: Script = lines(defineRefresh, sh`refresh || fail`);

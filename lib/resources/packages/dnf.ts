@@ -38,7 +38,8 @@ export async function dnfInstall(host: Writer, names: readonly string[], desired
   // The operator's excludes apply, except with a version or hold, because a hold is itself an exclude.
   const dnf = desired.version === undefined && desired.hold === undefined ? 'dnf' : 'dnf_without_excludes';
   const refresh = desired.latest === true ? ['--refresh'] : [];
-  await runTransaction(host, `dnf install ${specs.join(' ')}`, [dnf, ...refresh, 'install', '--', ...specs]);
+  const weak = desired.recommends === true ? ['--setopt=install_weak_deps=True'] : [];
+  await runTransaction(host, `dnf install ${specs.join(' ')}`, [dnf, ...refresh, ...weak, 'install', '--', ...specs]);
 }
 
 /** Refreshes the metadata, then upgrades the named packages, or all packages if `names` is empty. */

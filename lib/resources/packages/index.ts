@@ -6,3 +6,4 @@ export { type PackageAbsentOptions, pkgAbsent } from './package-absent.ts';
 export { type PackageFileOptions, pkgFile } from './package-file.ts';
 export { packageVersion } from './package-probe.ts';
 export { packageRepo } from './package-repo.ts';
+export { packageRepoAbsent } from './repo-absent.ts';

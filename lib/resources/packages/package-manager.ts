@@ -15,6 +15,8 @@ export interface PackageOptions {
   readonly hold?: boolean;
   /** Allows replacing a newer installed version. By default, a downgrade is refused. */
   readonly allowDowngrade?: boolean;
+  /** Also installs the packages that a missing package recommends. Default: false. */
+  readonly recommends?: boolean;
 }
 
 /**

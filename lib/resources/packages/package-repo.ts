@@ -7,7 +7,15 @@ import { type ExpiryState, expiryMarker, expiryScript, parseExpiry, planRenewal,
 import { detectManager, type PackageManager, parseManager } from './package-manager.ts';
 import { configureRepository, reimportKey } from './repo-apply.ts';
 import { repoConflictError } from './repo-conflicts.ts';
-import { aptLayout, checkKey, dnfLayout, isPrivate, keyChange, type RepoLayout } from './repo-definition.ts';
+import {
+  aptLayout,
+  checkKey,
+  checkRepoName,
+  dnfLayout,
+  isPrivate,
+  keyChange,
+  type RepoLayout,
+} from './repo-definition.ts';
 
 export interface PackageRepoState {
   readonly manager: PackageManager;
@@ -73,8 +81,7 @@ const hasExpiringImport = ({ expiry }: PackageRepoState): boolean =>
   expiry !== undefined && [...expiry.imported.values()].some((keys) => isRenewalDue(keys, expiry.now));
 
 function checkOptions(name: string, { deb, rpm }: PackageRepoOptions): void {
-  if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
-    throw badInput(`'${name}' is not a valid package repository name`, { fix: 'use letters, digits and ._-' });
+  checkRepoName(name);
   if (deb === undefined && rpm === undefined)
     throw badInput(`package repository ${name}: neither deb nor rpm is set`, { fix: 'set deb, rpm or both' });
   for (const repository of [deb, rpm]) if (repository !== undefined) checkKey(name, repository.key);

@@ -12,7 +12,7 @@ import { checkPin, meetsPin } from './package-version.ts';
 export { pkgAbsent } from './package-absent.ts';
 
 /**
- * Installs packages with apt or dnf in one transaction, without recommended packages, and optionally pins and holds
+ * Installs packages with apt or dnf in one transaction, by default without recommended packages, and optionally pins and holds
  * them. Stopped services are not started. Without `version`, any installed version is accepted. A package that provides
  * the name (`mawk` for `awk`) is also accepted, unless `version` or `hold` is set.
  * @throws PackageMissing if no repository provides a package; Refused for a downgrade without `allowDowngrade`,

@@ -99,7 +99,10 @@ function exitCodeErrors(name: string, layout: RepoLayout): ExitCodeErrors {
   const untouched = (message: string, fix: string) => ({ message, fix, touched: false });
   return {
     70: { message: `repository ${name}: cannot write to /var/lib/konverge`, touched: false },
-    71: untouched(`repository ${name}: neither curl nor wget is installed`, 'install curl on the host'),
+    71: untouched(
+      `repository ${name}: neither curl nor wget is installed`,
+      "put pkg('curl') before the repository, or give its key as text",
+    ),
     72: untouched(
       `repository ${name}: cannot download the key from ${keySource}`,
       `test ${keySource} on the host with curl -v`,

@@ -26,7 +26,17 @@ export interface RepoLayout {
 /** Whether only root may read the definition, because its URL has credentials. */
 export const isPrivate = (layout: RepoLayout): boolean => hasUrlCredentials(layout.definition(layout.keyPath));
 
-const header = 'Written by konverge: changes made by hand do not last.';
+export const repoHeader = '# Written by konverge: changes made by hand do not last.';
+
+export const repoPaths = (name: string): Readonly<Record<PackageManager, Pick<RepoLayout, 'path' | 'keyPath'>>> => ({
+  apt: { path: `/etc/apt/sources.list.d/${name}.sources`, keyPath: `/etc/apt/keyrings/${name}.asc` },
+  dnf: { path: `/etc/yum.repos.d/${name}.repo`, keyPath: `/etc/pki/rpm-gpg/RPM-GPG-KEY-${name}` },
+});
+
+export function checkRepoName(name: string): void {
+  if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
+    throw badInput(`'${name}' is not a valid package repository name`, { fix: 'use letters, digits and ._-' });
+}
 
 export function aptLayout(name: string, repository: AptRepository): RepoLayout {
   const { uri, suite, components = [], key } = repository;
@@ -38,11 +48,10 @@ export function aptLayout(name: string, repository: AptRepository): RepoLayout {
   }
   checkSingleWords(name, uri, suite, ...components);
   const prefix = listPrefix(uri, suite);
-  const path = `/etc/apt/sources.list.d/${name}.sources`;
-  const keyPath = `/etc/apt/keyrings/${name}.asc`;
+  const { path, keyPath } = repoPaths(name).apt;
   const definition = (signedBy: string): string =>
     joinRows([
-      `# ${header}`,
+      repoHeader,
       ...keyOrigin(key),
       'Types: deb',
       `URIs: ${uri}`,
@@ -74,18 +83,18 @@ export function dnfLayout(
   { baseurl, key, exclude = [], repoGpgcheck = false }: DnfRepository,
 ): RepoLayout {
   checkSingleWords(name, baseurl, ...exclude);
-  const path = `/etc/yum.repos.d/${name}.repo`;
+  const { path, keyPath } = repoPaths(name).dnf;
   return {
     manager: 'dnf',
     path,
-    keyPath: `/etc/pki/rpm-gpg/RPM-GPG-KEY-${name}`,
+    keyPath,
     key,
     // dnf appends a hash of the URL to the name, so it does not reuse the metadata of a previous URL.
     metadata: sh`/var/cache/dnf/${name}-????????????????/repodata/repomd.xml /var/cache/libdnf5/${name}-????????????????/repodata/repomd.xml`,
     conflicts: dnfConflictsScript(path, [name]),
-    definition: (keyPath) =>
+    definition: (gpgKey) =>
       joinRows([
-        `# ${header}`,
+        repoHeader,
         ...keyOrigin(key),
         `[${name}]`,
         `name=${name}`,
@@ -93,7 +102,7 @@ export function dnfLayout(
         'enabled=1',
         'gpgcheck=1',
         `repo_gpgcheck=${repoGpgcheck ? 1 : 0}`,
-        `gpgkey=file://${keyPath}`,
+        `gpgkey=file://${gpgKey}`,
         ...(exclude.length === 0 ? [] : [`excludepkgs=${exclude.join(' ')}`]),
       ]),
   };

@@ -2,9 +2,11 @@ import { badInput } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { sh } from '../../script/sh.ts';
 import { type Combined, combine } from '../combine.ts';
+import type { AnyResource } from '../contract.ts';
 import { execution } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
+import { ownFiles } from '../files/own-files.ts';
 import { parseCronSchedule } from './cron-schedule.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
 
@@ -17,6 +19,13 @@ export interface CronJobOptions extends JobOptions {
 
 const tablePath = (name: string): string => `/etc/cron.d/${name}`;
 const scriptPath = (name: string): string => `/etc/konverge-cron/${name}.sh`;
+
+const ownTable = (name: string): AnyResource =>
+  ownFiles(
+    [tablePath(name)],
+    [jobHeader, `#Ansible: ${name}`],
+    'give the job another name, or remove that file with absent() in an earlier `ensure` call',
+  );
 
 /** The default PATH of cron has no sbin directories, so a command that works in a role would fail in a job. */
 const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -37,7 +46,7 @@ const daemonCheck = {
 
 /**
  * Writes /etc/cron.d/NAME with one job. A command that a crontab line cannot hold goes to /etc/konverge-cron/NAME.sh.
- * @throws BadInput for an invalid name, schedule or option
+ * @throws BadInput for an invalid name, schedule or option; Refused for a file of another program
  */
 export function cronJob(name: string, options: CronJobOptions): Combined {
   checkJob('cronJob', name, options);
@@ -61,7 +70,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   const parts = isInline
     ? [table, { resource: absent(label), label }]
     : [{ resource: file(label, { content: `${jobHeader}\n${command}\n` }), label }, table];
-  const job = combine('cronJob', name, parts);
+  const job = combine('cronJob', name, [{ resource: ownTable(name) }, ...parts]);
   return {
     ...job,
     async apply(host, state, prior) {
@@ -75,5 +84,5 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
 export function cronJobAbsent(name: string): Combined {
   checkJobName('cronJobAbsent', name);
   const parts = [tablePath(name), scriptPath(name)].map((path) => ({ resource: absent(path), label: path }));
-  return combine('cronJobAbsent', name, parts);
+  return combine('cronJobAbsent', name, [{ resource: ownTable(name) }, ...parts]);
 }

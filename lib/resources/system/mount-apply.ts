@@ -1,8 +1,10 @@
+import { commandFailed } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import type { FstabEntry } from './fstab.ts';
+import { findIgnoredOptions } from './mount-options.ts';
 import { isBind } from './mount-probe.ts';
 
 export type MountAction = 'mount' | 'remount' | 'replace' | 'unmount';
@@ -16,6 +18,18 @@ export async function applyMount(host: Writer, action: MountAction, path: string
     entry === undefined || action === 'unmount' ? sh`` : mountScript(entry, action),
   );
   await runWithExitCodes(host, script, mountErrors(path), { what: `${action} ${path}` });
+}
+
+/** @throws CommandFailed if the file system has ignored an option of the remount */
+export async function verifyRemount(host: Writer, entry: FstabEntry, before: FstabEntry | undefined): Promise<void> {
+  const script = sh`findmnt -rn -t noautofs -M ${entry.path} -o FS-OPTIONS | tail -n 1`;
+  const { stdout } = await host.run(script, { what: `read the options of ${entry.path}` });
+  const ignored = findIgnoredOptions(entry, before, stdout.toString().trim());
+  if (ignored.length === 0) return;
+  throw commandFailed(`${entry.path} still has ${ignored.join(',')} after the remount; /etc/fstab is unchanged`, {
+    fix: "unmount it first with mountAbsent(), which empties a tmpfs, or set mounted: 'any' to change it at the next boot",
+    touched: true,
+  });
 }
 
 const checkBindSource = ({ source }: FstabEntry): Script =>

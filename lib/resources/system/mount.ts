@@ -6,7 +6,7 @@ import { applyEdit, type Edit, editChanges } from '../files/edit.ts';
 import { describeType } from '../files/path-probe.ts';
 import { absolutePath } from '../files/paths.ts';
 import { entriesFor, type FstabEntry, formatEntry, setEntry } from './fstab.ts';
-import { applyMount, type MountAction } from './mount-apply.ts';
+import { applyMount, type MountAction, verifyRemount } from './mount-apply.ts';
 import { type MountState, mountProbe } from './mount-probe.ts';
 
 export interface MountOptions {
@@ -60,6 +60,7 @@ function mountResource(
     async apply(host, state) {
       const action = planAction(state, entry, mounted);
       if (action !== undefined) await applyMount(host, action, path, entry);
+      if (action === 'remount' && entry !== undefined) await verifyRemount(host, entry, listed(state, path));
       if (editChanges(state.fstab, edit).length > 0) await writeFstab(host, edit, state);
     },
     evidence: evidenceOf({ path, entry, mounted }),

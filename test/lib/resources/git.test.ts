@@ -88,3 +88,27 @@ it.each<[string, Partial<GitOptions>]>([
 ])('refuses %s with %j', (path, options) => {
   expect(() => git(path, { repo, ...options })).toThrow(badInput);
 });
+
+it.each<Partial<GitOptions>>([{}, { ref: 'v1' }, { depth: 1 }])(
+  'discards local commits only with force: %j',
+  async (options) => {
+    const { host } = await withOrigin();
+    const app = git('/srv/app', { repo, ...options });
+    await host.ensure(app);
+    await host.sh(sh`cd /srv/app; echo hotfix >file; git commit -qam hotfix`);
+    await expectFailure(host, app, 'Refused', sh`git -C /srv/app rev-parse HEAD`);
+    expect(await host.ensure(git('/srv/app', { repo, ...options, force: true }))).toContain('discard local commits');
+    expect(await host.get('/srv/app/file')).not.toBe('hotfix\n');
+  },
+);
+
+it.each([
+  ['this release', sh`rm .git/FETCH_HEAD`],
+  ['an earlier release', sh`git update-ref -d refs/konverge/checkout`],
+])('follows a forced push in a checkout of %s', async (_, prepare) => {
+  const { host } = await withOrigin();
+  await host.ensure(git('/srv/app', { repo }));
+  await host.sh(sh`cd /srv/app; ${prepare}; git -C /srv/origin reset -q --hard v1; ${commit('other')}`);
+  await host.ensure(git('/srv/app', { repo }));
+  expect(await host.get('/srv/app/file')).toBe('other\n');
+});

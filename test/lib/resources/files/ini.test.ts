@@ -6,6 +6,7 @@ import {
   block,
   blockAbsent,
   edit,
+  file,
   type IniOptions,
   ini,
   iniSectionAbsent,
@@ -30,9 +31,41 @@ it.each<[string, IniOptions['values'], string]>([
   ['[s]\nk = 0\nz = 0\n', { k: ['', 'a'] }, '[s]\nk =\nk = a\nz = 0\n'],
   ['[s]\nflag\na =\nb=\nk = 0\n', { flag: 1, a: 2, b: 3, k: null }, '[s]\nflag = 1\na = 2\nb=3\n'],
   ['[o]\n', { k: null }, '[o]\n'],
+  ['\uFEFF[s]\nk = 0\n', { k: 1, n: 2 }, '\uFEFF[s]\nk = 1\nn = 2\n'],
+  [
+    '[s]\nignoreip = 10.0.0.1\n  10.0.0.2\n# c\n  ::1\nz = 0\n',
+    { ignoreip: '10.0.0.1' },
+    '[s]\nignoreip = 10.0.0.1\n# c\nz = 0\n',
+  ],
+  ['[s]\nk = a[x=1]\n  b[x=2]\nz = 0\n', { k: null }, '[s]\nz = 0\n'],
+  ['[s]\nk=a \\\n  B=2\nz=C:\\\ny=0\n', { k: 1, z: 2 }, '[s]\nk=1\nz=2\ny=0\n'],
+  ['[s]\nk = 0\n  other = 1\n  flag\n', { k: 1, other: [2, 3] }, '[s]\nk = 1\n  other = 2\n  other = 3\n  flag\n'],
+  ['[s]\nlist = a\n  k\n', { k: 1 }, '[s]\nlist = a\n  k\nk = 1\n'],
 ])('ini turns %j with %j into %j', (before, values, after) => {
   const resource = ini('/x', { section: 's', values });
   expect([edited(resource, before), edited(resource, after)]).toEqual([after, after]);
+});
+
+it('ini writes keys without a value', () => {
+  const resource = ini('/x', { section: 's', values: {}, bareKeys: ['a', 'b', 'c'] });
+  const after = '[s]\na\nb\nc\n';
+  expect([edited(resource, '[s]\na = 1\nb\n'), edited(resource, after)]).toEqual([after, after]);
+});
+
+it('line creates a missing file only with create', async () => {
+  const dir = await tempDir();
+  await expect(converge('dash', line(`${dir}/f`, { line: 'a' }))).rejects.toMatchObject({ code: 'Refused' });
+  await converge('dash', line(`${dir}/f`, { line: 'a', create: true, mode: 0o600 }));
+  await converge('dash', line(`${dir}/f`, { line: 'b', create: true }));
+  expect([readTree(dir), modeAndOwner(dir, 'f')]).toEqual([{ f: 'a\nb\n' }, '600 0:0']);
+});
+
+it('file with replace: false writes its content only once, and still sets the mode', async () => {
+  const dir = await tempDir();
+  await converge('dash', file(`${dir}/f`, { content: 'first', replace: false }));
+  expect(await converge('dash', file(`${dir}/f`, { content: 'second', replace: false }))).toEqual([]);
+  await converge('dash', file(`${dir}/f`, { content: 'second', replace: false, mode: 0o600 }));
+  expect([readTree(dir), modeAndOwner(dir, 'f')]).toEqual([{ f: 'first' }, '600 0:0']);
 });
 
 it('ini puts a key without a section above the first one', () => {
@@ -58,6 +91,7 @@ it('ini creates a private file for a secret, and shows no text', async () => {
 
 it.each<IniOptions>([
   { values: {} },
+  { values: { k: 1 }, bareKeys: ['k'] },
   { section: 'a]b', values: { k: 1 } },
   { section: '', values: { k: 1 } },
   { values: { 'a=b': 1 } },

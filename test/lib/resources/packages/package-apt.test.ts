@@ -14,13 +14,14 @@ let repo: string;
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), 'konverge-apt-'));
-  repo = await debRepository(
-    dir,
-    ['1.29.5-1.1', '1.29.6-1.1', '1.29.60-1.1'].flatMap((version) => [
+  repo = await debRepository(dir, [
+    ...['1.29.5-1.1', '1.29.6-1.1', '1.29.60-1.1'].flatMap((version) => [
       { name: 'kubeadm', version, depends: ['kubelet'] },
       { name: 'kubelet', version, service: true },
     ]),
-  );
+    { name: 'k-app', version: '1-1', head: ['Recommends: k-extra'] },
+    { name: 'k-extra', version: '1-1' },
+  ]);
 }, 60_000);
 afterAll(() => rm(dir, { recursive: true }));
 
@@ -115,4 +116,10 @@ test('pkgAbsent removes a package and keeps its configuration', { timeout: 60_00
   expect(changes).toEqual([{ path: 'kubelet', from: '1.29.60-1.1' }]);
   expect(await box.inside(sh`ls /etc/kubelet.conf`)).toBe('/etc/kubelet.conf\n');
   expect(await converge('dash', pkgAbsent('kubelet'), box)).toEqual([]);
+});
+
+test.each([false, true])('pkg with recommends: %s', { timeout: 60_000 }, async (recommends) => {
+  const box = await host();
+  await converge('dash', pkg('k-app', { recommends }), box);
+  expect(await converge('dash', pkg('k-extra'), box)).toHaveLength(recommends ? 0 : 1);
 });

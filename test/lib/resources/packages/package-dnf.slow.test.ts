@@ -20,6 +20,8 @@ beforeAll(async () => {
       { name: 'kubelet', version },
     ]),
     { name: 'iptables-nft', version: '1.8.8-6', provides: ['iptables = 1.8.8'] },
+    { name: 'k-app', version: '1-1', head: ['Recommends: k-extra'] },
+    { name: 'k-extra', version: '1-1' },
   ]);
 }, 60_000);
 afterAll(() => rm(dir, { recursive: true }));
@@ -130,4 +132,10 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
     expect(await converge('dash', pkgAbsent('kubeadm'), box)).toEqual([]);
     expect(await converge('dash', pkg('kubelet'), box)).toEqual([]);
   });
+});
+
+test.each([false, true])('pkg with recommends: %s', { timeout: 60_000 }, async (recommends) => {
+  const box = await host();
+  await converge('dash', pkg('k-app', { recommends }), box);
+  expect(await converge('dash', pkg('k-extra'), box)).toHaveLength(recommends ? 0 : 1);
 });

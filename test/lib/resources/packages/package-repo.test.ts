@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pkg } from '../../../../lib/resources/packages/package.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
+import { packageRepoAbsent } from '../../../../lib/resources/packages/repo-absent.ts';
 import { listPrefix } from '../../../../lib/resources/packages/repo-definition.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
@@ -58,6 +59,18 @@ const flat = (key: { url: string; sha256?: string } | { text: string }) =>
   aptRepo({ uri: `file://${deb}/`, suite: '/', key });
 
 describe('apt', { timeout: 60_000 }, () => {
+  test('packageRepoAbsent removes a repository and its key, but no file of others', async () => {
+    const box = await debianHost();
+    const files = sh`find /etc/apt/sources.list.d /etc/apt/keyrings -type f`;
+    await converge('dash', flat({ text: trusted.armored }), box);
+    expect(await converge('dash', packageRepoAbsent('kubernetes'), box)).toHaveLength(2);
+    expect(await box.inside(files)).toBe('');
+    await box.inside(sh`echo key >/etc/apt/keyrings/other.asc`);
+    expect(await converge('dash', packageRepoAbsent('other'), box)).toEqual([]);
+    await box.inside(sh`echo 'Types: deb' >/etc/apt/sources.list.d/other.sources`);
+    await expect(converge('dash', packageRepoAbsent('other'), box)).rejects.toMatchObject({ code: 'Refused' });
+  });
+
   test('configures a flat repository with a binary key, and does not fetch it twice', async () => {
     const box = await debianHost();
     const repo = flat({ url: `file://${dir}/key.gpg`, sha256: sha256(trusted.binary) });
@@ -75,7 +88,9 @@ Signed-By: /etc/apt/keyrings/kubernetes.asc
 `,
     );
     expect(
-      await box.inside(sh`stat -c %a /etc/apt/keyrings /etc/apt/keyrings/kubernetes.asc; ls /var/lib/konverge`),
+      await box.inside(
+        sh`stat -c %a /etc/apt/keyrings /etc/apt/keyrings/kubernetes.asc; ls -I changes /var/lib/konverge`,
+      ),
     ).toBe('755\n644\n');
     expect(await converge('bash --posix', repo, box)).toEqual([]);
     await converge('dash', pkg('kubelet', { version: '1.29.6' }), box);

@@ -35,6 +35,16 @@ pwd`;
     await expectFailure(host, cronJob('job', { schedule: '@daily', run, user: 'none' }), 'CommandFailed', files);
   });
 
+  it("refuses a package's file", async () => {
+    const host = await machine();
+    await host.stub('crond', ':');
+    await host.put('/etc/cron.d/e2scrub_all', '30 3 * * 0 root /sbin/e2scrub_all\n');
+    for (const job of [cronJob('e2scrub_all', { schedule: '@daily', run }), cronJobAbsent('e2scrub_all')])
+      await expectFailure(host, job, 'Refused', sh`cat /etc/cron.d/e2scrub_all`);
+    await host.put('/etc/cron.d/job', '#Ansible: job\n@hourly root true\n');
+    expect(await host.ensure(cronJob('job', { schedule: '@daily', run }))).toHaveLength(1);
+  });
+
   it.each([
     '',
     '* * * *',

@@ -105,3 +105,14 @@ it.each<Partial<MountOptions>>([
 it('refuses to unmount the root', () => {
   expect(() => mountAbsent('/')).toThrow(badInput);
 });
+
+it.each([
+  [['mode=0700'], ['mode=0755']],
+  [['mode=0700'], ['size=1m']],
+  [['size=1m'], ['uid=1']],
+])('fails if a tmpfs with %j ignores %j', async (before, after) => {
+  const host = await withFstab();
+  await host.ensure(mount('/srv/m', { ...tmpfs, options: before }));
+  await expectFailure(host, mount('/srv/m', { ...tmpfs, options: after }), 'CommandFailed', sh`cat /etc/fstab`);
+  expect(await host.ensure(mount('/srv/m', { ...tmpfs, options: [...before, 'noexec'] }))).toHaveLength(2);
+});

@@ -1,11 +1,12 @@
 import { badInput, type KonvergeError } from '../core/errors.ts';
-import { isSecret, reveal, type Secret } from '../core/secret.ts';
+import type { Secret } from '../core/secret.ts';
 import { hasUrlCredentials } from '../core/url-credentials.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
 import type { ConditionState } from './command.ts';
 import type { Resource } from './contract.ts';
 import { runWithExitCodes } from './exit-codes.ts';
 import { absolutePath } from './files/paths.ts';
+import { formatHeaders } from './http-headers.ts';
 import { waitFor } from './wait-for.ts';
 
 export interface HttpCheckOptions {
@@ -81,11 +82,5 @@ function checkOptions(url: string, codes: readonly number[], { headers = {}, sec
   }
   if (!Number.isSafeInteger(seconds) || Number(seconds) < 0)
     throw invalid(`seconds is ${seconds}`, 'use a whole number');
-  for (const [name, value] of Object.entries(headers)) {
-    if (/^[\w-]+$/.test(name) && /^[^\r\n]+$/.test(isSecret<string>(value) ? reveal(value) : value)) continue;
-    throw invalid(
-      `the header ${JSON.stringify(name)} is not valid`,
-      'use a name such as Host, and one line as its value',
-    );
-  }
+  formatHeaders('httpCheck', headers);
 }

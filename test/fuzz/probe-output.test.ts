@@ -83,7 +83,17 @@ const all: readonly AnyResource[] = [
 ];
 
 test('every resource is covered', () => {
-  const probes = ['stat', 'fileContent', 'secretFileContent', 'find', 'userInfo', 'groupInfo', 'packageVersion'];
+  const probes = [
+    'stat',
+    'fileContent',
+    'secretFileContent',
+    'find',
+    'userInfo',
+    'groupInfo',
+    'packageVersion',
+    'mounts',
+    'disks',
+  ];
   const ofOtherKinds = ['waitFor', 'httpCheck', 'iniSectionAbsent', 'noConflictingPackages'];
   // `removal` is a script, and the probe of a `precondition` is the caller's.
   const kinds = new Set([...all.map(({ kind }) => kind), ...probes, ...ofOtherKinds, 'removal', 'precondition']);

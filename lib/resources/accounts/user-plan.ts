@@ -1,4 +1,5 @@
 import type { Change } from '../contract.ts';
+import type { Ageing } from './ageing.ts';
 import type { GroupInfo, UserEntry } from './entries.ts';
 import type { PasswordOptions } from './password.ts';
 import type { UserState } from './user-probe.ts';
@@ -22,6 +23,8 @@ export interface UserOptions extends PasswordOptions {
   readonly comment?: string;
   /** Takes a new user's id from the range for system accounts. */
   readonly system?: boolean;
+  /** Password ageing, in days. */
+  readonly ageing?: Ageing;
 }
 
 /** The changes to an account other than its password, and the commands that make them. */

@@ -1,6 +1,7 @@
 import { sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { withQuery } from '../query.ts';
+import { type Ageing, parseAgeing } from './ageing.ts';
 import { type GroupInfo, getent, parseGroupEntries, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 
@@ -11,6 +12,7 @@ export interface UserState {
   readonly hasHome: boolean;
   /** The password field of shadow(5). It is `!`, as for a new account, unless the probe read another. */
   readonly password: string;
+  readonly ageing: Ageing;
   /** The local groups, and those of other NSS sources that the probe asked for. */
   readonly groups: readonly GroupInfo[];
 }
@@ -36,6 +38,7 @@ function parseUserState(out: Buffer): UserState {
     entry: entry === '' ? undefined : parseUserEntry(entry),
     hasHome: home === 'home',
     password: shadow.split(':')[1] ?? '!',
+    ageing: parseAgeing(shadow),
     groups: parseGroupEntries(groups),
   };
 }

@@ -6,6 +6,7 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath } from '../files/paths.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
+import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, passwordChanges } from './password.ts';
@@ -35,12 +36,17 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   return {
     kind: 'user',
     id: name,
-    probe: userProbe(name, groups, (password ?? passwordHash ?? locked) !== undefined),
-    diff: (state) => [...planUser(name, state, options).changes, ...passwordChanges(state.password, options)],
+    probe: userProbe(name, groups, (password ?? passwordHash ?? locked ?? options.ageing) !== undefined),
+    diff: (state) => [
+      ...planUser(name, state, options).changes,
+      ...passwordChanges(state.password, options),
+      ...ageingChanges(state.ageing, options.ageing),
+    ],
     refuse: (state) => (state.login.user === name ? lockoutError(name, state, options) : undefined),
     async apply(host, state) {
       await applyUser(host, name, state.entry, planUser(name, state, options), options);
       await applyPassword(host, name, state.password, options);
+      await applyAgeing(host, name, options.ageing);
     },
     evidence: evidenceOf({ name, ...visible }),
     manages: settingsOf(`user ${name}`, { state: 'present', uid, group, home, shell, comment, locked, exactGroups }),
@@ -58,6 +64,7 @@ function checkOptions(name: string, options: UserOptions): UserOptions {
     else checkAccountName(title, key);
   }
   checkPassword(title, options);
+  checkAgeing(title, options.ageing);
   for (const [option, value] of Object.entries({ home, shell, comment })) {
     if (/[:\p{Cc}]/u.test(value ?? '')) {
       throw badInput(`${title}: ${option} contains a colon or a control character`, { fix: 'remove that character' });

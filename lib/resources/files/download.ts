@@ -1,16 +1,30 @@
+import { badInput } from '../../core/errors.ts';
+import { composedSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
-import type { Source } from '../needs.ts';
+import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
-import { checkSource, defineSumOf, fetchErrors, fetchScript, fetchTimeout } from './fetch.ts';
+import {
+  checkSource,
+  checkUrls,
+  defineSumOf,
+  type FetchSource,
+  fetchErrors,
+  fetchScript,
+  fetchTimeout,
+} from './fetch.ts';
 import { chownAndChmod, formatOwnership, type Ownership, ownershipChanges, resolveOwnership } from './ownership.ts';
 import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf } from './safe-path.ts';
 import { restoreLabel } from './selinux.ts';
 
-export interface DownloadOptions extends Source {
+export interface DownloadOptions extends FetchSource {
+  /** The hex checksum of the file. With `false`, any content is accepted, and only a missing file is downloaded. */
+  readonly sha256: string | false;
+  /** Request headers, which need curl. They appear in no command line. */
+  readonly headers?: HttpHeaders;
   /** Default: 0644. */
   readonly mode?: number;
 }
@@ -22,34 +36,45 @@ export interface DownloadOptions extends Source {
  */
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
   const target = absolutePath('download', path);
-  checkSource(`download ${path}`, options);
-  const { sha256 } = options;
+  const { urls, sha256 } = options;
+  if (sha256 === false) checkUrls(`download ${path}`, urls);
+  else checkSource(`download ${path}`, { urls, sha256 });
+  const headers = formatHeaders(`download ${path}`, options.headers ?? {});
+  // curl reads such a URL from stdin, as it does the headers.
+  if (headers.length > 0 && urls.some((url) => url.includes('@'))) {
+    throw badInput(`download ${path}: headers cannot be combined with an @ in a URL`, {
+      fix: 'send credentials in an Authorization header, and write any other @ as %40',
+    });
+  }
+  const input = headers.length === 0 ? {} : { stdin: composedSecret(headers.join('\n')) };
+  const version = sha256 === false ? 'without a checksum' : `sha256 ${abbreviate(sha256)}`;
+  const hasContent = (state: FileState): boolean =>
+    state.type === 'file' && (sha256 === false || state.sha256 === sha256);
   const desired = resolveOwnership(options.mode === undefined ? {} : { mode: options.mode }, 0o644);
   return {
     kind: 'download',
     id: path,
     probe: { script: inspectPath(target, checksumScript), parse: parseFileState },
     diff(state) {
-      if (state.type === 'absent')
-        return [{ path: 'download file', to: `${formatOwnership(desired)} sha256 ${abbreviate(sha256)}` }];
+      if (state.type === 'absent') return [{ path: 'download file', to: `${formatOwnership(desired)} ${version}` }];
       if (state.type !== 'file') return [typeChange(state, 'file')];
       const attributeChanges = ownershipChanges(state, desired);
-      if (state.sha256 === sha256) return attributeChanges;
+      if (sha256 === false || state.sha256 === sha256) return attributeChanges;
       return [{ path: 'sha256', from: abbreviate(state.sha256), to: abbreviate(sha256) }, ...attributeChanges];
     },
     async apply(host, state) {
-      if (state.type === 'file' && state.sha256 === sha256) return setOwnership(host, target, desired);
+      if (hasContent(state)) return setOwnership(host, target, desired);
       const what = `download ${baseName(target)}`;
       const errors = {
         ...writeErrors(target),
         ...fetchErrors(what),
         71: { message: `cannot move the download to ${target}; the path is unchanged`, touched: false },
       };
-      const script = downloadScript(target, options, desired);
-      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout });
+      const script = downloadScript(target, options, desired, headers.length > 0);
+      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout, ...input });
     },
-    evidence: { paths: [target], digest: sha256 },
-    needs: { files: [{ urls: options.urls, sha256 }] },
+    evidence: { paths: [target], digest: sha256 || '' },
+    needs: { files: sha256 === false ? [] : [{ urls, sha256 }] },
   };
 }
 
@@ -58,18 +83,18 @@ sum_of "$p"`;
 
 const abbreviate = (sha256: string | undefined): string => `${sha256?.slice(0, 12)}`;
 
-function downloadScript(path: string, source: Source, ownership: Ownership): Script {
+function downloadScript(path: string, source: FetchSource, ownership: Ownership, hasHeaders: boolean): Script {
   const prefix = baseName(tempPathPrefix(path));
   return sh`${defineSafePath}${defineTempFiles}
 umask 077
 ${enterParentOf(path)}
 if [ -e "./$name" ] && [ ! -f "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
-temp=${`${prefix}.${source.sha256.slice(0, 12)}.part`}
+temp=${`${prefix}.${(source.sha256 || 'unverified').slice(0, 12)}.part`}
 for old in ${prefix}.*; do [ "$old" = "$temp" ] || remove_temp "$old"; done
 trap '[ ! -d "./$temp" ] || rmdir "./$temp" 2>/dev/null' EXIT
 temp_file "$temp" || case $? in 67) exit 67 ;; *) exit 83 ;; esac
 part=$t
-${fetchScript(source)}
+${fetchScript(source, undefined, hasHeaders)}
 touch "$part" && ${chownAndChmod(ownership, sh`"$part"`)} && sync -d "$part" && mv -fT "$part" ./${baseName(path)} || exit 71
 ${restoreLabel(sh`${path}`)}
 sync -d . || :`;

@@ -5,17 +5,27 @@ import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import type { Source } from '../needs.ts';
 
+/** A source whose checksum may be unknown. */
+export interface FetchSource extends Pick<Source, 'urls'> {
+  readonly sha256: string | false;
+}
+
 /** Downloads are limited by a minimum speed. This timeout, in seconds, only ends one that hangs regardless. */
 export const fetchTimeout = 3600;
 
-/** @throws BadInput unless there is at least one http(s) URL and a full sha256 */
-export function checkSource(what: string, { urls, sha256 }: Source): void {
+/** @throws BadInput unless there is at least one http(s) URL */
+export function checkUrls(what: string, urls: readonly string[]): void {
   if (urls.length === 0) throw badInput(`${what}: urls is empty`, { fix: 'set at least one URL' });
   const invalid = urls.find((url) => !/^https?:\/\/[^\s]+$/.test(url));
   if (invalid !== undefined)
     throw badInput(`${what}: ${JSON.stringify(invalid)} is not an http or https URL`, {
       fix: 'use a full URL that starts with http:// or https://',
     });
+}
+
+/** @throws BadInput unless there is at least one http(s) URL and a full sha256 */
+export function checkSource(what: string, { urls, sha256 }: Source): void {
+  checkUrls(what, urls);
   if (!isSha256(sha256)) {
     throw badInput(`${what}: ${JSON.stringify(sha256)} is not a sha256 (64 lower-case hex digits)`, {
       fix: 'copy the checksum from the publisher of the file',
@@ -27,18 +37,25 @@ export function checkSource(what: string, { urls, sha256 }: Source): void {
  * Downloads to `$part`, which the caller sets, and verifies the checksum. On failure it exits with a code from
  * `fetchErrors`. An interrupted download is resumed, and data with a wrong checksum is discarded. Each failed source is
  * reported on stderr with the reason. `sum_of` and `$expected` remain defined. busybox wget is called without -T, which
- * crashes the Debian 12 build. A source fails after `stallSeconds` below 1000 bytes per second.
+ * crashes the Debian 12 build. A source fails after `stallSeconds` below 1000 bytes per second. Without a checksum,
+ * nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
  */
-export const fetchScript = ({ urls, sha256 }: Source, stallSeconds = 60): Script => sh`
-expected=${sha256}
+export const fetchScript = ({ urls, sha256 }: FetchSource, stallSeconds = 60, hasHeaders = false): Script => sh`
+expected=${sha256 || ''} code=1 headers=
+${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84; headers=$(cat)` : sh``}
 touch "$part" || exit 83
 [ -s "$part" ] || rm -f "$part"
 ${defineSumOf}
 ${defineFetchUrl}
-is_complete() { [ -f "$part" ] && [ "$(sum_of "$part")" = "$expected" ]; }
+is_complete() {
+  [ -f "$part" ] || return 1
+  if [ "$expected" ]; then [ "$(sum_of "$part")" = "$expected" ]; else [ "$code" -eq 0 ]; fi
+}
 get() {
+  [ "$expected" ] || rm -f "$part"
   if command -v curl >/dev/null 2>&1; then
-    curl_url "$1" -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${stallSeconds} -C - -o "$part"
+    set -- "$1" -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time ${stallSeconds} -C - -o "$part"
+    if [ "$headers" ]; then printf '%s\n' "$headers" | curl_url "$@" -H @-; else curl_url "$@"; fi
   elif ! command -v wget >/dev/null 2>&1; then exit 80
   elif wget --version >/dev/null 2>&1; then wget_url "$1" -nv -c -T ${stallSeconds} -t 1 -O "$part"
   else wget -q -c -O "$part" "$1"; fi
@@ -80,6 +97,7 @@ export const fetchErrors = (what: string): ExitCodeErrors => ({
     fix: 'check the version, URL and sha256 of each source; test the URL on the host with curl -v',
     touched: false,
   },
+  84: { message: `${what}: headers need curl`, fix: "install it with pkg('curl')", touched: false },
   83: { message: `${what}: cannot write the download on the host`, touched: false },
 });
 

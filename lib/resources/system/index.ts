@@ -10,6 +10,7 @@ export type { ExecOptions } from '../exec-options.ts';
 export { git } from '../git/git.ts';
 export { httpCheck } from '../http-check.ts';
 export { fileContent, find, type PathInfo, secretFileContent, stat } from '../probes/paths.ts';
+export { type DiskInfo, disks, type MountInfo, mounts } from '../probes/storage.ts';
 export { cronJob, cronJobAbsent } from '../schedule/cron-job.ts';
 export { timer, timerAbsent } from '../schedule/timer.ts';
 export { waitFor } from '../wait-for.ts';

@@ -205,3 +205,16 @@ it.each<() => unknown>([
 ])('refuses bad input %#', (make) => {
   expect(make).toThrow(badInput);
 });
+
+it('sets and removes the limits of password ageing', async () => {
+  const host = await machine();
+  const limits = sh`getent shadow al | cut -d : -f 4-7`;
+  await host.ensure(user('al', { ageing: { min: 1, max: 90, warn: null } }));
+  expect(await host.sh(limits)).toBe('1:90::');
+  expect(await host.ensure(user('al', { ageing: { min: 1, max: null, inactive: 0 } }))).toEqual([
+    'password max days 90 none',
+    'password inactive days none 0',
+  ]);
+  expect(await host.sh(limits)).toBe('1:::0');
+  expect(() => user('al', { ageing: { max: -1 } })).toThrow(badInput);
+});

@@ -13,9 +13,18 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { secret } from '../../../../lib/core/secret.ts';
 import { download } from '../../../../lib/resources/files/download.ts';
 import { serve } from '../../../support/file-server.ts';
-import { converge, probeOn, type RunEnvironment, type Shell, tempDir } from '../../../support/resource-harness.ts';
+import {
+  converge,
+  localWriter,
+  noPriorChanges,
+  probeOn,
+  type RunEnvironment,
+  type Shell,
+  tempDir,
+} from '../../../support/resource-harness.ts';
 
 const body = Buffer.alloc(200_000, 'konverge ');
 const sha256 = createHash('sha256').update(body).digest('hex');
@@ -59,6 +68,18 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
     expect(await converge(shell, resource, environment)).toEqual([]);
     expect([statSync(path).mode & 0o7777, readFileSync(path).equals(body)]).toEqual([0o755, true]);
     expect([readdirSync(join(path, '..')), requests]).toEqual([['tool'], ['GET /tool']]);
+  });
+
+  it('without a checksum, downloads only a missing file and keeps no partial data', async () => {
+    const dir = await tempDir();
+    const { url } = await serve({ '/tool': { body }, '/cut': { body, cutAt: 10, cutAlways: true } });
+    const from = (name: string) =>
+      converge(shell, download(join(dir, 'tool'), { urls: [`${url}/${name}`], sha256: false }), onlyTools(...tools));
+    writeFileSync(join(dir, '.tool.konverge.unverified.part'), 'of another version');
+    for (const name of ['missing', 'cut']) await expect(from(name)).rejects.toMatchObject({ code: 'CommandFailed' });
+    expect(await from('tool')).toHaveLength(1);
+    expect(await from('missing')).toEqual([]);
+    expect([readdirSync(dir), readFileSync(join(dir, 'tool')).equals(body)]).toEqual([['tool'], true]);
   });
 
   it('resumes an interrupted download', async () => {
@@ -170,4 +191,22 @@ describe('download', () => {
   it('has the file as its restart trigger', () => {
     expect(download('/x', { urls: ['https://x/y'], sha256 }).evidence).toEqual({ paths: ['/x'], digest: sha256 });
   });
+});
+
+it('sends a secret header, which is in no script', async () => {
+  const path = join(await tempDir(), 'tool');
+  const { url } = await serve({ '/tool': { body, login: 'ada:download-token', cutAt: 1000 } });
+  const token = btoa('ada:download-token');
+  const options = {
+    urls: [`${url}/tool`],
+    sha256,
+    headers: { Accept: '*/*', Authorization: secret(`Basic ${token}`) },
+  };
+  const resource = download(path, options);
+  await expect(converge('dash', resource, onlyTools('/usr/bin/wget'))).rejects.toThrow('headers need curl');
+  const writer = localWriter();
+  await resource.apply(writer, { type: 'absent' }, noPriorChanges);
+  expect(readFileSync(path).equals(body)).toBe(true);
+  expect(writer.scripts.map(({ text }) => text).join()).not.toContain(token);
+  expect(() => download(path, { ...options, headers: { A: 'a\nB: b' } })).toThrow('header "A" is not valid');
 });

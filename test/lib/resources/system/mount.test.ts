@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
+import { disks, mounts } from '../../../../lib/resources/probes/storage.ts';
 import { type MountOptions, mount, mountAbsent } from '../../../../lib/resources/system/mount.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
 import { type Shell, shells } from '../../../support/resource-harness.ts';
@@ -115,4 +116,19 @@ it.each([
   await host.ensure(mount('/srv/m', { ...tmpfs, options: before }));
   await expectFailure(host, mount('/srv/m', { ...tmpfs, options: after }), 'CommandFailed', sh`cat /etc/fstab`);
   expect(await host.ensure(mount('/srv/m', { ...tmpfs, options: [...before, 'noexec'] }))).toHaveLength(2);
+});
+
+it('reads the mounts and the disks', async () => {
+  const host = await withFstab();
+  await host.ensure(mount('/srv/a b', { ...tmpfs, options: ['size=1m', 'noexec'] }));
+  expect(await host.read(mounts())).toContainEqual({
+    ...tmpfs,
+    path: '/srv/a b',
+    options: expect.arrayContaining(['noexec']),
+    size: 2 ** 20,
+    available: 2 ** 20,
+  });
+  const listed = await host.sh(sh`lsblk -nrbp -o NAME,TYPE,SIZE`);
+  const found = await host.read(disks());
+  expect(found.map(({ path, type, size }) => `${path} ${type} ${size}`).join('\n')).toBe(listed);
 });

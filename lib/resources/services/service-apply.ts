@@ -5,6 +5,7 @@ import { discardBackups, restoreFiles } from '../handlers/rollback.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
+import { selectUserManager } from './user-manager.ts';
 
 type RecordContent = Pick<StartRecord, 'restartDigest' | 'reloadDigest' | 'loaded'>;
 
@@ -25,6 +26,7 @@ export interface ServicePlan {
 
 export interface ServiceUpdate {
   readonly unit: string;
+  readonly user: string | undefined;
   readonly plan: ServicePlan;
   readonly state: ServiceState;
   /** The start record to write, if any. */
@@ -61,7 +63,7 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
     fix:
       update.state.load === 'not-found'
         ? `install the package that provides ${unit}, or correct the unit name`
-        : `fix the error in the journal (journalctl -u ${unit} on the host), then run again`,
+        : `fix the error in the journal (journalctl ${update.user === undefined ? '-u' : '--user-unit'} ${unit} on the host), then run again`,
     touched: true,
   });
 }
@@ -89,10 +91,11 @@ if ! ( ${script}
 fi
 ${discardBackups(savedPaths)}`;
 
-function applyScript({ unit, plan, state, record, mustStayUp }: ServiceUpdate): Script {
+function applyScript({ unit, user, plan, state, record, mustStayUp }: ServiceUpdate): Script {
   const { masked, enabled, running, pending, validation } = plan;
   const id = state.id || unit;
   return lines(
+    ...(user === undefined ? [] : [selectUserManager(user)]),
     prelude(unit),
     validation === undefined ? sh`` : validationScript(validation),
     running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
@@ -103,7 +106,7 @@ function applyScript({ unit, plan, state, record, mustStayUp }: ServiceUpdate): 
     running === true ? startScript(unit, 'start') : sh``,
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
     pending?.action === 'reload' ? sh`systemctl reload-or-restart -- ${unit} || fail 'failed to reload'` : sh``,
-    record === undefined ? sh`` : startRecordScript(unit, record),
+    record === undefined ? sh`` : startRecordScript(startRecordPath(unit, user), record),
     (running === true || pending !== undefined) && mustStayUp
       ? stabilityCheck(unit, pending?.action === 'reload')
       : sh``,
@@ -142,8 +145,7 @@ systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
  * Writes the start record. It precedes the stability check, which may fail, because the next run must know what this
  * invocation was started with. The invocation is `-` if the unit is not running.
  */
-function startRecordScript(unit: string, { restartDigest, reloadDigest, loaded }: RecordContent): Script {
-  const path = startRecordPath(unit);
+function startRecordScript(path: string, { restartDigest, reloadDigest, loaded }: RecordContent): Script {
   return sh`
 invocation=$(property InvocationID)
 mkdir -p ${startRecordDir} && printf '%s %s %s\n%s\n' "\${invocation:--}" ${restartDigest} ${reloadDigest} ${formatLoaded(loaded)} > ${path}.new &&

@@ -1,6 +1,7 @@
 import { batchable } from '../../script/batch.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
+import { probeUserManager } from './user-manager.ts';
 
 /** The version of a resource that a unit has loaded. */
 export interface LoadedVersion {
@@ -46,15 +47,17 @@ const properties =
 
 export const startRecordDir = '/var/lib/konverge/units';
 
-export function serviceProbe(unit: string, paths: readonly string[]): Probe<ServiceState> {
-  const recordPath = startRecordPath(unit);
+export function serviceProbe(unit: string, paths: readonly string[], user?: string): Probe<ServiceState> {
+  const recordPath = startRecordPath(unit, user);
+  const query = { unit, paths, recordPath };
   return {
-    script: unitScript({ unit, paths }),
+    script: user === undefined ? unitScript(query) : lines(probeUserManager(user), probeScript([query])),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }
 
-export const startRecordPath = (unit: string): string => `${startRecordDir}/${unit}`;
+export const startRecordPath = (unit: string, user?: string): string =>
+  `${startRecordDir}/${unit}${user === undefined ? '' : `=${user}`}`;
 
 /**
  * Exits 0 if none of these files was modified or replaced since `service` last started or changed the unit. It compares
@@ -64,6 +67,7 @@ export const startedAfter = (unit: string, files: readonly string[]): Script =>
   sh`[ -z "$(find -H ${files} -prune -cnewer ${startRecordPath(unit)} 2>/dev/null || echo unknown)" ]`;
 
 interface UnitQuery {
+  readonly recordPath: string;
   readonly unit: string;
   readonly paths: readonly string[];
 }
@@ -75,7 +79,7 @@ const unitScript = batchable<UnitQuery>(
 
 // TZ and us+utc give exact timestamps in the same format on every host. One stat(1) call covers all paths.
 function probeScript(queries: readonly UnitQuery[]): Script {
-  const recordPaths = queries.map(({ unit }) => startRecordPath(unit));
+  const recordPaths = queries.map(({ recordPath }) => recordPath);
   return sh`
 export TZ=UTC
 systemctl show --timestamp=us+utc -p ${properties} -- ${queries.map(({ unit }) => unit)} || exit
@@ -104,8 +108,8 @@ export function parseServiceState(
   out: string,
   { recordPath, paths }: { readonly recordPath: string; readonly paths: readonly string[] },
 ): ServiceState {
-  const lines = out.split('\n');
-  const value = (key: string): string => lines.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
+  const rows = out.split('\n');
+  const value = (key: string): string => rows.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
   return {
     id: value('Id'),
     load: value('LoadState'),

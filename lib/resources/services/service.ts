@@ -1,5 +1,6 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import type { Script } from '../../script/sh.ts';
+import { checkAccountName } from '../accounts/names.ts';
 import type { Change, Ensurable, PriorChanges, Resource, Watch } from '../contract.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import {
@@ -11,6 +12,7 @@ import {
 } from './pending-restart.ts';
 import { applyService, type ServicePlan } from './service-apply.ts';
 import { type ServiceState, serviceProbe } from './service-probe.ts';
+import { noManager, startUserManager } from './user-manager.ts';
 
 export interface ServiceOptions {
   /** Starts the unit at boot. A unit that cannot be enabled (static, generated) counts as enabled. */
@@ -18,6 +20,8 @@ export interface ServiceOptions {
   /** The default, `any`, neither starts nor stops the unit, but still restarts a running one if needed. */
   readonly running?: boolean | 'any';
   readonly masked?: boolean;
+  /** Manages a unit of this user's systemd instance, and enables lingering so that it runs without a login. */
+  readonly user?: string;
   /** Restarts a running unit if this run, or an interrupted one, has changed one of these resources. */
   readonly restartOn?: readonly Ensurable[];
   /** Like `restartOn`, for changes that only need a reload. */
@@ -41,7 +45,8 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   const restart = collectDependencies('restart', desired.restartOn);
   const reload = collectDependencies('reload', desired.reloadOn);
   const dependencies = [...restart.items, ...reload.items];
-  const { validate } = desired;
+  const { validate, user } = desired;
+  const id = user === undefined ? unit : `${unit} of ${user}`;
   const savedPaths =
     validate === undefined ? [] : [...new Set(dependencies.flatMap(({ resource }) => restorablePaths(resource)))];
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
@@ -60,28 +65,35 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   };
   const self: Resource<ServiceState> = {
     kind: 'service',
-    id: unit,
-    probe: serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)]),
+    id,
+    probe: serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)], user),
     diff: (state, prior) =>
-      describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
+      state.load === noManager
+        ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
+        : describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
     notes(state) {
       const paths = isUp(state) ? findNewerFiles([restart, reload], state) : [];
       if (paths.length === 0) return [];
       return [
-        `${paths.join(', ')} changed after ${unit} was started, but not through a resource that it watches; restart or reload the unit if it has not loaded that change`,
+        `${paths.join(', ')} changed after ${id} was started, but not through a resource that it watches; restart or reload the unit if it has not loaded that change`,
       ];
     },
     refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
-    apply(host, state, prior) {
+    async apply(host, probed, prior) {
+      let state = probed;
+      if (user !== undefined && state.load === noManager) {
+        await startUserManager(host, user);
+        state = self.probe.parse((await host.run(self.probe.script, { what: `systemctl show ${id}` })).stdout);
+      }
       const plan = buildPlan(state, prior);
       const loaded = loadedVersions([restart, reload], state, plan.pending?.action === 'reload');
       // The record's time is that of the last reload, which other roles compare their files with.
       const isRecorded = dependencies.length > 0 && (!isUp(state) || plan.pending !== undefined);
       const record = isRecorded ? { restartDigest: restart.digest, reloadDigest: reload.digest, loaded } : undefined;
-      return applyService(host, { unit, plan, state, record, mustStayUp: desired.running === true });
+      return applyService(host, { unit, user, plan, state, record, mustStayUp: desired.running === true });
     },
     watches: listWatches(dependencies, validate !== undefined),
-    manages: listSettings(unit, desired),
+    manages: listSettings(id, desired),
   };
   return self;
 }
@@ -101,6 +113,7 @@ function listSettings(unit: string, { enabled, running, masked }: ServiceOptions
 function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`${unit} is not a valid systemd unit name`, { fix: 'use a name such as containerd.service' });
+  if (desired.user !== undefined) checkAccountName(`service ${unit}`, desired.user);
   if (desired.masked === true && (desired.enabled === true || desired.running === true)) {
     throw badInput(`service ${unit}: a masked unit cannot be enabled or running`, {
       fix: 'remove masked, or remove enabled and running',

@@ -1,0 +1,35 @@
+// Directs the scripts of `service` to a user's own systemd instance (user@.service(5)).
+
+import { type Script, sh } from '../../script/sh.ts';
+import type { Writer } from '../contract.ts';
+import { runWithExitCodes } from '../exit-codes.ts';
+
+/** The `load` of a unit whose user has no instance that runs without a login. */
+export const noManager = 'no-manager';
+
+/** Makes `systemctl` and `journalctl` act on the user's units. `$uid` is empty if there is no such user. */
+export const selectUserManager = (user: string): Script => sh`
+uid=$(id -u -- ${user} 2>/dev/null) gid=$(id -g -- ${user} 2>/dev/null)
+systemctl() {
+  env -i PATH="$PATH" TZ=UTC LC_ALL=C HOME="$(getent passwd "$uid" | cut -d : -f 6)" XDG_RUNTIME_DIR="/run/user/$uid" \
+    /usr/bin/setpriv --reuid "$uid" --regid "$gid" --init-groups systemctl --user "$@"
+}
+journalctl() { command journalctl "_UID=$uid" -n 20 --no-pager; }`;
+
+/** Ends a probe unless the user's instance is running, and starts at boot. */
+export const probeUserManager = (user: string): Script => sh`${selectUserManager(user)}
+[ -e ${`/var/lib/systemd/linger/${user}`} ] && [ -S "/run/user/$uid/systemd/private" ] || { echo LoadState=${noManager}; exit 0; }`;
+
+/** Starts the user's instance, now and at every boot. */
+export async function startUserManager(host: Writer, user: string): Promise<void> {
+  const script = sh`uid=$(id -u -- ${user}) || exit 65
+loginctl enable-linger -- ${user} && systemctl start "user@$uid.service" || exit 66`;
+  const errors = {
+    65: { message: `user ${user} does not exist`, fix: 'create it with user() first', touched: false },
+    66: {
+      message: `cannot start the systemd instance of ${user}`,
+      fix: 'install dbus and libpam-systemd (Debian) or systemd-pam (RHEL) with pkg()',
+    },
+  };
+  await runWithExitCodes(host, script, errors, { what: `loginctl enable-linger ${user}` });
+}

@@ -57,7 +57,7 @@ export async function ensureAll(
       const found = listChanges(context, resource, states[i], prior);
       const changes = found.length === 0 ? found : await explainChanges(context, resource, found);
       const isNotifying = changes.length > 0 && notifies(resource, states[i], prior);
-      if (changes.length === 0) for (const text of resource.notes?.(states[i]) ?? []) context.note?.(text);
+      if (changes.length === 0) for (const text of resource.probe.notes?.(states[i]) ?? []) context.note?.(text);
       outcomes.push(await converge(context, resources, states, i, changes, prior));
       if (resource.gate !== true && isNotifying) context.changed.add(resource);
       if (resource.gate !== true) context.conflicts?.record(resource, changes.length > 0);
@@ -72,7 +72,7 @@ export async function ensureAll(
 }
 
 const notifies = (resource: AnyResource, state: unknown, prior: PriorChanges): boolean =>
-  resource.notifies?.(state, prior) ?? true;
+  resource.probe.notifies?.(state, prior) ?? true;
 
 function listChanges(
   context: EnsureContext,

@@ -32,6 +32,11 @@ export interface Probe<State> {
   parse(out: Buffer): State;
   /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
   readonly assumed?: State;
+  // These two belong to the probe, so that a resource that copies another one and replaces its probe drops them.
+  /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
+  notes?(state: State): readonly string[];
+  /** Returns false if handlers must ignore a resource's apply from this state. Must be pure. Default: true. */
+  notifies?(state: State, prior: PriorChanges): boolean;
 }
 
 export interface CommandResult {
@@ -109,10 +114,6 @@ export interface Resource<State, Out = void> {
    * empty, also under `--check`. Its own result is reported instead, unless that is empty.
    */
   explain?(host: Reader, changes: readonly Change[]): Promise<readonly Change[]>;
-  /** Returns notes for the operator about a state that needs no change. Must be pure. */
-  notes?(state: State): readonly string[];
-  /** Returns false if handlers must not react to the apply from this state. Must be pure. Default: true. */
-  notifies?(state: State, prior: PriorChanges): boolean;
   /**
    * Returns an error from `refused()` if the run must not continue on this host. Must be pure. It is called for every
    * probed state, also under `--check`: before any resource of the `ensure` call is applied, and again after earlier

@@ -66,18 +66,14 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
   const self: Resource<ServiceState> = {
     kind: 'service',
     id,
-    probe: serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)], user),
+    probe: {
+      ...serviceProbe(unit, [...restart.paths, ...reload.paths, ...savedPaths.map(backupDir)], user),
+      notes: (state) => describeNewerFiles(id, isUp(state) ? findNewerFiles([restart, reload], state) : []),
+    },
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
         : describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
-    notes(state) {
-      const paths = isUp(state) ? findNewerFiles([restart, reload], state) : [];
-      if (paths.length === 0) return [];
-      return [
-        `${paths.join(', ')} changed after ${id} was started, but not through a resource that it watches; restart or reload the unit if it has not loaded that change`,
-      ];
-    },
     refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
     async apply(host, probed, prior) {
       let state = probed;
@@ -96,6 +92,12 @@ export function service(unit: string, desired: ServiceOptions): Resource<Service
     manages: listSettings(id, desired),
   };
   return self;
+}
+
+function describeNewerFiles(id: string, paths: readonly string[]): readonly string[] {
+  const advice = 'restart or reload the unit if it has not loaded that change';
+  if (paths.length === 0) return [];
+  return [`${paths.join(', ')} changed after ${id} was started, but not through a resource that it watches; ${advice}`];
 }
 
 const listWatches = (dependencies: Dependencies['items'], backup: boolean): readonly Watch[] =>

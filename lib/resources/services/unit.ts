@@ -37,14 +37,17 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
   return {
     kind: 'unit',
     id: dropIn === undefined ? name : `${name}.d/${dropIn}.conf`,
-    probe: unitProbe(name, unitFile),
+    probe: {
+      ...unitProbe(name, unitFile),
+      // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
+      notifies: (state, prior) =>
+        state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
+    },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
       if (state.masked) return [{ path: 'unmask' }, ...fileChanges];
       return fileChanges.length > 0 ? fileChanges : reloadChanges(state, isNew(state));
     },
-    // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
-    notifies: (state, prior) => state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
     async apply(host, state, prior) {
       if (state.masked) await host.run(unmask(name), { what: `systemctl unmask ${name}` });
       await applyFile(host, unitFile, unmaskedFile(state), prior);

@@ -13,13 +13,13 @@ interface Dependency {
   readonly resource: AnyResource;
   readonly digest: string;
   /** Its time shows that konverge has set out to change the resource. */
-  readonly stamp: Source;
+  readonly stamp: DatedPaths;
   /** Their times show that anyone has changed the resource. Undefined if only the stamp shows a change. */
-  readonly files: Source | undefined;
+  readonly files: DatedPaths | undefined;
 }
 
 /** Files whose latest modification time has an entry in the start record. */
-interface Source {
+interface DatedPaths {
   readonly key: string;
   readonly paths: readonly string[];
 }
@@ -46,7 +46,7 @@ export function collectDependencies(action: Action, resources: readonly Ensurabl
   return { action, items, digest: hash.digest('hex'), paths: items.flatMap(listSources).flatMap(({ paths }) => paths) };
 }
 
-const listSources = ({ stamp, files }: Dependency): readonly Source[] =>
+const listSources = ({ stamp, files }: Dependency): readonly DatedPaths[] =>
   files === undefined ? [stamp] : [files, stamp];
 
 /** A restart or reload that a running unit needs. */
@@ -101,7 +101,7 @@ function isPendingWithoutStamp(item: Dependency, { action, digest }: Dependencie
   return loaded !== undefined && loaded.digest !== shortHash(item.digest);
 }
 
-function isModified(source: Source, action: Action, state: ServiceState): boolean {
+function isModified(source: DatedPaths, action: Action, state: ServiceState): boolean {
   const record = currentRecord(state);
   const loaded = record?.loaded.get(source.key);
   if (loaded !== undefined) return loaded.changedAt !== modifiedAt(source, state);
@@ -112,7 +112,7 @@ function isModified(source: Source, action: Action, state: ServiceState): boolea
 const currentRecord = ({ record, invocation }: ServiceState): StartRecord | undefined =>
   record?.invocation === invocation ? record : undefined;
 
-const modifiedAt = ({ paths }: Source, { modified }: ServiceState): number =>
+const modifiedAt = ({ paths }: DatedPaths, { modified }: ServiceState): number =>
   Math.max(0, ...paths.map((path) => modified.get(path) ?? 0));
 
 /** Returns the watched files that were modified after the unit's start and after konverge last reloaded it. */

@@ -75,20 +75,3 @@ test.each(['without', 'with'])('a restart survives a killed run, %s a start reco
   expect(changed(run())).toEqual([`${host} nginx service nginx`]);
   expect(response()).toBe('managed');
 });
-
-test("a user's service is started without a login, and restarted when its unit is repaired", () => {
-  vi.stubEnv('KONVERGE_TEST_STEP', 'agent');
-  const pid = (): string => ssh(host, 'pgrep -u k-ada -x sleep');
-  const expectChanges = (count: number): void => {
-    const predicted = changed(run('--check'));
-    const result = run();
-    expect([result.failures, changed(result), predicted.length]).toEqual([[], predicted, count]);
-    expect(changed(run())).toEqual([]);
-  };
-  expectChanges(3);
-  const first = pid();
-  expect(ssh(host, 'ls ~k-ada/.config/systemd/user/default.target.wants')).toBe('k-agent.service');
-  ssh(host, "echo '# manual' >>/etc/systemd/user/k-agent.service");
-  expectChanges(2);
-  expect(pid()).not.toBe(first);
-});

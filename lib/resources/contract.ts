@@ -34,6 +34,11 @@ export interface Probe<State> {
   readonly assumed?: State;
   /** Identifies the resource in the state of its handlers, along with its kind and id. Default: the script's text. */
   readonly key?: string;
+  // These two belong to the probe, so that a resource that copies another one and replaces its probe drops them.
+  /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
+  notes?(state: State): readonly string[];
+  /** Returns false if handlers must ignore a resource's apply from this state. Must be pure. Default: true. */
+  notifies?(state: State, prior: PriorChanges): boolean;
 }
 
 export interface CommandResult {

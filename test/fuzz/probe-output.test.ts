@@ -65,6 +65,7 @@ const all: readonly AnyResource[] = [
   resources.locally('a', () => 1),
   resources.mount('/mnt/a', { source: '/dev/a', type: 'ext4' }),
   resources.mountAbsent('/mnt/a'),
+  resources.packageRepoAbsent('a'),
   resources.onChange('a', { of: [conf], run: sh`a` }),
   resources.pkgFile('/a.deb'),
   resources.pkgUpgrade(),
@@ -82,7 +83,17 @@ const all: readonly AnyResource[] = [
 ];
 
 test('every resource is covered', () => {
-  const probes = ['stat', 'fileContent', 'secretFileContent', 'find', 'userInfo', 'groupInfo', 'packageVersion'];
+  const probes = [
+    'stat',
+    'fileContent',
+    'secretFileContent',
+    'find',
+    'userInfo',
+    'groupInfo',
+    'packageVersion',
+    'mounts',
+    'disks',
+  ];
   const ofOtherKinds = ['waitFor', 'httpCheck', 'iniSectionAbsent', 'noConflictingPackages'];
   // `removal` is a script, and the probe of a `precondition` is the caller's.
   const kinds = new Set([...all.map(({ kind }) => kind), ...probes, ...ofOtherKinds, 'removal', 'precondition']);

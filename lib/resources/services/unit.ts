@@ -37,7 +37,12 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
   return {
     kind: 'unit',
     id: dropIn === undefined ? name : `${name}.d/${dropIn}.conf`,
-    probe: unitProbe(name, unitFile),
+    probe: {
+      ...unitProbe(name, unitFile),
+      // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
+      notifies: (state, prior) =>
+        state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
+    },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
       if (state.masked) return [{ path: 'unmask' }, ...fileChanges];

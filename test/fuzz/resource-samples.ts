@@ -72,7 +72,7 @@ export const samples: Readonly<Record<string, readonly (readonly unknown[])[]>> 
   precondition: [['demo', 'demo', { probe: { script: sh`:`, parse: String }, refuse: () => undefined }]],
   reboot: [[{ once: 'demo' }]],
   secretFileContent: [[path]],
-  service: [['demo', { running: true }]],
+  service: [['demo', { running: true, user: 'ada' }]],
   stat: [[path, {}]],
   swapOff: [[]],
   symlink: [[path, 'target']],

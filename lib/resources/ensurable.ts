@@ -11,7 +11,8 @@ export function listResources(items: readonly Ensurable[]): readonly AnyResource
     if (!item) return [];
     // Playbooks run without a type check.
     if (typeof item.diff === 'function') {
-      assertNoMask(`${item.kind} ${item.id}: the name`, String(item.id));
+      const title = `${item.kind} ${item.id}`;
+      assertNoMask(`${title}: the name`, title);
       return [item];
     }
     throw badInput(

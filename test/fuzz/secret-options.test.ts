@@ -96,8 +96,9 @@ async function observe(create: () => unknown) {
 }
 
 /** The ways in which a role turns a secret into its mask. */
+const toText = (value: unknown): string => String(value);
 const conversions: readonly ((text: string, hidden: Secret<string>) => string)[] = [
-  (text, hidden) => text + String(hidden),
+  (text, hidden) => text + toText(hidden),
   (_, hidden) => JSON.stringify(hidden).slice(1, -1),
 ];
 
@@ -131,7 +132,7 @@ test.each(factories)('$name reveals a secret or refuses it, and does not log it'
           const step = toStep(() => create(build((text) => convert(text, hidden))));
           if (await planRole(step).then(Boolean, () => false)) faults.push(`${place}: not refused before connecting`);
         }
-        for (const value of [hidden, String(hidden)]) {
+        for (const value of [hidden, toText(hidden)]) {
           const { isRefused, scripts, input, log } = await observe(() => create(build(() => value)));
           if (/•|%E2%80%A2|4oCi/.test(scripts + input)) faults.push(`${place}: the mask is sent`);
           if ((scripts + log).includes(password)) faults.push(`${place}: the secret is in a script or log`);

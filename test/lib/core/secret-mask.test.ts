@@ -7,7 +7,8 @@ import type { Content } from '../../../lib/resources/files/atomic-write.ts';
 import { converge, tempDir } from '../../support/resource-harness.ts';
 
 const password = secret('correct-horse');
-const mask = String(password);
+const toText = (value: unknown): string => String(value);
+const mask = toText(password);
 const refusal = { code: 'BadInput', message: expect.stringContaining('contains the mask of a secret') };
 
 test.each<[string, Content]>([

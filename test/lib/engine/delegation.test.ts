@@ -35,7 +35,8 @@ test('a concurrent resource does not delay the change of another host, on which 
     const shared = await on('shared');
     if (host.name === 'web1') {
       const drain = command('drain', { run: sh`: >${started}; ${wait(released)}`, unless: sh`[ -e ${released} ]` });
-      return void (await shared.ensure({ ...drain, concurrent: true }));
+      await shared.ensure({ ...drain, concurrent: true });
+      return;
     }
     await ensure(command('wait', { run: wait(started), unless: sh`[ -e ${started} ]` }));
     await shared.ensure(command('uncordon', { run: sh`: >${released}`, unless: sh`[ -e ${released} ]` }));

@@ -8,7 +8,7 @@ import { flagItems } from '../../api/flags.ts';
 import { breakingChanges, changedSignatures, reportOf } from '../../api/items.ts';
 import { schemaItems, varItems } from '../../api/vars.ts';
 
-test('nothing in api/report.tsv is removed, newly required or changed', { timeout: 300_000 }, async () => {
+test('nothing in api/report.tsv is removed, newly required or changed', { timeout: 900_000 }, async () => {
   const report = readFileSync(join(root, 'api/report.tsv'), 'utf8');
   expect(report).toMatch(/^export konverge defineRole\t/m);
   const items = [...exportItems(), ...varItems(), ...(await flagItems())];

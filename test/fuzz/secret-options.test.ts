@@ -95,8 +95,9 @@ async function observe(create: () => unknown) {
   };
 }
 
-/** The ways in which a role turns a secret into its mask. */
 const toText = (value: unknown): string => String(value);
+
+/** The ways in which a role turns a secret into its mask. */
 const conversions: readonly ((text: string, hidden: Secret<string>) => string)[] = [
   (text, hidden) => text + toText(hidden),
   (_, hidden) => JSON.stringify(hidden).slice(1, -1),

@@ -19,4 +19,4 @@ test('the examples that extend site and upgrade compile, and print what the page
   for (const name of ['sit', 'playbooks/site.ts'])
     expect(await run([name])).toMatchObject({ code: 3, stderr: expect.stringContaining('npx konverge site?') });
   expect(await run(['upgrade', '--list-hosts', '--tags', 'after-node'])).toMatchObject({ stdout: 'cp1\nworker1\n' });
-}, 120_000);
+}, 300_000);

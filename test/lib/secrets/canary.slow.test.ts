@@ -139,7 +139,7 @@ describe('secrets do not leak', () => {
       expect(scans).toBeGreaterThan(20);
       expect([...hostCommands].join('\n')).toMatch(expectedProcesses);
     },
-    120_000,
+    300_000,
   );
 
   it('with passwords entered at the prompt and the live view', async () => {

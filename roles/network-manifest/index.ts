@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
+import { findYamlCharacter } from '../../lib/internal.ts';
 import {
   applyClusterManifest,
   type ClusterManifest,
@@ -34,6 +35,8 @@ export const networkManifest = defineRole({
       : [{ message: 'the manifest is empty', fix: 'check the content of the manifest file' }]),
   ],
   async run(context, vars) {
+    const found = findYamlCharacter(vars.text ?? '');
+    if (found !== undefined) context.note(`line ${found.line} of the network manifest ${found.message}; ${found.fix}`);
     await applyClusterManifest(context, vars, {
       name: 'network',
       path,

@@ -14,7 +14,9 @@ kind: DaemonSet
 metadata: { name: cilium, namespace: cilium }
 `;
 
-async function run(on: string, vars: Parameters<typeof networkManifest>[0], stored = text) {
+const run = async (...args: Parameters<typeof runRole>) => (await runRole(...args)).said();
+
+function runRole(on: string, vars: Parameters<typeof networkManifest>[0], stored = text) {
   const cluster = fakeHosts({
     hosts: inventory,
     answer(_, script) {
@@ -24,7 +26,7 @@ async function run(on: string, vars: Parameters<typeof networkManifest>[0], stor
       return script.includes('cat /etc/kubernetes/konverge/network.yaml') ? stored : 'no';
     },
   });
-  return (await cluster.run(networkManifest(vars), on)).said();
+  return cluster.run(networkManifest(vars), on);
 }
 
 const sha256 = createHash('sha256').update(text).digest('hex');
@@ -33,6 +35,11 @@ test('writes the manifest on every node and applies it from the first healthy on
   const file = 'file /etc/kubernetes/konverge/network.yaml';
   expect(await run('mn01', { text })).toEqual([`mn01: ${file}`, 'mn01: manifest network']);
   expect(await run('mn02', { text })).toEqual([`mn02: ${file}`]);
+});
+
+test('typographic quotes in the manifest give a note', async () => {
+  const { notes } = await runRole('mn02', { text: text.replace('{ name: cilium }', '{ name: “cilium” }') });
+  expect(JSON.stringify(notes)).toMatch(/line 3 of the network manifest .*quot/);
 });
 
 test('downloads the manifest from source', async () => {

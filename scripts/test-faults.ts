@@ -129,6 +129,8 @@ function main(): boolean {
   const tests = names.length > 0 ? selected : selected.filter((test) => whyOutstanding(test) !== undefined);
   if (tests.some(({ needs }) => needs !== 'no lab')) lab('up');
   const run = (test: DeclaredTest): boolean => {
+    // A run observes all hosts of its inventory and the virtual IP, so the previous test's cluster would be refused.
+    if (test.needs === 'own hosts' && !test.keepsDefaultCluster) lab('reset', ...hostNames);
     const passed = runAndRecord(test);
     // An idle cluster takes a quarter of a core for each control-plane node.
     if (passed && test.needs === 'own hosts' && !values['keep-hosts']) lab('stop', ...spareNames);

@@ -5,8 +5,6 @@ proves:
   Example project, killed after each change: hosts without a cluster
 */
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { expect, test, vi } from 'vitest';
 import {
   countReloads,
@@ -17,8 +15,7 @@ import {
   fetchPage,
   runExample,
 } from '../e2e/example-project.ts';
-import { changed, env, lab, playbookArgs, ssh } from '../e2e/site.ts';
-import { hostState } from '../lab/containers.ts';
+import { changed, lab, ssh } from '../e2e/site.ts';
 import { killAtEachChange } from './kill-playbook.ts';
 
 test('the example converges on Debian and el9 when it is killed after each change, and each handler runs once', async () => {
@@ -46,12 +43,7 @@ test('the rolling reboot restarts only the host that needs it', async () => {
   ssh('mn03', 'touch /run/reboot-required');
   expect(changed(runExample('reboot', '--check'))).toContain('mn03 reboot reboot when required');
   ssh('mn02', 'touch /run/still-up');
-  const args = playbookArgs(examplePlaybook('reboot'), exampleInventory);
-  const exit = once(spawn(process.execPath, args, { env: env(), stdio: 'ignore' }), 'close');
-  // A container stops when it reboots.
-  await expect.poll(() => hostState('mn03'), { timeout: 60_000 }).not.toBe('running');
-  lab('start', 'mn03');
-  expect(await exit).toEqual([0, null]);
+  expect(runExample('reboot')).toMatchObject({ code: 0, failures: [] });
   expect(ssh('mn03', `test ! -e /run/reboot-required && ${fetchPage('/')}`)).toContain('Welcome');
   expect(ssh('mn02', 'ls /run/still-up')).toBe('/run/still-up');
 });

@@ -1,8 +1,18 @@
 import { createHash } from 'node:crypto';
+import { asKonvergeError } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { Writer } from '../contract.ts';
+import { replaceAlternatives, twoAlternatives } from './alternatives.ts';
 import { isQuantity } from './kube-compare.ts';
-import { asRecord, describeObject, isBuiltIn, isRecord, type KubeObject } from './kube-object.ts';
+import {
+  apiGroup,
+  asRecord,
+  describeObject,
+  isBuiltIn,
+  isRecord,
+  isSameObject,
+  type KubeObject,
+} from './kube-object.ts';
 
 /**
  * Stores the digest of the last applied object. It is the only way to detect a field that was removed from the
@@ -70,6 +80,7 @@ export async function applyObjects(
   id: string,
   kubeconfig: string,
   objects: readonly KubeObject[],
+  live: readonly KubeObject[] = [],
 ): Promise<void> {
   const prerequisites = objects.filter(({ kind }) => prerequisiteKinds.has(kind));
   const rest = objects.filter(({ kind }) => !prerequisiteKinds.has(kind));
@@ -80,7 +91,31 @@ export async function applyObjects(
     const script = sh`kubectl --kubeconfig ${kubeconfig} wait --for condition=established --timeout=60s ${names}`;
     await host.run(script, { what: `${id}: wait for ${names.length} CRDs` });
   }
-  await apply(host, id, kubeconfig, rest);
+  try {
+    await apply(host, id, kubeconfig, rest);
+  } catch (error) {
+    if (!twoAlternatives.test(asKonvergeError(error).details.said ?? '')) throw error;
+    for (const object of rest) await patchAlternatives(host, id, kubeconfig, object, live);
+    await apply(host, id, kubeconfig, rest);
+  }
+}
+
+async function patchAlternatives(
+  host: Writer,
+  id: string,
+  kubeconfig: string,
+  desired: KubeObject,
+  live: readonly KubeObject[],
+): Promise<void> {
+  const target = live.find((object) => isSameObject(desired, object));
+  const patch = target && replaceAlternatives(desired, target);
+  if (target === undefined || patch === undefined) return;
+  const { name, namespace = 'default' } = target.metadata;
+  const script = sh`kubectl --kubeconfig ${kubeconfig} patch -n ${namespace} --field-manager=konverge \
+    --type=strategic --patch-file=/dev/stdin -- ${`${target.kind}.${apiGroup(target)}`} ${name}`;
+  // If the manifest itself is invalid, the next apply reports it.
+  const what = `kubectl patch ${id}: ${describeObject(target)}`;
+  await host.run(script, { stdin: JSON.stringify(patch), what, okCodes: [0, 1] });
 }
 
 const prerequisiteKinds: ReadonlySet<string> = new Set(['Namespace', 'CustomResourceDefinition']);

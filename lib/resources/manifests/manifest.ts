@@ -46,7 +46,8 @@ export function manifest(
       state.problem === undefined
         ? objects.flatMap((object) => objectChanges(object, state, owned))
         : [{ path: `apply ${objects.length} objects (${state.problem})`, dependsOn: 'the cluster state' }],
-    apply: (host, state) => applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects),
+    apply: (host, state) =>
+      applyObjects(host, id, kubeconfig, state.problem === undefined ? pending(state) : objects, state.objects),
   };
 }
 

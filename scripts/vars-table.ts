@@ -53,12 +53,19 @@ const jsonSchema: ZodType<JsonSchema> = z.looseObject({
 
 /** Returns a Markdown table with the name, type, default and description of every var in the schema. */
 export function varsTable(schema: ZodType): string {
-  const rows = propertyRows('', jsonSchema.parse(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })));
+  const json = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any', override: keepTextDefault });
+  const rows = propertyRows('', jsonSchema.parse(json));
   if (rows.length === 0) return 'None.';
   return markdownTable([
     ['Var', 'Type', 'Default', 'Description'],
     ...rows.map(({ name, type, defaultValue, description }) => [`\`${name}\``, type, defaultValue, description]),
   ]);
+}
+
+/** zod omits the default of a schema with a transform, because it is an output value. Text is the same as input. */
+function keepTextDefault(context: { zodSchema: unknown; jsonSchema: { default?: unknown } }): void {
+  const value: unknown = context.zodSchema instanceof z.ZodDefault ? context.zodSchema.def.defaultValue : undefined;
+  if (typeof value === 'string') context.jsonSchema.default ??= value;
 }
 
 /** Returns a row for each property, followed by the rows of its children. Deprecated vars are omitted. */

@@ -68,7 +68,7 @@ describe('changes', () => {
   });
 
   test('limits the fields of one object', () => {
-    const differences = Array.from({ length: 25 }, (_, i) => ({ path: `f${i}`, from: 1, to: 2 }));
+    const differences = Array.from({ length: 25 }, (_, i) => ({ path: `f${i}`, keys: [], from: 1, to: 2 }));
     expect(fieldChanges(object('A'), differences, createSensitive()).at(-1)?.path).toBe('update 5 more fields of A a');
   });
 
@@ -87,8 +87,8 @@ describe('changes', () => {
       object('Secret', { data: { a: btoa('generated'), b: '' }, stringData: { c: 'from-string-data', d: 'true' } }),
     ]);
     const differences = [
-      { path: 'x', from: value, to: 'new' },
-      { path: 'y', from: 'true', to: 'false' },
+      { path: 'x', keys: [], from: value, to: 'new' },
+      { path: 'y', keys: [], from: 'true', to: 'false' },
     ];
     expect(fieldChanges(object('A'), differences, sensitive)).toEqual([
       { path: 'A a x differs' },
